@@ -296,6 +296,15 @@ class NetworkSurvivesTest(SurvivalCase):
         self.host.start()
         self.assertEqual(self.docker("run", "--rm", "--network", "mine", "alpine", "echo", "works").check().out, "works\n")
 
+    def test_a_restored_interface_keeps_its_link_local_address(self):
+        self.docker("network", "create", "mine").check()
+        self.start_box("sleep 1000", "--network", "mine", "--link-local-ip", "169.254.8.8")
+        pid = self.state()["Pid"]
+        self.host.kill9()
+        self.host.run_in("nsenter", "-n", "-t", str(pid), "ip", "link", "del", "eth0").check()
+        self.host.start()
+        until(lambda: "169.254.8.8" in self.docker("exec", "box", "ip", "addr").out, "the address is restored")
+
 
 class PoliciesTest(SurvivalCase):
     def test_always_comes_back_when_it_ended_meanwhile(self):

@@ -297,7 +297,7 @@ Task<Result<bool>> NetworkEndpoints::restore(const Container& container, const s
 
   deps_.registry.remove_member(network.id, container.id);  // Frees the address for the new endpoint.
   Endpoint restored = endpoint;
-  restored.ipam = {endpoint.ip_address, endpoint.ip6_address};
+  restored.ipam = {endpoint.ip_address, endpoint.ip6_address, endpoint.ipam.link_local_ips};
   const auto attached = co_await attach_endpoint(container, network_name, restored, endpoint.index,
                                                  /*routes=*/{}, endpoint.ip_address);
   if (!attached) {
