@@ -163,6 +163,12 @@ class StoreTest(MultiPlatformCase):
         self.panal("rmi", "--platform", "linux/amd64", "app").check()
         self.assertEqual(self.listed(), {})
 
+    def test_removal_by_platform_spares_an_image_that_is_only_compatible(self):
+        self.panal("build", "--platform", "linux/arm/v7", "-t", "older", self.folder({"Dockerfile": "FROM scratch\nCOPY Dockerfile /\n"})).check()
+        for client in (self.panal, self.docker):
+            self.assertFails(client("rmi", "--platform", "linux/arm64", "older"), "specified platform")
+        self.panal("rmi", "--platform", "linux/arm/v7", "older").check()
+
     def test_a_variant_with_its_own_name_outlives_the_index_and_the_other_way_round(self):
         self.build_app()
         single = ("build", "-t", "single", self.folder({"Dockerfile": DOCKERFILE}))

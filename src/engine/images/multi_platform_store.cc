@@ -276,10 +276,12 @@ Task<Result<ImageRemoval>> MultiPlatformStore::remove_platforms(std::string name
                                                                 std::vector<ImagePlatform> platforms,
                                                                 RemoveOptions options) {
   CO_TRY(const NamedImage named, images_.resolve(name));
-  // A single-platform image is removed as a whole, provided that it is compatible with every requested
-  // platform.
+  // A single-platform image is removed as a whole, provided that it has exactly the requested platform.
   if (!named.multi) {
-    for (const ImagePlatform& platform : platforms) CO_TRYV(check_platform(name, *named.image, platform));
+    for (const ImagePlatform& platform : platforms) {
+      if (normalize_platform(platform_of(*named.image)).text() != platform.text())
+        co_return missing_platform_error(name, named, platform);
+    }
     co_return co_await images_.remove(name, options.force, options.parents, options.in_use);
   }
 
@@ -302,7 +304,9 @@ Task<Result<ImageRemoval>> MultiPlatformStore::remove_platforms(std::string name
 
 std::unexpected<Error> missing_platform_error(const std::string& name, const NamedImage& named,
                                               const ImagePlatform& platform) {
-  if (!named.multi) return fail(check_platform(name, *named.image, platform).error());
+  if (!named.multi)
+    if (const auto compatible = check_platform(name, *named.image, platform); !compatible)
+      return fail(compatible.error());
   return fail(Code::kNotFound, "image with reference " + name +
                                    " was found but does not provide the specified platform (" +
                                    platform.text() + ")");
