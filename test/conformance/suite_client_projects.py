@@ -201,7 +201,7 @@ class Projects(ClientSuite):
             for name in ("shop-built", "named"):
                 self.host.docker("tag", "alpine", name).check()
             result = {}
-            for scope in ("some", "local", "all"):
+            for scope in ("some", "local named", "local", "all built", "all"):
                 code = self.compose(side, "down --rmi " + scope).returncode
                 result[scope] = [code, sorted(self.host.docker("images", "--format", "{{.Repository}}").lines)]
             return result

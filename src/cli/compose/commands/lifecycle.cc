@@ -50,10 +50,12 @@ Result<int> apply_to_containers(const CommandContext& ctx, std::initializer_list
   return 0;
 }
 
-// Removes the images of the project's services. `scope` is the value of --rmi, where "local" keeps the images
-// that a service names with `image`.
-Result<> remove_images(const Context& ctx, const Project& project, const std::string& scope) {
+// Removes the images of the `selected` services, or of all if it is empty. `scope` is the value of --rmi,
+// where "local" keeps the images that a service names with `image`.
+Result<> remove_images(const Context& ctx, const Project& project, const std::vector<std::string>& selected,
+                       const std::string& scope) {
   for (const YamlEntry& service : project.section("services").entries) {
+    if (!selected.empty() && std::ranges::count(selected, service.key) == 0) continue;
     if (scope == "local" && service.value.find("image")) continue;
     const std::string image = service_image(project, service.key);
     const auto result = ctx.client.images().remove(image);
@@ -132,7 +134,7 @@ Result<int> down_command(CommandContext& ctx) {
   }
   TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(args)));
   TRYV(remove_containers(ctx, containers, anonymous_volumes_flag(args)));
-  if (!rmi.empty()) TRYV(remove_images(ctx, state.project, rmi));
+  if (!rmi.empty()) TRYV(remove_images(ctx, state.project, args.positional, rmi));
   // Networks and volumes are removed only together with the whole project.
   if (!args.positional.empty()) return 0;
   TRYV(remove_labeled(ctx, ctx.client.networks(), "Network", state.project.name));
