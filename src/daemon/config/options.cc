@@ -262,7 +262,9 @@ Result<> parse_flags(std::vector<std::string> args, JsonObject& values, DaemonOp
     else
       args[i] = flag.rest;
     if (bool* const action = action_flag(flag.name, options)) {
-      *action = true;
+      const auto enabled = parse_bool(flag.value.value_or("true"));
+      if (!enabled) return fail(Code::kInvalid, "the value of " + flag.name + " must be true or false");
+      *action = *enabled;
       continue;
     }
     const bool is_config_file = flag.name == "--config-file";

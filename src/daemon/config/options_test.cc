@@ -34,6 +34,13 @@ std::string error_of(const Result<DaemonOptions>& options) {
 
 }  // namespace
 
+TEST_CASE("an action flag can be set to false") {
+  CHECK(parse_with_config("{}", {"--remove-firewall-rules"}).value().remove_firewall_rules);
+  CHECK(!parse_with_config("{}", {"--remove-firewall-rules=false"}).value().remove_firewall_rules);
+  CHECK(error_of(parse_with_config("{}", {"--validate=maybe"})) ==
+        "the value of --validate must be true or false");
+}
+
 TEST_CASE("a host without a scheme gets one") {
   const auto options = parse_with_config(R"({"hosts": ["/run/a.sock", "fd"]})");
   REQUIRE_MESSAGE(options, error_of(options));
