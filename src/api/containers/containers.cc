@@ -5,11 +5,11 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/containers/create_body_json.h"
+#include "api/containers/prune.h"
 #include "api/containers/versioned_view.h"
 #include "api/containers/view.h"
 #include "base/port_range.h"
 #include "base/text.h"
-#include "engine/disk/disk_usage.h"
 #include "image/index.h"
 #include "model/container_json.h"
 #include "node/swarm_node.h"
@@ -380,42 +380,11 @@ static Task<Result<>> resize(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-static Task<Result<>> prune(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
-  CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
-  std::vector<LivePtr> candidates;
-  for (const auto& [id, live] : deps.containers.all()) {
-    const Phase phase = live->record.state.phase;
-    if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
-    // The daemon manages the container of the HTTP ingress proxy, so a prune leaves it alone.
-    if (live->record.is_ingress_proxy || !filters.matches_prune_labels(live->record.config.labels)) continue;
-    if (!until || live->record.created < *until) candidates.push_back(live);
-  }
-  JsonArray deleted;
-  int64_t reclaimed = 0;
-  for (const auto& live : candidates) {
-    // "diff" is the container's writable layer.
-    const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
-    const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
-    // A container that cannot be removed, for example because it has been started meanwhile, is skipped.
-    auto result = co_await deps.containers.lifecycle().remove(live, /*force=*/false, /*volumes=*/false);
-    if (!result) continue;
-    deleted.push_back(Json(live->record.id));
-    reclaimed += size + logs;
-  }
-  deps.events.publish("container", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
-  co_await call.http.reply(
-      200, dump(JsonObject{{"ContainersDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)},
-                           {"SpaceReclaimed", reclaimed}}));
-  co_return Result<>{};
-}
-
 void add_container_routes(Api& api) {
   // Inspect and remove use "{*}", because the name of a legacy link contains a slash.
   api.route("POST", "/containers/create", [&api](Call& c) { return create(api, c); });
   api.route("GET", "/containers/json", [&api](Call& c) { return list(api, c); });
-  api.route("POST", "/containers/prune", [&api](Call& c) { return prune(api, c); });
+  api.route("POST", "/containers/prune", [&api](Call& c) { return prune_containers(api, c); });
   api.route(
       "GET", "/containers/{*}/json", [&api](Call& c) { return inspect(api, c); }, RouteScope::kSwarmTasks);
   api.route(
