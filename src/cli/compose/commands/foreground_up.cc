@@ -175,7 +175,7 @@ class ForegroundUp {
 
   Result<> stop() const {
     TRY(const std::vector<ProjectContainer> containers, selected_containers());
-    return stop_in_dependency_order(ctx_, project_, containers, stop_options(ctx_.args));
+    return stop_dependents_first(ctx_, project_, containers, stop_options(ctx_.args));
   }
 
   Result<> kill() const {

@@ -132,7 +132,7 @@ Result<int> down_command(CommandContext& ctx) {
       return (container.is_one_off || state.is_orphan(container)) && !args.get_bool("remove-orphans");
     });
   }
-  TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(args)));
+  TRYV(stop_dependents_first(ctx, state.project, containers, stop_options(args)));
   TRYV(remove_containers(ctx, containers, anonymous_volumes_flag(args)));
   if (!rmi.empty()) TRYV(remove_images(ctx, state.project, args.positional, rmi));
   // Networks and volumes are removed only together with the whole project.
@@ -145,7 +145,7 @@ Result<int> down_command(CommandContext& ctx) {
 Result<int> stop_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(const std::vector<ProjectContainer> containers, select_targets(ctx, state));
-  TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(ctx.args)));
+  TRYV(stop_dependents_first(ctx, state.project, containers, stop_options(ctx.args)));
   return 0;
 }
 
@@ -186,7 +186,7 @@ Result<int> restart_command(CommandContext& ctx) {
         containers.push_back(container);
     }
   }
-  TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(ctx.args)));
+  TRYV(stop_dependents_first(ctx, state.project, containers, stop_options(ctx.args)));
   for (const std::string& name : dependency_order(services)) {
     for (const ProjectContainer& container : containers) {
       if (container.service == name) TRYV(start_container(ctx, state.project, container));
@@ -220,7 +220,7 @@ Result<int> rm_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(std::vector<ProjectContainer> containers, select_targets(ctx, state));
   if (ctx.args.get_bool("stop")) {
-    TRYV(stop_in_dependency_order(ctx, state.project, containers, {}));
+    TRYV(stop_dependents_first(ctx, state.project, containers, {}));
   } else {
     std::erase_if(containers, [](const ProjectContainer& container) {
       return container.is_running() || container.state == "paused";

@@ -78,7 +78,7 @@ Result<> Converger::handle_orphans() {
   });
   if (orphans.empty()) return {};
   if (options_.remove_orphans) {
-    TRYV(stop_in_dependency_order(ctx_, project_, orphans, options_.stop));
+    TRYV(stop_dependents_first(ctx_, project_, orphans, options_.stop));
     return remove_containers(ctx_, orphans);
   }
   const auto ignored = project_.variables.find("COMPOSE_IGNORE_ORPHANS");

@@ -92,9 +92,9 @@ static std::map<std::string, size_t> dependency_depths(const Project& project) {
   return out;
 }
 
-Result<> stop_in_dependency_order(const Context& ctx, const Project& project,
-                                  const std::vector<ProjectContainer>& containers,
-                                  const client::StopOptions& options) {
+Result<> stop_dependents_first(const Context& ctx, const Project& project,
+                               const std::vector<ProjectContainer>& containers,
+                               const client::StopOptions& options) {
   const auto depths = dependency_depths(project);
   // Orphans, which the file no longer defines, stop first.
   std::map<size_t, std::vector<ProjectContainer>, std::greater<>> levels;

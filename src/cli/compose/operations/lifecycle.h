@@ -13,9 +13,9 @@ Result<> start_container(const Context& ctx, const Project& project, const Proje
 Result<> stop_container(const Context& ctx, const Project& project, const ProjectContainer& container,
                         const client::StopOptions& options);
 // Stops containers in reverse dependency order. Containers at the same depth stop concurrently.
-Result<> stop_in_dependency_order(const Context& ctx, const Project& project,
-                                  const std::vector<ProjectContainer>& containers,
-                                  const client::StopOptions& options);
+Result<> stop_dependents_first(const Context& ctx, const Project& project,
+                               const std::vector<ProjectContainer>& containers,
+                               const client::StopOptions& options);
 
 enum class AnonymousVolumes { kKeep, kRemove };
 // Removes a container, and kills it first if it is running.

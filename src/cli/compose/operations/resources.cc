@@ -110,7 +110,7 @@ Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEnt
     if (!should_recreate_volume(project, *existing, request, outdated)) return {};
     // The daemon does not remove a volume that a container refers to, even a stopped one.
     TRY(const std::vector<ProjectContainer> containers, list_project_containers(ctx, project.name, name));
-    TRYV(stop_in_dependency_order(ctx, project, containers, stop));
+    TRYV(stop_dependents_first(ctx, project, containers, stop));
     TRYV(remove_containers(ctx, containers));
     TRYV(ignore_not_found(ctx.client.volumes().remove(name)));
   }
