@@ -12,7 +12,6 @@ namespace panal {
 // The header has an ID, the flags and four counts: questions, answers, authorities and additional records.
 static constexpr size_t kDnsHeaderBytes = 12;
 static constexpr size_t kMaxLabelBytes = 63;
-static constexpr uint32_t kDnsTtlSeconds = 600;  // As in Docker.
 
 static uint16_t read_u16(std::string_view packet, size_t offset) {
   return static_cast<uint16_t>(static_cast<uint8_t>(packet[offset]) << 8 |
@@ -73,35 +72,36 @@ static std::string response_header(std::string_view query, int rcode, unsigned a
   return out;
 }
 
-static void append_record(std::string& out, uint16_t type, std::string_view data) {
+static void append_record(std::string& out, uint16_t type, uint32_t ttl_seconds, std::string_view data) {
   append_u16(out, 0xc000 | kDnsHeaderBytes);  // The name is a pointer to the question's.
   append_u16(out, type);
   append_u16(out, 1);  // The class IN.
-  append_u16(out, kDnsTtlSeconds >> 16);
-  append_u16(out, kDnsTtlSeconds & 0xffff);
+  append_u16(out, ttl_seconds >> 16);
+  append_u16(out, ttl_seconds & 0xffff);
   append_u16(out, static_cast<unsigned>(data.size()));
   out += data;
 }
 
-std::string dns_address_response(std::string_view query, const std::vector<std::string>& addresses) {
+std::string dns_address_response(std::string_view query, const std::vector<std::string>& addresses,
+                                 uint32_t ttl_seconds) {
   std::string out = response_header(query, 0, static_cast<unsigned>(addresses.size()));
   for (const auto& address : addresses) {
     const bool ipv6 = address.find(':') != std::string::npos;
     std::array<char, 16> bytes{};
     ::inet_pton(ipv6 ? AF_INET6 : AF_INET, address.c_str(), bytes.data());
-    append_record(out, ipv6 ? kDnsAaaa : kDnsA, {bytes.data(), ipv6 ? 16u : 4u});
+    append_record(out, ipv6 ? kDnsAaaa : kDnsA, ttl_seconds, {bytes.data(), ipv6 ? 16u : 4u});
   }
   return out;
 }
 
-std::string dns_ptr_response(std::string_view query, const std::string& name) {
+std::string dns_ptr_response(std::string_view query, const std::string& name, uint32_t ttl_seconds) {
   std::string out = response_header(query, 0, 1), data;
   for (const auto& label : split(name, '.')) {
     data += static_cast<char>(std::min<size_t>(label.size(), kMaxLabelBytes));
     data += label.substr(0, kMaxLabelBytes);
   }
   data += '\0';
-  append_record(out, kDnsPtr, data);
+  append_record(out, kDnsPtr, ttl_seconds, data);
   return out;
 }
 

@@ -17,10 +17,11 @@ constexpr uint16_t kDnsA = 1, kDnsPtr = 12, kDnsAaaa = 28, kDnsOpt = 41;
 
 // Returns the single question of a query, or nullopt if the query is malformed and deserves a FORMERR.
 std::optional<DnsQuestion> parse_dns_query(std::string_view packet);
-// Builds a response with one A or AAAA record per address and Docker's TTL of 600 seconds. Without addresses,
-// it is an empty NOERROR response.
-std::string dns_address_response(std::string_view query, const std::vector<std::string>& addresses);
-std::string dns_ptr_response(std::string_view query, const std::string& name);
+// Builds a response with one A or AAAA record per address. Without addresses, it is an empty NOERROR
+// response.
+std::string dns_address_response(std::string_view query, const std::vector<std::string>& addresses,
+                                 uint32_t ttl_seconds);
+std::string dns_ptr_response(std::string_view query, const std::string& name, uint32_t ttl_seconds);
 // `rcode` is 1 for FORMERR, 2 for SERVFAIL or 3 for NXDOMAIN.
 std::string dns_error_response(std::string_view query, int rcode);
 // Returns the largest UDP response that the client accepts: the size in its EDNS record, limited to between

@@ -44,7 +44,7 @@ TEST_CASE("truncated and malformed DNS queries are rejected") {
 
 TEST_CASE("a DNS response carries the ID, the question and the addresses") {
   const std::string q = query("\3web");
-  const std::string a = dns_address_response(q, {"10.0.0.2", "10.0.0.3"});
+  const std::string a = dns_address_response(q, {"10.0.0.2", "10.0.0.3"}, 600);
   CHECK(a.substr(0, 2) == q.substr(0, 2));
   CHECK((static_cast<uint8_t>(a[2]) & 0x80) != 0);
   CHECK((a[2] & 1) == 1);
@@ -53,9 +53,9 @@ TEST_CASE("a DNS response carries the ID, the question and the addresses") {
   CHECK(a.substr(12, q.size() - 12) == q.substr(12));
   CHECK(a.size() == q.size() + 2 * 16);
   CHECK(a.substr(a.size() - 4) == std::string("\x0a\x00\x00\x03", 4));
-  CHECK(dns_address_response(q, {}).size() == q.size());
-  CHECK(rcode(dns_address_response(q, {})) == 0);
-  const std::string packet = dns_ptr_response(q, "web.1.net");
+  CHECK(dns_address_response(q, {}, 600).size() == q.size());
+  CHECK(rcode(dns_address_response(q, {}, 600)) == 0);
+  const std::string packet = dns_ptr_response(q, "web.1.net", 600);
   CHECK(
       packet.ends_with(std::string("\3web\1"
                                    "1\3net\0",
@@ -81,7 +81,7 @@ TEST_CASE("reverse lookup names are converted to addresses") {
 }
 
 TEST_CASE("IPv6 addresses are AAAA records") {
-  const std::string q = query("\3web", kDnsAaaa), a = dns_address_response(q, {"fd00::2"});
+  const std::string q = query("\3web", kDnsAaaa), a = dns_address_response(q, {"fd00::2"}, 600);
   CHECK(a.size() == q.size() + 12 + 16);
   CHECK(a.substr(q.size() + 2, 2) == std::string("\0\x1c", 2));
   CHECK(a.ends_with(std::string("\xfd\0\0\0\0\0\0\0\0\0\0\0\0\0\0\2", 16)));
@@ -103,7 +103,7 @@ TEST_CASE("the maximum UDP response size follows the client's EDNS record") {
 
 TEST_CASE("a long DNS response is truncated between two records and has the TC bit") {
   const std::string q = query("\4pool");
-  const std::string full = dns_address_response(q, std::vector<std::string>(100, "10.0.0.1"));
+  const std::string full = dns_address_response(q, std::vector<std::string>(100, "10.0.0.1"), 600);
   CHECK(truncate_dns_response(full, full.size()) == full);
   const std::string truncated = truncate_dns_response(full, 512);
   const size_t fitting = (512 - q.size()) / 16;

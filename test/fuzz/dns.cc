@@ -21,10 +21,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!query) return 0;
   MUST(query->name.size() <= 320);
   (void)address_of_reverse_name(query->name);
-  const std::string response = dns_address_response(packet, {"10.0.0.1", "10.0.0.2"});
-  MUST(dns_ptr_response(packet, query->name).starts_with(packet.substr(0, 2)));
+  const std::string response = dns_address_response(packet, {"10.0.0.1", "10.0.0.2"}, 600);
+  MUST(dns_ptr_response(packet, query->name, 600).starts_with(packet.substr(0, 2)));
   MUST(response.substr(0, 2) == packet.substr(0, 2));
   MUST(response.size() <= size + 32);
-  MUST(dns_address_response(packet, {}).size() <= size);
+  MUST(dns_address_response(packet, {}, 600).size() <= size);
   return 0;
 }

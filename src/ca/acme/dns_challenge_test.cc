@@ -35,10 +35,10 @@ class FakeDns {
     if (!records.contains(servers.at(0))) co_return fail(Code::kTimeout, "no DNS server responded");
     const DnsQuestion question = parse_dns_query(query).value_or(DnsQuestion{});
     const std::vector<std::string> values = split(records[servers[0]][{question.name, question.type}], ' ');
-    std::string response = dns_address_response(query, {});
+    std::string response = dns_address_response(query, {}, 600);
     for (const std::string& value : values) {
       if (value.empty()) continue;
-      if (question.type == kDnsA) co_return dns_address_response(query, values);
+      if (question.type == kDnsA) co_return dns_address_response(query, values, 600);
       const std::string data =
           question.type == kDnsTxt ? static_cast<char>(value.size()) + value : encode_name(value);
       // The name points to the question. The type, the class, the TTL and the size follow.
@@ -80,7 +80,7 @@ TEST_CASE("without name servers, a DNS challenge asks the resolver") {
 
 TEST_CASE("a truncated DNS response or a name that points to itself is rejected") {
   const std::string query = dns_query(7, "example.org", kDnsA);
-  std::string response = dns_address_response(query, {"192.0.2.1"});
+  std::string response = dns_address_response(query, {"192.0.2.1"}, 600);
   CHECK(parse_dns_answers(response)->at(0).value == "192.0.2.1");
   for (size_t size = 0; size < response.size(); ++size) CHECK(!parse_dns_answers(response.substr(0, size)));
   response.replace(12, 2, "\xc0\x0c");

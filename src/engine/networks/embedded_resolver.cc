@@ -9,6 +9,8 @@
 
 namespace panal {
 
+static constexpr uint32_t kDnsTtlSeconds = 600;  // As in Docker.
+
 std::string EmbeddedResolver::resolv_conf(const Container& container, ResolverMode mode) const {
   return container_resolv_conf(options_.host_resolver(), options_.defaults.resolv,
                                {container.host.dns, container.host.dns_search, container.host.dns_options},
@@ -202,7 +204,8 @@ Task<std::string> EmbeddedResolver::resolve_query(std::string container_id, std:
   if (question->klass == kInternetClass) {
     if (const auto address =
             question->type == kDnsPtr ? address_of_reverse_name(question->name) : std::nullopt)
-      if (const auto name = resolve_reverse(container_id, *address)) co_return dns_ptr_response(query, *name);
+      if (const auto name = resolve_reverse(container_id, *address))
+        co_return dns_ptr_response(query, *name, kDnsTtlSeconds);
     if (auto found = resolve(container_id, question->name)) {
       // Keep the addresses of the queried family. For any other record type, none remains, so a known name
       // gets an empty response and is not forwarded.
@@ -211,7 +214,7 @@ Task<std::string> EmbeddedResolver::resolve_query(std::string container_id, std:
       });
       auto addresses = co_await filter_refusing(container_id, std::move(*found));
       shuffle_addresses(addresses, entropy_);
-      co_return dns_address_response(query, addresses);
+      co_return dns_address_response(query, addresses, kDnsTtlSeconds);
     }
   }
   auto response = co_await kernel_.forward_dns(query, upstreams(container_id), transport);
