@@ -157,7 +157,7 @@ void BuildKitSolve::cancel() {
   cancel_.cancel();
   for (const auto& target : targets_) target.build->cancel();
   sources.cancel();
-  // Registry transfers end with the session. Without a client, the session belongs to this solve alone.
+  // Registry transfers end with the session. If the request names no session, this solve owns a placeholder.
   if (session_ && request->session().empty()) session_->closed()->cancel();
   changed.notify(deps_.loop);
 }

@@ -71,7 +71,7 @@ std::vector<LogSegment> JsonLog::segments() const {
     out.push_back(std::move(segment));
   }
   std::ranges::reverse(out);
-  if (exists(path_)) out.push_back({rotations_, path_, false, true});
+  if (exists(path_)) out.push_back({.number = rotations_, .path = path_, .active = true});
   return out;
 }
 

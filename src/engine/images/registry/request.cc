@@ -137,6 +137,7 @@ Task<Result<std::string>> RegistryRequest::fetch_token(Challenge challenge, std:
 
 // Handles the challenge of a 401 response and stores the resulting Authorization header in the session.
 // Returns whether the request should be sent again.
+// `request_text` holds the method and URL, for error messages.
 Task<Result<bool>> RegistryRequest::authorize(HttpResponse response, std::string request_text) {
   const auto repository = is_registry(response.url) ? session_.path : repository_of(response.url);
   // A URL without a repository belongs to a blob store, whose challenge is not answered.
