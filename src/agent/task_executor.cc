@@ -83,8 +83,8 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   scope_.spawn(create_egress_bridge());
 }
 
-// Scripts read the bridge's gateway address before any container uses it. If this fails, the first container
-// retries.
+// Creates the bridge as soon as the node is in a swarm, because users' scripts read its gateway address
+// before any container uses it. If this fails, the first container retries.
 Task<void> TaskExecutor::create_egress_bridge() {
   if (const auto created = co_await deps_.networks.ensure_egress_bridge(); !created)
     log::warn("failed to create the egress bridge", {{"error", created.error().message}});

@@ -1,6 +1,6 @@
 // The DNS resolver that containers reach at 127.0.0.11. It answers for the containers and services on the
 // client's own networks, and forwards all other queries. It also generates each container's resolv.conf.
-// network/dns_message.h encodes the responses and sets their TTL.
+// network/dns_message.h encodes the responses.
 #pragma once
 #include "engine/networks/hooks.h"
 #include "engine/networks/network_registry.h"

@@ -24,7 +24,8 @@ Result<> validate_transport_report(const NodeTransport& report) {
   const bool are_distinct = report.next_public_key.empty() || report.next_public_key != report.public_key;
   if (!is_key_or_empty(report.public_key) || !is_key_or_empty(report.next_public_key) || !are_distinct)
     return fail(Code::kInvalid, "invalid WireGuard public key");
-  // A repeated ID would give the node several votes in the choice of the relay.
+  // The list names the managers to which the node has no direct path. A repeated ID would give the node
+  // several votes in the choice of the relay.
   if (std::ranges::adjacent_find(report.indirect_managers, std::greater_equal()) !=
       report.indirect_managers.end())
     return fail(Code::kInvalid, "invalid transport report: the managers must be sorted and distinct");

@@ -33,7 +33,8 @@ struct CopyItem {
 
 class CopyPlan {
  public:
-  // A negative `base` stands for an empty root file system. `trees` must outlive the plan.
+  // `base` is a descriptor of the root file system. If it is negative, the plan ignores the destination and
+  // serves only to compute a digest. `trees` must outlive the plan.
   static Result<CopyPlan> make(const CopyJob& job, const std::vector<Fd>& trees, int base);
   Result<> add(const ResolvedSource& source);
   // Returns the items by relative path. Each directory precedes its content.
