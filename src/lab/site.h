@@ -40,7 +40,7 @@ Result<NatKind> parse_nat(const std::string& text);
 // Rejects invalid names, and those that commands would mistake for a node or the switch.
 Result<> check_site_name(const std::string& name);
 
-// Returns the address of a node at the site, such as "192.168.1.3" for the number 3.
+// Returns an address in the site's subnet, such as "192.168.1.3" for the number 3.
 std::string site_address(const LabSite& site, int node_number);
 std::string site_subnet(const LabSite& site);
 // Returns the address of the site's router or of the switch, in the site's subnet.

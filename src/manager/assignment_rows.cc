@@ -46,7 +46,8 @@ static std::vector<std::string> hostnames_of(const ClusterTask& t, const Node* n
   return out;
 }
 
-// Adds the node's entry in the routing mesh and its manager address for all nodes, and its role for itself.
+// Adds the node's entry in the swarm's node list and its manager address for all nodes, and its role for
+// itself.
 static void add_rows(const Node& n, RowsByKey& rows) {
   rows[{kGlobalScope, "mesh-node/" + n.meta.id}] = encode_json(MeshNodeInfo(n));
   rows[{"node/" + n.meta.id, "role"}] = encode_json(n.spec.role);

@@ -6,8 +6,9 @@
 
 namespace panal {
 
-// The fields of a node that the routing mesh needs. Every node receives one for each other node, so it is
-// kept small. Older releases decode it as a Node, so a key must not have another meaning there.
+// An entry of the swarm's node list: what other nodes need for overlay networks, the routing mesh, tunnels
+// and path probes. Every node receives one for each other node, so it is kept small. Older releases decode it
+// as a Node, so a key must not have another meaning there.
 struct MeshNodeInfo {
   // Only the nodes up to this index have a hostname, a release and a state. They improve the reports of
   // failed paths, but would make the node list of a large swarm a third larger.

@@ -33,6 +33,7 @@ static const Volume* find_engine_volume(const ApiDeps& deps, const std::string& 
                                                                                              : volume;
 }
 
+// Returns false if a local volume of the same name hides the cluster volume.
 static bool refers_to_cluster_volume(const ApiDeps& deps, const std::string& name) {
   return find_cluster_volume(deps, name) && !find_engine_volume(deps, name);
 }

@@ -56,6 +56,8 @@ Task<void> ContainerRemover::remove_anonymous_volumes(const Container& c) {
       (void)co_await deps_.volumes.remove(mount.name, /*force=*/true);
 }
 
+// Unmounts the root file system and deletes the container's directory. It is safe to continue after the first
+// step fails, because remove_tree() fails at a mount point instead of entering it.
 Task<Result<>> ContainerRemover::remove_files(std::string id) {
   const std::string dir = deps_.paths.dir(id);
   if (auto removed = co_await deps_.layers.remove_rootfs(dir + "/rootfs"); !removed)

@@ -1,7 +1,7 @@
 // Deletes containers with their files and anonymous volumes, and removes what a crash has left behind. The
-// record is deleted after the resources, so an interrupted removal can be repeated. The exception is the
-// files of an --rm container, which are deleted after the response and become orphans if the daemon dies
-// first.
+// record is deleted after the resources, so an interrupted removal can be repeated. Only anonymous volumes
+// and the files of an --rm container are deleted after the record. If the daemon dies first, the next one
+// removes them as orphans.
 #pragma once
 #include "engine/containers/bundles.h"
 #include "engine/containers/execs.h"

@@ -101,7 +101,7 @@ class ImageArchive {
 
 }  // namespace
 
-// Returns the variants that `platforms` select, in the order of the index. An empty list selects all.
+// Returns the best variant for each of `platforms`, in the order of the index. An empty list selects all.
 static std::vector<NamedImage> select_variants(const ImageCatalog& catalog, const NamedImage& named,
                                                const std::vector<ImagePlatform>& platforms) {
   std::vector<NamedImage> variants = catalog.variants_of(named);

@@ -12,7 +12,8 @@
 
 namespace panal {
 
-// Rejects a report with a malformed key, which would fail the configuration of every device.
+// Rejects a report with a malformed key, which would fail the configuration of every device. It also
+// rejects a next key that equals the current one, and a list of managers that is not sorted and distinct.
 Result<> validate_transport_report(const NodeTransport& report);
 
 class TransportSyncServer {

@@ -116,7 +116,7 @@ void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime
       !produce_same_tasks(service.spec.task, service.spec.ports, next.task, next.ports);
   const bool is_unfinished = has_unfinished_update(service);
 
-  init_autoscaling(service, next);
+  init_autoscaling(service, next);  // This may change next.replicas.
   ServiceSpec before = std::exchange(service.spec, std::move(next));
   // A change that keeps the tasks, such as scaling, does not become the rollback target of an unfinished
   // update.

@@ -17,6 +17,8 @@ void set_initial_spec(Service& service, ServiceSpec spec, WallTime now);
 
 enum class SpecChange { kUpdate, kRollback };
 // Sets a new spec. It decides whether tasks must be replaced, and what becomes of an update in progress.
+// A job has no rollout, and runs again unless it waits for its schedule. An autoscaled service keeps its
+// spec's replica count if `next` only repeats the autoscaler's count.
 void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime now);
 // Rolls back a failed update, including the registry credentials. The service then has no previous spec.
 void roll_back_service(Service& service, std::string reason, WallTime now);
