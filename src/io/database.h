@@ -19,6 +19,11 @@ class Database {
   // The row is written when this returns, so memory and store can change without a co_await between them.
   virtual Result<> put(const std::string& kind, const std::string& id, const std::string& json,
                        Durability durability = Durability::kDurable) = 0;
+  // A durable put() that a removal depends on. Like erase(), it may use the space that is reserved for
+  // removals on a full disk.
+  virtual Result<> put_for_removal(const std::string& kind, const std::string& id, const std::string& json) {
+    return put(kind, id, json);
+  }
   virtual Result<> erase(const std::string& kind, const std::string& id,
                          Durability durability = Durability::kDurable) = 0;
   // begin_sync() starts to sync all durable writes so far. It returns the value to pass to wait_synced(), so

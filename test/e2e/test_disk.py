@@ -170,6 +170,27 @@ class ImageRemovalInDoubtTest(ImageRemovalTest):
 
 
 @ONLY_PANAL
+class RemovalOnFullDiskTest(OwnHostCase):
+    images = ()
+
+    def test_anonymous_volumes_outlive_their_containers(self):
+        use_small_disk(self.host, 40)
+        # The removals must free nothing, as when another writer takes the space at once.
+        self.host.run_in("mount", "--mkdir", "-t", "tmpfs", "tmpfs", self.host.data_root + "/containers").check()
+        self.host.load("alpine")
+        for name in ("first", "second"):
+            self.docker("run", "--name", name, "-v", "/data", "alpine", "touch", f"/data/{name}").check()
+        volumes = {name: self.host.inspect(name)["Mounts"][0]["Name"] for name in ("first", "second")}
+        fill(self.host, leave_bytes=0)
+        for name in volumes:
+            self.docker("rm", name).check()
+        self.host.run_in("rm", self.host.data_root + "/filler").check()
+        self.host.restart()
+        for name, volume in volumes.items():
+            self.assertEqual(self.docker("run", "--rm", "-v", f"{volume}:/data", "alpine", "ls", "/data").check().lines, [name])
+
+
+@ONLY_PANAL
 class FullManagerDiskTest(OwnClusterCase):
     long = True
     managers, workers, formed = 3, 0, False

@@ -33,7 +33,7 @@ Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers lefto
   // Anonymous volumes that stay must lose their owner, or the next daemon would remove them as orphans.
   if (!c.remove_volumes)
     for (const auto& mount : c.mounts)
-      if (mount.type == "volume") deps_.volumes.detach_from_container(mount.name);
+      if (mount.type == "volume") CO_TRYV(deps_.volumes.detach_from_container(mount.name));
   CO_TRYV(deps_.records.erase(live));
   if (in_background) scope_.spawn(remove_files_in_background(c.id));
   deps_.execs.forget_all(*live);

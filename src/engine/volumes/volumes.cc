@@ -207,12 +207,14 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   co_return &volumes_[name];
 }
 
-void Volumes::detach_from_container(const std::string& name) {
+Result<> Volumes::detach_from_container(const std::string& name) {
   const auto it = volumes_.find(name);
-  if (it == volumes_.end() || it->second.owner_container.empty()) return;
+  if (it == volumes_.end() || it->second.owner_container.empty()) return {};
+  Volume detached = it->second;
+  detached.owner_container.clear();
+  TRYV(db_.put_for_removal("volume", name, encode_json(detached)));
   it->second.owner_container.clear();
-  const std::string json = encode_json(it->second);
-  (void)db_.put("volume", name, json);
+  return {};
 }
 
 Task<Result<std::string>> Volumes::mount_with_driver(Volume volume, std::string container_id) {

@@ -63,7 +63,7 @@ class Volumes {
   // Waits until the set of volumes would survive a power loss.
   Task<Result<>> sync() { return db_.wait_synced(db_.begin_sync()); }
   // Lets an anonymous volume outlive its container. The next daemon would otherwise remove it as an orphan.
-  void detach_from_container(const std::string& name);
+  Result<> detach_from_container(const std::string& name);
   // Returns the path of the data, which a driver may change between mounts. A local volume needs a mount only
   // if it has the option "device".
   Task<Result<std::string>> mount(std::string name, std::string container_id);

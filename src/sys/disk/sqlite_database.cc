@@ -63,10 +63,14 @@ class SqliteDatabase final : public Database {
     if (durability == Durability::kDurable) schedule_sync();
     return step(put_, kind, id, &json);
   }
+  Result<> put_for_removal(const std::string& kind, const std::string& id, const std::string& json) override {
+    auto written = put(kind, id, json, Durability::kDurable);
+    if (!written && release_reserve_if_full()) return put(kind, id, json, Durability::kDurable);
+    return written;
+  }
   Result<> erase(const std::string& kind, const std::string& id, Durability durability) override {
-    // On a full disk, the reserve file is deleted to make room for this write. A later erase recreates it.
     auto erased = step(erase_, kind, id, nullptr);
-    if (!erased && last_code_ == SQLITE_FULL && ::unlink(reserve_path_.c_str()) == 0)
+    if (!erased && release_reserve_if_full())
       erased = step(erase_, kind, id, nullptr);
     else if (erased && !exists(reserve_path_))
       create_reserve();
@@ -158,7 +162,11 @@ class SqliteDatabase final : public Database {
     sync_finished_.notify(loop_);
   }
 
-  // Allocates the file that erase() deletes to make room on a full disk. A failure is ignored.
+  // Deletes the reserve file if the last write has failed for lack of space, and returns true if that made
+  // room for a retry. A later erase() recreates the file.
+  bool release_reserve_if_full() { return last_code_ == SQLITE_FULL && ::unlink(reserve_path_.c_str()) == 0; }
+
+  // Allocates the file that a removal deletes to make room on a full disk. A failure is ignored.
   void create_reserve() {
     const Fd fd(::open(reserve_path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
     if (fd && ::posix_fallocate(fd.get(), 0, kReserveBytes) != 0) ::unlink(reserve_path_.c_str());

@@ -148,6 +148,22 @@ void power_loss_during_removal(Script& script) {
   }
 }
 
+// `docker rm` without --volumes keeps an anonymous volume, so the next daemon must not take it for an orphan.
+void removal_on_full_disk(Script& script) {
+  HostConfig host;
+  host.binds = {"/anonymous"};
+  script.run("box", std::move(host));
+  if (!script.find("box")) return;
+  const std::string volume = script.find("box")->record.mounts.at(0).name;
+
+  script.machine.faults.disk_full = true;
+  script.send(script.containers().lifecycle().remove(script.find("box"), /*force=*/true, /*volumes=*/false));
+  script.machine.faults.disk_full = false;
+  script.restart_daemon();
+  script.run_until_idle();
+  script.expect(script.daemon().volumes.find(volume).has_value(), "the volume was deleted");
+}
+
 // After a crash, a stopped container's record can list a port that a running container has taken since.
 void reassigned_port(Script& script) {
   HostConfig host;
@@ -179,6 +195,7 @@ constexpr FixedCase kFixedCases[] = {
     {"restart after a restored interface", restart_after_restored_interface},
     {"exit during the daemon's startup", exit_during_daemon_startup},
     {"power loss during a removal", power_loss_during_removal},
+    {"removal on a full disk", removal_on_full_disk},
     {"reassigned port", reassigned_port},
 };
 

@@ -9,7 +9,14 @@ Result<> SimDatabase::put(const std::string& kind, const std::string& id, const 
   return {};
 }
 
-// Like the real database, this works on a full disk.
+// As in the real database, this and erase() work on a full disk.
+Result<> SimDatabase::put_for_removal(const std::string& kind, const std::string& id,
+                                      const std::string& json) {
+  TRYV(io_.call("write " + kind, id));
+  machine_.write_row({kind, id}, json);
+  return {};
+}
+
 Result<> SimDatabase::erase(const std::string& kind, const std::string& id, Durability) {
   TRYV(io_.call("erase " + kind, id));
   machine_.write_row({kind, id}, std::nullopt);

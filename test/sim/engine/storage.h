@@ -18,6 +18,7 @@ class SimDatabase final : public Database {
   SimDatabase(Machine& machine, IoGate& io) : machine_(machine), io_(io) {}
 
   Result<> put(const std::string& kind, const std::string& id, const std::string& json, Durability) override;
+  Result<> put_for_removal(const std::string& kind, const std::string& id, const std::string& json) override;
   Result<> erase(const std::string& kind, const std::string& id, Durability) override;
   WriteSequence begin_sync() override { return machine_.row_writes(); }
   Task<Result<>> wait_synced(WriteSequence until) override;
