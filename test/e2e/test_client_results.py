@@ -5,6 +5,7 @@ test/conformance compares the rest of the command line with Docker's.
 
 import json
 import os
+import signal
 import stat
 import subprocess
 import sys
@@ -153,6 +154,24 @@ class ClientInSwarmTest(SwarmCase):
 
     def test_a_wait_succeeds_when_tasks_have_exited_successfully(self):
         self.assertIn("converged", self.create_and_wait("--restart-condition", "on-failure", command="true").check().err)
+
+    def test_an_interrupted_wait_succeeds_only_without_the_wait_flag(self):
+        host = self.cluster.host(1)
+        pending = {**IDLE, "stop_grace_period": "1h", "deploy": {"placement": {"constraints": ["node.hostname==absent"]}}}
+        write_project(host, {"first": pending, "second": pending})
+        deploy = "stack deploy --wait -c compose.yaml shop"
+        for command, number, code in ((deploy, signal.SIGINT, -signal.SIGINT), (deploy, signal.SIGTERM, -signal.SIGTERM),
+                                      ("service scale --wait shop_first=2 shop_second=2", signal.SIGTERM, -signal.SIGTERM),
+                                      ("service scale shop_first=3", signal.SIGINT, 0)):
+            with self.subTest(command=command, signal=number):
+                process = subprocess.Popen([os.path.join(lab.BIN, "panal"), *command.split()], env=host.environment(), cwd=host.scratch,
+                                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                self.addCleanup(process.kill)
+                stream = Stream(process, command)
+                stream.read_until("overall progress")
+                process.send_signal(number)
+                stream.read_until("Operation continuing in background")
+                self.assertEqual(stream.finish().code, code)
 
     def test_a_scheduled_job_has_converged(self):
         self.create_and_wait("--wait", "--mode", "replicated-job", "--label", "panal.schedule=0 3 1 1 *", command="true").check()

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <map>
 
@@ -162,7 +163,8 @@ class ServiceWaiter {
       TRY(const ExitCode exit_code, poll_service());
       if (exit_code) return *exit_code;
       pollfd interrupt{signals_.fd(), POLLIN, 0};
-      if (::poll(&interrupt, 1, kPollIntervalMs) > 0 && was_interrupted()) return 0;
+      if (::poll(&interrupt, 1, kPollIntervalMs) <= 0) continue;
+      if (const int signal_number = signals_.next()) return handle_interrupt(signal_number);
     }
   }
 
@@ -201,11 +203,15 @@ class ServiceWaiter {
     return final_polls_ >= kFinalPolls ? outcome : std::nullopt;
   }
 
-  // Consumes a pending SIGINT or SIGTERM, and then prints a notice that the operation continues.
-  bool was_interrupted() {
-    if (signals_.next() == 0) return false;
+  // Prints a notice that the operation continues, and returns the exit code. With --wait, 0 would mean that
+  // the service has converged, so the signal terminates the process instead.
+  int handle_interrupt(int signal_number) const {
     print_error("Operation continuing in background.\nUse `panal service ps " + id_ + "` to check progress.");
-    return true;
+    if (!options_.strict) return 0;
+    (void)std::fflush(stdout);
+    (void)std::signal(signal_number, SIG_DFL);
+    (void)std::raise(signal_number);
+    return 128 + signal_number;  // PID 1 of a container survives the signal.
   }
 
   // A terminal shows a row per task. Without one, the headline carries the error of a task.

@@ -9,7 +9,8 @@ namespace panal::cli {
 
 struct ServiceWaitOptions {
   bool quiet = false;
-  // Set by --wait. The wait gives up on stalled tasks, and returns 2 after an automatic rollback.
+  // Set by --wait. The wait gives up on stalled tasks, and returns 2 after an automatic rollback. An
+  // interrupt terminates the process.
   bool strict = false;
   bool expects_rollback = false;  // The user requested a rollback, so its completion is a success.
   // Lets --rebalance also wait for the tasks to move. It returns a progress line, or an empty string once the
