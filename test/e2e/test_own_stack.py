@@ -173,6 +173,15 @@ class Stacks(SwarmCase):
         self.up("--remove-orphans", "web", other="next").check()
         self.assertEqual(set(self.services()), {"db", "web"})
 
+    def test_a_service_of_an_inactive_profile_is_not_an_orphan(self):
+        template = "services: {%s: {image: alpine, scale: 0}, tool: {image: alpine, profiles: [tools], scale: 0}}"
+        self.text = template % "old"
+        self.panal("--profile", "tools", "up", "--swarm", "-d").check()
+        self.text = template % "new"
+        for _ in range(2):
+            self.panal("up", "--swarm", "-d", "--remove-orphans").check()
+            self.assertEqual(set(self.services()), {"new", "tool"})
+
     def test_flags_about_images_on_a_swarm(self) -> None:
         self.up("web").check()
         known = "alpine@sha256:" + "0" * 64

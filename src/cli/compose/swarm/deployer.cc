@@ -93,12 +93,16 @@ class StackDeployer {
     return out;
   }
 
-  // Removes the stack's services that the file no longer defines, or whose profile is not enabled. This comes
-  // first, so that a renamed service can take over the ports of the old one.
+  // Removes the stack's services that the file no longer defines. This comes first, so that a renamed
+  // service can take over the ports of the old one.
   Result<> prune() const {
     TRY(ServicesByName obsolete, list_services());
     for (const YamlEntry& service : project_.section("services").entries)
       obsolete.erase(scoped_name(project_.name, service.key));
+    if (!options_.prune_disabled) {
+      for (const YamlEntry& service : project_.disabled_services.entries)
+        obsolete.erase(scoped_name(project_.name, service.key));
+    }
     for (const auto& [name, service] : obsolete) {
       TRYV(ignore_not_found(ctx_.client.services().remove(service.id)));
       options_.report("Removing service " + name);

@@ -15,6 +15,7 @@ struct DeployOptions {
   std::vector<std::string> services = {};               // in deployment order; empty selects all
   std::map<std::string, RecreatePolicy> recreate = {};  // by service; the default is kIfChanged
   bool prune = false;                                   // removes services that are no longer in the file
+  bool prune_disabled = true;                           // `prune` also removes services of inactive profiles
   bool wait = false;                                    // waits until all services have converged
   bool wait_for_dependencies = true;
   int wait_timeout_seconds = 0;  // for each service; 0 is unlimited
