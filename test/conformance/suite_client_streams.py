@@ -2,8 +2,10 @@
 
 import http.server
 import os
+import pathlib
 import signal
 import stat
+import tempfile
 import threading
 
 from clients import ClientSuite, exit_status
@@ -99,6 +101,17 @@ class Streams(ClientSuite):
                 self.compare(check, f"special/{command[0]}", lambda side: {**failure(self.run(side, [*command, "-o", path])), "type": stat.S_IFMT(os.lstat(path).st_mode)})
         os.unlink(device)
         os.unlink(pipe)
+
+    def case_copied_symlinks(self, check):
+        self.host.docker("run", "--name", "links", "alpine", "sh", "-ec", "mkdir /dir; touch /dir/file; ln -s dir /to-dir; ln -s /dir/file /to-file; ln -s to-file /to-link").check()
+        for flags in ([], ["-L"]):
+            for source in ("/to-file", "/to-link", "/to-dir", "/to-dir/", "/to-dir/."):
+                for destination in ("", "/new"):
+                    def observe(side):
+                        with tempfile.TemporaryDirectory(dir=self.host.scratch) as directory:
+                            done = self.run(side, ["cp", *flags, f"links:{source}", directory + destination])
+                            return [done.returncode, sorted([str(path.relative_to(directory)), path.is_symlink()] for path in pathlib.Path(directory).rglob("*"))]
+                    self.compare(check, "cp/" + " ".join([*flags, source, destination]).replace("/", "_"), observe)
 
     def case_signals(self, check):
         trap = "trap 'echo caught; exit 9' INT TERM; " + CHATTY

@@ -65,6 +65,8 @@ bool follow_symlink(CopyPath& copy_path, const client::PathStat& stat) {
 
 // Copies to the local path `to`. If `to` is "-", it writes the tar archive to stdout instead.
 Result<int> copy_from_container(Session& session, CopyPath from, const std::string& to) {
+  // The copy is named after the requested path, even if that is a symlink to a file with another name.
+  const std::string source_name = selects_contents(from.path) ? "" : base_name(from.path);
   if (session.args.get_bool("follow-link")) {
     TRY(const client::PathStat link_stat, stat_container_path(session, from));
     follow_symlink(from, link_stat);
@@ -88,8 +90,7 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
     return fail(Code::kInvalid, "cannot copy directory");
   const std::string dir = into_dir ? to : parent_dir(to);
   // `name` is what the copy is called in `dir`. If it is empty, the contents go directly into `dir`.
-  std::string name = into_dir ? base_name(from.path) : base_name(std::filesystem::absolute(to).string());
-  if (into_dir && (selects_contents(from.path) || name.empty())) name = "";
+  const std::string name = into_dir ? source_name : base_name(std::filesystem::absolute(to).string());
   if (!into_dir && !std::filesystem::is_directory(dir))
     return fail(sys_error(ENOENT, "invalid output path: directory", "\"" + dir + "\" does not exist"));
   // The archive's top-level entry has the source's name, which extract_tar() replaces with `name`.
