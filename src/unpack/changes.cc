@@ -67,7 +67,7 @@ class Differ {
   Result<> compare_directory(int upper, const std::string& path, const LowerEntry& lower_entry, bool opaque,
                              int depth);
   Result<> compare_entry(int upper, const std::string& name, const std::string& path,
-                         const LowerEntry& lower_entry, int depth);
+                         const LowerEntry& lower_entry, bool parent_opaque, int depth);
   bool has_different_capability(int fd, const LowerEntry& lower_entry, const std::string& path) const;
   Result<> emit_change(ChangeKind kind, const std::string& path);
   Result<> flush();
@@ -145,7 +145,7 @@ bool Differ::has_different_capability(int fd, const LowerEntry& lower_entry, con
 // Reports the entry `name` of the upper directory `upper` if it was added, modified or deleted, and descends
 // into it if it is a directory. `lower_entry` is what the lower layers have at the same `path`.
 Result<> Differ::compare_entry(int upper, const std::string& name, const std::string& path,
-                               const LowerEntry& lower_entry, int depth) {
+                               const LowerEntry& lower_entry, bool parent_opaque, int depth) {
   struct stat info;
   if (::fstatat(upper, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) return {};  // removed concurrently
   if (is_whiteout(info)) return lower_entry.exists ? emit_change(ChangeKind::kDeleted, path) : Result<>{};
@@ -166,7 +166,8 @@ Result<> Differ::compare_entry(int upper, const std::string& name, const std::st
   if (!S_ISDIR(info.st_mode)) return {};
   // An unchanged directory is reported as modified only if emit_change() is called for something inside it.
   if (!reported) pending_parents_.push_back(path);
-  TRYV(compare_directory(fd.get(), path, lower_entry, is_opaque(fd.get()), depth + 1));
+  // Overlayfs marks only the top of a replaced tree as opaque, but hides the lower entries at every depth.
+  TRYV(compare_directory(fd.get(), path, lower_entry, parent_opaque || is_opaque(fd.get()), depth + 1));
   if (!pending_parents_.empty() && pending_parents_.back() == path) pending_parents_.pop_back();
   return {};
 }
@@ -186,7 +187,7 @@ Result<> Differ::compare_directory(int upper, const std::string& path, const Low
   for (const auto& [name, is_upper] : all) {
     const std::string child_path = path == "/" ? "/" + name : path + "/" + name;
     const LowerEntry child = find_lower_entry(lower_entry.layer_indexes, child_path);
-    TRYV(is_upper       ? compare_entry(upper, name, child_path, child, depth)
+    TRYV(is_upper       ? compare_entry(upper, name, child_path, child, opaque, depth)
          : child.exists ? emit_change(ChangeKind::kDeleted, child_path)
                         : Result<>{});
   }

@@ -204,6 +204,11 @@ class Engine(EngineSuite):
         side.api("GET", "/images/committed:1/json")
         side.docker("run --rm committed:1 find /d /tmp /new", sorted)
 
+    def scenario_diff_of_replaced_directory(self, side):
+        side.docker("build -q -t tree -", input=b"FROM alpine\nRUN mkdir -p /a/b/c && touch /a/old /a/b/old /a/b/c/old\n")
+        side.docker("run --name app tree sh -c 'rm -r /a; mkdir -p /a/b/c; touch /a/b/new'")
+        side.docker("diff app", sorted)
+
     def scenario_images(self, side):
         side.api("GET", "/images/alpine/json")
         side.api("GET", "/images/alpine/history")
