@@ -34,6 +34,17 @@ class GuardTest(SwarmCase):
                 until(ask, "the overlay is whole again")
                 self.cluster.get_when_up(4, 8080)
 
+    def test_a_service_change_does_not_hide_a_flushed_dns_redirect(self):
+        self.docker("network", "create", "-d", "overlay", "backend").check()
+        self.create("client", "--network", "backend", "--constraint", "node.hostname==node4", image="alpine", command=FOREVER)
+        self.cluster.wait_tasks("client", 1)
+        namespace = self.cluster.containers("client")[0][1][:24]
+        # The second round starts just after a repair, so that the new service precedes the next periodic check.
+        for service in ("first", "second"):
+            self.inside(4, namespace, "nft", "flush", "ruleset").check()
+            self.create(service, "--network", "backend")
+            until(lambda: "Saludos" in self.cluster.exec("client", "timeout", "1", "wget", "-qO-", f"http://{service}:3000/").out, "the name resolves")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -69,17 +69,22 @@ Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) 
   std::set<std::string> removed;
   if (known) removed = endpoints_of(**programmed);
   for (const auto& address : endpoints_of(table)) removed.erase(address);
-  auto work = [=]() -> Result<uint32_t> {
+  auto work = [=]() -> Result<GenerationChange> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
+    TRY(const uint32_t before, nft::generation());
     // The table is created if this is the first update, or if the update fails, because a process in the
     // container may have deleted the table.
     if (!known || !program_vips(table, TableState::kUsed)) TRYV(recreate_vips(table));
     (void)nft::purge_conntrack(removed);  // purge_conntrack_later() repeats this below.
-    return nft::generation();
+    TRY(const uint32_t after, nft::generation());
+    return GenerationChange{before, after};
   };
-  CO_TRY(const uint32_t generation, co_await blocking(loop_, work));
+  CO_TRY(const GenerationChange generations, co_await blocking(loop_, work));
   // forget() may have been called meanwhile.
-  if (vips_.contains(ns_path)) rules_[ns_path].generation = generation;
+  if (vips_.contains(ns_path)) {
+    rules_.try_emplace(ns_path, NamespaceRules{.dns = {}, .generation = generations.before});
+    record_own_change(ns_path, generations);
+  }
   *programmed = std::move(table);
   if (!removed.empty()) scope_.spawn(purge_conntrack_later(loop_, ns_path, removed));
   co_return Result<>{};
@@ -120,10 +125,16 @@ Task<Result<>> ContainerRules::change(std::string ns_path, Task<Result<>> work) 
   CO_TRY(const uint32_t before, co_await blocking(loop_, generation));
   CO_TRYV(co_await std::move(work));
   CO_TRY(const uint32_t after, co_await blocking(loop_, generation));
-  // If another program had changed the ruleset before, the old generation stays, so that repair() still runs.
-  if (const auto rules = rules_.find(ns_path); rules != rules_.end() && rules->second.generation == before)
-    rules->second.generation = after;
+  record_own_change(ns_path, {before, after});
   co_return Result<>{};
+}
+
+// Advances the namespace's known generation past a change by this daemon. If another program had changed the
+// ruleset before, the old generation stays, so that repair() still runs.
+void ContainerRules::record_own_change(const std::string& ns_path, GenerationChange generations) {
+  const auto rules = rules_.find(ns_path);
+  if (rules != rules_.end() && rules->second.generation == generations.before)
+    rules->second.generation = generations.after;
 }
 
 Task<std::set<std::string>> ContainerRules::refusing_addresses(std::string ns_path) {

@@ -46,7 +46,12 @@ class ContainerRules {
     DnsRedirect dns;
     uint32_t generation = 0;  // The ruleset's generation when the rules were last correct.
   };
+  struct GenerationChange {
+    uint32_t before = 0;
+    uint32_t after = 0;
+  };
   Task<Result<>> set_vips_in(std::string ns_path, VipTable table);
+  void record_own_change(const std::string& ns_path, GenerationChange generations);
 
   AsioLoop& loop_;
   Scope& scope_;
