@@ -41,6 +41,14 @@ static Result<uint32_t> find_free_project_id(const Fd& dir, const std::string& p
   return fail(Code::kInternal, "cannot set a quota for " + path + ": no project ID is free");
 }
 
+static Result<uint32_t> parent_project_id(const Fd& dir, const std::string& path) {
+  const Fd parent(::openat(dir.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  fsxattr attributes{};
+  if (!parent || ::ioctl(parent.get(), FS_IOC_FSGETXATTR, &attributes) != 0)
+    return fail(sys_error(errno, "read the quota project ID of the parent of", path));
+  return attributes.fsx_projid;
+}
+
 Result<> set_directory_quota(const std::string& path, int64_t size_bytes) {
   const Fd dir(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!dir) return fail(sys_error(errno, "open", path));
@@ -49,9 +57,10 @@ Result<> set_directory_quota(const std::string& path, int64_t size_bytes) {
   fsxattr attributes{};
   if (::ioctl(dir.get(), FS_IOC_FSGETXATTR, &attributes) != 0)
     return fail(sys_error(errno, "read the quota project ID of", path));
-  // A size of 0 means no limit, which needs no project ID.
-  if (attributes.fsx_projid == 0) {
-    if (size_bytes == 0) return {};
+  // An administrator may have put the whole data root into a project, whose limit must not change.
+  TRY(const uint32_t inherited_id, parent_project_id(dir, path));
+  if (attributes.fsx_projid == 0 || attributes.fsx_projid == inherited_id) {
+    if (size_bytes == 0) return {};  // The directory has no limit of its own to remove.
     TRY(attributes.fsx_projid, find_free_project_id(dir, path));
   }
   fs_disk_quota limit{};
