@@ -16,6 +16,7 @@ void fields(A& a, ManagerLocation& location) {
   a("NodeID", location.node_id);
   a("RaftID", location.raft_id);
   a("Addr", location.address);
+  a.opt("RaftMembers", location.raft_members);
 }
 
 template <class A>

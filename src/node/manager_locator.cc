@@ -24,10 +24,7 @@ LanDiscovery::Deps ManagerLocator::lan_deps(Scope& background, uint16_t port) {
           .identity = deps_.identity,
           .background = background,
           .port = port,
-          .make_response = [this]() -> std::optional<std::string> {
-            const auto location = own_location();
-            return location ? std::optional(encode(std::vector{*location})) : std::nullopt;
-          },
+          .make_response = std::bind_front(&ManagerLocator::make_lan_response, this),
           .on_response = std::bind_front(&ManagerLocator::on_lan_response, this)};
 }
 
@@ -206,12 +203,23 @@ Task<void> ManagerLocator::ask_manager(std::string address) {
 void ManagerLocator::on_lan_response(const LanDiscovery::Response& response) {
   const auto locations = decode_manager_locations(response.payload);
   // A response counts only if it comes from a manager and reports the location of that manager alone.
-  if (response.role == "manager" && locations && locations->size() == 1 &&
-      locations->front().node_id == response.node_id)
-    record_location(locations->front());
+  if (response.role != "manager" || !locations || locations->size() != 1 ||
+      locations->front().node_id != response.node_id)
+    return;
+  record_location(locations->front());
+  add_if_unknown_raft_peer(locations->front());
 }
 
 // ---- Serving other nodes
+
+// Returns nullopt unless a manager is running on this node.
+std::optional<std::string> ManagerLocator::make_lan_response() const {
+  auto location = own_location();
+  if (!location) return std::nullopt;
+  for (const raft::Server& server : deps_.host.manager()->replica().configuration())
+    location->raft_members.push_back(server.id);
+  return encode(std::vector{*location});
+}
 
 // Records the location that a manager has announced, and responds with those that other managers have
 // announced recently. Managers that have all moved find each other through a node that has not.
@@ -277,6 +285,23 @@ void ManagerLocator::record_location(const ManagerLocation& location) {
   // been given that address.
   const auto old = parse_host_port(previous, 0);
   if (old && old->host != membership.address) deps_.transport.disconnect(old->host);
+  deps_.on_manager_moved();
+}
+
+// Adds a manager to the membership's list if this node has no leader and is in that manager's Raft group. All
+// other managers may have been replaced while this one was off, and the new ones cannot call it if it has
+// moved or its certificate has expired.
+void ManagerLocator::add_if_unknown_raft_peer(const ManagerLocation& location) {
+  const ManagerPtr& manager = deps_.host.manager();
+  if (!running_ || deps_.is_connected() || !manager || manager->replica().leader_id() != 0) return;
+  Membership& membership = deps_.identity.membership();
+  const bool is_known = std::ranges::any_of(
+      membership.managers, [&](const auto& entry) { return entry.first == location.node_id; });
+  if (is_known || std::ranges::count(location.raft_members, membership.raft_id) == 0) return;
+
+  membership.managers.emplace_back(location.node_id, location.address);
+  log::info("found a new manager", {{"node", location.node_id}, {"address", location.address}});
+  (void)deps_.identity.save();  // After a restart, the node finds the manager again.
   deps_.on_manager_moved();
 }
 

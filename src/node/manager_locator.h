@@ -3,8 +3,8 @@
 // ManagerAnnouncer at any time. It records what it learns in the membership's list of managers and in the
 // Raft address book.
 //
-// It only updates the addresses of known managers, so that a restored copy of the swarm on the same LAN
-// cannot take over its nodes.
+// It only accepts known managers, and those that have this node in their Raft group. A restored copy of the
+// swarm on the same LAN is neither, so it cannot take over the nodes.
 //
 // A session is the agent's connection to a manager. A node is locked while autolock waits for the unlock key.
 #pragma once
@@ -62,9 +62,11 @@ class ManagerLocator {
   Task<void> ask_managers();
   Task<void> ask_manager(std::string address);
   void on_lan_response(const LanDiscovery::Response& response);
+  std::optional<std::string> make_lan_response() const;
   Task<Result<std::string>> on_announce(Peer peer, std::string request);
   Task<Result<std::string>> on_location_request();
   void record_location(const ManagerLocation& location);
+  void add_if_unknown_raft_peer(const ManagerLocation& location);
 
   Deps deps_;
   LanDiscovery lan_;

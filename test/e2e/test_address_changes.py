@@ -208,6 +208,27 @@ class ThreeManagersLongTest(_AddressCase):
         until(self.has_current_addresses, "the swarm has recovered", RECOVERY_SECONDS)
 
 
+class ReplacedManagersTest(_AddressCase):
+    long = True
+    managers, workers = 3, 2
+    images = ()
+
+    def test_a_manager_moves_while_all_its_peers_are_replaced(self):
+        self.form()
+        self.cluster.host(1).stop()
+        for new, old in ((4, 2), (5, 3)):
+            until(lambda: self.docker("node", "promote", f"node{new}", node=3).code == 0, "the promotion is accepted")
+            until(lambda: self.docker("node", "demote", f"node{old}", node=new).code == 0, "the demotion is accepted")
+            until(lambda: "not a swarm manager" in self.docker("node", "ls", node=old).err, f"node{old} is a worker")
+        for number in self.cluster.numbers:
+            self.cluster.move(number)
+        # The new managers must have ended their own search, or they would find the old one.
+        expected = [self.cluster.endpoint(4), self.cluster.endpoint(5)]
+        until(lambda: self.docker("node", "inspect", "-f", "{{.ManagerStatus.Addr}}", "node4", "node5", node=4).lines == expected, "the new managers have met")
+        self.cluster.host(1).start()
+        until(self.has_current_addresses, "the manager has caught up")
+
+
 class OnlyManagerLongTest(_AddressCase):
     long = True
     managers, workers = 1, 1
