@@ -8,6 +8,7 @@
 namespace panal {
 
 static constexpr int kMaxNodeUpdateRetries = 10;
+static constexpr Duration kQuorumPollInterval = 20ms;
 
 Task<Result<>> RaftMembership::update_member(std::string node_id, raft::Server server, bool remove) {
   const auto has_same_id = [&](const auto& entry) {
@@ -15,9 +16,11 @@ Task<Result<>> RaftMembership::update_member(std::string node_id, raft::Server s
   };
   if (std::ranges::any_of(raft_.store().nodes, has_same_id))
     co_return fail(Code::kForbidden, "this Raft ID belongs to another node");
-  if (remove && !can_remove_member(raft_.member_health(), server.id))
-    co_return fail(Code::kUnavailable,
-                   "raft: member cannot be removed, because removing it may result in loss of quorum");
+  std::optional<AsyncMutex::Guard> removal_lock;
+  if (remove) {
+    removal_lock.emplace(co_await removal_mutex_.lock(loop_));
+    CO_TRYV(co_await confirm_quorum_without(server.id));
+  }
 
   // A leader never removes itself; it transfers leadership first. With two voters, the remaining one would
   // become leader without a new term, and one term could have two leaders.
@@ -57,6 +60,32 @@ Task<Result<>> RaftMembership::update_node(std::string node_id, raft::Server ser
     if (!appended && (appended.error().code != Code::kInvalid || attempt == kMaxNodeUpdateRetries))
       co_return appended;
   }
+}
+
+// Waits until a majority of the voters other than `id` has sent a new message. A manager still counts as
+// responsive for a few seconds after its failure, and a removal that relied on it would leave the swarm
+// without a leader. The wait ends with an error once too few count as responsive.
+Task<Result<>> RaftMembership::confirm_quorum_without(raft::Id id) {
+  const MonoTime start_time = loop_.now();
+  while (raft_.is_leader()) {
+    std::vector<MemberHealth> members = raft_.member_health();
+    if (!can_remove_member(members, id))
+      co_return fail(Code::kUnavailable,
+                     "raft: member cannot be removed, because removing it may result in loss of quorum");
+    for (MemberHealth& member : members)
+      member.is_responsive &= member.id == raft_.id() || raft_.peers().last_seen(member.id) > start_time;
+    if (can_remove_member(members, id)) co_return Result<>{};
+    co_await loop_.sleep(kQuorumPollInterval);
+  }
+  co_return redirect_to_leader(raft_.leader_address());
+}
+
+// Removes a member without a manager node, unless its node is promoted again during the quorum check.
+Task<Result<>> RaftMembership::remove_obsolete_member(raft::Server server) {
+  const auto lock = co_await removal_mutex_.lock(loop_);
+  CO_TRYV(co_await confirm_quorum_without(server.id));
+  if (has_manager_node(server.id)) co_return Result<>{};
+  co_return co_await raft_.change_member(std::move(server), /*remove=*/true);
 }
 
 // Transfers leadership to the available voter with the longest log, if there is one.
@@ -162,8 +191,10 @@ std::optional<RaftMembership::MemberChange> RaftMembership::next_change() const 
 Task<void> RaftMembership::reconcile() {
   if (std::exchange(reconciling_, true)) co_return;
   if (const auto change = next_change()) {
+    const auto changed = co_await (change->remove ? remove_obsolete_member(change->server)
+                                                  : raft_.change_member(change->server, /*remove=*/false));
     // The next call retries a failed change.
-    if (const auto changed = co_await raft_.change_member(change->server, change->remove); !changed)
+    if (!changed)
       log::debug("failed to change a Raft member",
                  {{"raft_id", change->server.id}, {"error", changed.error().message}});
   } else if (!has_manager_node(raft_.id())) {

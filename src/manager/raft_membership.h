@@ -4,6 +4,7 @@
 //
 // A standby receives the log but does not vote.
 #pragma once
+#include "io/async_mutex.h"
 #include "manager/raft_node.h"
 
 namespace panal {
@@ -27,6 +28,8 @@ class RaftMembership {
   };
 
   Task<Result<>> update_node(std::string node_id, raft::Server server, bool remove);
+  Task<Result<>> confirm_quorum_without(raft::Id id);
+  Task<Result<>> remove_obsolete_member(raft::Server server);
   Task<void> step_down();
   bool has_manager_node(raft::Id id) const;
   const std::string* current_address(raft::Id id) const;
@@ -35,6 +38,9 @@ class RaftMembership {
 
   Loop& loop_;
   RaftNode& raft_;
+  // Held from the quorum check of a removal until its commit, so that two removals never count on each
+  // other's vote.
+  AsyncMutex removal_mutex_;
   bool reconciling_ = false;
 };
 

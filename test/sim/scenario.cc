@@ -17,6 +17,7 @@ constexpr Duration kConvergeTimeout = 120s;
 constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // Every periodic policy has run once.
 constexpr Duration kQuiesceTimeout = 400s;     // Rebalancing avoids a node for 5 minutes after a failure.
 constexpr Duration kLeaderHangDuration = 70s;  // The longest time that agents need to detect it.
+constexpr Duration kDemotionTrialDuration = 10s;
 constexpr double kMoveTrialShare = 0.5;
 constexpr double kWireGuardShare = 0.3;
 const SimWorld* g_world = nullptr;
@@ -82,6 +83,8 @@ struct Scenario {
   std::string quiesce();
   // Hangs the leader's daemon while its machine stays up. The next leader must not mark any other node down.
   std::string hang_leader();
+  // Powers off one follower and at once demotes all the others. The swarm must keep its quorum.
+  std::string demote_after_failure();
 
   SimWorld& world;
   const FaultPlan plan;
@@ -170,6 +173,21 @@ std::string Scenario::hang_leader() {
   return reason.empty() ? "" : "the last leader hung, and node " + reason + " was marked down";
 }
 
+std::string Scenario::demote_after_failure() {
+  SimNode* leader = world.leader();
+  std::vector<SimNode*> followers;
+  for (const auto& n : world.nodes)
+    if (n->manager() && n.get() != leader) followers.push_back(n.get());
+  if (!leader || followers.size() < 2) return "";
+  world.note("---- trial: one follower fails, and the others are demoted");
+  world.crash(followers.back()->index, SimWorld::Crash::kMachine);
+  followers.pop_back();
+  workload.demote(*leader, followers);
+  world.run_for(kDemotionTrialDuration);
+  const bool has_leader = world.run_until([this] { return world.leader() != nullptr; }, kConvergeTimeout);
+  return has_leader ? "" : "a demotion after a failure has cost the quorum";
+}
+
 Outcome run(uint64_t seed, bool verbose) {
   const ClusterShape shape = draw_shape(Random(seed));
   SimWorld world(seed, shape, verbose);
@@ -204,6 +222,8 @@ Outcome run(uint64_t seed, bool verbose) {
         reason = scenario.moves.run_trial(store);
       else if (shape.heartbeat_scale_nodes == 1)
         reason = scenario.hang_leader();
+      else
+        reason = scenario.demote_after_failure();
     }
     out.converge_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
   }

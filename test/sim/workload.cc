@@ -170,6 +170,16 @@ std::optional<Command> Workload::change_members(SimNode& manager_node) {
   return if_valid(control::update_node(context, node.meta.id, node.meta.version, spec));
 }
 
+void Workload::demote(SimNode& leader, const std::vector<SimNode*>& managers) {
+  Command command;
+  for (const SimNode* manager : managers) {
+    Node node = *leader.manager()->store().node(manager->node_id());
+    node.spec.role = NodeRole::kWorker;
+    command.put(Kind::kNode, node, node.meta.version);
+  }
+  submit(leader, std::move(command), "request");
+}
+
 // Like `docker swarm ca --rotate`, to a generated root or to the external CA.
 std::optional<Command> Workload::rotate_ca(SimNode& manager_node) {
   const control::Context context = control_context(manager_node);

@@ -36,6 +36,8 @@ class Workload {
   bool repair();
   // Removes the services whose tasks keep exiting, except scheduled jobs. Returns true when none is left.
   bool remove_unstable_services();
+  // Demotes the managers in one write, as if concurrent requests had each passed the API's quorum check.
+  void demote(SimNode& leader, const std::vector<SimNode*>& managers);
   int submitted = 0, acknowledged = 0, rejected = 0;
 
  private:
