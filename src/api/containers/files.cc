@@ -80,6 +80,7 @@ static Task<Result<>> changes(Api& api, Call& call) {
   co_return co_await call.http.end_chunked();
 }
 
+// Adds the routes of `cp`, `export` and `diff`. kSwarmTasks lets them reach tasks on other nodes too.
 void add_file_routes(Api& api) {
   api.route(
       "HEAD", "/containers/{}/archive", [&api](Call& c) { return stat(api, c); }, RouteScope::kSwarmTasks);

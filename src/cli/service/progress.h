@@ -18,8 +18,9 @@ struct ServiceWaitOptions {
   std::function<Result<std::string>(const client::ServiceInfo& service)> extra_condition = nullptr;
 };
 
-// Returns 0 if the service converged or the user interrupted the wait, and 1 after an automatic rollback (2
-// if `strict`). A paused update is an error, and so are tasks that have failed and will not be restarted.
+// Returns 0 if the service converged or the user interrupted the wait, and 1 after an automatic rollback.
+// `strict` changes the last two cases. A paused update is an error, and so are tasks that have failed and
+// will not be restarted.
 Result<int> wait_for_service(const client::Client& client, const std::string& id,
                              const ServiceWaitOptions& options);
 

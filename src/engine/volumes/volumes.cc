@@ -212,6 +212,7 @@ Result<> Volumes::detach_from_container(const std::string& name) {
   if (it == volumes_.end() || it->second.owner_container.empty()) return {};
   Volume detached = it->second;
   detached.owner_container.clear();
+  // This write may use the reserved space, so that `docker rm` works on a full disk.
   TRYV(db_.put_for_removal("volume", name, encode_json(detached)));
   it->second.owner_container.clear();
   return {};
