@@ -18,7 +18,7 @@ Task<Result<>> RaftMembership::update_member(std::string node_id, raft::Server s
     co_return fail(Code::kForbidden, "this Raft ID belongs to another node");
   std::optional<AsyncMutex::Guard> removal_lock;
   if (remove) {
-    removal_lock.emplace(co_await removal_mutex_.lock(loop_));
+    removal_lock.emplace(co_await voters_mutex_.lock(loop_));
     CO_TRYV(co_await confirm_quorum_without(server.id));
   }
 
@@ -82,7 +82,6 @@ Task<Result<>> RaftMembership::confirm_quorum_without(raft::Id id) {
 
 // Removes a member without a manager node, unless its node is promoted again during the quorum check.
 Task<Result<>> RaftMembership::remove_obsolete_member(raft::Server server) {
-  const auto lock = co_await removal_mutex_.lock(loop_);
   CO_TRYV(co_await confirm_quorum_without(server.id));
   if (has_manager_node(server.id)) co_return Result<>{};
   co_return co_await raft_.change_member(std::move(server), /*remove=*/true);
@@ -190,6 +189,7 @@ std::optional<RaftMembership::MemberChange> RaftMembership::next_change() const 
 
 Task<void> RaftMembership::reconcile() {
   if (std::exchange(reconciling_, true)) co_return;
+  const auto lock = co_await voters_mutex_.lock(loop_);
   if (const auto change = next_change()) {
     const auto changed = co_await (change->remove ? remove_obsolete_member(change->server)
                                                   : raft_.change_member(change->server, /*remove=*/false));

@@ -38,9 +38,8 @@ class RaftMembership {
 
   Loop& loop_;
   RaftNode& raft_;
-  // Held from the quorum check of a removal until its commit, so that two removals never count on each
-  // other's vote.
-  AsyncMutex removal_mutex_;
+  // Serializes removals and promotions, so that the voters do not change after a quorum check.
+  AsyncMutex voters_mutex_;
   bool reconciling_ = false;
 };
 

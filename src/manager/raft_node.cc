@@ -120,7 +120,9 @@ Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
   for (raft::Message& message : messages) {
     // Ignore a message for another member, such as an earlier one that had this address.
     if (message.to != deps_.id) continue;
-    peers_.record_contact(message.from);
+    // A member that asks the leader for a vote does not receive its messages, for example behind a firewall.
+    if (message.type != raft::MessageType::kVote || !replica_.is_leader())
+      peers_.record_contact(message.from);
     if (!message.sender_address.empty()) learn_address(message.from, message.sender_address);
     // In a received message, `address` is where the response goes.
     message.address = preferred_address(message.from);
@@ -233,7 +235,8 @@ const raft::Server* RaftNode::find_member(raft::Id id) const {
 
 bool RaftNode::is_promotable(const raft::Server& server) const {
   const auto match = replica_.match_index(server.id);
-  return server.role == raft::Role::kStandby && match && *match + kMaxPromotionLag >= replica_.last_index();
+  return server.role == raft::Role::kStandby && peers_.is_responsive(server.id) && match &&
+         *match + kMaxPromotionLag >= replica_.last_index();
 }
 
 std::vector<MemberHealth> RaftNode::member_health() const {
