@@ -14,6 +14,7 @@ so they end with it.
 
 import dataclasses
 import itertools
+import re
 import socket
 import struct
 import subprocess
@@ -37,6 +38,7 @@ class Site:
     mtu: int = 0  # If set, the router silently drops larger packets and all fragments, in both directions.
     udp: bool = True  # If false, the router drops all UDP except DNS.
     forwards: tuple = ()  # (protocol, port, private address) for each forwarded port
+    fixed_ports: tuple = ()  # (private address, port) for each host whose WireGuard packets always get that public source port
 
 
 def router_rules(site):
@@ -44,6 +46,7 @@ def router_rules(site):
     size_limit = f"ip length > {site.mtu} drop; ip frag-off & 0x3fff != 0 drop;" if site.mtu else ""
     udp_filter = "" if site.udp else "udp dport 53 accept; udp sport 53 accept; ip protocol udp drop;"
     forwards = "".join(f"iifname wan {protocol} dport {port} dnat to {address};" for protocol, port, address in site.forwards)
+    fixed_ports = "".join(f"oifname wan ip saddr {address} udp sport 7946 masquerade to :{port};" for address, port in site.fixed_ports)
     # The first chain runs before the kernel reassembles fragments. The input chain drops unsolicited packets before conntrack
     # records them; otherwise they would occupy the port that a host at the site is about to use.
     return f"""flush ruleset
@@ -52,7 +55,7 @@ def router_rules(site):
             chain forwards {{ type nat hook prerouting priority -100; {forwards} }}
             chain input {{ type filter hook input priority 0; iifname wan ct state new drop; }}
             chain forward {{ type filter hook forward priority 0; {udp_filter} iifname wan ct state new ct status & dnat == 0 drop; }}
-            chain nat {{ type nat hook postrouting priority 100; oifname wan masquerade {"fully-random" if site.random_ports else ""}; }}
+            chain nat {{ type nat hook postrouting priority 100; {fixed_ports} oifname wan masquerade {"fully-random" if site.random_ports else ""}; }}
         }}
         """
 
@@ -125,6 +128,13 @@ class SiteCluster(Cluster):
         address = f"{PUBLIC_PREFIX}.{next(self._router_leases)}"
         self.switch.ip("addr flush dev wan", f"addr add {address}/24 dev wan", f"route replace default via {GATEWAY}", netns=name)
         self._router_addresses[name] = address
+
+    def public_tunnel_port(self, number, peer):
+        """Returns the public source port that the host's router has chosen for its WireGuard packets to the peer, or None."""
+        flows = self.switch.run_in("conntrack", "-L", "-p", "udp", netns=self.places[number]).check().out
+        request = f"src={self.address(number)} dst={self.public_address(peer)} sport=7946 dport=7946 "
+        found = re.search(rf"{re.escape(request)}.* dst={re.escape(self.public_address(number))} sport=7946 dport=(\d+)", flows)
+        return int(found[1]) if found else None
 
     # --- hosts
     def _plug_in(self, number):

@@ -20,6 +20,8 @@ PANAL = os.path.join(lab.BIN, "panal")
 MANAGER_NAME = "vps.example.org"  # resolves to the public address of node1
 # All sites use the same private range.
 SITES = {"home": Site(), "cafe": Site(), "hotel": Site(random_ports=True), "dsl": Site(mtu=1340), "office": Site(udp=False)}
+# With this setting, node3 does not compete with node2 for port 7946 of the home's router. See SharedNatTest.
+SEPARATE_HOME_PORTS = (("192.168.1.3", 17946),)
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Docker has no WireGuard transport")
@@ -113,6 +115,7 @@ class PathsTest(LaptopCase):
     def test_a_direct_path_crosses_two_nats(self):
         load = self.load()
         self.cluster.move(4, "cafe")
+        self.cluster.configure("home", fixed_ports=SEPARATE_HOME_PORTS)
         for site in ("cafe", "home"):  # No NAT mapping remains, and no earlier report has these addresses.
             self.cluster.change_public_address(site)
         for number in (2, 3):
@@ -130,6 +133,39 @@ class PathsTest(LaptopCase):
         self.wait_pair(2, 4, Kind="relay", Relay="node1")
         self.assertSurvived(load)
         self.assertEqual([self.path(2, 4)["Kind"], self.path(4, 2)["Kind"], self.path(4, 1)["Kind"]], ["relay", "relay", "direct"])
+
+
+class SharedNatTest(LaptopCase):
+    """For each destination, a Linux router gives port 7946 to the first node that sends there, and a random port to the next."""
+
+    long = True
+
+    def renew_mappings_in_opposite_order(self):
+        """Makes node2 the first at home to send to the manager, and node3 the first to send to the laptop."""
+        self.addCleanup(self.cluster.unblock)
+        self.cluster.block(2, 4)
+        self.cluster.block(3, 1)
+        self.cluster.change_public_address("home")
+        until(lambda: self.cluster.public_tunnel_port(2, 1) and self.cluster.public_tunnel_port(3, 4), "both nodes have a mapping")
+        self.cluster.unblock()
+        until(lambda: self.cluster.public_tunnel_port(2, 4), "node2 has sent to the laptop")
+        self.wait_path(4, 3, Kind="direct", Address=self.cluster.public_address("home"))
+
+    def test_a_node_whose_public_port_is_taken_uses_the_relay(self):
+        load = self.load()
+        self.cluster.configure("home", fixed_ports=())
+        self.renew_mappings_in_opposite_order()
+        # The port at which the manager sees node2 leads from the laptop to node3.
+        self.assertEqual([self.cluster.public_tunnel_port(2, 1), self.cluster.public_tunnel_port(3, 4)], [7946, 7946])
+        self.wait_pair(2, 4, Kind="relay", Relay="node1")
+        self.assertSurvived(load)
+
+    def test_nodes_with_separate_public_ports_both_get_direct_paths(self):
+        load = self.load()
+        self.cluster.configure("home", fixed_ports=SEPARATE_HOME_PORTS)
+        self.renew_mappings_in_opposite_order()
+        self.wait_path(4, 2, Kind="direct", Address=self.cluster.public_address("home"))
+        self.assertSurvived(load)
 
 
 class RelayToDirectTest(InternetCase):
