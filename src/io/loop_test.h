@@ -26,18 +26,18 @@ class ManualLoop final : public ImmediateLoop {
  public:
   std::deque<std::pair<std::function<void()>, std::function<void()>>> work;
   bool timers = false;
-  void offload(std::function<void()> w, std::function<void()> duration, Lane) override {
-    work.emplace_back(std::move(w), std::move(duration));
+  void offload(std::function<void()> job, std::function<void()> done, Lane) override {
+    work.emplace_back(std::move(job), std::move(done));
   }
   TimerId call_at(MonoTime, std::function<void()> fn) override {
     if (timers) work.emplace_back([] {}, std::move(fn));
     return 0;
   }
   void run_one() {
-    auto [w, duration] = std::move(work.front());
+    auto [job, done] = std::move(work.front());
     work.pop_front();
-    w();
-    duration();
+    job();
+    done();
   }
   void run() {
     while (!work.empty()) run_one();

@@ -31,6 +31,7 @@ class TarWriter {
   // Writes exactly `size` bytes, because the header is already written. A file that grew is truncated, and
   // one that shrank is padded with zeros.
   Result<> write_file_content(int fd, int64_t size, const std::string& path);
+  // Writes the end-of-archive marker and flushes the output. The file descriptor stays open.
   Result<> close();
 
  private:

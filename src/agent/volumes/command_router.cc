@@ -55,7 +55,8 @@ static Task<Result<std::string>> read_chunk(VolumeCall& call, bool& has_ended) {
   co_return chunk;
 }
 
-// Sends the chunks of an archive, followed by the empty message that marks its end.
+// Sends the chunks of an archive, and returns once the empty message that marks its end has been queued. It
+// fails only if `input` fails. The caller must read the server's response to learn the outcome.
 static Task<Result<>> upload(VolumeCall& call, Source input) {
   for (bool has_ended = false; !has_ended;) {
     CO_TRY(std::string chunk, co_await input());

@@ -12,6 +12,7 @@ namespace panal::cli {
 
 class JsonProgressPrinter {
  public:
+  // With `quiet`, the printer writes nothing. It still calls on_aux, and result() still returns any error.
   explicit JsonProgressPrinter(FILE* out, bool quiet = false);
   // Prints each complete line. It always returns true to keep the stream going; result() has any error.
   bool feed(std::string_view data);

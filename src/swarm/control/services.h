@@ -28,6 +28,8 @@ Result<Command> update_service(const Context& context, const std::string& name, 
 
 // Starts a one-time rebalance, which moves tasks to less loaded nodes; see swarm/policy/rebalance.h.
 Result<Command> rebalance_service(const Context& context, const std::string& name);
+
+// Removes only the service. The planner then stops and deletes its tasks.
 Result<Command> remove_service(const Context& context, const std::string& name);
 
 }  // namespace panal::control

@@ -164,6 +164,7 @@ Result<> CopyLayerWriter::write_archive_entry(LocalArchiveReader& reader, archiv
 
 // Reads the plan's archive with this index again, and writes those of its entries that the plan contains.
 Result<> CopyLayerWriter::write_archive(size_t archive) {
+  // Paths that share an entry are hard links to the same file.
   std::map<int64_t, std::vector<const std::string*>> paths_by_entry;
   for (const auto& [path, item] : plan_.items())
     if (item.origin == From::kArchive && item.source == archive) paths_by_entry[item.entry].push_back(&path);
