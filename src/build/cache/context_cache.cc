@@ -85,30 +85,40 @@ std::string ContextCache::identity(const Copy& copy) {
   return "context " + std::to_string(it->second);
 }
 
+// Returns the names of the least recently used copies in `dir` that exceed the limit.
+static std::vector<std::string> excess_context_names(const std::string& dir) {
+  // The negated mtime of each list sorts the newest first.
+  std::vector<std::pair<int64_t, std::string>> by_age;
+  for (const auto& name : list_dir(dir)) {
+    struct stat info{};
+    if (!name.ends_with(".list") || ::stat((dir + "/" + name).c_str(), &info) != 0) continue;
+    by_age.emplace_back(-info.st_mtim.tv_sec, name.substr(0, name.size() - 5));
+  }
+  std::ranges::sort(by_age);
+  std::vector<std::string> names;
+  for (size_t i = kMaxCachedContexts; i < by_age.size(); ++i) names.push_back(by_age[i].second);
+  return names;
+}
+
 Task<void> ContextCache::release(Copy copy, std::optional<EncodedFileList> entries) {
-  // The set is copied, because `work` runs on another thread.
-  const auto used = in_use_;
+  std::vector<std::string> excess;
   const auto work = [&]() -> Result<> {
     if (!copy.reusable || !entries) return remove_tree(copy.path);
     const std::string file = copy.path + ".list";
     TRYV(write_file(file + ".new", context_list_header(boot_id_) + entries->encoded()));
     if (::rename((file + ".new").c_str(), file.c_str()) != 0) return fail(sys_error(errno, "rename", file));
-    // The copies beyond the limit are evicted. The negated mtime of each list sorts the newest first.
-    std::vector<std::pair<int64_t, std::string>> by_age;
-    for (const auto& name : list_dir(dir_)) {
-      struct stat info{};
-      if (!name.ends_with(".list") || ::stat((dir_ + "/" + name).c_str(), &info) != 0) continue;
-      by_age.emplace_back(-info.st_mtim.tv_sec, name.substr(0, name.size() - 5));
-    }
-    std::ranges::sort(by_age);
-    for (size_t i = kMaxCachedContexts; i < by_age.size(); ++i) {
-      if (used.contains(by_age[i].second)) continue;
-      TRYV(remove_cached_context(dir_ + "/" + by_age[i].second));
-    }
+    excess = excess_context_names(dir_);
     return {};
   };
   if (auto result = co_await blocking(loop_, work, Lane::kLong); !result)
     log::warn("failed to save the build context for reuse", {{"error", result.error().message}});
+
+  for (const std::string& name : excess) {
+    // Another build may have acquired the copy since the scan. remove() keeps later builds away from it.
+    if (in_use_.contains(name)) continue;
+    if (auto removed = co_await remove(name); !removed)
+      log::warn("failed to evict a build context", {{"error", removed.error().message}});
+  }
   in_use_.erase(copy.name);
 }
 
