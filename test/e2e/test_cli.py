@@ -74,7 +74,8 @@ class SideBySideTest(EngineCase):
             words = shlex.split(line)
             return [shown(run(program, *words, environment=self.host.environment())) for program in (lab.REFERENCE_CLI, self.panal_program)]
         execs = [line for line in lines if line.startswith("exec ")]  # Run apart, because `top` and `stats` would see their processes.
-        for batch in ([line for line in lines if line not in execs], execs):
+        updates = [line for line in lines if line.startswith("service update ")]  # Run first, so that both clients inspect the same spec.
+        for batch in (updates, [line for line in lines if line not in updates + execs], execs):
             with concurrent.futures.ThreadPoolExecutor(4) as pool:
                 for line, (theirs, ours) in zip(batch, pool.map(both, batch)):
                     with self.subTest(line):
