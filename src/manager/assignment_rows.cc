@@ -193,6 +193,7 @@ static void add_rows(const ClusterVolume& v, RowsByKey& rows) {
   ClusterVolume trimmed = v;
   trimmed.meta = Meta{.id = v.meta.id, .created = v.meta.created};
   trimmed.failures.clear();
+  trimmed.stale_replicas.clear();
   trimmed.wait_reason.clear();
   trimmed.replica_warning.clear();
   if (trimmed.operation) {

@@ -38,6 +38,8 @@ struct VolumeOptions {
   std::vector<RetentionRule> keep = {};  // named snapshots
   std::string backup_directory = {};     // an absolute path on the primary; empty: no scheduled backups
   std::vector<RetentionRule> backup_keep = {};
+  uint64_t size_bytes = 0;  // the limit of the data, without snapshots; 0: none
+  Duration max_lag = {};    // of a replica that an automatic failover may promote; 0: ten intervals
   bool operator==(const VolumeOptions&) const = default;
 };
 
@@ -119,6 +121,14 @@ struct SnapshotHooks {
   bool operator==(const SnapshotHooks&) const = default;
 };
 
+// Marks a volume that a user has removed, but can still undelete. It has another name meanwhile, and its
+// nodes keep their roles, so that even those which do not know this mark keep their copies.
+struct VolumeRemoval {
+  std::string name;  // before the removal
+  WallTime time = {};
+  bool operator==(const VolumeRemoval&) const = default;
+};
+
 struct ClusterVolume {
   PANAL_RECORD(ClusterVolume);
   Meta meta;  // Nodes key their data by the ID, because a name can be used again.
@@ -136,7 +146,10 @@ struct ClusterVolume {
   // Nodes that must delete their copy, after they have saved any diverged data. A node stays here until it
   // reports neither a copy nor diverged data. Without this order, a node never deletes a copy.
   std::vector<std::string> retired;
-  // The user has removed the volume, and its name is free. All nodes are retired and save nothing.
+  // The replicas whose lag exceeded `max_lag` when the primary last ran. Assignments omit them.
+  std::vector<std::string> stale_replicas;
+  std::optional<VolumeRemoval> removal;
+  // The removal is final, and the name is free. All nodes are retired and save nothing.
   bool is_removed = false;
 
   std::optional<VolumeOperation> operation;

@@ -33,6 +33,10 @@ void fields(A& a, VolumeOptions& o) {
   a.opt("Keep", o.keep);
   a.opt("BackupDirectory", o.backup_directory);
   a.opt("BackupKeep", o.backup_keep);
+  a.opt("SizeBytes", o.size_bytes);
+  int64_t max_lag = o.max_lag.count();
+  a.opt("MaxLag", max_lag);
+  if constexpr (A::kReading) o.max_lag = Duration(max_lag);
 }
 template <class A>
 void fields(A& a, EpochStart& e) {
@@ -82,6 +86,11 @@ void fields(A& a, SnapshotHooks& h) {
   a.opt("Post", h.post);
 }
 template <class A>
+void fields(A& a, VolumeRemoval& r) {
+  a("Name", r.name);
+  time_field(a, "Time", r.time);
+}
+template <class A>
 void fields(A& a, ClusterVolume& v) {
   a("Meta", v.meta);
   a("Name", v.name);
@@ -95,6 +104,8 @@ void fields(A& a, ClusterVolume& v) {
   a.opt("History", v.history);
   a.opt("Replicas", v.replicas);
   a.opt("Retired", v.retired);
+  a.opt("StaleReplicas", v.stale_replicas);
+  a.opt("Removal", v.removal);
   a.opt("Removed", v.is_removed);
   a.opt("Operation", v.operation);
   a.opt("OperationCount", v.operation_count);

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace panal {
 
@@ -15,6 +16,8 @@ struct LocalVolumeUse {
   std::string previous_hostname = {};
   // Set only after the node was removed from the swarm (ClusterSettings::lost_volumes).
   std::string hostname = {};
+  // The IDs of the nodes that still have the service's earlier data, until it is removed or dismissed.
+  std::vector<std::string> left_on = {};
   bool operator==(const LocalVolumeUse&) const = default;
 };
 
@@ -25,6 +28,7 @@ void fields(A& a, LocalVolumeUse& use) {
   a("Index", use.index);
   a.opt("PreviousHostname", use.previous_hostname);
   a.opt("Hostname", use.hostname);
+  a.opt("LeftOn", use.left_on);
 }
 
 }  // namespace panal

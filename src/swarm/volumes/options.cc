@@ -14,6 +14,9 @@ static constexpr size_t kMaxNameBytes = 200;  // leaves room for the suffix of a
 static constexpr size_t kMaxOptionBytes = 4096;
 static constexpr int64_t kMaxReplicas = 8;
 static constexpr int64_t kMaxRetained = 1000;
+// A volume holds 1,000 named snapshots. The rest is for those that users and restores take.
+static constexpr uint32_t kMaxScheduledSnapshots = 900;
+static constexpr int64_t kMinSizeBytes = 1 << 20;
 
 static std::unexpected<Error> invalid(const std::string& reason) { return fail(Code::kInvalid, reason); }
 
@@ -69,8 +72,8 @@ static Result<> parse_backup(const std::string& value, VolumeOptions& options) {
   return {};
 }
 
-// Parses one option into `options`. check_option_name() has already rejected unknown keys. An empty `keep` or
-// `backup` turns the schedule off, so that a stack file can take it from a variable.
+// Parses one option into `options`. check_option_name() has already rejected unknown keys. An empty `keep`,
+// `backup`, `size` or `max-lag` counts as absent, so that a stack file can take it from a variable.
 static Result<> parse_option(const std::string& key, const std::string& value, VolumeOptions& options) {
   if (key == "replicas") {
     const auto replicas = parse_int(value);
@@ -81,6 +84,13 @@ static Result<> parse_option(const std::string& key, const std::string& value, V
     TRY(options.interval, parse_bounded_duration(value, 1s, 7 * 24h, "from 1s to 7d"));
   } else if (key == "max-pause") {
     TRY(options.max_pause, parse_bounded_duration(value, 1ms, 1min, "from 1ms to 1m"));
+  } else if (key == "max-lag" && !value.empty()) {
+    TRY(options.max_lag, parse_bounded_duration(value, 1s, 365 * 24h, "from 1s to 365d"));
+  } else if (key == "size" && !value.empty()) {
+    const auto size = parse_bytes(value);
+    if (!size || (*size != 0 && *size < kMinSizeBytes))
+      return invalid("expected a size of at least 1m, such as 10g, or 0 for no limit");
+    options.size_bytes = static_cast<uint64_t>(*size);
   } else if (key == "failover") {
     if (!from_name(lower(value), options.failover)) return invalid("expected manual or auto");
   } else if (key == "keep" && !value.empty()) {
@@ -92,8 +102,8 @@ static Result<> parse_option(const std::string& key, const std::string& value, V
 }
 
 static Result<> check_option_name(const std::string& key) {
-  static const std::vector<std::string> kKnown = {"replicas",  "interval", "failover",
-                                                  "max-pause", "keep",     "backup"};
+  static const std::vector<std::string> kKnown = {"replicas", "interval", "failover", "max-pause",
+                                                  "keep",     "backup",   "size",     "max-lag"};
   if (std::ranges::find(kKnown, key) != kKnown.end()) return {};
   // These are the local driver's mount options.
   if (key == "type" || key == "device" || key == "o")
@@ -115,7 +125,19 @@ Result<VolumeOptions> parse_volume_options(const std::map<std::string, std::stri
   }
   if (parsed.failover == FailoverMode::kAuto && parsed.replicas == 0)
     return invalid("failover=auto needs at least one replica, but replicas is 0");
+  if (parsed.max_lag != Duration{} && parsed.max_lag < 2 * parsed.interval)
+    return invalid("max-lag must be at least two intervals, which is " +
+                   format_go_duration(2 * parsed.interval));
   return parsed;
+}
+
+Result<> check_retention(const VolumeOptions& options) {
+  uint32_t total = 0;
+  for (const RetentionRule& rule : options.keep) total += rule.count;
+  if (total <= kMaxScheduledSnapshots) return {};
+  return invalid(fmt::format(
+      "invalid option keep: its counts add up to {}, but a schedule can keep at most {} snapshots", total,
+      kMaxScheduledSnapshots));
 }
 
 Result<> set_volume_options(ClusterVolume& volume, const std::map<std::string, std::string>& options) {

@@ -8,6 +8,9 @@ namespace panal {
 
 Result<> check_volume_name(const std::string& name);
 Result<VolumeOptions> parse_volume_options(const std::map<std::string, std::string>& options);
+// Fails if the scheduled snapshots would leave no room for others. It applies only to a new schedule, because
+// stored volumes and services may exceed the limit.
+Result<> check_retention(const VolumeOptions& options);
 
 // Returns a volume that has neither an ID nor a primary.
 Result<ClusterVolume> make_volume(const std::string& name, const Labels& labels,

@@ -26,6 +26,21 @@ TEST_CASE("volume options: every option is parsed") {
   CHECK(options.backup_keep == std::vector<RetentionRule>{{"weekly", 168h, 4}});
 }
 
+TEST_CASE("volume options: the size and the lag have limits") {
+  const VolumeOptions options = parse_volume_options({{"size", "1.5g"}, {"max-lag", "1d"}}).value();
+  CHECK(options.size_bytes == 1536U << 20U);
+  CHECK(options.max_lag == 24h);
+  CHECK(parse_volume_options({{"size", "0"}, {"max-lag", ""}}).value() == VolumeOptions{});
+  for (const char* size : {"-1g", "10", "big", "1e30g"}) CHECK(!parse_volume_options({{"size", size}}));
+  CHECK(parse_volume_options({{"max-lag", "9m"}}).error().message.contains("two intervals, which is 10m"));
+}
+
+TEST_CASE("volume options: a new schedule must leave room for other snapshots") {
+  CHECK(check_retention(parse_volume_options({{"keep", "hourly:535,daily:365"}}).value()).has_value());
+  const auto stored = parse_volume_options({{"keep", "hourly:1000,daily:365"}});
+  CHECK(check_retention(stored.value()).error().message.contains("add up to 1365"));
+}
+
 TEST_CASE("volume options: an invalid value is rejected by the option's name") {
   const std::vector<std::pair<std::string, std::string>> invalid = {
       {"replicas", ""},     {"replicas", "-1"},     {"replicas", "9"},         {"replicas", "1.5"},
