@@ -31,7 +31,7 @@ std::string VolumeAccess::write_block_reason(const VolumeCopy& copy) const {
   if (!copy.error.empty()) return copy.error;
   if (!copy.is_primary()) return "the node is preparing the data";
   if (copy.is_sealed()) return "it is being moved to another node";
-  if (!copy.busy_reason.empty()) return copy.busy_reason;
+  if (!copy.primary.busy_reason.empty()) return copy.primary.busy_reason;
   if (!leases_.permits_writes(copy)) return "the leader has not renewed this node's lease";
   return "";
 }
@@ -139,7 +139,7 @@ Task<Result<CopyPtr>> VolumeAccess::ensure(std::string name, Labels labels, Labe
   // The leader assigns the volume to this node, whose reconciler then creates the data.
   const auto has_arrived = [&] {
     const CopyPtr copy = context_.copies.find_by_name(name);
-    return copy && (copy->volume.has_data || copy->operation.state == OperationState::kFailed);
+    return copy && (copy->volume.has_data || copy->creation.state == OperationState::kFailed);
   };
   (void)co_await wait_until(has_arrived, kClaimTimeout);
   co_return co_await find_primary(name);
@@ -180,8 +180,7 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
       [&] { return copy->is_ready_for_role || !copy->error.empty() || copy->volume.is_removed; },
       kDataTimeout);
   if (copy->is_primary()) co_return copy;
-  co_return fail(Code::kConflict,
-                 copy->volume.is_removed ? copy->operation.error : write_block_reason(*copy));
+  co_return fail(Code::kConflict, copy->volume.is_removed ? copy->creation.error : write_block_reason(*copy));
 }
 
 Task<Result<>> VolumeAccess::remove(std::string name) {

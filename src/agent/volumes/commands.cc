@@ -30,10 +30,10 @@ static std::string unused_snapshot_name(const VolumeCopy& copy, const std::strin
 // check for containers.
 static Result<> check_not_busy(const VolumeCopy& copy) {
   if (!copy.is_primary()) return not_primary_error(copy);
-  if (!copy.is_sealed() && copy.busy_reason.empty()) return {};
+  if (!copy.is_sealed() && copy.primary.busy_reason.empty()) return {};
   return fail(Code::kConflict,
-              "volume " + copy.volume.name +
-                  " is busy: " + (copy.is_sealed() ? "it is being moved to another node" : copy.busy_reason));
+              "volume " + copy.volume.name + " is busy: " +
+                  (copy.is_sealed() ? "it is being moved to another node" : copy.primary.busy_reason));
 }
 
 Task<Result<CommandOutput>> VolumeCommands::run(CopyPtr copy, VolumeCommand command, Source input,
@@ -86,7 +86,7 @@ Task<Result<NamedSnapshot>> VolumeCommands::snapshot(CopyPtr copy, std::string n
   lock.release();
   context_.host.emit_event(copy->volume.name, "snapshot", {{"snapshot", kept.name}});
 
-  const auto links = copy->links;
+  const auto links = copy->primary.links;
   // A replica that fails does not fail the command. The volume's status shows its error.
   for (const auto& [node_id, link] : links)
     (void)co_await sender_.wait_for_attempt(copy, link, link->requested, kReplicaWait);
@@ -101,10 +101,10 @@ Task<Result<>> VolumeCommands::back_up(CopyPtr copy, std::string name, Sink outp
     CO_TRYV(check_not_busy(*copy));
     if (!context_.host.users(id).empty())
       co_return fail(wrap("stop the containers that use the volume first", supported.error()));
-    copy->busy_reason = "a backup is reading it";
+    copy->primary.busy_reason = "a backup is reading it";
     const auto written =
         co_await context_.streams.backup(id, context_.pool.live_tree(id), output, copy->term);
-    copy->busy_reason.clear();
+    copy->primary.busy_reason.clear();
     context_.copies.notify(*copy);
     CO_TRYV(written);
     co_return Result<>{};
@@ -112,8 +112,8 @@ Task<Result<>> VolumeCommands::back_up(CopyPtr copy, std::string name, Sink outp
 
   if (name.empty()) CO_TRYV(co_await snapshots_.take(copy));
   CO_TRY(const std::string tree,
-         name.empty() ? find_tree(*copy, copy->version.snapshot) : find_named_tree(*copy, name));
-  const TreePin pin(copy, tree);
+         name.empty() ? copy->snapshots.find(copy->version().snapshot) : find_named_tree(*copy, name));
+  const SnapshotSet::Pin pin(copy->snapshots, tree);
   CO_TRYV(co_await context_.streams.backup(id, context_.pool.snapshot_tree(id, tree), output, copy->term));
   co_return Result<>{};
 }
@@ -169,7 +169,7 @@ Task<Result<>> VolumeCommands::fill_staged(CopyPtr copy, VolumeCommand command, 
   }
   if (command.kind == CommandKind::kRestoreSnapshot) {
     CO_TRY(const std::string tree, find_named_tree(*copy, command.name));
-    const TreePin pin(copy, tree);
+    const SnapshotSet::Pin pin(copy->snapshots, tree);
     co_return co_await streams.copy_tree(id, context_.pool.snapshot_tree(id, tree), dir, kStaged, term);
   }
   // The remaining kind is kRestoreLocal.
@@ -189,7 +189,7 @@ Task<Result<std::string>> VolumeCommands::replace_data(CopyPtr copy, Term term) 
   if (term->is_cancelled()) co_return not_primary_error(*copy);
   CO_TRYV(check_not_busy(*copy));
   // The reason refuses new mounts, so the users that save_current_data() stops cannot return too early.
-  copy->busy_reason = "it is being restored";
+  copy->primary.busy_reason = "it is being restored";
   copy->interrupted.clear();
   for (const VolumeUser& user : context_.host.users(copy->id())) copy->interrupted.insert(user.container_id);
 
@@ -200,7 +200,7 @@ Task<Result<std::string>> VolumeCommands::replace_data(CopyPtr copy, Term term) 
     else if (snapshots_.check_supported())  // Replicas need a new snapshot, or a failover would undo this.
       snapshots_.set_outcome(*copy, "snapshot", co_await snapshots_.take_locked(copy));
   }
-  copy->busy_reason.clear();
+  copy->primary.busy_reason.clear();
   context_.copies.notify(*copy);
   if (saved_as) {
     log::info("restored a volume", {{"volume", copy->volume.name}, {"previous_data", *saved_as}});

@@ -113,7 +113,6 @@ Task<Result<>> VolumeCopies::erase(CopyPtr copy) {
 void VolumeCopies::end_term(VolumeCopy& copy) {
   copy.is_ready_for_role = false;
   copy.error.clear();
-  copy.replica_progress_from_primary.clear();
   std::exchange(copy.term, std::make_shared<CancelToken>())->cancel();
   notify(copy);
 }

@@ -34,6 +34,12 @@ const VolumeOperation* VolumeCopy::move() const {
                                                                                   : nullptr;
 }
 
+const DataVersion& VolumeCopy::version() const {
+  static const DataVersion kNoData;
+  if (!has_directory) return kNoData;
+  return received && record.primary_epoch == 0 ? *received : record.version;
+}
+
 bool VolumeCopy::is_sealed() const {
   return record.sealed_by_move != 0 || (move() && move()->phase == VolumeOperationPhase::kExecuting);
 }

@@ -7,13 +7,13 @@ namespace panal {
 // Adds what only the primary knows, such as the state of each replica. The progress of a move is that of the
 // transfer to its target.
 static void add_primary_fields(const VolumeCopy& copy, VolumeReport& report) {
-  report.operation = copy.operation;
-  report.last_pause = copy.last_pause;
+  report.operation = copy.volume.has_data ? copy.primary.move : copy.creation;
+  report.last_pause = copy.primary.last_pause;
   report.interval = effective_interval(copy);
   report.last_backup = copy.record.last_backup;
   report.last_verified = copy.record.last_verified;
-  for (const auto& [work, warning] : copy.warnings) report.warnings.push_back(warning);
-  for (const auto& [node_id, link] : copy.links) {
+  for (const auto& [work, warning] : copy.primary.warnings) report.warnings.push_back(warning);
+  for (const auto& [node_id, link] : copy.primary.links) {
     report.replicas.push_back(link->progress);
     if (!copy.move() || copy.move()->target != node_id) continue;
     report.operation.copied_bytes = link->copied_bytes;
@@ -46,12 +46,12 @@ VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host) {
   report.has_copy = copy.has_directory || may_have_data(copy);
   // The snapshot IDs of a formerly standalone copy mean nothing to the swarm.
   const bool is_foreign = copy.record.was_standalone && copy.ownership == Ownership::kAssigned;
-  if (copy.version.is_promotable && !is_foreign) {
-    report.snapshot = copy.version.snapshot;
-    report.snapshot_time = copy.version.time;
+  if (copy.version().is_promotable && !is_foreign) {
+    report.snapshot = copy.version().snapshot;
+    report.snapshot_time = copy.version().time;
   }
-  report.size_bytes = copy.version.size_bytes;
-  report.is_out_of_space = copy.is_out_of_space;
+  report.size_bytes = copy.size_bytes();
+  report.is_out_of_space = copy.replica.is_out_of_space;
   report.error = copy.error;
   // These are the local volumes that keep the writes which a failover left behind. Only those that still
   // exist are reported.
@@ -59,7 +59,7 @@ VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host) {
     if (!copy.volume.is_removed && host.has_other_volume(name)) report.diverged.push_back(name);
   for (const KeptSnapshot& kept : copy.record.named) report.named_snapshots.push_back({kept.name, kept.time});
   if (copy.role() == VolumeRole::kPrimary) add_primary_fields(copy, report);
-  if (copy.role() == VolumeRole::kReplica) report.replicas = copy.replica_progress_from_primary;
+  if (copy.role() == VolumeRole::kReplica) report.replicas = copy.replica.progress_from_primary;
   return report;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/path.h"
-#include "base/text.h"
 
 namespace panal {
 
@@ -46,46 +45,20 @@ bool has_diverged(const ClusterVolume& volume, const DataVersion& version) {
          !descends_from(volume, version.snapshot);
 }
 
-std::string tree_name(const SnapshotId& id) {
-  return std::to_string(id.epoch) + "-" + std::to_string(id.number);
-}
-
-std::string tree_name(const KeptSnapshot& snapshot) { return tree_name(snapshot.id) + "." + snapshot.name; }
-
-std::optional<SnapshotId> parse_tree_name(const std::string& name) {
-  const auto parts = split(name, '-');
-  if (parts.size() != 2) return std::nullopt;
-  const auto epoch = parse_int(parts[0]);
-  const auto number = parse_int(parts[1]);
-  if (!epoch || !number) return std::nullopt;
-  return SnapshotId{static_cast<uint64_t>(*epoch), static_cast<uint64_t>(*number)};
-}
-
-std::string find_tree(const VolumeCopy& copy, const SnapshotId& id) {
-  if (copy.trees.contains(tree_name(id))) return tree_name(id);
-  for (const KeptSnapshot& snapshot : copy.record.named)
-    if (snapshot.id == id && copy.trees.contains(tree_name(snapshot))) return tree_name(snapshot);
-  return "";
-}
-
-std::vector<std::string> unused_trees(const VolumeCopy& copy) {
-  std::set<std::string> used(copy.pinned_trees.begin(), copy.pinned_trees.end());
-  for (const KeptSnapshot& snapshot : copy.record.named) used.insert(tree_name(snapshot));
+std::set<std::string> needed_trees(const VolumeCopy& copy) {
+  std::set<std::string> needed;
+  for (const KeptSnapshot& snapshot : copy.record.named) needed.insert(tree_name(snapshot));
   // A nonzero `primary_epoch` marks the data of a primary, which keeps its latest snapshot.
-  if (copy.record.primary_epoch != 0) used.insert(tree_name(copy.record.version.snapshot));
-  for (const auto& [node_id, link] : copy.links) {
+  if (copy.record.primary_epoch != 0) needed.insert(tree_name(copy.record.version.snapshot));
+  for (const auto& [node_id, link] : copy.primary.links) {
     // A replica has the snapshot that it last acknowledged, or the one being sent if that acknowledgement was
     // lost.
-    used.insert(tree_name(link->progress.snapshot));
-    used.insert(tree_name(link->sending));
-    // Until a replica has responded, its base may be any unnamed snapshot from before the restart.
+    needed.insert(tree_name(link->progress.snapshot));
+    needed.insert(tree_name(link->sending));
     if (link->has_responded) continue;
-    for (const std::string& tree : copy.inherited_trees)
-      if (parse_tree_name(tree)) used.insert(tree);
+    for (const SnapshotId& id : copy.primary.inherited) needed.insert(tree_name(id));
   }
-  std::vector<std::string> unused;
-  std::ranges::set_difference(copy.trees, used, std::back_inserter(unused));
-  return unused;
+  return needed;
 }
 
 bool is_valid_snapshot_name(const std::string& name) {
@@ -100,7 +73,7 @@ SnapshotId next_snapshot_id(const VolumeCopy& copy) {
 
 Duration effective_interval(const VolumeCopy& copy) {
   Duration interval = copy.volume.options.interval;
-  for (const auto& [node_id, link] : copy.links)
+  for (const auto& [node_id, link] : copy.primary.links)
     if (2 * link->last_duration > interval)
       interval = std::chrono::ceil<std::chrono::seconds>(2 * link->last_duration);
   return interval;
@@ -113,11 +86,11 @@ std::optional<DataVersion> next_version_to_send(const VolumeCopy& copy, const Re
     // An intermediate snapshot does not change whether the replica may become the primary. Named snapshots
     // record no size, so the latest size serves as an estimate.
     if (replica.supports_snapshots && is_ahead && !std::ranges::count(replica.named, snapshot) &&
-        copy.trees.contains(tree_name(snapshot)))
+        copy.snapshots.contains(tree_name(snapshot)))
       return DataVersion{snapshot.id, snapshot.time, latest.size_bytes, replica.version.is_promotable};
   }
   const bool is_current = replica.version.snapshot == latest.snapshot && replica.version.is_promotable;
-  if (is_current || find_tree(copy, latest.snapshot).empty()) return std::nullopt;
+  if (is_current || copy.snapshots.find(latest.snapshot).empty()) return std::nullopt;
   return latest;
 }
 
@@ -129,7 +102,7 @@ Result<> check_delivery(const SnapshotId& delivered, const ReplicaContents& repl
 Result<> check_move_target(const VolumeCopy& copy, const ReplicaContents& replica) {
   for (const KeptSnapshot& snapshot : copy.record.named) {
     // The move loses nothing if the replica has the snapshot, or if this node has no data for it either.
-    if (std::ranges::count(replica.named, snapshot) > 0 || !copy.trees.contains(tree_name(snapshot)))
+    if (std::ranges::count(replica.named, snapshot) > 0 || !copy.snapshots.contains(tree_name(snapshot)))
       continue;
     // The replica will still pass this snapshot on its way to the latest one.
     if (replica.supports_snapshots && replica.version.snapshot < snapshot.id) continue;

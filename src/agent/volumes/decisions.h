@@ -20,16 +20,8 @@ bool has_diverged(const ClusterVolume& volume, const DataVersion& version);
 
 // ---- Snapshots
 
-// These are the names in the pool. The tree name of a named snapshot starts with its ID, so a name is never
-// reused for other data.
-std::string tree_name(const SnapshotId& id);
-std::string tree_name(const KeptSnapshot& snapshot);
-// Returns the ID from the tree name of an unnamed snapshot.
-std::optional<SnapshotId> parse_tree_name(const std::string& name);
-// Returns any tree with this snapshot's data, or an empty string.
-std::string find_tree(const VolumeCopy& copy, const SnapshotId& id);
-// Returns the trees that are neither named, nor being read, nor a possible base of the next transfer.
-std::vector<std::string> unused_trees(const VolumeCopy& copy);
+// Returns the trees that are named, the latest, or a possible base of the next transfer.
+std::set<std::string> needed_trees(const VolumeCopy& copy);
 bool is_valid_snapshot_name(const std::string& name);
 SnapshotId next_snapshot_id(const VolumeCopy& copy);
 

@@ -22,7 +22,7 @@ void make_primary(VolumeCopy& copy) {
   copy.record.primary_epoch = 1;
   copy.record.version = {{1, 5}, {}, 0, true};
   copy.record.named = {{"two", {1, 2}}, {"four", {1, 4}}};
-  copy.trees = {"1-2.two", "1-4.four", "1-5"};
+  copy.snapshots.reset({"1-2.two", "1-4.four", "1-5"});
 }
 
 TEST_CASE("volume decisions: an older assignment cannot reopen a sealed volume") {
@@ -108,10 +108,13 @@ TEST_CASE("volume decisions: a move needs a target that has or can receive every
 TEST_CASE("volume decisions: snapshots stay while a replica or a reader may need them") {
   VolumeCopy copy;
   make_primary(copy);
-  copy.trees.insert({"1-1", "1-2", "1-3", "1-4", "1-1.removed"});
-  copy.inherited_trees = {"1-1", "1-1.removed"};
-  copy.pinned_trees = {"1-2"};
-  const LinkPtr link = copy.links["b"] = std::make_shared<ReplicaLink>();
+  for (const char* tree : {"1-1", "1-2", "1-3", "1-4", "1-1.removed"}) copy.snapshots.add(tree);
+  copy.primary.inherited = {{1, 1}};
+  const SnapshotSet::Pin pin(copy.snapshots, "1-2");
+  const auto unused_trees = [](const VolumeCopy& primary) {
+    return SnapshotSet(primary.snapshots).take_unused(needed_trees(primary));
+  };
+  const LinkPtr link = copy.primary.links["b"] = std::make_shared<ReplicaLink>();
   link->sending = {1, 4};
   CHECK(unused_trees(copy) == Names{"1-1.removed", "1-3"});
 
@@ -123,7 +126,7 @@ TEST_CASE("volume decisions: snapshots stay while a replica or a reader may need
 TEST_CASE("volume decisions: the interval grows to twice the slowest transfer") {
   VolumeCopy copy;
   copy.volume.options.interval = 10s;
-  const LinkPtr link = copy.links["b"] = std::make_shared<ReplicaLink>();
+  const LinkPtr link = copy.primary.links["b"] = std::make_shared<ReplicaLink>();
   link->last_duration = 5s;
   CHECK(effective_interval(copy) == 10s);
   link->last_duration = 7200ms;

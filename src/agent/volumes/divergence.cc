@@ -4,6 +4,7 @@
 
 #include "agent/volumes/decisions.h"
 #include "agent/volumes/diverged_label.h"
+#include "agent/volumes/received_version.h"
 #include "agent/volumes/retention.h"
 #include "base/log.h"
 
@@ -38,8 +39,7 @@ Task<Result<>> VolumeDivergence::demote(CopyPtr copy) {
 
 Task<Result<>> VolumeDivergence::reset_replica(CopyPtr copy) {
   CO_TRYV(co_await save_diverged(copy));
-  // This drops the label of the last transfer, from which the replica would otherwise recover its version.
-  co_return co_await context_.streams.detach(copy->id());
+  co_return co_await forget_received(context_, copy);
 }
 
 // Returns true unless the former primary's data provably equals a snapshot from which the new primary's data
@@ -58,13 +58,13 @@ Task<Result<bool>> VolumeDivergence::has_unsent_writes(CopyPtr copy) {
   // is gone, no comparison is possible.
   SnapshotOptions options;
   options.name = kComparisonTree;
-  options.previous = find_tree(*copy, record.version.snapshot);
+  options.previous = copy->snapshots.find(record.version.snapshot);
   if (options.previous.empty()) co_return true;
   // An interrupted attempt may have left this snapshot behind.
   const std::vector<std::string> comparison = {kComparisonTree};
   CO_TRYV(co_await context_.pool.remove_snapshots(copy->id(), comparison));
   CO_TRY(const SnapshotResult result, co_await context_.pool.take_snapshot(copy->id(), options));
-  if (result.changed) copy->trees.insert(kComparisonTree);
+  if (result.changed) copy->snapshots.add(kComparisonTree);
   co_return result.changed;
 }
 
@@ -109,7 +109,6 @@ Task<Result<>> VolumeDivergence::save_diverged(CopyPtr copy) {
     record.saving_to.clear();
     record.diverged.push_back(name);
   }));
-  copy->version = {};
   log::warn("saved writes that a failover left behind", {{"volume", volume_name}, {"local_volume", name}});
   context_.host.emit_event(volume_name, "diverged", {{"saved-as", name}});
   co_return Result<>{};
@@ -119,10 +118,8 @@ Task<Result<>> VolumeDivergence::save_diverged(CopyPtr copy) {
 // promoted at once.
 Task<Result<>> VolumeDivergence::roll_back(CopyPtr copy, DataVersion latest) {
   SnapshotId newest;
-  for (const std::string& tree : copy->trees)
-    if (const auto id = parse_tree_name(tree);
-        id && *id <= latest.snapshot && descends_from(copy->volume, *id))
-      newest = std::max(newest, *id);
+  for (const SnapshotId& id : copy->snapshots.unnamed())
+    if (id <= latest.snapshot && descends_from(copy->volume, id)) newest = id;
   // The rollback is optional, so it is skipped without a shared snapshot or while the staging directory is in
   // use. A restore that waits for its client may hold that directory indefinitely.
   if (!newest.is_set() || copy->staging_mutex.locked()) co_return Result<>{};
@@ -137,7 +134,7 @@ Task<Result<>> VolumeDivergence::roll_back(CopyPtr copy, DataVersion latest) {
 
   const std::string& id = copy->id();
   const auto lock = co_await copy->staging_mutex.lock(context_.loop);
-  const TreePin pin(copy, tree_name(newest));
+  const SnapshotSet::Pin pin(copy->snapshots, tree_name(newest));
   CO_TRY(const std::string dir, co_await context_.pool.stage(id));
   if (auto copied =
           co_await context_.streams.copy_tree(id, context_.pool.snapshot_tree(id, tree_name(newest)), dir,
@@ -147,9 +144,7 @@ Task<Result<>> VolumeDivergence::roll_back(CopyPtr copy, DataVersion latest) {
     co_return copied;
   }
   CO_TRYV(co_await context_.pool.commit_staged(id));
-  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; }));
-  copy->version = version;
-  co_return Result<>{};
+  co_return co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; });
 }
 
 }  // namespace panal

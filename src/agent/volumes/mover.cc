@@ -22,8 +22,8 @@ Task<void> VolumeMover::run(CopyPtr copy, Term term) {
     const VolumeOperation* move = copy->move();
     // Each move starts with fresh progress. The ID 0 stands for no move.
     const uint64_t id = move ? move->id : 0;
-    if (copy->operation.id != id) {
-      copy->operation = {id};
+    if (copy->primary.move.id != id) {
+      copy->primary.move = {id};
       context_.copies.notify(*copy);
     }
 
@@ -48,7 +48,7 @@ Task<void> VolumeMover::run(CopyPtr copy, Term term) {
 // Repeats the work of the move's current phase until `has_ended` returns true, and reports its progress.
 Task<void> VolumeMover::follow_phase(CopyPtr copy, VolumeOperation move, std::function<bool()> has_ended) {
   Loop& loop = context_.loop;
-  OperationProgress& progress = copy->operation;
+  OperationProgress& progress = copy->primary.move;
   const bool is_final = move.phase == VolumeOperationPhase::kExecuting;
   int rounds = 0;
   while (!has_ended()) {
@@ -108,7 +108,7 @@ Task<Result<>> VolumeMover::copy_ahead(CopyPtr copy, const VolumeOperation& move
 // not stop for a move that cannot finish. The pool and the record may be on different disks.
 Task<Result<>> VolumeMover::check_room_for_seal(CopyPtr copy) {
   // A move becomes prepared only after a round that has passed this check.
-  if (copy->operation.state == OperationState::kPrepared) co_return Result<>{};
+  if (copy->primary.move.state == OperationState::kPrepared) co_return Result<>{};
   CO_TRYV(co_await context_.pool.reserve(kSealReserveBytes));
   // Writing the unchanged record shows whether its disk has room.
   co_return co_await context_.copies.rewrite(copy);
@@ -127,8 +127,8 @@ Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
     CO_TRYV(co_await seal(copy, move.id));
   }
   CO_TRYV(co_await send_latest(copy, move, has_ended));
-  const auto link = copy->links.find(move.target);
-  if (link == copy->links.end() || link->second->progress.snapshot != copy->version.snapshot)
+  const auto link = copy->primary.links.find(move.target);
+  if (link == copy->primary.links.end() || link->second->progress.snapshot != copy->version().snapshot)
     co_return fail(Code::kUnavailable, "the target does not have the final snapshot yet");
   co_return Result<>{};
 }
@@ -137,11 +137,11 @@ Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
 Task<Result<>> VolumeMover::send_latest(CopyPtr copy, const VolumeOperation& move,
                                         std::function<bool()> has_ended) {
   // The sender creates the link when it sees the same assignment.
-  while (!copy->links.contains(move.target)) {
+  while (!copy->primary.links.contains(move.target)) {
     if (has_ended()) co_return fail(Code::kCancelled, "the move was cancelled");
     (void)co_await copy->changed.wait(context_.loop);
   }
-  const LinkPtr link = copy->links.at(move.target);
+  const LinkPtr link = copy->primary.links.at(move.target);
   // A new snapshot has already requested a transfer, which is awaited instead of requesting another. Each
   // request is a number, which a later attempt satisfies.
   const bool has_pending_request = link->attempted < link->requested && snapshots_.check_supported();
@@ -154,20 +154,18 @@ Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
   DataVersion version;
   if (snapshots_.check_supported()) {
     CO_TRYV(co_await snapshots_.take_locked(copy));
-    version = copy->version;
+    version = copy->version();
   } else {  // The data directory itself serves as the final snapshot.
-    version = {next_snapshot_id(*copy), context_.loop.wall_now(), copy->version.size_bytes,
+    version = {next_snapshot_id(*copy), context_.loop.wall_now(), copy->size_bytes(),
                /*is_promotable=*/true};
   }
   // is_sealed() is already true in the final phase of a move, before the record has the seal. This check
   // detects that the phase or the role has ended meanwhile.
   if (!copy->is_primary() || !copy->is_sealed()) co_return fail(Code::kCancelled, "the move was cancelled");
-  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
+  co_return co_await context_.copies.update(copy, [&](CopyRecord& record) {
     record.version = version;
     record.sealed_by_move = operation_id;
-  }));
-  copy->version = version;
-  co_return Result<>{};
+  });
 }
 
 // Permits writes again after a cancelled move.
@@ -178,10 +176,9 @@ Task<Result<>> VolumeMover::unseal(CopyPtr copy) {
     // Without snapshots, the version stood for the data directory, which may now change again.
     record.version.is_promotable = has_snapshot;
   }));
-  copy->version = copy->record.version;
   // A transfer of the data directory would otherwise pass off new writes as the final snapshot.
   if (!has_snapshot)
-    for (const auto& [node_id, link] : copy->links) link->transfer->cancel();
+    for (const auto& [node_id, link] : copy->primary.links) link->transfer->cancel();
   context_.copies.notify(*copy);
   co_return Result<>{};
 }

@@ -30,7 +30,7 @@ NodeVolumes::NodeVolumes(Deps deps)
       mover_(context_, snapshots_, sender_),
       schedules_(context_, snapshots_, sender_),
       divergence_(context_),
-      reconciler_(context_, snapshots_, receiver_, divergence_),
+      reconciler_(context_, snapshots_, divergence_),
       leases_(context_, deps_.watchdog),
       access_(context_, deps_.entropy, leases_, std::bind_front(&NodeVolumes::run_copy, this)),
       commands_(context_, snapshots_, sender_, schedules_, divergence_),
@@ -231,10 +231,7 @@ Task<void> NodeVolumes::act_as_primary(CopyPtr copy, Term term) {
   work.spawn(mover_.run(copy, term));
   work.spawn(schedules_.run_interval(copy, term));
   co_await work.join();
-  // This state describes the primary's work, so it must not outlast the term.
-  copy->operation = {};
-  copy->warnings.clear();
-  copy->unchanged_until = {};
+  copy->primary = {};
 }
 
 }  // namespace panal

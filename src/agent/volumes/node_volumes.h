@@ -11,6 +11,7 @@
 #pragma once
 #include "agent/volumes/command_router.h"
 #include "agent/volumes/mover.h"
+#include "agent/volumes/receiver.h"
 #include "agent/volumes/reconciler.h"
 #include "swarm/assignments.h"
 

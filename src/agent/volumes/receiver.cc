@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/volumes/received_version.h"
 #include "agent/volumes/sender.h"
 #include "agent/volumes/transfer_messages.h"
 #include "agent/volumes/volume_call.h"
@@ -26,19 +27,6 @@ VolumeReceiver::VolumeReceiver(const VolumeContext& context, VolumeSnapshots& sn
     : context_(context), snapshots_(snapshots) {
   context_.transport.serve_stream(kReceiveVolumeMethod, {"manager", "worker"},
                                   std::bind_front(&VolumeReceiver::on_call, this));
-}
-
-Task<Result<>> VolumeReceiver::recover(CopyPtr copy) {
-  const auto label = co_await context_.streams.recover(copy->id());
-  if (!label) {
-    copy->version = {};
-    co_return fail(wrap("complete an interrupted update", label.error()));
-  }
-  // The label is the version that the last transfer stored with the files. A former primary's files have
-  // none.
-  copy->version =
-      label->empty() ? copy->record.version : decode_json<DataVersion>(*label).value_or(DataVersion{});
-  co_return Result<>{};
 }
 
 Task<void> VolumeReceiver::announce(CopyPtr copy, Term term) {
@@ -92,14 +80,14 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
 
   // This node's report to the leader passes on what the primary knows about the other replicas, so that a new
   // leader learns it.
-  copy->replica_progress_from_primary.clear();
+  copy->replica.progress_from_primary.clear();
   for (const std::string& node_id : copy->volume.replicas)
     if (const auto it = std::ranges::find(offer.replicas, node_id, &ReplicaProgress::node_id);
         it != offer.replicas.end() && node_id != copy->node_id)
-      copy->replica_progress_from_primary.push_back({node_id, it->snapshot, it->synced_at});
+      copy->replica.progress_from_primary.push_back({node_id, it->snapshot, it->synced_at});
 
   // The primary makes one offer at a time, so an earlier call belongs to a connection that it has given up.
-  if (const auto earlier = std::exchange(copy->reception, reception)) earlier->cancel();
+  if (const auto earlier = std::exchange(copy->replica.reception, reception)) earlier->cancel();
   const Term term = copy->term;
   term->on_cancel(reception.get(), [reception] { reception->cancel(); });
   auto result = co_await serve_offer(copy, offer, stream, reception);
@@ -107,7 +95,7 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
 
   const bool is_out_of_space = !result && result.error().is(kPoolFull);
   // Any other failure says nothing about the free space.
-  if (result || is_out_of_space) copy->is_out_of_space = is_out_of_space;
+  if (result || is_out_of_space) copy->replica.is_out_of_space = is_out_of_space;
   context_.copies.notify(*copy);
   co_return result;
 }
@@ -117,7 +105,7 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
 Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& offer, RpcStream& stream,
                                            Term reception) {
   const auto priority = [&] {
-    return TransferLimits::Priority{transfer_urgency(*copy, copy->node_id), copy->version.time};
+    return TransferLimits::Priority{transfer_urgency(*copy, copy->node_id), copy->version().time};
   };
   const auto slot = co_await context_.receives.acquire(priority, reception, kOfferWait);
   if (!slot) co_return fail(Code::kUnavailable, "the node is busy receiving other volumes");
@@ -130,7 +118,7 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
     co_return fail(wrap("keep a named snapshot", followed.error()));
 
   VolumeCall call(context_.loop, stream, reception, kOfferTimeout);
-  const ReplicaContents state{copy->version, copy->record.named, snapshots_.check_supported().has_value()};
+  const ReplicaContents state{copy->version(), copy->record.named, snapshots_.check_supported().has_value()};
   CO_TRYV(co_await call.write_message(encode_json(state)));
   // The primary ends the call if this replica needs nothing.
   if (co_await call.read_message() != kTransferFollows) co_return Result<>{};
@@ -161,9 +149,9 @@ Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term rece
   call.limit_reads(context_.receives);
   const auto label = co_await context_.streams.receive(copy->id(), call, reception);
   if (label) {
-    copy->version = decode_json<DataVersion>(*label).value_or(DataVersion{});
+    set_received(*copy, *label);
     context_.copies.notify(*copy);
-  } else if (!co_await recover(copy) && copy->is_ready_for_role) {
+  } else if (!co_await recover_received(context_, copy) && copy->is_ready_for_role) {
     context_.copies.end_term(*copy);  // The reconciler reports the error, and retries.
   }
   co_await call.join();

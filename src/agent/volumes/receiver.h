@@ -14,8 +14,6 @@ class VolumeReceiver {
  public:
   VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots);
 
-  // Completes an interrupted update, and sets the copy's version. The caller holds the copy's mutex.
-  Task<Result<>> recover(CopyPtr copy);
   // Asks the primary for an offer, and retries until that succeeds or the term ends.
   Task<void> announce(CopyPtr copy, Term term);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/volumes/decisions.h"
+#include "agent/volumes/received_version.h"
 #include "agent/volumes/retention.h"
 #include "base/log.h"
 
@@ -23,7 +24,7 @@ static void forget_data(CopyRecord& record) {
 // A copy may become the primary if it is a new volume, or if it is complete and at least as recent as the
 // snapshot from which the leader has started the epoch.
 static Result<> check_promotable(const VolumeCopy& copy) {
-  const DataVersion& version = copy.version;
+  const DataVersion& version = copy.version();
   // create_data() gives a new volume the snapshot number 0.
   const bool is_new = version.snapshot == SnapshotId{copy.volume.epoch, 0};
   const EpochStart* start = find_epoch(copy.volume, copy.volume.epoch);
@@ -35,6 +36,7 @@ static Result<> check_promotable(const VolumeCopy& copy) {
 
 Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
   const auto lock = co_await copy->mutex.lock(context_.loop);
+  copy->replica = {};  // The previous term's transfer has released the mutex.
   if (is_abandoned_adoption(*copy)) copy->volume.is_removed = true;
   Result<> inspected;
   // A removal must also work on a full disk, so nothing may be written before it.
@@ -59,7 +61,7 @@ Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
     CO_TRYV(co_await divergence_.demote(copy));
   } else if (const VolumeRole role = copy->role();
              (role == VolumeRole::kReplica || role == VolumeRole::kRetired) &&
-             has_diverged(copy->volume, copy->version)) {
+             has_diverged(copy->volume, copy->version())) {
     CO_TRYV(co_await divergence_.reset_replica(copy));
   }
   if (term->is_cancelled()) co_return term_has_ended();
@@ -71,11 +73,11 @@ Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
 Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
   // After the first inspection, the state in memory stays current. Only a copy without a directory or a
   // version is read again.
-  if (copy->has_directory && copy->version.snapshot.is_set()) co_return Result<>{};
+  if (copy->has_directory && copy->version().snapshot.is_set()) co_return Result<>{};
   const std::string& id = copy->id();
   CO_TRY(const auto ids, co_await context_.pool.list());
   if (std::ranges::count(ids, id) == 0) {
-    copy->version = {};
+    copy->has_directory = false;
     // A primary keeps its record, so that it works again if an administrator brings the pool back.
     const bool is_stale = copy->record.primary_epoch == 0 || copy->is_deposed();
     if (is_stale && !copy->saved_text.empty()) CO_TRYV(co_await context_.copies.update(copy, forget_data));
@@ -90,11 +92,10 @@ Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
       record.was_standalone = true;
     }));
   CO_TRY(const auto trees, co_await context_.pool.list_snapshots(id));
-  copy->trees = copy->inherited_trees = {trees.begin(), trees.end()};
+  copy->snapshots.reset(trees);
   copy->has_directory = true;
   // A replica's version is stored with its files, and a primary's in its record.
-  if (copy->record.primary_epoch == 0) co_return co_await receiver_.recover(copy);
-  copy->version = copy->record.version;
+  if (copy->record.primary_epoch == 0) co_return co_await recover_received(context_, copy);
   co_return Result<>{};
 }
 
@@ -146,14 +147,13 @@ Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
       record.primary_epoch = epoch;
       record.sealed_by_move = 0;
       record.was_standalone = is_standalone;
-      record.version = copy->version;
+      record.version = copy->version();
     }));
-    if (was_replica) copy->unchanged_until = context_.loop.wall_now();  // Nothing has written to it yet.
+    // Nothing has written to it yet.
+    if (was_replica) copy->primary.unchanged_until = context_.loop.wall_now();
     log::info("this node is now the primary of a volume", {{"volume", copy->volume.name}, {"epoch", epoch}});
   }
-  // Containers are about to change the files, so detach() discards the version that a replica stores with
-  // them, and any partial transfer.
-  CO_TRYV(co_await context_.streams.detach(copy->id()));
+  CO_TRYV(co_await forget_received(context_, copy));
   if (copy->record.is_adopting) CO_TRYV(co_await finish_adoption(copy));
   CO_TRYV(co_await rename_namesake(copy));
   CO_TRYV(check_name_is_free(*copy));
@@ -168,13 +168,13 @@ Task<Result<>> CopyReconciler::run_creation(CopyPtr copy, Term term) {
   if (!operation || operation->kind == VolumeOperationKind::kMove ||
       operation->phase != VolumeOperationPhase::kExecuting)
     co_return Result<>{};
-  copy->operation = {operation->id};
+  copy->creation = {operation->id};
   const auto created = co_await create_data(copy, operation->kind, term);
   if (!created && operation->kind == VolumeOperationKind::kAdopt) co_await abandon_adoption(copy);
   if (term->is_cancelled()) co_return term_has_ended();
 
-  copy->operation.state = created ? OperationState::kDone : OperationState::kFailed;
-  if (!created) copy->operation.error = created.error().message;
+  copy->creation.state = created ? OperationState::kDone : OperationState::kFailed;
+  if (!created) copy->creation.error = created.error().message;
   if (copy->ownership != Ownership::kStandalone) co_return Result<>{};
   copy->volume.operation.reset();
   copy->volume.has_data = created.has_value();
@@ -207,12 +207,10 @@ Task<Result<>> CopyReconciler::create_data(CopyPtr copy, VolumeOperationKind kin
     CO_TRYV(co_await context_.pool.commit_staged(id));
   }
   const DataVersion version{{copy->volume.epoch, 0}};
-  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
+  co_return co_await context_.copies.update(copy, [&](CopyRecord& record) {
     record.version = version;
     record.is_adopting = is_adoption;
-  }));
-  copy->version = version;
-  co_return Result<>{};
+  });
 }
 
 // Returns the directory from which an adoption copies. The source is a `local` volume, which this locks, or a
@@ -222,7 +220,7 @@ Result<std::string> CopyReconciler::lock_adoption_source(const VolumeCopy& copy)
   const CopyPtr source = context_.copies.find_namesake(copy);
   if (!source) return context_.host.lock_local(adoption_lock(copy));
   // A former primary (nonzero `primary_epoch`) has all the data. A replica has it only if it is promotable.
-  if (!source->has_directory || (source->record.primary_epoch == 0 && !source->version.is_promotable))
+  if (!source->has_directory || (source->record.primary_epoch == 0 && !source->version().is_promotable))
     return fail(Code::kConflict, "this node has no complete copy of volume " + copy.volume.name);
   if (!context_.host.users(source->id()).empty())
     return fail(Code::kConflict, "a running container uses volume " + copy.volume.name);
@@ -244,7 +242,7 @@ Task<void> CopyReconciler::abandon_adoption(CopyPtr copy) {
   // If `is_adopting` is set, an attempt succeeded before the daemon restarted, and the leader may have
   // recorded it. The source then stays locked.
   if (!copy->record.is_adopting) context_.host.unlock_local(adoption_lock(*copy));
-  const bool was_complete = copy->version.snapshot.is_set() || copy->record.primary_epoch != 0;
+  const bool was_complete = copy->version().snapshot.is_set() || copy->record.primary_epoch != 0;
   // Only a partial copy is removed. One that has a version, or has been the primary, is complete.
   if (!copy->has_directory || was_complete) co_return;
   if (const auto removed = co_await context_.pool.remove(copy->id()); !removed) {
@@ -306,9 +304,8 @@ Task<Result<>> CopyReconciler::delete_data(CopyPtr copy) {
   const std::string name = copy->volume.name;
   CO_TRYV(co_await context_.pool.remove(copy->id()));
   copy->has_directory = false;
-  copy->is_out_of_space = false;
-  copy->version = {};
-  copy->trees.clear();
+  set_received(*copy, "");
+  copy->snapshots.reset({});
   context_.host.unlock_local(adoption_lock(*copy));
   context_.host.unlock_local(diverged_lock(*copy));
   // Another copy may have the name by now, and then the engine's volume is that one's.

@@ -8,15 +8,13 @@
 // unassigned copy that has the same name as another copy.
 #pragma once
 #include "agent/volumes/divergence.h"
-#include "agent/volumes/receiver.h"
 
 namespace panal {
 
 class CopyReconciler {
  public:
-  CopyReconciler(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeReceiver& receiver,
-                 VolumeDivergence& divergence)
-      : context_(context), snapshots_(snapshots), receiver_(receiver), divergence_(divergence) {}
+  CopyReconciler(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeDivergence& divergence)
+      : context_(context), snapshots_(snapshots), divergence_(divergence) {}
 
   // After a success, the copy is ready for its role, unless `term` has ended. A primary is ready only once
   // the leader has recorded that the volume has data.
@@ -38,7 +36,6 @@ class CopyReconciler {
 
   const VolumeContext& context_;
   VolumeSnapshots& snapshots_;
-  VolumeReceiver& receiver_;
   VolumeDivergence& divergence_;
 };
 

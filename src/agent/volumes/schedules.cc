@@ -24,7 +24,7 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
   Duration max_delay = kFirstSnapshotDelay;
   bool had_replicas = true;
   while (!term->is_cancelled()) {
-    const bool has_replicas = !copy->volume.replicas.empty() && !copy->links.empty();
+    const bool has_replicas = !copy->volume.replicas.empty() && !copy->primary.links.empty();
     if (has_replicas && !had_replicas) max_delay = kFirstSnapshotDelay;
     const MonoTime due = last_start + std::min(effective_interval(*copy), max_delay);
     // A move has sealed the volume against writes, or the snapshot is not due yet.
@@ -41,7 +41,7 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
       // No snapshot is taken, so the size is measured directly. The leader needs it to choose the target of a
       // move.
       if (const auto usage = co_await context_.pool.usage(copy->id()))
-        copy->version.size_bytes = static_cast<uint64_t>(usage->size_bytes);
+        copy->primary.measured_bytes = static_cast<uint64_t>(usage->size_bytes);
       continue;
     }
     const auto taken = co_await snapshots_.take(copy);
@@ -56,7 +56,7 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
 // transfer. A transfer may take half an interval. A replica that has missed a whole snapshot is beyond that.
 void VolumeSchedules::check_lag(VolumeCopy& copy) {
   const Duration limit = effective_interval(copy) * 3 / 2;
-  for (const auto& [node_id, link] : copy.links) {
+  for (const auto& [node_id, link] : copy.primary.links) {
     const Duration lag = context_.loop.wall_now() - link->progress.synced_at;
     const bool is_late = link->progress.synced_at != WallTime{} && lag > limit;
     // Each replica is reported once when it falls behind.
@@ -79,7 +79,7 @@ std::vector<VolumeSchedules::Job> VolumeSchedules::jobs_of(const CopyPtr& copy, 
   for (const RetentionRule& rule : options.backup_keep)
     jobs.push_back({"backup", "backup " + rule.name + options.backup_directory, rule.period,
                     [this, copy, rule, term] { return back_up(copy, rule, term); }});
-  if (!copy->links.empty())
+  if (!copy->primary.links.empty())
     jobs.push_back({"verification", "verify", 24h, [this, copy] { return verify_if_due(copy); }});
   return jobs;
 }
@@ -127,7 +127,7 @@ Task<Result<>> VolumeSchedules::keep_snapshot(CopyPtr copy, RetentionRule rule) 
     const auto lock = co_await copy->mutex.lock(context_.loop);
     // A second name for the same data would only push an older state out.
     const bool is_kept = std::ranges::any_of(copy->record.named, [&](const KeptSnapshot& snapshot) {
-      return snapshot.rule == rule.name && snapshot.id == copy->version.snapshot;
+      return snapshot.rule == rule.name && snapshot.id == copy->version().snapshot;
     });
     if (!is_kept) CO_TRYV(co_await snapshots_.name_latest(copy, name, rule.name));
   }
@@ -146,8 +146,8 @@ Task<Result<>> VolumeSchedules::back_up(CopyPtr copy, RetentionRule rule, Term t
 
   if (std::ranges::count(files, name) == 0) {
     CO_TRYV(co_await snapshots_.take(copy));
-    const std::string tree = find_tree(*copy, copy->version.snapshot);
-    const TreePin pin(copy, tree);
+    const std::string tree = copy->snapshots.find(copy->version().snapshot);
+    const SnapshotSet::Pin pin(copy->snapshots, tree);
     CO_TRYV(co_await context_.streams.backup_to_file(
         copy->id(), context_.pool.snapshot_tree(copy->id(), tree), dir + "/" + name, term));
     files.push_back(name);
@@ -176,7 +176,7 @@ Task<Result<>> VolumeSchedules::verify_if_due(CopyPtr copy) {
 Task<Result<std::vector<ReplicaCheck>>> VolumeSchedules::verify(CopyPtr copy) {
   CO_TRYV(co_await snapshots_.take(copy));
   std::vector<std::pair<LinkPtr, uint64_t>> requests;
-  for (const auto& [node_id, link] : copy->links) {
+  for (const auto& [node_id, link] : copy->primary.links) {
     link->needs_verification = true;
     requests.emplace_back(link, link->request());
   }

@@ -27,14 +27,14 @@ static void confirm(const VolumeCopy& copy, ReplicaLink& link, const DataVersion
   link.progress.snapshot = version.is_promotable ? version.snapshot : SnapshotId{};
   link.progress.synced_at = version.is_promotable ? version.time : WallTime{};
   // The latest snapshot stays current for as long as the data has not changed.
-  if (version.is_promotable && version.snapshot == copy.version.snapshot)
-    link.progress.synced_at = std::max(version.time, copy.unchanged_until);
+  if (version.is_promotable && version.snapshot == copy.version().snapshot)
+    link.progress.synced_at = std::max(version.time, copy.primary.unchanged_until);
 }
 
 static TransferOffer describe_offer(const VolumeCopy& copy, const PoolStatus& pool) {
-  TransferOffer offer{copy.id(), copy.record.primary_epoch, copy.version.size_bytes,
-                      !pool.supports_snapshots(), copy.record.named};
-  for (const auto& [node_id, link] : copy.links)
+  TransferOffer offer{copy.id(), copy.record.primary_epoch, copy.size_bytes(), !pool.supports_snapshots(),
+                      copy.record.named};
+  for (const auto& [node_id, link] : copy.primary.links)
     offer.replicas.push_back({node_id, link->progress.snapshot, link->progress.synced_at});
   return offer;
 }
@@ -52,8 +52,9 @@ VolumeSender::VolumeSender(const VolumeContext& context, VolumeSnapshots& snapsh
 
 // Serves a replica's request for an offer. A link that does not exist yet makes an offer when it is created.
 Task<Result<std::string>> VolumeSender::on_sync_request(Peer peer, std::string volume_id) {
-  if (const CopyPtr copy = context_.copies.find(volume_id); copy && copy->links.contains(peer.node_id)) {
-    copy->links.at(peer.node_id)->request();
+  if (const CopyPtr copy = context_.copies.find(volume_id);
+      copy && copy->primary.links.contains(peer.node_id)) {
+    copy->primary.links.at(peer.node_id)->request();
     context_.copies.notify(*copy);
   }
   co_return std::string("{}");
@@ -64,17 +65,18 @@ Task<void> VolumeSender::run(CopyPtr copy, Term term) {
     return !term->is_cancelled() && copy->ownership == Ownership::kAssigned &&
            role_of(copy->volume, node_id) == VolumeRole::kReplica;
   };
+  copy->primary.inherited = copy->snapshots.unnamed();
   Scope links;
   for (;;) {
     // Close the links of nodes that are no longer replicas, and open those of new ones. Once the term has
     // ended, no node counts as a replica, so the last iteration closes all links.
-    size_t changes = std::erase_if(copy->links, [&](const auto& entry) {
+    size_t changes = std::erase_if(copy->primary.links, [&](const auto& entry) {
       if (!is_replica(entry.first)) close(*entry.second);
       return entry.second->is_closed;
     });
     for (const std::string& node_id : member_nodes(copy->volume)) {
-      if (!is_replica(node_id) || copy->links.contains(node_id)) continue;
-      const LinkPtr link = copy->links[node_id] = std::make_shared<ReplicaLink>();
+      if (!is_replica(node_id) || copy->primary.links.contains(node_id)) continue;
+      const LinkPtr link = copy->primary.links[node_id] = std::make_shared<ReplicaLink>();
       link->progress.node_id = node_id;
       links.spawn(run_link(copy, link));
       ++changes;
@@ -142,7 +144,7 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   const auto priority = [&]() -> TransferLimits::Priority {
     const Urgency urgency = transfer_urgency(*copy, node_id);
     const bool only_verifies = urgency == Urgency::kReplication && link->needs_verification &&
-                               link->progress.snapshot == copy->version.snapshot;
+                               link->progress.snapshot == copy->version().snapshot;
     return {only_verifies ? Urgency::kVerification : urgency, link->progress.synced_at};
   };
   const auto slot = co_await context_.sends.acquire(priority, link->transfer, kSlotTimeout);
@@ -191,8 +193,8 @@ std::optional<VolumeSender::Transfer> VolumeSender::choose_transfer(const Volume
     return Transfer{latest, ""};
   }
   if (const auto version = next_version_to_send(copy, replica))
-    return Transfer{*version, find_tree(copy, version->snapshot)};
-  const std::string tree = find_tree(copy, latest.snapshot);
+    return Transfer{*version, copy.snapshots.find(version->snapshot)};
+  const std::string tree = copy.snapshots.find(latest.snapshot);
   if (!link.needs_verification || copy.is_sealed() || tree.empty()) return std::nullopt;
   return Transfer{latest, tree, SendOptions::Mode::kVerify};
 }
@@ -203,9 +205,9 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
                                   SnapshotId base) {
   Loop& loop = context_.loop;
   const std::string& id = copy->id();
-  const std::string base_tree = find_tree(*copy, base);
+  const std::string base_tree = copy->snapshots.find(base);
   // The pins keep both trees from being pruned during the transfer.
-  const TreePin tree_pin(copy, transfer.tree), base_pin(copy, base_tree);
+  const SnapshotSet::Pin tree_pin(copy->snapshots, transfer.tree), base_pin(copy->snapshots, base_tree);
   link->sending = transfer.version.snapshot;
   transfer.version.sender_epoch = copy->record.primary_epoch;
 

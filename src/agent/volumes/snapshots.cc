@@ -50,31 +50,31 @@ Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
   SnapshotOptions options;
   options.name = tree_name(id);
   // The first snapshot of an epoch is always a new one.
-  if (id.number > 1) options.previous = find_tree(*copy, copy->record.version.snapshot);
+  if (id.number > 1) options.previous = copy->snapshots.find(copy->record.version.snapshot);
   options.users = [this, copy] { return context_.host.users(copy->id()); };
   options.max_pause = copy->volume.options.max_pause;
 
   // An earlier attempt may have left a tree that was never recorded.
-  const TreePin pin(copy, options.name);
+  const SnapshotSet::Pin pin(copy->snapshots, options.name);
   const std::vector<std::string> leftovers = {options.name};
-  if (copy->trees.erase(options.name) > 0)
+  if (copy->snapshots.forget(options.name))
     CO_TRYV(co_await context_.pool.remove_snapshots(copy->id(), leftovers));
   CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
   if (taken.changed) {
-    copy->trees.insert(options.name);
+    copy->snapshots.add(options.name);
     const DataVersion version{id, taken.time, static_cast<uint64_t>(taken.size_bytes),
                               /*is_promotable=*/true};
     CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; }));
-    copy->version = version;
-    copy->last_pause = taken.pause;
+    copy->primary.measured_bytes.reset();
+    copy->primary.last_pause = taken.pause;
     request_transfers(*copy);
   }
 
   // The report carries these times with the next heartbeat, so an idle volume sends no message of its own.
-  copy->unchanged_until = taken.time;
-  for (const auto& [node_id, link] : copy->links) {
+  copy->primary.unchanged_until = taken.time;
+  for (const auto& [node_id, link] : copy->primary.links) {
     // A replica that has the latest snapshot is current as of now, without a transfer.
-    if (link->progress.snapshot != copy->version.snapshot) continue;
+    if (link->progress.snapshot != copy->version().snapshot) continue;
     link->progress.synced_at = taken.time;
     link->last_duration = {};
   }
@@ -82,7 +82,7 @@ Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
 }
 
 void VolumeSnapshots::request_transfers(VolumeCopy& copy) {
-  for (const auto& [node_id, link] : copy.links) link->request();
+  for (const auto& [node_id, link] : copy.primary.links) link->request();
   context_.copies.notify(copy);
 }
 
@@ -98,13 +98,13 @@ Task<Result<KeptSnapshot>> VolumeSnapshots::name_latest(CopyPtr copy, std::strin
                                         std::to_string(kMaxNamedSnapshots) + " snapshots: remove some first");
 
   // If nothing was written after the latest snapshot, it also represents the data at that later time.
-  const KeptSnapshot snapshot{std::move(name), copy->version.snapshot,
-                              std::max(copy->version.time, copy->unchanged_until), std::move(rule)};
+  const KeptSnapshot snapshot{std::move(name), copy->version().snapshot,
+                              std::max(copy->version().time, copy->primary.unchanged_until), std::move(rule)};
   const std::string tree = tree_name(snapshot);
-  const TreePin pin(copy, tree);
-  if (!copy->trees.contains(tree))
-    CO_TRYV(co_await context_.pool.copy_snapshot(copy->id(), find_tree(*copy, snapshot.id), tree));
-  copy->trees.insert(tree);
+  const SnapshotSet::Pin pin(copy->snapshots, tree);
+  if (!copy->snapshots.contains(tree))
+    CO_TRYV(co_await context_.pool.copy_snapshot(copy->id(), copy->snapshots.find(snapshot.id), tree));
+  copy->snapshots.add(tree);
   CO_TRYV(
       co_await context_.copies.update(copy, [&](CopyRecord& record) { record.named.push_back(snapshot); }));
   request_transfers(*copy);
@@ -125,17 +125,18 @@ Task<Result<>> VolumeSnapshots::sync_named_snapshots(CopyPtr copy, std::vector<K
   std::vector<KeptSnapshot> held;
   for (const KeptSnapshot& snapshot : wanted) {
     const std::string tree = tree_name(snapshot);
-    const bool is_held = std::ranges::count(copy->record.named, snapshot) > 0 && copy->trees.contains(tree);
+    const bool is_held =
+        std::ranges::count(copy->record.named, snapshot) > 0 && copy->snapshots.contains(tree);
     // A missing snapshot can be taken only from the replica's current data, and only in a pool with reflinks.
-    if (!is_held && (snapshot.id != copy->version.snapshot || !check_supported())) continue;
-    if (!copy->trees.contains(tree)) {
+    if (!is_held && (snapshot.id != copy->version().snapshot || !check_supported())) continue;
+    if (!copy->snapshots.contains(tree)) {
       SnapshotOptions options;
       options.name = tree;
       if (!held.empty()) options.previous = tree_name(held.back());
       CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
       // The pool takes no snapshot of data that equals `previous`, but each name needs a tree of its own.
       if (!taken.changed) CO_TRYV(co_await context_.pool.copy_snapshot(copy->id(), options.previous, tree));
-      copy->trees.insert(tree);
+      copy->snapshots.add(tree);
     }
     held.push_back(snapshot);
   }
@@ -147,9 +148,8 @@ Task<Result<>> VolumeSnapshots::sync_named_snapshots(CopyPtr copy, std::vector<K
 }
 
 Task<void> VolumeSnapshots::prune(CopyPtr copy) {
-  const std::vector<std::string> unused = unused_trees(*copy);
+  const std::vector<std::string> unused = copy->snapshots.take_unused(needed_trees(*copy));
   if (unused.empty()) co_return;
-  for (const std::string& tree : unused) copy->trees.erase(tree);
   // What remains after a failure is found again when the daemon restarts.
   if (const auto removed = co_await context_.pool.remove_snapshots(copy->id(), unused); !removed)
     log::warn("failed to remove old snapshots",
@@ -158,12 +158,12 @@ Task<void> VolumeSnapshots::prune(CopyPtr copy) {
 
 void VolumeSnapshots::set_outcome(VolumeCopy& copy, const std::string& work, const Result<>& result) {
   if (result) {
-    if (copy.warnings.erase(work) > 0) context_.copies.notify(copy);
+    if (copy.primary.warnings.erase(work) > 0) context_.copies.notify(copy);
     return;
   }
   const std::string& error = result.error().message;
   const std::string warning = "the last " + work + " failed: " + error;
-  if (std::exchange(copy.warnings[work], warning) != warning)
+  if (std::exchange(copy.primary.warnings[work], warning) != warning)
     log::warn("a volume's " + work + " failed", {{"volume", copy.volume.name}, {"error", error}});
   context_.host.emit_event(copy.volume.name, work + "-failed", {{"error", error}});
   context_.copies.notify(copy);

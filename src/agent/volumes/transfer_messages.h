@@ -25,8 +25,7 @@ struct TransferOffer {
   uint64_t size_bytes = 0;  // A new replica rejects the offer if it has less free space.
   bool is_live = false;     // The primary has no snapshots, and sends its data directory.
   std::vector<KeptSnapshot> named;
-  std::vector<ReplicaProgress> replicas =
-      {};  // The replica reports them; see VolumeCopy::replica_progress_from_primary.
+  std::vector<ReplicaProgress> replicas = {};  // See ReplicaTerm::progress_from_primary.
 };
 template <class A>
 void fields(A& a, TransferOffer& o) {

@@ -1,0 +1,63 @@
+// The state that a copy has for one term as a primary or as a replica. Each term starts with a fresh one.
+#pragma once
+#include <set>
+
+#include "io/cancel_token.h"
+#include "swarm/volumes/report.h"
+
+namespace panal {
+
+// The primary's connection to one replica. A request is a number, which a later attempt satisfies.
+struct ReplicaLink {
+  ReplicaProgress progress;
+  // The numbers of the latest request, of the latest that was tried, and of the latest that succeeded.
+  uint64_t requested = 1, attempted = 0, completed = 0;
+  MonoTime retry_at = {};
+  bool has_responded = false;  // since this node became the primary or restarted
+  SnapshotId sending = {};     // The replica may have it although its acknowledgement was lost.
+  SnapshotId delivered = {};   // What the replica has acknowledged during the current attempt.
+  Error failure;               // of the latest attempt that has failed
+  uint64_t copied_bytes = 0, total_bytes = 0;
+  Duration last_duration = {};  // of the latest incremental transfer
+  bool needs_verification = false;
+  int64_t repaired_files = 0;  // by the latest verification
+  bool is_late = false;        // It has missed the recovery point objective. This prevents a second warning.
+  bool is_closed = false;      // The node is no longer a replica, or the term has ended.
+  // Cancels the current attempt.
+  std::shared_ptr<CancelToken> transfer = std::make_shared<CancelToken>();
+
+  // Requests a transfer, skips any retry delay, and returns the number of the request. The transfer starts
+  // only once the caller notifies the copy.
+  uint64_t request() {
+    retry_at = {};
+    return ++requested;
+  }
+};
+using LinkPtr = std::shared_ptr<ReplicaLink>;
+
+struct PrimaryTerm {
+  // VolumeSender writes these.
+  std::map<std::string, LinkPtr> links;  // by node ID
+  // The snapshots from before this term. A replica that has not responded yet may have any of them.
+  std::set<SnapshotId> inherited;
+
+  // VolumeSnapshots writes these.
+  WallTime unchanged_until = {};                // The latest snapshot has every write before this time.
+  Duration last_pause = {};                     // For how long the latest snapshot froze the containers.
+  std::map<std::string, std::string> warnings;  // by the kind of work that has failed
+
+  std::optional<uint64_t> measured_bytes;  // by VolumeSchedules, while it takes no snapshots
+  OperationProgress move;                  // by VolumeMover
+  std::string busy_reason;                 // by VolumeCommands, while it needs the data to itself
+};
+
+// VolumeReceiver writes these.
+struct ReplicaTerm {
+  std::shared_ptr<CancelToken> reception;  // Cancels the incoming transfer when a newer offer arrives.
+  // What the primary knew of all replicas at its last offer. A new leader learns from it that a newer one
+  // exists.
+  std::vector<ReplicaProgress> progress_from_primary;
+  bool is_out_of_space = false;  // A transfer did not fit, so the leader should choose another node.
+};
+
+}  // namespace panal
