@@ -6,6 +6,7 @@
 // start with a period. A missing volume or snapshot is kNotFound.
 #pragma once
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,8 @@ inline constexpr ErrorReason kPoolFull{"the disk is full"};
 inline constexpr ErrorReason kSnapshotsUnsupported{"the pool has no reflinks"};
 // Three attempts exceeded the pause limit. The message suggests a sufficient value.
 inline constexpr ErrorReason kPauseTooLong{"the pause was too long"};
+// The message has the cause and its remedy.
+inline constexpr ErrorReason kSizeLimitUnsupported{"the pool has no project quotas"};
 
 // One version of a volume's files: a snapshot, or a directory that may be changing.
 struct VolumeTree {
@@ -45,6 +48,7 @@ struct PoolStatus {
   std::string fallback_reason;  // For kDirectories: the cause and its remedy, as one message.
   // Both include the space of the data root into which an image can grow.
   int64_t free_bytes = 0, total_bytes = 0;
+  bool is_full = false;  // Writes fail with ENOSPC or are about to, and the pool cannot grow.
 
   bool supports_snapshots() const { return kind == Kind::kImage || kind == Kind::kDataRoot; }
 };
@@ -67,8 +71,26 @@ struct SnapshotResult {
   int64_t size_bytes = 0, file_count = 0;
 };
 
+// One volume of a group snapshot.
+struct SnapshotRequest {
+  std::string id;
+  SnapshotOptions options;
+};
+
+struct RepairOptions {
+  std::function<std::vector<VolumeUser>()> users;  // As in SnapshotOptions.
+  Duration max_pause = 1s;
+};
+
 struct VolumeUsage {
   int64_t size_bytes = 0, file_count = 0;
+};
+
+// The space that snapshots hold beyond the volume's live data.
+struct SnapshotUsage {
+  int64_t total_bytes = 0;
+  // Snapshots share data with each other, so these can add up to more than the total.
+  std::map<std::string, int64_t> bytes_by_name;
 };
 
 class VolumePool {
@@ -94,6 +116,13 @@ class VolumePool {
   virtual std::string state_path(const std::string& id) const = 0;
   // Walks the volume's files and adds up their allocated space.
   virtual Task<Result<VolumeUsage>> usage(std::string id) = 0;
+  // Lists the extents of all files and snapshots, so it is too slow for a periodic report.
+  virtual Task<Result<SnapshotUsage>> snapshot_usage(std::string) { co_return SnapshotUsage{}; }
+  // Limits the space of the volume's live data, or lifts the limit if `bytes` is 0. Snapshots and staged data
+  // do not count. commit_staged() and VolumeStreams::receive() lift the limit, so set it before each start of
+  // a container. Only the first call for a directory walks its files. It fails with kSizeLimitUnsupported,
+  // but never for 0.
+  virtual Task<Result<>> set_size_limit(std::string, int64_t) { co_return Result<>{}; }
 
   // Returns the path of a new, empty directory, which the caller fills to restore or import data. It discards
   // an earlier one.
@@ -103,7 +132,21 @@ class VolumePool {
   virtual Task<Result<>> discard_staged(std::string id) = 0;
 
   // Takes a crash-consistent snapshot, for which it briefly freezes the containers that use the volume.
+  // After the pause, it reads the changed data and records its checksums.
   virtual Task<Result<SnapshotResult>> take_snapshot(std::string id, SnapshotOptions options) = 0;
+  // Takes snapshots of distinct volumes in one pause of all their users, within the shortest `max_pause`. The
+  // results have the order of the requests and one `time`, at which each unchanged volume equaled its
+  // `previous`. A failure leaves no new snapshot, but a crash can leave some of them.
+  virtual Task<Result<std::vector<SnapshotResult>>> take_snapshots(std::vector<SnapshotRequest>) {
+    co_return fail(Code::kUnsupported, "group snapshots are not supported");
+  }
+  // Records the checksums of what a replica has received, at the cost of a snapshot. Call it after
+  // VolumeStreams::receive(). A call may be skipped, because the next one or the next snapshot covers its
+  // data. It does nothing in a pool without snapshots.
+  virtual Task<Result<>> record_checksums(std::string) { co_return Result<>{}; }
+  // Writes the blocks that transfers have recovered (SendResult::repairable) to the live files and the
+  // snapshots that share the damaged ones. It briefly freezes the users. After a failure, it can be repeated.
+  virtual Task<Result<>> repair(std::string, RepairOptions) { co_return Result<>{}; }
   // Gives a snapshot a second name, which must be new. The two can be removed independently.
   virtual Task<Result<>> copy_snapshot(std::string id, std::string from, std::string to) = 0;
   // Returns the sorted names.

@@ -16,11 +16,17 @@
 
 namespace panal {
 
+inline constexpr size_t kMaxBackupLabelBytes = 4096;
+
 struct SendOptions {
   enum class Mode {
     kCopy,     // Sends a snapshot, or a live directory that has no writers.
     kPreCopy,  // Sends a live directory that may be changing. The copy is inconsistent until a kCopy follows.
-    kVerify,   // Like kCopy, but reads both sides and compares them by SHA-256.
+    // Like kCopy, but reads both sides and compares them by SHA-256. If the receiver has `tree` already, its
+    // data is overwritten only where the checksums prove it wrong.
+    kVerify,
+    // Like kVerify, but takes this side to be right wherever the checksums do not decide.
+    kVerifyTrustingSender,
   };
   VolumeTree tree;
   Mode mode = Mode::kCopy;
@@ -35,17 +41,39 @@ struct SendOptions {
   std::function<void(int64_t done_bytes, int64_t total_bytes)> on_progress;
 };
 
+// A number of files, and the first ten of their paths.
+struct PathList {
+  int64_t count = 0;
+  std::vector<std::string> paths;
+};
+
 struct SendResult {
   int64_t data_bytes = 0;  // The file content that was sent, before compression.
   bool compared_hashes = false;
-  // For kVerify: how many paths differed and were repaired, and the first ten. Both are empty unless the
-  // receiver claimed to have `tree` already.
+  // For a verification: how many of the receiver's paths were repaired, and the first ten. Both are empty
+  // unless the receiver claimed to have `tree` already.
   int64_t damaged_count = 0;
   std::vector<std::string> damaged_paths;
+
+  // Any transfer of a snapshot can report the following. A file can be in several lists.
+  //
+  // The sender's files that fail their checksums, and whose right data has been recovered from the receiver
+  // or accepted by kVerifyTrustingSender. They stay damaged until VolumePool::repair().
+  PathList repairable;
+  // The sender's files that fail their checksums, and whose right data the receiver lacks or cannot send.
+  PathList unrecovered;
+  // For kVerify: the files that differ although no checksum fails. Both sides keep their data.
+  PathList undecided;
 };
 
 struct BackupResult {
   int64_t file_count = 0, size_bytes = 0;  // Of the regular files, before compression.
+  // Of a backup that was written: the files that fail the snapshot's checksums. The archive has their damaged
+  // data, so it must not replace an older one.
+  PathList damaged;
+  // Of an archive that was read: whether Panal wrote it, and its label. Releases before 0.9 wrote none.
+  bool is_panal_backup = false;
+  std::string label;
 };
 
 class VolumeStreams {
@@ -73,14 +101,23 @@ class VolumeStreams {
   // It costs almost nothing if there is nothing to forget.
   virtual Task<Result<>> detach(std::string id) = 0;
 
-  // Writes a tar.zst of a snapshot or of a live directory without writers.
-  virtual Task<Result<BackupResult>> backup(std::string id, VolumeTree tree, Sink sink, Cancel cancel) = 0;
+  // Writes a tar.zst of a snapshot or of a live directory without writers. The opaque `label`, of at most
+  // kMaxBackupLabelBytes, is stored at its start.
+  virtual Task<Result<BackupResult>> backup(std::string id, VolumeTree tree, Sink sink, Cancel cancel,
+                                            std::string label = {}) = 0;
   // Writes the backup to a temporary file next to `path`, syncs it, verifies each file in it by SHA-256 and
-  // renames it. The directory must exist.
+  // renames it. The directory must exist. If `path` exists, it fails with kConflict.
   virtual Task<Result<BackupResult>> backup_to_file(std::string id, VolumeTree tree, std::string path,
-                                                    Cancel cancel) = 0;
+                                                    Cancel cancel, std::string label = {}) = 0;
+  // Reads only the start of an archive file. The label is empty if there is none, whatever the file contains.
+  virtual Task<Result<std::string>> read_backup_label(std::string, Cancel) { co_return std::string(); }
+  // Reads a whole archive and checks it as restore() does, but writes nothing. It needs no pool.
+  virtual Task<Result<BackupResult>> check_backup(Source, Cancel) {
+    co_return fail(Code::kUnsupported, "checking a backup is not supported");
+  }
   // Extracts a backup, or any tar archive (plain, gzip, bzip2, xz or zstd), into a directory from
-  // VolumePool::stage(), and syncs it. An empty, truncated or damaged archive is kInvalid.
+  // VolumePool::stage(), and syncs it. An empty, truncated or damaged archive is kInvalid, and so is the
+  // output of `docker save`.
   virtual Task<Result<BackupResult>> restore(std::string staged_dir, Source source, Cancel cancel) = 0;
 
   // The pool grows as necessary for a copy into a staged directory.

@@ -148,8 +148,9 @@ Task<Result<>> ConfinedVolumeStreams::detach(std::string id) {
 }
 
 Task<Result<BackupResult>> ConfinedVolumeStreams::backup(std::string id, VolumeTree tree, Sink sink,
-                                                         Cancel cancel) {
+                                                         Cancel cancel, std::string label) {
   VolumeJob job = job_for(id);
+  job.label_base64 = base64_encode(label);
   job.tree = std::move(tree);
   CO_TRY(const VolumeJobReport report,
          co_await run("backup", std::move(job), {.sink = std::move(sink), .cancel = std::move(cancel)}));
@@ -157,8 +158,10 @@ Task<Result<BackupResult>> ConfinedVolumeStreams::backup(std::string id, VolumeT
 }
 
 Task<Result<BackupResult>> ConfinedVolumeStreams::backup_to_file(std::string id, VolumeTree tree,
-                                                                 std::string path, Cancel cancel) {
+                                                                 std::string path, Cancel cancel,
+                                                                 std::string label) {
   VolumeJob job = job_for(id);
+  job.label_base64 = base64_encode(label);
   job.tree = std::move(tree);
   job.target = std::move(path);
   CO_TRY(const VolumeJobReport report,

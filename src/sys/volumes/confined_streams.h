@@ -20,9 +20,10 @@ class ConfinedVolumeStreams final : public VolumeStreams {
   Task<Result<std::string>> receive(std::string id, Stream& stream, Cancel cancel) override;
   Task<Result<std::string>> recover(std::string id) override;
   Task<Result<>> detach(std::string id) override;
-  Task<Result<BackupResult>> backup(std::string id, VolumeTree tree, Sink sink, Cancel cancel) override;
-  Task<Result<BackupResult>> backup_to_file(std::string id, VolumeTree tree, std::string path,
-                                            Cancel cancel) override;
+  Task<Result<BackupResult>> backup(std::string id, VolumeTree tree, Sink sink, Cancel cancel,
+                                    std::string label) override;
+  Task<Result<BackupResult>> backup_to_file(std::string id, VolumeTree tree, std::string path, Cancel cancel,
+                                            std::string label) override;
   Task<Result<BackupResult>> restore(std::string staged_dir, Source source, Cancel cancel) override;
   Task<Result<>> copy_tree(std::string id, VolumeTree tree, std::string dir, Destination destination,
                            Cancel cancel) override;
