@@ -124,9 +124,19 @@ static Task<Result<>> start(Api& api, Call& call) {
   CO_TRYV(check_can_exec(live->record));
   // The client's setting decides the framing, even if the process has a different one.
   const bool raw = body.tty;
-  // The connection is hijacked before the process starts, because clients begin to read at that point.
-  CO_TRY(Stream * client, co_await call.http.hijack(stream_type(call.request(), raw)));
-  auto started = co_await deps.containers.execs().start(exec, /*detach=*/false);
+  // As in Docker, the response of an exec without streams ends once its process has started.
+  const bool detach = !exec->attach_stdin && !exec->attach_stdout && !exec->attach_stderr;
+  // Clients may inspect the exec as soon as they have the response header, so the start begins first. The
+  // header does not wait for its end, because clients prepare their terminal in the meantime.
+  Result<std::shared_ptr<RunningExec>> started;
+  const auto start_process = [&]() -> Task<void> {
+    started = co_await deps.containers.execs().start(exec, detach);
+  };
+  Scope starting;
+  starting.spawn(start_process());
+  const auto hijacked = co_await call.http.hijack(stream_type(call.request(), raw));
+  co_await starting.join();
+  CO_TRY(Stream * client, hijacked);
   if (!started) {
     // The HTTP status has already been sent, so the client gets the error as output on stdout (stream 1).
     const std::string text = started.error().message + "\r\n";
@@ -194,8 +204,9 @@ static Task<Result<>> inspect(Api& api, Call& call) {
   if (!exec->config.user.empty()) process["user"] = exec->config.user;
   std::string no_error;  // the keys were validated when the exec was created
   const std::string keys = exec->detach_keys.empty() ? "" : parse_detach_keys(exec->detach_keys, no_error);
+  // Clients read a missing exit code as 0, so an exec counts as running while its process is being started.
   JsonObject out{{"ID", exec->id},
-                 {"Running", exec->running},
+                 {"Running", exec->started && !exec->exit_code},
                  {"ExitCode", exec->exit_code ? Json(*exec->exit_code) : Json(nullptr)},
                  {"ProcessConfig", process},
                  {"OpenStdin", exec->attach_stdin},

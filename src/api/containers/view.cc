@@ -172,7 +172,7 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
     if (is_listed_mount(c, m)) mounts.push_back(mount_json(m));
   for (const auto& [id, exec] : live.execs)
     // ExecIDs omits the execs that have finished.
-    if (exec->running || !exec->started) execs.push_back(Json(id));
+    if (!exec->exit_code) execs.push_back(Json(id));
   for (const auto& a : c.args) args.push_back(Json(a));
   JsonObject out;
   out["Id"] = c.id;

@@ -80,8 +80,8 @@ Result<ExecPtr> Execs::find(const std::string& id) const {
 
 Task<Result<std::shared_ptr<RunningExec>>> Execs::start(ExecPtr exec, bool detach) {
   if (exec->started)
-    co_return fail(Code::kConflict,
-                   "exec command " + exec->id + (exec->running ? " is already running" : " has already run"));
+    co_return fail(Code::kConflict, "exec command " + exec->id +
+                                        (exec->exit_code ? " has already run" : " is already running"));
   CO_TRY(const LivePtr live, deps_.records.find(exec->container_id));
   CO_TRYV(check_can_exec(live->record));
   exec->started = true;
