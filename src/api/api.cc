@@ -18,6 +18,19 @@ void Api::route(std::string method, std::string pattern, Handler handler, RouteS
   routes_.push_back({std::move(method), split(pattern.substr(1), '/'), std::move(handler), scope});
 }
 
+static Task<Result<>> reject_backup_get(Call& call) {
+  co_return fail(Code::kForbidden,
+                 "the daemon setting allow-backup-get is false, so a backup needs POST /panal" +
+                     call.request().path + ": use a panal client of release 0.9.0 or later");
+}
+
+void Api::route_backup(const std::string& pattern, Handler handler) {
+  route("GET", pattern, [this, handler](Call& call) {
+    return deps_.system_info.allow_backup_get ? handler(call) : reject_backup_get(call);
+  });
+  route("POST", "/panal" + pattern, std::move(handler));
+}
+
 // Returns the first matching route, or null, and stores its placeholders' values in `args`. A GET route also
 // matches a HEAD request.
 const Api::Route* Api::match_route(const std::string& method, const std::string& path,

@@ -33,6 +33,7 @@ struct SystemInfo {
   int64_t memory_bytes = 0;
   int cpus = 1;
   bool cgroup_v2 = false, debug = false, live_restore = true, experimental = false;
+  bool allow_backup_get = true;
   bool memory_limit = false, swap_limit = false, oom_kill_disable = false, cpu_shares = false,
        cpu_quota = false, cpu_set = false, pids_limit = false;
   std::string file_system, logging_driver, default_runtime;
@@ -106,6 +107,10 @@ class Api {
   // Registers a route. In a pattern such as "/containers/{}/start", "{}" matches one path segment and "{*}"
   // matches one or more. The first matching route wins.
   void route(std::string method, std::string pattern, Handler handler, RouteScope scope = RouteScope::kLocal);
+  // Registers a route whose response has secrets or the data of a volume. A read-only socket proxy passes GET
+  // requests below Docker's prefixes, so this is "POST /panal" followed by `pattern`. "GET `pattern`" works
+  // only with the setting allow-backup-get.
+  void route_backup(const std::string& pattern, Handler handler);
   ApiDeps& deps() { return deps_; }
 
  private:

@@ -212,6 +212,11 @@ Result<> Client::stream(const std::string& method, const std::string& path, cons
   return {};
 }
 
+Result<> Client::stream_backup(const std::string& path, const BodySink& sink) const {
+  const Result<> streamed = stream("POST", "/panal" + path, sink);
+  return !streamed && streamed.error().is(kUnknownRoute) ? stream("GET", path, sink) : streamed;
+}
+
 Result<> Client::upload(const std::string& method, const std::string& path, int input_fd,
                         const BodySink& sink, const Headers& headers) const {
   TRYV(negotiate_version());  // A body from a pipe cannot be sent a second time.

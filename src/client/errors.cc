@@ -25,6 +25,7 @@ constexpr KnownMessage kKnownMessages[] = {
     {"system cannot find the file specified", &kCommandNotFound},
     {"permission denied", &kCommandNotExecutable},
     {"is a directory", &kCommandNotExecutable},
+    {"page not found", &kUnknownRoute},
 };
 
 const ErrorReason* reason_for_message(const std::string& message) {

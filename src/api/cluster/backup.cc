@@ -1,6 +1,5 @@
-// Handles /swarm/backup and /swarm/restore. A backup is a header line followed by a snapshot of the store,
-// including all secrets and keys. The caller already has full access to this manager; the CLI encrypts the
-// file.
+// Handles the backup and the restore of a swarm. A backup is a header line followed by a snapshot of the
+// store, including all secrets and keys. The CLI encrypts the file.
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
@@ -87,7 +86,7 @@ static Task<Result<>> handle_restore(Api& api, Call& call) {
 }
 
 void add_backup_routes(Api& api) {
-  api.route("GET", "/swarm/backup", [&api](Call& c) { return handle_backup(api, c); });
+  api.route_backup("/swarm/backup", [&api](Call& c) { return handle_backup(api, c); });
   api.route("POST", "/swarm/restore", [&api](Call& c) { return handle_restore(api, c); });
 }
 
