@@ -520,8 +520,9 @@ void SwarmNode::start_agent() {
     update_peers(*saved);
   }
   if (deps_.volumes)
-    deps_.volumes->enter_swarm(
-        make_volume_swarm(membership.node_id, deps_.loop, deps_.entropy, host_, client_), saved);
+    deps_.volumes->enter_swarm(make_volume_swarm(membership.node_id, membership.cluster_id, deps_.loop,
+                                                 deps_.entropy, host_, client_),
+                               saved);
   const auto manager_identity = [this]() -> std::pair<std::string, uint64_t> {
     if (!manager()) return {"", 0};
     return {identity_.membership().manager_address(), raft_id()};

@@ -13,8 +13,8 @@ static Task<Result<>> claim_volume(ManagerPtr manager, Loop& loop, Entropy& entr
   co_return co_await manager->propose(std::move(creation));
 }
 
-VolumeSwarm make_volume_swarm(std::string node_id, Loop& loop, Entropy& entropy, const ManagerHost& host,
-                              const ManagerClient& client) {
+VolumeSwarm make_volume_swarm(std::string node_id, std::string cluster_id, Loop& loop, Entropy& entropy,
+                              const ManagerHost& host, const ManagerClient& client) {
   VolumeSwarm swarm;
   swarm.managers = [&client] { return client.manager_addresses(); };
   swarm.store = [&client] { return client.local_store(); };
@@ -23,6 +23,7 @@ VolumeSwarm make_volume_swarm(std::string node_id, Loop& loop, Entropy& entropy,
                         {std::move(name), std::move(labels), std::move(options), node_id});
   };
   swarm.node_id = std::move(node_id);
+  swarm.cluster_id = std::move(cluster_id);
   return swarm;
 }
 

@@ -6,7 +6,7 @@
 namespace panal {
 
 // The result keeps references to `loop`, `entropy`, `host` and `client`, which must outlive it.
-VolumeSwarm make_volume_swarm(std::string node_id, Loop& loop, Entropy& entropy, const ManagerHost& host,
-                              const ManagerClient& client);
+VolumeSwarm make_volume_swarm(std::string node_id, std::string cluster_id, Loop& loop, Entropy& entropy,
+                              const ManagerHost& host, const ManagerClient& client);
 
 }  // namespace panal

@@ -19,13 +19,6 @@ void VolumeAccess::open() {
   context_.copies.notify_all();
 }
 
-Task<bool> VolumeAccess::wait_until(std::function<bool()> condition, Duration timeout) {
-  const MonoTime deadline = context_.loop.now() + timeout;
-  while (!condition() && context_.loop.now() < deadline)
-    (void)co_await context_.copies.changed().wait(context_.loop, deadline - context_.loop.now());
-  co_return condition();
-}
-
 // Returns why nothing may start to write to the copy, or an empty string.
 std::string VolumeAccess::write_block_reason(const VolumeCopy& copy) const {
   if (!copy.error.empty()) return copy.error;
@@ -78,7 +71,7 @@ Error VolumeAccess::not_here_error(const std::string& name) const {
 }
 
 Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
-  (void)co_await wait_until([this] { return is_open_; }, kReadyTimeout);
+  (void)co_await context_.copies.wait_until([this] { return is_open_; }, kReadyTimeout);
   const CopyPtr copy = context_.copies.find_by_name(name);
   if (!copy && !owns(name)) co_return fail(Code::kNotFound, "get " + name + ": no such volume");
   // A copy that the leader has not assigned must not stand in for a cluster volume of the same name.
@@ -93,12 +86,10 @@ Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
     copy->volume.primary.clear();
     copy->volume.replicas.clear();
     copy->volume.hooks.clear();
+    copy->volume.removal.reset();
     context_.copies.end_term(*copy);
   }
-  const auto is_settled = [&] {
-    return copy->is_ready_for_role || !copy->error.empty() || copy->role() != VolumeRole::kPrimary;
-  };
-  (void)co_await wait_until(is_settled, kReadyTimeout);
+  (void)co_await context_.copies.wait_until([&] { return !copy->is_preparing(); }, kReadyTimeout);
   if (copy->role() != VolumeRole::kPrimary) co_return fail(not_here_error(name));
   if (!copy->is_ready_for_role)
     co_return fail(Code::kConflict, "volume " + name + " is not ready: " + write_block_reason(*copy));
@@ -107,7 +98,8 @@ Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
 
 Task<Result<std::string>> VolumeAccess::acquire(std::string name, VolumeUser user) {
   CO_TRY(const CopyPtr copy, co_await find_primary(name));
-  (void)co_await wait_until([&] { return leases_.permits_writes(*copy); }, kReadyTimeout);
+  const auto is_decided = [&] { return !copy->is_preparing() && leases_.permits_writes(*copy); };
+  (void)co_await context_.copies.wait_until(is_decided, kReadyTimeout);
   if (const std::string reason = write_block_reason(*copy); !reason.empty())
     co_return fail(Code::kConflict, "volume " + name + " is not ready: " + reason);
   // If the volume has automatic failover, this puts the container under the watchdog that enforces its lease.
@@ -141,7 +133,7 @@ Task<Result<CopyPtr>> VolumeAccess::ensure(std::string name, Labels labels, Labe
     const CopyPtr copy = context_.copies.find_by_name(name);
     return copy && (copy->volume.has_data || copy->creation.state == OperationState::kFailed);
   };
-  (void)co_await wait_until(has_arrived, kClaimTimeout);
+  (void)co_await context_.copies.wait_until(has_arrived, kClaimTimeout);
   co_return co_await find_primary(name);
 }
 
@@ -164,7 +156,8 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
                                        "\"[a-zA-Z0-9][a-zA-Z0-9_.-]\" are allowed");
   ClusterVolume volume;
   CO_TRY(volume.options, parse_volume_options(options));
-  volume.meta.id = entropy_.hex_id().substr(0, kVolumeIdLength);
+  CO_TRYV(check_retention(volume.options));
+  volume.meta.id = context_.entropy.hex_id().substr(0, kVolumeIdLength);
   volume.meta.created = context_.loop.wall_now();
   volume.name = std::move(name);
   volume.labels = std::move(labels);
@@ -176,7 +169,7 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
   const CopyPtr copy = context_.copies.add(std::move(volume), Ownership::kStandalone, /*node_id=*/"");
   run_copy_(copy);
   // If the creation fails, the reconciler marks the volume as removed and leaves the cause in the operation.
-  (void)co_await wait_until(
+  (void)co_await context_.copies.wait_until(
       [&] { return copy->is_ready_for_role || !copy->error.empty() || copy->volume.is_removed; },
       kDataTimeout);
   if (copy->is_primary()) co_return copy;
@@ -192,8 +185,8 @@ Task<Result<>> VolumeAccess::remove(std::string name) {
   // The reconciler deletes the data in the new term, and the copy then leaves the table.
   copy->volume.is_removed = true;
   context_.copies.end_term(*copy);
-  (void)co_await wait_until([&] { return context_.copies.find(copy->id()) != copy || !copy->error.empty(); },
-                            kDataTimeout);
+  (void)co_await context_.copies.wait_until(
+      [&] { return context_.copies.find(copy->id()) != copy || !copy->error.empty(); }, kDataTimeout);
   if (!copy->error.empty()) co_return fail(Code::kInternal, copy->error);
   co_return Result<>{};
 }

@@ -7,16 +7,14 @@
 // and term. To claim a volume is to create it in the swarm with this node as its primary.
 #pragma once
 #include "agent/volumes/lease_guard.h"
-#include "io/entropy.h"
 
 namespace panal {
 
 class VolumeAccess {
  public:
   // `run_copy` starts the reconciler of a new copy.
-  VolumeAccess(const VolumeContext& context, Entropy& entropy, LeaseGuard& leases,
-               std::function<void(CopyPtr)> run_copy)
-      : context_(context), entropy_(entropy), leases_(leases), run_copy_(std::move(run_copy)) {}
+  VolumeAccess(const VolumeContext& context, LeaseGuard& leases, std::function<void(CopyPtr)> run_copy)
+      : context_(context), leases_(leases), run_copy_(std::move(run_copy)) {}
 
   // Call it once the node knows whether it is in a swarm. Requests wait until then.
   void open();
@@ -51,10 +49,8 @@ class VolumeAccess {
   Error not_here_error(const std::string& name) const;
   Task<Result<CopyPtr>> create_standalone(std::string name, Labels labels, Labels options,
                                           VolumeOperationKind kind);
-  Task<bool> wait_until(std::function<bool()> condition, Duration timeout);
 
   const VolumeContext& context_;
-  Entropy& entropy_;
   LeaseGuard& leases_;
   const std::function<void(CopyPtr)> run_copy_;
   bool is_open_ = false;

@@ -1,12 +1,8 @@
 #include "agent/volumes/command_router.h"
 
-#include <array>
-
+#include "agent/volumes/command_json.h"
 #include "agent/volumes/copy_report.h"
 #include "agent/volumes/volume_call.h"
-#include "model/enum_names.h"
-#include "swarm/transport.h"
-#include "swarm/volumes/report_json.h"
 
 namespace panal {
 
@@ -18,33 +14,7 @@ static constexpr const char* kVolumeCommandMethod = "/panal.Node/VolumeCommand";
 static constexpr Duration kCommandRequestTimeout = 10s;
 // A verification is silent until it ends. TCP keepalives detect a node that has vanished.
 static constexpr Duration kCommandTimeout = 24h;
-
-static constexpr std::array<std::string_view, 9> kCommandNames = {
-    "snapshot",         "list-snapshots", "remove-snapshot", "backup",      "verify",
-    "restore-snapshot", "restore-local",  "restore-backup",  "export-local"};
-static std::string_view name_of(CommandKind kind) { return kCommandNames[static_cast<size_t>(kind)]; }
-static bool from_name(std::string_view name, CommandKind& kind) {
-  return find_enum(kCommandNames, name, kind);
-}
-
-template <class A>
-void fields(A& a, VolumeCommand& c) {
-  a("Kind", c.kind);
-  a("Volume", c.volume);
-  a.opt("Name", c.name);
-}
-template <class A>
-void fields(A& a, ReplicaCheck& c) {
-  a("NodeID", c.node_id);
-  a.opt("RepairedFiles", c.repaired_files);
-  a.opt("Error", c.error);
-}
-template <class A>
-void fields(A& a, CommandOutput& o) {
-  a.opt("Snapshots", o.snapshots);
-  a.opt("Checks", o.checks);
-  a.opt("SavedAs", o.saved_as);
-}
+static constexpr ErrorReason kVolumeHasNoData{"the volume has no primary yet"};
 
 // Returns the next chunk of an archive, or an empty string once it has ended. An empty message ends the data,
 // so that a broken call cannot pass for a complete archive.
@@ -69,64 +39,81 @@ static Task<Result<>> upload(VolumeCall& call, Source input) {
   co_return Result<>{};
 }
 
-CommandRouter::CommandRouter(const VolumeContext& context, VolumeAccess& access, VolumeCommands& commands)
-    : context_(context), access_(access), commands_(commands) {
+CommandRouter::CommandRouter(const VolumeContext& context, VolumeAccess& access, VolumeCommands& commands,
+                             LineageCheck& lineage)
+    : context_(context), access_(access), commands_(commands), lineage_(lineage) {
   context_.transport.serve_stream(kVolumeCommandMethod, {"manager", "worker"},
                                   std::bind_front(&CommandRouter::on_call, this));
 }
 
-Task<Result<NamedSnapshot>> CommandRouter::snapshot(std::string volume, std::string name) {
-  CO_TRY(CommandOutput output, co_await run({CommandKind::kSnapshot, std::move(volume), std::move(name)}));
-  if (output.snapshots.empty()) co_return fail(Code::kInternal, "the primary did not name the snapshot");
-  co_return std::move(output.snapshots.front());
+Task<Result<CommandOutput>> CommandRouter::run(VolumeCommand command, Source input, Sink output) {
+  Result<std::string> node_id = find_primary_node(command.volume);
+  if (!node_id && command.kind == CommandKind::kRestoreBackup &&
+      (node_id.error().code == Code::kNotFound || node_id.error().is(kVolumeHasNoData)))
+    co_return co_await restore_into_new_volume(std::move(command), std::move(input));
+  if (node_id && command.is_for_replica) node_id = co_await find_newest_replica(command.volume);
+  CO_TRYV(node_id);
+  if (command.kind == CommandKind::kRestoreLocal && !command.node_id.empty() && command.node_id != *node_id)
+    co_return co_await restore_from_node(std::move(command));
+  if (*node_id != context_.swarm.node_id)
+    co_return co_await forward(*node_id, std::move(command), std::move(input), std::move(output));
+  co_return co_await run_here(std::move(command), std::move(input), std::move(output));
 }
 
-Task<Result<std::vector<NamedSnapshot>>> CommandRouter::list_snapshots(std::string volume) {
-  CO_TRY(CommandOutput output, co_await run({CommandKind::kListSnapshots, std::move(volume)}));
-  co_return std::move(output.snapshots);
+Task<Result<CommandOutput>> CommandRouter::run_here(VolumeCommand command, Source input, Sink output) {
+  CopyPtr copy = context_.copies.find_by_name(command.volume);
+  const bool is_replica = copy && copy->role() == VolumeRole::kReplica && copy->is_ready_for_role;
+  if (!is_replica || !command.is_for_replica || !replica_can_run(command.kind)) {
+    CO_TRY(copy, co_await access_.find_primary(command.volume));
+  }
+  co_return co_await commands_.run(copy, std::move(command), std::move(input), std::move(output));
 }
 
-Task<Result<>> CommandRouter::remove_snapshot(std::string volume, std::string name) {
-  CO_TRYV(co_await run({CommandKind::kRemoveSnapshot, std::move(volume), std::move(name)}));
-  co_return Result<>{};
+// Returns the reachable replica with the newest complete copy. Only a manager knows that a primary is down.
+Task<Result<std::string>> CommandRouter::find_newest_replica(std::string name) {
+  const Store* store = context_.swarm.store();
+  const ClusterVolume* stored = store ? store->volume_by_name(name) : nullptr;
+  const ClusterVolume volume = stored ? *stored : ClusterVolume{};
+  std::pair<SnapshotId, std::string> newest;
+  for (const std::string& node_id : volume.replicas) {
+    const auto version = co_await lineage_.ask(node_id, volume.meta.id);
+    if (version && version->is_promotable) newest = std::max(newest, std::pair(version->snapshot, node_id));
+  }
+  if (!newest.second.empty()) co_return newest.second;
+  co_return fail(Code::kConflict,
+                 "the primary of volume " + name + " is down, and no complete replica responds");
 }
 
-Task<Result<>> CommandRouter::backup(std::string volume, std::string snapshot, Sink sink) {
-  CO_TRYV(co_await run({CommandKind::kBackup, std::move(volume), std::move(snapshot)}, /*input=*/nullptr,
-                       std::move(sink)));
-  co_return Result<>{};
-}
-
-Task<Result<std::string>> CommandRouter::restore(std::string volume, RestoreRequest request) {
-  using From = RestoreRequest::From;
-  CO_TRY(const std::string primary, find_primary_node(volume));
-  Result<CommandOutput> output;
-  if (request.from == From::kBackup)
-    output = co_await run({CommandKind::kRestoreBackup, volume}, std::move(request.backup));
-  else if (request.from == From::kSnapshot)
-    output = co_await run({CommandKind::kRestoreSnapshot, volume, request.name});
-  else if (request.node_id.empty() || request.node_id == primary)
-    output = co_await run({CommandKind::kRestoreLocal, volume, request.name});
-  else
-    output = co_await restore_from_node(volume, std::move(request));
-  CO_TRYV(output);
-  co_return std::move(output->saved_as);
+Task<Result<CommandOutput>> CommandRouter::restore_into_new_volume(VolumeCommand command, Source input) {
+  CO_TRY(const CopyPtr copy, co_await access_.ensure(command.volume, {}, {}));
+  auto output = co_await commands_.run(copy, command, std::move(input), /*output=*/nullptr);
+  if (!output)
+    co_return fail(wrap("volume " + command.volume + " was created, but is empty", output.error()));
+  output->is_created = true;
+  co_return output;
 }
 
 // Relays the archive of another node's `local` volume to the primary. That node may be this one.
-Task<Result<CommandOutput>> CommandRouter::restore_from_node(std::string volume, RestoreRequest request) {
-  CO_TRY(const auto stream, co_await open_volume_call(context_.transport, address_of(request.node_id),
-                                                      request.node_id, kVolumeCommandMethod));
+Task<Result<CommandOutput>> CommandRouter::restore_from_node(VolumeCommand command) {
+  const std::string address = context_.swarm.address_of(command.node_id);
+  CO_TRY(const auto stream,
+         co_await open_volume_call(context_.transport, address, command.node_id, kVolumeCommandMethod));
   VolumeCall call(context_.loop, *stream, std::make_shared<CancelToken>(), kCommandTimeout);
-  const VolumeCommand command{CommandKind::kExportLocal, volume, request.name};
-  CO_TRYV(co_await call.write_message(encode_json(command)));
+  const VolumeCommand request{CommandKind::kExportLocal, command.volume, command.name};
+  CO_TRYV(co_await call.write_message(encode_json(request)));
   bool has_ended = false;
-  co_return co_await run({CommandKind::kRestoreBackup, volume}, [&] { return read_chunk(call, has_ended); });
+  const Source archive = [&] { return read_chunk(call, has_ended); };
+  co_return co_await run({CommandKind::kRestoreBackup, command.volume}, archive, /*output=*/nullptr);
 }
 
-Task<Result<std::vector<ReplicaCheck>>> CommandRouter::verify(std::string volume) {
-  CO_TRY(CommandOutput output, co_await run({CommandKind::kVerify, std::move(volume)}));
-  co_return std::move(output.checks);
+Task<Result<BackupInfo>> CommandRouter::check_backup(Source archive) {
+  CO_TRY(const BackupResult result,
+         co_await context_.streams.check_backup(std::move(archive), /*cancel=*/nullptr));
+  BackupInfo info = describe_backup(decode_backup_label(result.label));
+  info.has_checksums = result.is_panal_backup;
+  info.file_count = result.file_count;
+  info.size_bytes = result.size_bytes;
+  co_return info;
 }
 
 Task<Result<>> CommandRouter::adopt(std::string volume, Labels labels, Labels options) {
@@ -136,7 +123,8 @@ Task<Result<>> CommandRouter::adopt(std::string volume, Labels labels, Labels op
 std::optional<VolumeStatus> CommandRouter::local_status(const std::string& volume) const {
   const CopyPtr copy = context_.copies.find_by_name(volume);
   if (!copy) return std::nullopt;
-  VolumeStatus status{copy->volume, {}, snapshot_error(context_.pool.status())};
+  const PoolStatus pool = context_.pool.status();
+  VolumeStatus status{copy->volume, {}, snapshot_error(pool)};
   const bool is_assigned = copy->ownership == Ownership::kAssigned;
   // An orphaned copy still has the nodes and the operation of its former swarm, which no longer apply.
   if (!is_assigned) {
@@ -144,7 +132,7 @@ std::optional<VolumeStatus> CommandRouter::local_status(const std::string& volum
     status.volume.replicas.clear();
     status.volume.operation.reset();
   }
-  status.reports[is_assigned ? copy->node_id : ""] = report_copy(*copy, context_.host);
+  status.reports[is_assigned ? copy->node_id : ""] = report_copy(context_, copy, pool);
   return status;
 }
 
@@ -157,7 +145,8 @@ Result<std::string> CommandRouter::find_primary_node(const std::string& name) co
   // A worker has no store, so it knows the primary only from the assignment of its own copy.
   if (!volume && copy && copy->ownership == Ownership::kAssigned) volume = &copy->volume;
   if (volume && volume->primary.empty())
-    return fail(Code::kConflict, "volume " + name + " has no data yet, because nothing has used it");
+    return fail(Code::kConflict, kVolumeHasNoData,
+                "volume " + name + " has no data yet, because nothing has used it");
   if (volume) return volume->primary;
   // The swarm has such a volume, but this node does not know its primary.
   if (context_.swarm.volume_names.contains(name))
@@ -170,27 +159,10 @@ Result<std::string> CommandRouter::find_primary_node(const std::string& name) co
   return fail(Code::kNotFound, "get " + name + ": no such volume");
 }
 
-// Returns an empty string for an unknown node. Only a manager knows the nodes that share no volume with it.
-std::string CommandRouter::address_of(const std::string& node_id) const {
-  if (const auto it = context_.swarm.peers.find(node_id); it != context_.swarm.peers.end())
-    return it->second.address;
-  const Store* store = context_.swarm.store();
-  const Node* node = store ? store->node(node_id) : nullptr;
-  return node ? peer_address(store->cluster.transport, *node) : "";
-}
-
-Task<Result<CommandOutput>> CommandRouter::run(VolumeCommand command, Source input, Sink output) {
-  CO_TRY(const std::string primary, find_primary_node(command.volume));
-  if (primary != context_.swarm.node_id)
-    co_return co_await forward(primary, std::move(command), std::move(input), std::move(output));
-  CO_TRY(const CopyPtr copy, co_await access_.find_primary(command.volume));
-  co_return co_await commands_.run(copy, std::move(command), std::move(input), std::move(output));
-}
-
 Task<Result<CommandOutput>> CommandRouter::forward(std::string node_id, VolumeCommand command, Source input,
                                                    Sink output) {
-  const auto stream =
-      co_await open_volume_call(context_.transport, address_of(node_id), node_id, kVolumeCommandMethod);
+  const auto stream = co_await open_volume_call(context_.transport, context_.swarm.address_of(node_id),
+                                                node_id, kVolumeCommandMethod);
   if (!stream) co_return fail(wrap("connect to the primary of volume " + command.volume, stream.error()));
   VolumeCall call(context_.loop, **stream, std::make_shared<CancelToken>(), kCommandTimeout);
   CO_TRYV(co_await call.write_message(encode_json(command)));
@@ -212,9 +184,8 @@ Result<> CommandRouter::authorize(const Peer& peer, const VolumeCommand& command
   const CopyPtr copy = context_.copies.find_by_name(command.volume);
   const bool is_replica = copy && copy->ownership == Ownership::kAssigned &&
                           role_of(copy->volume, peer.node_id) == VolumeRole::kReplica;
-  const bool keeps_data = command.kind == CommandKind::kSnapshot ||
-                          command.kind == CommandKind::kListSnapshots ||
-                          command.kind == CommandKind::kBackup || command.kind == CommandKind::kVerify;
+  const bool keeps_data = replica_can_run(command.kind) || command.kind == CommandKind::kSnapshot ||
+                          (command.kind == CommandKind::kVerify && !command.trusts_primary);
   if (is_replica && keeps_data) return {};
   return fail(Code::kForbidden,
               "a worker may not run this command on volume " + command.volume + ": run it on a manager");
@@ -236,8 +207,7 @@ Task<Result<>> CommandRouter::on_call(Peer peer, RpcStream& stream) {
   if (command.kind == CommandKind::kExportLocal) {
     CO_TRYV(co_await commands_.export_local(command.name, output));
   } else {
-    CO_TRY(const CopyPtr copy, co_await access_.find_primary(command.volume));
-    CO_TRY(result, co_await commands_.run(copy, command, input, output));
+    CO_TRY(result, co_await run_here(command, input, output));
   }
   CO_TRYV(co_await call.write_message(""));
   co_return co_await call.write_message(encode_json(result));

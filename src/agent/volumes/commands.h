@@ -1,66 +1,48 @@
-// Runs the commands of `panal volume` on the primary. A restore fills a staging directory first, and stops
-// the containers only once the new data is complete. It keeps the previous data.
-//
-// The primary is the node whose copy of the volume containers use. A tree is the directory tree of one
-// snapshot in the node's storage pool, and a term is the time for which a copy keeps one role; see copy.h.
+// Runs the commands of `panal volume` on the primary, and the reading ones on a replica.
 #pragma once
-#include "agent/volumes/divergence.h"
+#include "agent/volumes/restores.h"
 #include "agent/volumes/schedules.h"
 
 namespace panal {
 
-struct VolumeCommand {
-  enum class Kind {
-    kSnapshot,
-    kListSnapshots,
-    kRemoveSnapshot,
-    kBackup,
-    kVerify,
-    kRestoreSnapshot,
-    kRestoreLocal,
-    kRestoreBackup,
-    kExportLocal,  // Sends a `local` volume as a backup. It runs on any node.
-  };
-  Kind kind = Kind::kListSnapshots;
-  std::string volume;
-  std::string name = {};  // of the snapshot or the `local` volume
-};
-
-struct CommandOutput {
-  std::vector<NamedSnapshot> snapshots = {};
-  std::vector<ReplicaCheck> checks = {};
-  std::string saved_as = {};  // by a restore
-};
-
 class VolumeCommands {
  public:
   VolumeCommands(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeSender& sender,
-                 VolumeSchedules& schedules, VolumeDivergence& divergence)
+                 VolumeSchedules& schedules, VolumeBackups& backups, VolumeRestores& restores)
       : context_(context),
         snapshots_(snapshots),
         sender_(sender),
         schedules_(schedules),
-        divergence_(divergence) {}
+        backups_(backups),
+        restores_(restores) {}
 
-  // `copy` is a ready primary. Only kRestoreBackup reads `input`, and only kBackup writes to `output`.
+  // `copy` is a ready primary, or a ready replica if replica_can_run() permits the command. Only
+  // kRestoreBackup reads `input`, and only kBackup writes to `output`.
   Task<Result<CommandOutput>> run(CopyPtr copy, VolumeCommand command, Source input, Sink output);
   // Writes a backup archive of the `local` volume of this name, which stays locked meanwhile.
   Task<Result<>> export_local(std::string name, Sink output);
 
  private:
-  Task<Result<NamedSnapshot>> snapshot(CopyPtr copy, std::string name);
-  Task<Result<>> back_up(CopyPtr copy, std::string name, Sink output);
+  Task<Result<NamedSnapshot>> snapshot(CopyPtr copy, VolumeCommand command);
+  Task<Result<std::vector<NamedSnapshot>>> list_snapshots(CopyPtr copy);
+  Task<Result<>> remove_snapshot(CopyPtr copy, VolumeCommand command);
+  Task<Result<>> back_up(CopyPtr copy, VolumeCommand command, Sink output);
+  Task<Result<>> back_up_directory(CopyPtr copy, Sink output);
+  Task<Result<>> back_up_replica(CopyPtr copy, Sink output);
+  Task<Result<BackupResult>> write_archive(CopyPtr copy, std::string tree, BackupLabel label, Sink output);
+  Task<Result<std::vector<BackupInfo>>> list_backups(CopyPtr copy);
   Task<Result<std::string>> restore(CopyPtr copy, VolumeCommand command, Source input);
-  Task<Result<>> fill_staged(CopyPtr copy, VolumeCommand command, Source input, Term term);
-  Task<Result<std::string>> replace_data(CopyPtr copy, Term term);
-  Task<Result<std::string>> save_current_data(CopyPtr copy);
+  Task<Result<>> fill_staged(CopyPtr copy, std::string dir, VolumeCommand command, Source input);
 
   const VolumeContext& context_;
   VolumeSnapshots& snapshots_;
   VolumeSender& sender_;
   VolumeSchedules& schedules_;
-  VolumeDivergence& divergence_;
+  VolumeBackups& backups_;
+  VolumeRestores& restores_;
   AsyncMutex export_mutex_;
 };
+
+BackupInfo describe_backup(const BackupLabel& label);
 
 }  // namespace panal

@@ -3,9 +3,11 @@
 #include "agent/volumes/copies.h"
 #include "agent/volumes/host.h"
 #include "agent/volumes/transfer_limits.h"
+#include "io/entropy.h"
 #include "io/rpc/transport.h"
 #include "io/volume_streams.h"
 #include "store/store.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -20,7 +22,14 @@ struct VolumeSwarm {
     return it == peers.end() ? id : it->second.hostname;
   }
 
-  std::string node_id;
+  // Returns an empty string for an unknown node. Only a manager knows the nodes that share no volume with it.
+  std::string address_of(const std::string& id) const {
+    if (const auto it = peers.find(id); it != peers.end()) return it->second.address;
+    const Node* node = store() ? store()->node(id) : nullptr;
+    return node ? peer_address(store()->cluster.transport, *node) : "";
+  }
+
+  std::string node_id, cluster_id;
   std::function<std::vector<std::string>()> managers = nullptr;  // their addresses
   // Returns null on a worker.
   std::function<const Store*()> store = [] { return nullptr; };
@@ -32,6 +41,7 @@ struct VolumeSwarm {
 
 struct VolumeContext {
   Loop& loop;
+  Entropy& entropy;
   Transport& transport;
   VolumePool& pool;
   VolumeStreams& streams;

@@ -26,6 +26,7 @@ void VolumeCopies::load() {
     const CopyPtr copy = add(record->volume, record->ownership, record->node_id);
     copy->record = std::move(*record);
     copy->saved_text = *text;
+    copy->may_be_stale = true;
   }
 }
 
@@ -120,6 +121,12 @@ void VolumeCopies::end_term(VolumeCopy& copy) {
 void VolumeCopies::notify(VolumeCopy& copy) {
   copy.changed.notify(loop_);
   notify_all();
+}
+
+Task<bool> VolumeCopies::wait_until(std::function<bool()> condition, Duration timeout) {
+  const MonoTime deadline = loop_.now() + timeout;
+  while (!condition() && loop_.now() < deadline) (void)co_await changed_.wait(loop_, deadline - loop_.now());
+  co_return condition();
 }
 
 void VolumeCopies::notify_all() {

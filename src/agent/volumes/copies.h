@@ -39,6 +39,8 @@ class VolumeCopies {
   // Wakes everything that waits for this copy or for any copy, and calls `on_change`.
   void notify(VolumeCopy& copy);
   void notify_all();
+  // Checks the condition whenever a copy changes. Returns false after the timeout.
+  Task<bool> wait_until(std::function<bool()> condition, Duration timeout);
   Event& changed() { return changed_; }
   // Makes the agent check its volume report and the tasks that wait for a volume.
   std::function<void()> on_change;

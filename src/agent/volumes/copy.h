@@ -29,6 +29,10 @@ struct CopyRecord {
   bool is_adopting = false;     // The volume from which the data was copied still exists.
   // The primary's latest snapshot. On a replica, the label of a transfer takes precedence.
   DataVersion version;
+  // A snapshot that a replica keeps while the other volumes of its group catch up. See groups.h.
+  DataVersion fallback;
+  std::string damage;                 // what the primary has found and could not repair
+  bool was_restored = false;          // A user has replaced the data.
   std::vector<KeptSnapshot> named;    // oldest first
   std::string saving_to;              // the local volume that is being filled with diverged data
   std::vector<std::string> diverged;  // the `local` volumes that hold saved diverged data
@@ -40,6 +44,8 @@ struct VolumeCopy {
   VolumeRole role() const;
   // Whether the data directory holds the data of the current epoch, for which this node is the primary.
   bool is_primary() const { return is_ready_for_role && role() == VolumeRole::kPrimary; }
+  // Whether the reconciler is still making this node the primary.
+  bool is_preparing() const { return role() == VolumeRole::kPrimary && !is_ready_for_role && error.empty(); }
   // Whether the data directory is that of a primary whose epoch has ended.
   bool is_deposed() const;
   // Whether containers may write only under a lease from the leader, as on a primary with automatic failover.
@@ -50,6 +56,8 @@ struct VolumeCopy {
   bool is_sealed() const;
   // Describes the files in the data directory. On a primary, it is the latest snapshot.
   const DataVersion& version() const;
+  // The latest snapshot of a primary has every write before this time.
+  WallTime synced_at() const { return std::max(version().time, primary.unchanged_until); }
   uint64_t size_bytes() const { return primary.measured_bytes.value_or(version().size_bytes); }
 
   // These three are the latest that the node has learned. Each write of the record includes them.
@@ -76,14 +84,17 @@ struct VolumeCopy {
 
   // See received_version.h. It is the label that the last transfer has stored with the files, if any.
   std::optional<DataVersion> received;
+  // LineageCheck writes these. Data from an earlier process may have come back from a backup of the disk.
+  bool may_be_stale = false;
+  std::string newer_replica;  // the ID of the node because of which the primary does not serve
   // VolumeCommands writes this. They are the containers that were last stopped for a restore.
   std::set<std::string> interrupted;
 
   // Held to change the data directory or the list of snapshots.
   AsyncMutex mutex;
   // A restore or a rollback holds the first while it uses the staging directory. A snapshot holds the second
-  // from its pre hook to its post hook.
-  AsyncMutex staging_mutex, hook_mutex;
+  // from its pre hook to its post hook, and a scheduled backup the third.
+  AsyncMutex staging_mutex, hook_mutex, backup_mutex;
   SnapshotSet snapshots;
 
   PrimaryTerm primary;

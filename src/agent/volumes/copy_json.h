@@ -16,12 +16,19 @@ inline bool from_name(std::string_view name, Ownership& value) {
 }
 
 template <class A>
+void fields(A& a, Branch& b) {
+  a("ID", b.id);
+  a("Parent", b.parent);
+}
+template <class A>
 void fields(A& a, DataVersion& v) {
   a("Snapshot", v.snapshot);
   optional_time_field(a, "Time", v.time);
   a.opt("SizeBytes", v.size_bytes);
   a.opt("Promotable", v.is_promotable);
   a.opt("SenderEpoch", v.sender_epoch);
+  a.opt("Lineage", v.lineage);
+  a.opt("Group", v.group);
 }
 template <class A>
 void fields(A& a, KeptSnapshot& s) {
@@ -40,7 +47,10 @@ void fields(A& a, CopyRecord& r) {
   a.opt("WasStandalone", r.was_standalone);
   a.opt("Adopting", r.is_adopting);
   a("Version", r.version);
+  if (A::kReading || r.fallback.is_promotable) a("Fallback", r.fallback);
   a.opt("NamedSnapshots", r.named);
+  a.opt("Damage", r.damage);
+  a.opt("Restored", r.was_restored);
   a.opt("SavingTo", r.saving_to);
   a.opt("Diverged", r.diverged);
   optional_time_field(a, "LastBackup", r.last_backup);

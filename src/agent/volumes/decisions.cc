@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/volumes/lineage.h"
 #include "base/path.h"
 
 namespace panal {
@@ -32,8 +33,8 @@ bool starts_new_term(const ClusterVolume& assigned, const ClusterVolume& known, 
   const auto term_of = [&node_id](const ClusterVolume& volume) {
     // Until the volume has data, each step of its creation is a new term.
     const bool is_creating = !volume.has_data && volume.operation;
-    return std::tuple(role_of(volume, node_id), volume.epoch, volume.is_removed, volume.has_data,
-                      is_creating ? volume.operation->id : 0,
+    return std::tuple(role_of(volume, node_id), volume.epoch, volume.is_removed, volume.has_data, volume.name,
+                      volume.options.size_bytes, is_creating ? volume.operation->id : 0,
                       is_creating ? volume.operation->phase : VolumeOperationPhase::kPreparing);
   };
   return term_of(assigned) != term_of(known);
@@ -50,6 +51,7 @@ std::set<std::string> needed_trees(const VolumeCopy& copy) {
   for (const KeptSnapshot& snapshot : copy.record.named) needed.insert(tree_name(snapshot));
   // A nonzero `primary_epoch` marks the data of a primary, which keeps its latest snapshot.
   if (copy.record.primary_epoch != 0) needed.insert(tree_name(copy.record.version.snapshot));
+  needed.insert(tree_name(copy.record.fallback.snapshot));
   for (const auto& [node_id, link] : copy.primary.links) {
     // A replica has the snapshot that it last acknowledged, or the one being sent if that acknowledgement was
     // lost.
@@ -71,23 +73,27 @@ SnapshotId next_snapshot_id(const VolumeCopy& copy) {
   return {epoch, latest.epoch == epoch ? latest.number + 1 : 1};
 }
 
-Duration effective_interval(const VolumeCopy& copy) {
-  Duration interval = copy.volume.options.interval;
-  for (const auto& [node_id, link] : copy.primary.links)
-    if (2 * link->last_duration > interval)
-      interval = std::chrono::ceil<std::chrono::seconds>(2 * link->last_duration);
-  return interval;
+Duration slowest_transfer(const VolumeCopy& copy) {
+  Duration slowest{};
+  for (const auto& [node_id, link] : copy.primary.links) slowest = std::max(slowest, link->last_duration);
+  return slowest;
+}
+
+Duration effective_interval(Duration interval, Duration transfer) {
+  return 2 * transfer > interval ? std::chrono::ceil<std::chrono::seconds>(2 * transfer) : interval;
 }
 
 std::optional<DataVersion> next_version_to_send(const VolumeCopy& copy, const ReplicaContents& replica) {
   const DataVersion& latest = copy.record.version;
   for (const KeptSnapshot& snapshot : copy.record.named) {
     const bool is_ahead = replica.version.snapshot < snapshot.id && snapshot.id < latest.snapshot;
-    // An intermediate snapshot does not change whether the replica may become the primary. Named snapshots
-    // record no size, so the latest size serves as an estimate.
-    if (replica.supports_snapshots && is_ahead && !std::ranges::count(replica.named, snapshot) &&
-        copy.snapshots.contains(tree_name(snapshot)))
-      return DataVersion{snapshot.id, snapshot.time, latest.size_bytes, replica.version.is_promotable};
+    if (!replica.supports_snapshots || !is_ahead || std::ranges::count(replica.named, snapshot) > 0 ||
+        !copy.snapshots.contains(tree_name(snapshot)))
+      continue;
+    DataVersion version = earlier_version(latest, snapshot.id, snapshot.time);
+    // An intermediate snapshot does not change whether the replica may become the primary.
+    version.is_promotable = replica.version.is_promotable;
+    return version;
   }
   const bool is_current = replica.version.snapshot == latest.snapshot && replica.version.is_promotable;
   if (is_current || copy.snapshots.find(latest.snapshot).empty()) return std::nullopt;

@@ -25,8 +25,9 @@ std::set<std::string> needed_trees(const VolumeCopy& copy);
 bool is_valid_snapshot_name(const std::string& name);
 SnapshotId next_snapshot_id(const VolumeCopy& copy);
 
-// Returns the time between snapshots. It grows so that transfers take at most half of it.
-Duration effective_interval(const VolumeCopy& copy);
+Duration slowest_transfer(const VolumeCopy& copy);
+// Returns the time between snapshots. It grows so that a transfer takes at most half of it.
+Duration effective_interval(Duration interval, Duration transfer);
 
 // ---- Transfers
 
@@ -35,6 +36,8 @@ struct ReplicaContents {
   DataVersion version;
   std::vector<KeptSnapshot> named;
   bool supports_snapshots = false;
+  // Releases before 0.9.0 set neither, and accept any data.
+  bool checks_lineage = false, is_ahead = false;
 };
 // Returns the version that the replica should receive next. Returns nullopt if the replica is current, or
 // if this node has no tree for the latest snapshot. Named snapshots come first and in order, so that the

@@ -125,12 +125,11 @@ TEST_CASE("volume decisions: snapshots stay while a replica or a reader may need
 
 TEST_CASE("volume decisions: the interval grows to twice the slowest transfer") {
   VolumeCopy copy;
-  copy.volume.options.interval = 10s;
   const LinkPtr link = copy.primary.links["b"] = std::make_shared<ReplicaLink>();
   link->last_duration = 5s;
-  CHECK(effective_interval(copy) == 10s);
+  CHECK(effective_interval(10s, slowest_transfer(copy)) == 10s);
   link->last_duration = 7200ms;
-  CHECK(effective_interval(copy) == 15s);
+  CHECK(effective_interval(10s, slowest_transfer(copy)) == 15s);
 }
 
 TEST_CASE("volume decisions: snapshot names are safe as file names") {

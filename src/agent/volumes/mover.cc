@@ -1,5 +1,6 @@
 #include "agent/volumes/mover.h"
 
+#include "agent/volumes/problems.h"
 #include "base/log.h"
 
 namespace panal {
@@ -63,7 +64,7 @@ Task<void> VolumeMover::follow_phase(CopyPtr copy, VolumeOperation move, std::fu
     // its shutdown. A failed hook does not stop the move, and a retry after a failure runs none.
     if (!is_final && !copy->volume.hooks.empty() && rounds < kRoundsWithHooks &&
         progress.state != OperationState::kPrepared && progress.error.empty()) {
-      (void)co_await snapshots_.take(copy);
+      (void)co_await snapshots_.take(copy, {});
       if (has_ended()) break;
     }
     const auto result =
@@ -93,9 +94,8 @@ Task<Result<>> VolumeMover::copy_ahead(CopyPtr copy, const VolumeOperation& move
                                        std::function<bool()> has_ended) {
   // A pool without reflinks has no snapshots, and the live data is sent instead.
   if (snapshots_.check_supported()) {
-    const auto lock = co_await copy->mutex.lock(context_.loop);
-    const auto taken = co_await snapshots_.take_locked(copy);
-    snapshots_.set_outcome(*copy, "snapshot", taken);
+    const auto taken = co_await snapshots_.take(copy, {.hooks = SnapshotPlan::Hooks::kSkip});
+    set_outcome(context_, *copy, "snapshot", taken);
     // On a full disk, the final snapshot would fail too, and the tasks would have stopped for nothing. After
     // any other failure, the final copy only has more to send.
     if (!taken && taken.error().is(kPoolFull)) co_return fail(wrap("take a snapshot", taken.error()));
@@ -122,9 +122,10 @@ Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
   if (copy->record.sealed_by_move != move.id) {
     // The leader has stopped only the tasks, so other containers may still use the volume.
     CO_TRYV(co_await context_.host.stop_users(copy->id()));
-    const auto lock = co_await copy->mutex.lock(context_.loop);
+    const Group group = find_ready_group(context_.copies, copy, Members::kProtected);
+    const GroupLock lock = co_await lock_group(context_.loop, group);
     if (has_ended()) co_return fail(Code::kCancelled, "the move was cancelled");
-    CO_TRYV(co_await seal(copy, move.id));
+    CO_TRYV(co_await seal(copy, group, move.id));
   }
   CO_TRYV(co_await send_latest(copy, move, has_ended));
   const auto link = copy->primary.links.find(move.target);
@@ -150,14 +151,13 @@ Task<Result<>> VolumeMover::send_latest(CopyPtr copy, const VolumeOperation& mov
 }
 
 // Records the final version of the data for a move. The record then forbids all writes until unseal().
-Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
+Task<Result<>> VolumeMover::seal(CopyPtr copy, Group group, uint64_t operation_id) {
   DataVersion version;
   if (snapshots_.check_supported()) {
-    CO_TRYV(co_await snapshots_.take_locked(copy));
+    CO_TRYV(co_await snapshots_.take_locked(copy, std::move(group)));
     version = copy->version();
   } else {  // The data directory itself serves as the final snapshot.
-    version = {next_snapshot_id(*copy), context_.loop.wall_now(), copy->size_bytes(),
-               /*is_promotable=*/true};
+    version = next_version(context_, *copy, context_.loop.wall_now(), copy->size_bytes());
   }
   // is_sealed() is already true in the final phase of a move, before the record has the seal. This check
   // detects that the phase or the role has ended meanwhile.

@@ -24,7 +24,7 @@ class VolumeMover {
   Task<Result<>> check_room_for_seal(CopyPtr copy);
   Task<Result<>> copy_rest(CopyPtr copy, const VolumeOperation& move, std::function<bool()> has_ended);
   Task<Result<>> send_latest(CopyPtr copy, const VolumeOperation& move, std::function<bool()> has_ended);
-  Task<Result<>> seal(CopyPtr copy, uint64_t operation_id);
+  Task<Result<>> seal(CopyPtr copy, Group group, uint64_t operation_id);
   Task<Result<>> unseal(CopyPtr copy);
 
   const VolumeContext& context_;

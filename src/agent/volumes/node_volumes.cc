@@ -22,19 +22,22 @@ NodeVolumes::NodeVolumes(Deps deps)
       copies_(deps_.loop, deps_.files, deps_.dir),
       sends_(deps_.loop),
       receives_(deps_.loop),
-      context_{deps_.loop,   deps_.transport, deps_.pool, deps_.streams, deps_.host,
-               *deps_.files, copies_,         swarm_,     sends_,        receives_},
+      context_{deps_.loop,   deps_.entropy, deps_.transport, deps_.pool, deps_.streams, deps_.host,
+               *deps_.files, copies_,       swarm_,          sends_,     receives_},
       snapshots_(context_),
+      divergence_(context_, snapshots_),
+      lineage_(context_),
       sender_(context_, snapshots_),
-      receiver_(context_, snapshots_),
+      receiver_(context_, snapshots_, divergence_),
       mover_(context_, snapshots_, sender_),
-      schedules_(context_, snapshots_, sender_),
-      divergence_(context_),
-      reconciler_(context_, snapshots_, divergence_),
+      backups_(context_, snapshots_),
+      schedules_(context_, snapshots_, sender_, backups_),
+      reconciler_(context_, snapshots_, divergence_, lineage_),
       leases_(context_, deps_.watchdog),
-      access_(context_, deps_.entropy, leases_, std::bind_front(&NodeVolumes::run_copy, this)),
-      commands_(context_, snapshots_, sender_, schedules_, divergence_),
-      router_(context_, access_, commands_) {
+      access_(context_, leases_, std::bind_front(&NodeVolumes::run_copy, this)),
+      restores_(context_, snapshots_, divergence_),
+      commands_(context_, snapshots_, sender_, schedules_, backups_, restores_),
+      router_(context_, access_, commands_, lineage_) {
   copies_.load();
   // An interrupted adoption or copy of diverged data keeps its `local` volume locked across the restart.
   for (const auto& [id, copy] : copies_.all()) {
@@ -43,6 +46,8 @@ NodeVolumes::NodeVolumes(Deps deps)
   }
   deps_.host.on_users_changed = [this](const std::string& id) {
     leases_.on_users_changed(id);
+    if (const CopyPtr copy = copies_.find(id); copy && copy->role() == VolumeRole::kPrimary)
+      update_companions(context_, *copy);
     copies_.notify_all();  // A task may be waiting for a container to exit.
   };
 }
@@ -66,6 +71,7 @@ void NodeVolumes::shutdown() {
 Task<void> NodeVolumes::join() {
   co_await leases_.join();
   co_await scope_.join();
+  co_await receiver_.join();
 }
 
 void NodeVolumes::set_rate(int64_t rate) {
@@ -116,6 +122,7 @@ void NodeVolumes::assign(const Assignments& assignments) {
   }
   orphan_copies([&assigned](const VolumeCopy& copy) { return assigned.contains(copy.id()); });
   update_peers_and_volume_names(assignments);
+  lineage_.on_first_assignments();
   leases_.reconcile();
   // The new assignments may have changed the priorities of the transfers that wait for their turn.
   sends_.reconsider();
@@ -134,6 +141,9 @@ void NodeVolumes::assign_volume(const ClusterVolume& volume) {
   if (was_assigned && volume == copy->volume) return;
 
   const bool is_new_term = !was_assigned || starts_new_term(volume, copy->volume, swarm_.node_id);
+  // A removal and its undoing rename the volume.
+  if (volume.name != copy->volume.name && copies_.find_by_name(copy->volume.name) == copy)
+    deps_.host.unpublish(copy->volume.name);
   copy->volume = volume;
   copy->ownership = Ownership::kAssigned;
   copy->node_id = swarm_.node_id;
@@ -167,17 +177,20 @@ Task<void> NodeVolumes::save_assignment(CopyPtr copy) {
 }
 
 std::optional<NodeVolumeReport> NodeVolumes::report() {
-  NodeVolumeReport report;
-  for (const auto& [id, copy] : copies_.all()) {
-    if (!copy->is_inspected) return std::nullopt;
-    if (copy->ownership != Ownership::kStandalone) report.volumes.push_back(report_copy(*copy, deps_.host));
-  }
   // The pool's space is read again only if the swarm has cluster volumes, and small changes are ignored.
   if (!reported_space_ || !swarm_.volume_names.empty()) {
     const PoolStatus status = deps_.pool.status();
     if (!reported_space_ || status.kind != reported_space_->kind ||
+        status.is_full != reported_space_->is_full ||
         std::abs(status.free_bytes - reported_space_->free_bytes) > status.total_bytes / kSpaceSteps)
       reported_space_ = status;
+  }
+  NodeVolumeReport report;
+  for (const auto& [id, copy] : copies_.all()) {
+    if (!copy->is_inspected) return std::nullopt;
+    if (copy->ownership != Ownership::kStandalone)
+      report.volumes.push_back(report_copy(context_, copy, *reported_space_));
+    if (auto unlisted = report_unlisted(*copy)) report.unlisted.push_back(std::move(*unlisted));
   }
   report.free_bytes = static_cast<uint64_t>(reported_space_->free_bytes);
   report.total_bytes = static_cast<uint64_t>(reported_space_->total_bytes);

@@ -77,14 +77,17 @@ class NodeVolumes {
 
   // Each component refers only to those above it.
   VolumeSnapshots snapshots_;
+  VolumeDivergence divergence_;
+  LineageCheck lineage_;
   VolumeSender sender_;
   VolumeReceiver receiver_;
   VolumeMover mover_;
+  VolumeBackups backups_;
   VolumeSchedules schedules_;
-  VolumeDivergence divergence_;
   CopyReconciler reconciler_;
   LeaseGuard leases_;
   VolumeAccess access_;
+  VolumeRestores restores_;
   VolumeCommands commands_;
   CommandRouter router_;
 

@@ -11,42 +11,76 @@
 
 namespace panal {
 
-struct RestoreRequest {
-  enum class From {
-    kSnapshot,     // a named snapshot
-    kLocalVolume,  // a `local` volume, such as one with diverged data
-    kBackup,       // a tar archive, which may be compressed with zstd
+struct VolumeCommand {
+  // A release rejects a kind that it does not know, but ignores an unknown field.
+  enum class Kind {
+    kSnapshot,  // Takes a snapshot and keeps it under `name`, or under a name that is derived from the time.
+    kListSnapshots,
+    kRemoveSnapshot,
+    kBackup,  // Writes a tar.zst archive of the snapshot `name`, or of a new one, to the output.
+    kVerify,  // Takes a snapshot, compares each replica with it, and repairs what fails its checksums.
+    // These stop the containers that use the volume, and replace its data.
+    kRestoreSnapshot,
+    kRestoreLocal,   // from the `local` volume `name`
+    kRestoreBackup,  // from the tar archive in the input; it creates a missing volume
+    kExportLocal,    // Sends a `local` volume as a backup. Only nodes use it, and it runs on any of them.
+    // The same for all volumes that are used together with this one.
+    kSnapshotGroup,
+    kRemoveGroupSnapshot,
+    kRestoreGroup,
+    kListBackups,
+    kRestoreStored,  // from the file `name` in the directory of the option `backup`
   };
-  From from = From::kSnapshot;
-  std::string name;     // of the snapshot or the local volume
-  std::string node_id;  // the node that has the local volume; empty for the primary
-  Source backup;
+  Kind kind = Kind::kListSnapshots;
+  std::string volume;
+  std::string name = {};
+  bool skips_hooks = false;     // for a snapshot or a backup
+  bool trusts_primary = false;  // for a verification: where no checksum decides, the primary is right
+  std::string node_id = {};     // for kRestoreLocal: the node that has the volume; empty for the primary
+  bool is_for_replica = false;  // The primary is down, so a replica lists snapshots and writes backups.
 };
+
+inline bool replica_can_run(VolumeCommand::Kind kind) {
+  using enum VolumeCommand::Kind;
+  return kind == kListSnapshots || kind == kBackup || kind == kListBackups;
+}
 
 // The result of comparing one replica with the primary.
 struct ReplicaCheck {
   std::string node_id;
-  int64_t repaired_files = 0;  // They differed and have been sent again.
-  std::string error;           // Set if the replica could not be compared.
+  int64_t repaired_files = 0;          // of the replica
+  int64_t repaired_primary_files = 0;  // with the replica's data
+  std::string error = {};              // Set if the replica could not be compared, or differences remain.
+};
+
+// An archive. Those of releases before 0.9.0 have no identity, and only a check counts the content.
+struct BackupInfo {
+  std::string file = {};
+  std::string swarm_id = {}, volume_id = {}, volume_name = {};
+  WallTime time = {};   // It has every write before this time.
+  bool is_own = false;  // The volume has written it, and expires it.
+  bool has_checksums = false;
+  int64_t file_count = 0, size_bytes = 0;
+};
+
+struct CommandOutput {
+  std::vector<NamedSnapshot> snapshots = {};  // oldest first
+  std::vector<ReplicaCheck> checks = {};
+  std::vector<BackupInfo> backups = {};
+  // The snapshot that has the data from before a restore, or on a node without snapshots a `local` volume.
+  std::string saved_as = {};
+  bool is_created = false;                   // by a restore
+  std::vector<std::string> companions = {};  // the names of the volumes that are used together with this one
 };
 
 class VolumeOperations {
  public:
   virtual ~VolumeOperations() = default;
 
-  // Takes a snapshot and keeps it under `name`. If that is empty, the name is derived from the time.
-  virtual Task<Result<NamedSnapshot>> snapshot(std::string volume, std::string name) = 0;
-  // Returns the named snapshots, oldest first.
-  virtual Task<Result<std::vector<NamedSnapshot>>> list_snapshots(std::string volume) = 0;
-  virtual Task<Result<>> remove_snapshot(std::string volume, std::string name) = 0;
-  // Writes a tar.zst archive of the named snapshot, or of a new one if `snapshot` is empty. `sink` is not
-  // called if the request is rejected.
-  virtual Task<Result<>> backup(std::string volume, std::string snapshot, Sink sink) = 0;
-  // Stops the containers that use the volume and replaces its data. Returns the name of the snapshot that
-  // holds the previous data, or on a node without snapshots that of a `local` volume.
-  virtual Task<Result<std::string>> restore(std::string volume, RestoreRequest request) = 0;
-  // Takes a snapshot, compares each replica with it, and repairs the files that differ.
-  virtual Task<Result<std::vector<ReplicaCheck>>> verify(std::string volume) = 0;
+  // `output` is not called if the command is rejected.
+  virtual Task<Result<CommandOutput>> run(VolumeCommand command, Source input, Sink output) = 0;
+  // Reads a whole archive, and fails if a restore would reject it.
+  virtual Task<Result<BackupInfo>> check_backup(Source archive) = 0;
   // Converts an unused `local` volume to the `panal` driver, on a node that is in no swarm.
   virtual Task<Result<>> adopt(std::string volume, Labels labels, Labels options) = 0;
   // Returns what this node knows about its own copy, or nullopt if it has none.

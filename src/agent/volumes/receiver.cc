@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "agent/volumes/lineage.h"
 #include "agent/volumes/received_version.h"
 #include "agent/volumes/sender.h"
 #include "agent/volumes/transfer_messages.h"
 #include "agent/volumes/volume_call.h"
+#include "base/log.h"
 #include "base/text.h"
 
 namespace panal {
@@ -23,8 +25,9 @@ static Result<> check_names(const std::vector<KeptSnapshot>& named) {
   return fail(Code::kInvalid, "invalid list of named snapshots");
 }
 
-VolumeReceiver::VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots)
-    : context_(context), snapshots_(snapshots) {
+VolumeReceiver::VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots,
+                               VolumeDivergence& divergence)
+    : context_(context), snapshots_(snapshots), divergence_(divergence) {
   context_.transport.serve_stream(kReceiveVolumeMethod, {"manager", "worker"},
                                   std::bind_front(&VolumeReceiver::on_call, this));
 }
@@ -78,12 +81,12 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
   CO_TRYV(check_names(offer.named));
   CO_TRY(const CopyPtr copy, co_await authorize(peer, offer));
 
-  // This node's report to the leader passes on what the primary knows about the other replicas, so that a new
+  // This node's report to the leader passes on what the primary knows about the replicas, so that a new
   // leader learns it.
   copy->replica.progress_from_primary.clear();
   for (const std::string& node_id : copy->volume.replicas)
     if (const auto it = std::ranges::find(offer.replicas, node_id, &ReplicaProgress::node_id);
-        it != offer.replicas.end() && node_id != copy->node_id)
+        it != offer.replicas.end())
       copy->replica.progress_from_primary.push_back({node_id, it->snapshot, it->synced_at});
 
   // The primary makes one offer at a time, so an earlier call belongs to a connection that it has given up.
@@ -113,20 +116,59 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   if (reception->is_cancelled()) co_return fail(Code::kCancelled, "the transfer was cancelled");
 
   CO_TRYV(co_await prepare_directory(copy, offer));
-  // A replica never returns to older data, so it must not go on without a named snapshot.
-  if (const auto followed = co_await snapshots_.sync_named_snapshots(copy, offer.named); !followed)
-    co_return fail(wrap("keep a named snapshot", followed.error()));
+  // A primary before 0.9.0 does not say what it has.
+  const bool has_lineage = offer.latest.snapshot.is_set();
+  const bool is_ahead = has_lineage && is_replica_ahead(copy->version(), offer.latest, offer.epoch);
+  if (!is_ahead) {
+    if (has_lineage) CO_TRYV(co_await divergence_.save_unless_contained(copy, offer.latest));
+    // A replica never returns to older data, so it must not go on without a named snapshot.
+    if (const auto followed = co_await snapshots_.sync_named_snapshots(copy, offer.named); !followed)
+      co_return fail(wrap("keep a named snapshot", followed.error()));
+  }
 
   VolumeCall call(context_.loop, stream, reception, kOfferTimeout);
-  const ReplicaContents state{copy->version(), copy->record.named, snapshots_.check_supported().has_value()};
+  const ReplicaContents state{copy->version(), copy->record.named, snapshots_.check_supported().has_value(),
+                              /*checks_lineage=*/true, is_ahead};
   CO_TRYV(co_await call.write_message(encode_json(state)));
+  if (is_ahead) co_return Result<>{};
   // The primary ends the call if this replica needs nothing.
   if (co_await call.read_message() != kTransferFollows) co_return Result<>{};
   // A primary without snapshots sends its live data directory. That changes the files without giving them a
   // version, so the recorded one no longer applies.
   if (offer.is_live)
     CO_TRYV(co_await context_.copies.update(copy, [](CopyRecord& record) { record.version = {}; }));
-  co_return co_await receive(copy, call, reception);
+  CO_TRYV(co_await keep_fallback(copy, offer));
+  auto received = co_await receive(copy, call, reception);
+  copy->replica.is_receiving = false;
+  CO_TRYV(received);
+  // A move must not wait for this, and the target's first snapshot records the checksums.
+  if (transfer_urgency(*copy, copy->node_id) == TransferLimits::Urgency::kReplication)
+    checksums_.spawn(record_checksums(copy));
+  co_return Result<>{};
+}
+
+Task<void> VolumeReceiver::record_checksums(CopyPtr copy) {
+  if (const auto recorded = co_await context_.pool.record_checksums(copy->id()); !recorded)
+    log::warn("failed to record the checksums of a replica",
+              {{"volume", copy->volume.name}, {"error", recorded.error().message}});
+}
+
+// Keeps the data as the fallback if the transfer would otherwise leave the group without a common instant,
+// and marks the copy as receiving.
+Task<Result<>> VolumeReceiver::keep_fallback(CopyPtr copy, const TransferOffer& offer) {
+  const DataVersion current = copy->version();
+  const bool is_in_group = !offer.latest.group.empty() && snapshots_.check_supported();
+  DataVersion fallback = is_in_group ? common_version(context_.copies, *copy) : DataVersion{};
+  // During the first transfers of a group, the other members may yet arrive at this version.
+  if (is_in_group && !fallback.is_promotable && current.is_promotable) fallback = current;
+  if (fallback.snapshot != copy->record.fallback.snapshot) {
+    const SnapshotSet::Pin pin(copy->snapshots, tree_name(current.snapshot));
+    if (fallback.is_promotable) CO_TRYV(co_await snapshots_.keep_received(copy, tree_name(current.snapshot)));
+    CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.fallback = fallback; }));
+    co_await snapshots_.prune(copy);
+  }
+  copy->replica.is_receiving = true;
+  co_return Result<>{};
 }
 
 // Creates the directory of a new replica. Fails with kPoolFull if the offered data would not fit.
@@ -150,6 +192,7 @@ Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term rece
   const auto label = co_await context_.streams.receive(copy->id(), call, reception);
   if (label) {
     set_received(*copy, *label);
+    copy->replica.is_receiving = false;
     context_.copies.notify(*copy);
   } else if (!co_await recover_received(context_, copy) && copy->is_ready_for_role) {
     context_.copies.end_term(*copy);  // The reconciler reports the error, and retries.

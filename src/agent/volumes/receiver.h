@@ -1,9 +1,10 @@
 // A replica's end of replication. It accepts data only from the node that its own assignment names as the
-// primary, and only for that epoch. A new term cancels a transfer before the data changes its role.
+// primary, and only for that epoch. It saves its own data first unless the primary's descends from it. A new
+// term cancels a transfer before the data changes its role.
 //
 // An offer is the message with which the primary starts a transfer. copy.h defines primary, epoch and term.
 #pragma once
-#include "agent/volumes/snapshots.h"
+#include "agent/volumes/divergence.h"
 
 namespace panal {
 
@@ -12,20 +13,25 @@ struct TransferOffer;
 
 class VolumeReceiver {
  public:
-  VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots);
+  VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeDivergence& divergence);
 
   // Asks the primary for an offer, and retries until that succeeds or the term ends.
   Task<void> announce(CopyPtr copy, Term term);
+  auto join() { return checksums_.join(); }
 
  private:
   Task<Result<>> on_call(Peer peer, RpcStream& stream);
   Task<Result<CopyPtr>> authorize(Peer peer, const TransferOffer& offer);
   Task<Result<>> serve_offer(CopyPtr copy, const TransferOffer& offer, RpcStream& stream, Term reception);
   Task<Result<>> prepare_directory(CopyPtr copy, const TransferOffer& offer);
+  Task<Result<>> keep_fallback(CopyPtr copy, const TransferOffer& offer);
   Task<Result<>> receive(CopyPtr copy, VolumeCall& call, Term reception);
+  Task<void> record_checksums(CopyPtr copy);
 
   const VolumeContext& context_;
   VolumeSnapshots& snapshots_;
+  VolumeDivergence& divergence_;
+  Scope checksums_;
 };
 
 }  // namespace panal

@@ -3,11 +3,14 @@
 #include <algorithm>
 
 #include "agent/volumes/decisions.h"
+#include "agent/volumes/problems.h"
 #include "agent/volumes/received_version.h"
 #include "agent/volumes/retention.h"
 #include "base/log.h"
 
 namespace panal {
+
+static constexpr Duration kInspectionWait = 1min;
 
 static std::unexpected<Error> term_has_ended() { return fail(Code::kCancelled, "the role has changed"); }
 
@@ -18,7 +21,9 @@ static void forget_data(CopyRecord& record) {
   record.was_standalone = false;
   record.is_adopting = false;
   record.version = {};
+  record.fallback = {};
   record.named.clear();
+  record.damage.clear();
 }
 
 // A copy may become the primary if it is a new volume, or if it is complete and at least as recent as the
@@ -104,6 +109,8 @@ Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
 Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
   switch (copy->role()) {
     case VolumeRole::kRetired:
+      CO_TRYV(co_await save_what_primary_lacks(copy));
+      if (term->is_cancelled()) co_return term_has_ended();
       CO_TRYV(co_await delete_data(copy));
       break;
     case VolumeRole::kPrimary:
@@ -111,6 +118,7 @@ Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
       if (term->is_cancelled()) co_return term_has_ended();
       // The leader has not recorded the creation yet. A new term begins when it has.
       if (!copy->volume.has_data) co_return Result<>{};
+      CO_TRYV(co_await lineage_.check_not_stale(copy, term));
       CO_TRYV(co_await become_primary(copy));
       break;
     case VolumeRole::kReplica:
@@ -142,12 +150,14 @@ Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
   const bool is_promoted = copy->record.primary_epoch != epoch;
   if (is_promoted || is_standalone != copy->record.was_standalone) {
     const bool was_replica = copy->record.primary_epoch == 0;
+    if (was_replica) CO_TRYV(co_await return_to_common_version(copy));
     if (was_replica) CO_TRYV(check_promotable(*copy));
     CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
       record.primary_epoch = epoch;
       record.sealed_by_move = 0;
       record.was_standalone = is_standalone;
       record.version = copy->version();
+      record.fallback = {};
     }));
     // Nothing has written to it yet.
     if (was_replica) copy->primary.unchanged_until = context_.loop.wall_now();
@@ -157,7 +167,36 @@ Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
   if (copy->record.is_adopting) CO_TRYV(co_await finish_adoption(copy));
   CO_TRYV(co_await rename_namesake(copy));
   CO_TRYV(check_name_is_free(*copy));
+  co_await limit_size(context_, copy);
+  for (const auto& [id, snapshot] : copy->version().group) copy->primary.companions.insert(id);
+  // A removed volume only waits for its deletion, so the engine does not list it.
+  if (copy->volume.removal) co_return Result<>{};
   co_return co_await context_.host.publish(copy->volume.name);
+}
+
+// Discards what a replica has received since the newest instant of which it has the whole group.
+Task<Result<>> CopyReconciler::return_to_common_version(CopyPtr copy) {
+  const auto knows_all_copies = [this] {
+    return std::ranges::all_of(context_.copies.all(),
+                               [](const auto& entry) { return entry.second->is_inspected; });
+  };
+  if (copy->record.fallback.is_promotable &&
+      !co_await context_.copies.wait_until(knows_all_copies, kInspectionWait))
+    co_return fail(Code::kUnavailable, "the node is still reading its other volumes");
+  const DataVersion common = common_version(context_.copies, *copy);
+  if (!common.is_promotable) co_return Result<>{};
+  copy->replica.promoted = common;
+  if (common.snapshot == copy->version().snapshot) co_return Result<>{};
+  co_return co_await divergence_.roll_back(copy, common);
+}
+
+// The leader retires a replica without knowing whether the primary has since returned to an older state.
+Task<Result<>> CopyReconciler::save_what_primary_lacks(CopyPtr copy) {
+  if (!copy->version().is_promotable) co_return Result<>{};
+  const auto primary = co_await lineage_.ask(copy->volume.primary, copy->id());
+  if (primary) co_return co_await divergence_.save_unless_contained(copy, *primary);
+  if (primary.error().code == Code::kUnsupported) co_return Result<>{};
+  co_return fail(wrap("keep the copy until the primary confirms its data", primary.error()));
 }
 
 // Runs the operation that creates or adopts the data. The leader learns the outcome from the report. A

@@ -8,13 +8,15 @@
 // unassigned copy that has the same name as another copy.
 #pragma once
 #include "agent/volumes/divergence.h"
+#include "agent/volumes/lineage_check.h"
 
 namespace panal {
 
 class CopyReconciler {
  public:
-  CopyReconciler(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeDivergence& divergence)
-      : context_(context), snapshots_(snapshots), divergence_(divergence) {}
+  CopyReconciler(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeDivergence& divergence,
+                 LineageCheck& lineage)
+      : context_(context), snapshots_(snapshots), divergence_(divergence), lineage_(lineage) {}
 
   // After a success, the copy is ready for its role, unless `term` has ended. A primary is ready only once
   // the leader has recorded that the volume has data.
@@ -24,6 +26,8 @@ class CopyReconciler {
   Task<Result<>> inspect(CopyPtr copy);
   Task<Result<>> take_role(CopyPtr copy, Term term);
   Task<Result<>> become_primary(CopyPtr copy);
+  Task<Result<>> return_to_common_version(CopyPtr copy);
+  Task<Result<>> save_what_primary_lacks(CopyPtr copy);
   Task<Result<>> run_creation(CopyPtr copy, Term term);
   Task<Result<>> create_data(CopyPtr copy, VolumeOperationKind kind, Term term);
   Result<std::string> lock_adoption_source(const VolumeCopy& copy);
@@ -37,6 +41,7 @@ class CopyReconciler {
   const VolumeContext& context_;
   VolumeSnapshots& snapshots_;
   VolumeDivergence& divergence_;
+  LineageCheck& lineage_;
 };
 
 }  // namespace panal

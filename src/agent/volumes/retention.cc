@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/path.h"
 #include "base/text.h"
 
 namespace panal {
@@ -31,21 +30,6 @@ std::vector<std::string> expired_snapshots(const std::vector<KeptSnapshot>& name
       if (snapshot.rule == rule.name && remaining-- > rule.count) expired.push_back(snapshot.name);
   }
   return expired;
-}
-
-std::string backup_file_name(const std::string& volume_name, const RetentionRule& rule, WallTime time) {
-  return volume_name + "-" + rule.name + "-" + minute_stamp(period_start(time, rule.period)) + ".tar.zst";
-}
-
-std::vector<std::string> expired_backups(std::vector<std::string> files, const std::string& volume_name,
-                                         const RetentionRule& rule) {
-  // The wildcards match the date and the time of minute_stamp(), so the names sort from oldest to newest.
-  const std::string pattern =
-      volume_name + "-" + rule.name + "-" + std::string(8, '?') + "-" + std::string(4, '?') + ".tar.zst";
-  std::erase_if(files, [&pattern](const std::string& file) { return !glob_match(pattern, file); });
-  std::ranges::sort(files);
-  files.resize(files.size() - std::min<size_t>(files.size(), rule.count));
-  return files;
 }
 
 }  // namespace panal

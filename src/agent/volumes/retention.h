@@ -1,4 +1,4 @@
-// Names the snapshots and backups of a volume by their time, and decides which scheduled ones have expired.
+// Names the snapshots of a volume by their time, and decides which scheduled ones have expired.
 // These functions do no I/O.
 #pragma once
 #include "agent/volumes/copy.h"
@@ -14,9 +14,5 @@ std::string unused_name(const std::string& name, const std::function<bool(const 
 // Returns the names of the scheduled snapshots that exceed the count of their rule.
 std::vector<std::string> expired_snapshots(const std::vector<KeptSnapshot>& named,
                                            const std::vector<RetentionRule>& rules);
-std::string backup_file_name(const std::string& volume_name, const RetentionRule& rule, WallTime time);
-// Returns those of a directory's files that are backups of this volume and exceed the count of the rule.
-std::vector<std::string> expired_backups(std::vector<std::string> files, const std::string& volume_name,
-                                         const RetentionRule& rule);
 
 }  // namespace panal

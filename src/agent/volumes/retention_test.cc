@@ -16,11 +16,6 @@ TEST_CASE("volume retention: a rule removes only what it has made") {
 
   const WallTime time = parse_rfc3339("2026-12-18T10:02:03Z").value_or(WallTime{});
   CHECK(minute_stamp(time) == "20261218-1002");
-  CHECK(backup_file_name("db", daily, time) == "db-daily-20261218-0000.tar.zst");
-  const Names files = {"db-daily-20261218-0000.tar.zst",  "db-daily-20261216-0000.tar.zst",
-                       "db-daily-20261217-0000.tar.zst",  "db-weekly-20200101-0000.tar.zst",
-                       "db2-daily-20200101-0000.tar.zst", "db-daily-notes.txt"};
-  CHECK(expired_backups(files, "db", daily) == Names{"db-daily-20261216-0000.tar.zst"});
 }
 
 }  // namespace panal

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "agent/volumes/damage.h"
+#include "agent/volumes/lineage.h"
 #include "agent/volumes/transfer_messages.h"
 #include "agent/volumes/volume_call.h"
 #include "base/log.h"
@@ -28,7 +30,7 @@ static void confirm(const VolumeCopy& copy, ReplicaLink& link, const DataVersion
   link.progress.synced_at = version.is_promotable ? version.time : WallTime{};
   // The latest snapshot stays current for as long as the data has not changed.
   if (version.is_promotable && version.snapshot == copy.version().snapshot)
-    link.progress.synced_at = std::max(version.time, copy.primary.unchanged_until);
+    link.progress.synced_at = copy.synced_at();
 }
 
 static TransferOffer describe_offer(const VolumeCopy& copy, const PoolStatus& pool) {
@@ -36,7 +38,15 @@ static TransferOffer describe_offer(const VolumeCopy& copy, const PoolStatus& po
                       copy.record.named};
   for (const auto& [node_id, link] : copy.primary.links)
     offer.replicas.push_back({node_id, link->progress.snapshot, link->progress.synced_at});
+  offer.latest = copy.version();
   return offer;
+}
+
+// A replica before 0.9.0 cannot save its data, so it stays ahead even if this node's numbers pass its own.
+static bool is_known_to_be_ahead(const VolumeCopy& copy, const ReplicaLink& link,
+                                 const ReplicaContents& replica) {
+  if (replica.checks_lineage) return replica.is_ahead;
+  return link.is_ahead || is_replica_ahead(replica.version, copy.version(), copy.record.primary_epoch);
 }
 
 static void close(ReplicaLink& link) {
@@ -67,7 +77,7 @@ Task<void> VolumeSender::run(CopyPtr copy, Term term) {
   };
   copy->primary.inherited = copy->snapshots.unnamed();
   Scope links;
-  for (;;) {
+  for (bool is_first = true;; is_first = false) {
     // Close the links of nodes that are no longer replicas, and open those of new ones. Once the term has
     // ended, no node counts as a replica, so the last iteration closes all links.
     size_t changes = std::erase_if(copy->primary.links, [&](const auto& entry) {
@@ -83,6 +93,8 @@ Task<void> VolumeSender::run(CopyPtr copy, Term term) {
     }
     if (changes > 0) context_.copies.notify(*copy);
     if (term->is_cancelled()) break;
+    // This removes the bases of former replicas, and what an earlier process has left.
+    if (is_first || changes > 0) links.spawn(snapshots_.prune(copy));
     (void)co_await copy->changed.wait(context_.loop);
   }
   co_await links.join();
@@ -149,8 +161,7 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   };
   const auto slot = co_await context_.sends.acquire(priority, link->transfer, kSlotTimeout);
   if (!slot) co_return fail(Code::kCancelled, "the transfer did not start");
-  const auto peer = context_.swarm.peers.find(node_id);
-  const std::string address = peer == context_.swarm.peers.end() ? "" : peer->second.address;
+  const std::string address = context_.swarm.address_of(node_id);
   CO_TRY(const auto stream,
          co_await open_volume_call(context_.transport, address, node_id, kReceiveVolumeMethod));
   VolumeCall call(context_.loop, *stream, link->transfer, kOfferTimeout);
@@ -159,6 +170,8 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   CO_TRYV(co_await call.write_message(encode_json(offer)));
   CO_TRY(const std::string response, co_await call.read_message());
   CO_TRY(const auto replica, decode_json<ReplicaContents>(response));
+  link->is_ahead = is_known_to_be_ahead(*copy, *link, replica);
+  if (link->is_ahead) co_return fail(Code::kConflict, "it has newer data than the primary");
   confirm(*copy, *link, replica.version);
   CO_TRYV(check_delivery(link->delivered, replica));
   // A user has named or removed a snapshot during the call, so the offer is repeated. A replica can keep only
@@ -196,7 +209,7 @@ std::optional<VolumeSender::Transfer> VolumeSender::choose_transfer(const Volume
     return Transfer{*version, copy.snapshots.find(version->snapshot)};
   const std::string tree = copy.snapshots.find(latest.snapshot);
   if (!link.needs_verification || copy.is_sealed() || tree.empty()) return std::nullopt;
-  return Transfer{latest, tree, SendOptions::Mode::kVerify};
+  return Transfer{latest, tree, link.verification_mode};
 }
 
 // Streams one version to the replica, and records the result in the link. `base` is the snapshot that the
@@ -243,28 +256,18 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
   confirm(*copy, *link, transfer.version);
   link->delivered = transfer.version.snapshot;
   link->copied_bytes = link->total_bytes;
+  const bool is_verification = transfer.mode == SendOptions::Mode::kVerify ||
+                               transfer.mode == SendOptions::Mode::kVerifyTrustingSender;
   // `last_duration` lengthens the interval between snapshots if transfers are slow. Only an incremental
   // transfer counts, because one that compares hashes reads all files.
-  if (transfer.mode == SendOptions::Mode::kVerify)
-    finish_verification(*copy, *link, *sent);
-  else if (!base_tree.empty() && !sent->compared_hashes)
+  if (!is_verification && !base_tree.empty() && !sent->compared_hashes)
     link->last_duration = loop.now() - start;
+  CO_TRYV(co_await handle_damage(context_, copy, link->progress.node_id, *sent));
+  if (is_verification) {
+    link->needs_verification = false;
+    link->verified = *sent;
+  }
   co_return Result<>{};
-}
-
-// Marks the link's verification as finished, and reports the files that it has repaired, if any.
-void VolumeSender::finish_verification(const VolumeCopy& copy, ReplicaLink& link, const SendResult& result) {
-  link.needs_verification = false;
-  link.repaired_files = result.damaged_count;
-  if (result.damaged_count == 0) return;
-  const std::string node = context_.swarm.hostname_of(link.progress.node_id);
-  const std::string paths = to_utf8(join(result.damaged_paths, ", "));
-  log::warn(
-      "repaired files of a replica that differed from the primary",
-      {{"volume", copy.volume.name}, {"node", node}, {"count", result.damaged_count}, {"paths", paths}});
-  context_.host.emit_event(
-      copy.volume.name, "replica-repaired",
-      {{"node", node}, {"files", std::to_string(result.damaged_count)}, {"paths", paths}});
 }
 
 // Transfer requests are numbered, and an attempt also covers all earlier ones.

@@ -38,7 +38,6 @@ class VolumeSender {
   std::optional<Transfer> choose_transfer(const VolumeCopy& copy, const ReplicaLink& link,
                                           const ReplicaContents& replica) const;
   Task<Result<>> send(CopyPtr copy, LinkPtr link, VolumeCall& call, Transfer transfer, SnapshotId base);
-  void finish_verification(const VolumeCopy& copy, ReplicaLink& link, const SendResult& result);
   Task<Result<std::string>> on_sync_request(Peer peer, std::string volume_id);
 
   const VolumeContext& context_;

@@ -1,5 +1,7 @@
 #include "agent/volumes/snapshot_set.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 
 namespace panal {
@@ -32,6 +34,11 @@ std::string SnapshotSet::find(const SnapshotId& id) const {
   const std::string unnamed = tree_name(id);
   const auto first = trees_.lower_bound(unnamed);
   return first != trees_.end() && (*first == unnamed || first->starts_with(unnamed + ".")) ? *first : "";
+}
+
+std::string SnapshotSet::newest() const {
+  const auto id_of = [](const std::string& tree) { return parse_tree_name(tree.substr(0, tree.find('.'))); };
+  return trees_.empty() ? "" : *std::ranges::max_element(trees_, {}, id_of);
 }
 
 std::set<SnapshotId> SnapshotSet::unnamed() const {

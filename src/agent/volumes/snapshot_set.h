@@ -37,6 +37,8 @@ class SnapshotSet {
   bool contains(const std::string& tree) const { return trees_.contains(tree); }
   // Returns any tree with this snapshot's data, or an empty string.
   std::string find(const SnapshotId& id) const;
+  // Returns the tree with the highest snapshot ID, or an empty string.
+  std::string newest() const;
   std::set<SnapshotId> unnamed() const;
 
  private:

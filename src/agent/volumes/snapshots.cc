@@ -1,11 +1,18 @@
 #include "agent/volumes/snapshots.h"
 
 #include <algorithm>
+#include <list>
 
 #include "agent/volumes/decisions.h"
+#include "agent/volumes/lineage.h"
+#include "agent/volumes/problems.h"
 #include "base/log.h"
 
 namespace panal {
+
+// After a boot or a move, the members of a group become ready one after the other.
+static constexpr Duration kMemberWait = 20s;
+static constexpr size_t kBranchIdLength = 16;
 
 Result<> VolumeSnapshots::check_supported() const {
   const PoolStatus status = context_.pool.status();
@@ -14,71 +21,138 @@ Result<> VolumeSnapshots::check_supported() const {
               "this node cannot take snapshots: " + status.fallback_reason);
 }
 
-// Runs each service's command for before or after a snapshot. It runs all of them even if one fails, and
-// returns the first error.
-Task<Result<>> VolumeSnapshots::run_hooks(CopyPtr copy, Hook hook) {
+// Runs each service's command for before or after a snapshot, once for the group. It runs all of them even if
+// one fails, and returns the first error.
+Task<Result<>> VolumeSnapshots::run_hooks(Group group, Hook hook) {
   Result<> outcome;
-  const std::vector<SnapshotHooks> all_hooks = copy->volume.hooks;
-  for (const SnapshotHooks& hooks : all_hooks) {
-    const std::string& command = hook == Hook::kPre ? hooks.pre : hooks.post;
-    if (command.empty()) continue;
-    const auto result = co_await context_.host.run_hook(copy->id(), hooks.service_id, command);
-    if (!result && outcome)
-      outcome = fail(wrap(hook == Hook::kPre ? "panal.snapshot.pre" : "panal.snapshot.post", result.error()));
+  std::set<std::string> services;
+  for (const CopyPtr& member : group) {
+    const std::vector<SnapshotHooks> all_hooks = member->volume.hooks;
+    for (const SnapshotHooks& hooks : all_hooks) {
+      const std::string& command = hook == Hook::kPre ? hooks.pre : hooks.post;
+      if (command.empty() || !services.insert(hooks.service_id).second) continue;
+      const auto result = co_await context_.host.run_hook(member->id(), hooks.service_id, command);
+      if (!result && outcome)
+        outcome =
+            fail(wrap(hook == Hook::kPre ? "panal.snapshot.pre" : "panal.snapshot.post", result.error()));
+    }
   }
   co_return outcome;
 }
 
-Task<Result<>> VolumeSnapshots::take(CopyPtr copy) {
+Task<Result<>> VolumeSnapshots::take(CopyPtr copy, SnapshotPlan plan) {
   CO_TRYV(check_supported());
-  const auto hook_lock = co_await copy->hook_mutex.lock(context_.loop);
-  Result<> result = co_await run_hooks(copy, Hook::kPre);
-  if (result) {
-    const auto lock = co_await copy->mutex.lock(context_.loop);
-    result = co_await take_locked(copy);
+  update_companions(context_, *copy);
+  const auto is_complete = [&] {
+    return std::ranges::none_of(find_group(context_.copies, copy, plan.members), &VolumeCopy::is_preparing);
+  };
+  (void)co_await context_.copies.wait_until(is_complete, kMemberWait);
+  const Group group = find_ready_group(context_.copies, copy, plan.members);
+  const bool runs_hooks = plan.hooks != SnapshotPlan::Hooks::kSkip;
+  if (runs_hooks)
+    for (const CopyPtr& member : group) member->primary.last_attempt = context_.loop.now();
+
+  GroupLock hook_lock;
+  Result<> pre;
+  if (runs_hooks) {
+    hook_lock = co_await lock_group(context_.loop, group, &VolumeCopy::hook_mutex);
+    pre = co_await run_hooks(group, Hook::kPre);
   }
+  Result<> result = plan.hooks == SnapshotPlan::Hooks::kRequire ? pre : Result<>{};
+  if (result) {
+    const GroupLock lock = co_await lock_group(context_.loop, group);
+    result = co_await take_locked(copy, group);
+    if (result && plan.then) result = co_await plan.then(group);
+  }
+  if (!runs_hooks) co_return result;
   // This also follows a failure, because it undoes whatever the first hook has done.
-  set_outcome(*copy, "hook", co_await run_hooks(copy, Hook::kPost));
+  const Result<> post = co_await run_hooks(group, Hook::kPost);
+  for (const CopyPtr& member : group)
+    if (member->is_primary()) set_outcome(context_, *member, "hook", pre ? post : pre);
   co_return result;
 }
 
-Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
+Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy, Group group) {
   if (!copy->is_primary()) co_return not_primary_error(*copy);
+  std::erase_if(group, [](const CopyPtr& member) { return !member->is_primary(); });
   // A move has taken the final snapshot and stopped all writes, so that snapshot stays the latest.
-  if (copy->record.sealed_by_move != 0) co_return Result<>{};
-  const SnapshotId id = next_snapshot_id(*copy);
-  SnapshotOptions options;
-  options.name = tree_name(id);
-  // The first snapshot of an epoch is always a new one.
-  if (id.number > 1) options.previous = copy->snapshots.find(copy->record.version.snapshot);
-  options.users = [this, copy] { return context_.host.users(copy->id()); };
-  options.max_pause = copy->volume.options.max_pause;
+  Group writable = group;
+  std::erase_if(writable, [](const CopyPtr& member) { return member->record.sealed_by_move != 0; });
+  if (writable.empty()) co_return Result<>{};
 
-  // An earlier attempt may have left a tree that was never recorded.
-  const SnapshotSet::Pin pin(copy->snapshots, options.name);
-  const std::vector<std::string> leftovers = {options.name};
-  if (copy->snapshots.forget(options.name))
-    CO_TRYV(co_await context_.pool.remove_snapshots(copy->id(), leftovers));
-  CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
-  if (taken.changed) {
-    copy->snapshots.add(options.name);
-    const DataVersion version{id, taken.time, static_cast<uint64_t>(taken.size_bytes),
-                              /*is_promotable=*/true};
-    CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; }));
-    copy->primary.measured_bytes.reset();
-    copy->primary.last_pause = taken.pause;
-    request_transfers(*copy);
+  Duration max_pause{};
+  for (const CopyPtr& member : writable) max_pause = std::max(max_pause, member->volume.options.max_pause);
+  std::vector<SnapshotRequest> requests;
+  std::list<SnapshotSet::Pin> pins;
+  for (const CopyPtr& member : writable) {
+    const SnapshotId id = next_snapshot_id(*member);
+    SnapshotOptions options;
+    options.name = tree_name(id);
+    // The first snapshot of an epoch is always a new one.
+    if (id.number > 1) options.previous = member->snapshots.find(member->version().snapshot);
+    options.users = [this, member] { return context_.host.users(member->id()); };
+    options.max_pause = max_pause;
+
+    // An earlier attempt may have left a tree that was never recorded.
+    pins.emplace_back(member->snapshots, options.name);
+    const std::vector<std::string> leftovers = {options.name};
+    if (member->snapshots.forget(options.name))
+      CO_TRYV(co_await context_.pool.remove_snapshots(member->id(), leftovers));
+    requests.push_back({member->id(), std::move(options)});
+  }
+  CO_TRY(auto results, co_await context_.pool.take_snapshots(std::move(requests)));
+  co_return co_await record_snapshots(std::move(group), std::move(writable), std::move(results));
+}
+
+// Gives each changed volume of `taken` its new version, which names the snapshots of the rest of `group`.
+Task<Result<>> VolumeSnapshots::record_snapshots(Group group, Group taken,
+                                                 std::vector<SnapshotResult> results) {
+  std::map<std::string, SnapshotId> instant;
+  for (const CopyPtr& member : group) instant[member->id()] = member->version().snapshot;
+  for (size_t i = 0; i < taken.size(); ++i) {
+    if (!results[i].changed) continue;
+    const SnapshotId id = instant[taken[i]->id()] = next_snapshot_id(*taken[i]);
+    taken[i]->snapshots.add(tree_name(id));
   }
 
-  // The report carries these times with the next heartbeat, so an idle volume sends no message of its own.
-  copy->primary.unchanged_until = taken.time;
-  for (const auto& [node_id, link] : copy->primary.links) {
-    // A replica that has the latest snapshot is current as of now, without a transfer.
-    if (link->progress.snapshot != copy->version().snapshot) continue;
-    link->progress.synced_at = taken.time;
-    link->last_duration = {};
+  for (size_t i = 0; i < taken.size(); ++i) {
+    const CopyPtr& copy = taken[i];
+    const SnapshotResult& result = results[i];
+    PrimaryTerm& primary = copy->primary;
+    if (result.changed) {
+      DataVersion version =
+          next_version(context_, *copy, result.time, static_cast<uint64_t>(result.size_bytes));
+      for (const auto& [id, snapshot] : instant)
+        if (id != copy->id() && version.group.size() < kMaxCompanions) version.group[id] = snapshot;
+      CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; }));
+      primary.measured_bytes.reset();
+      primary.last_pause = result.pause;
+      request_transfers(*copy);
+    }
+
+    // The report carries these times with the next heartbeat, so an idle volume sends no message of its own.
+    primary.unchanged_until = result.time;
+    for (const auto& [node_id, link] : primary.links) {
+      // A replica that has the latest snapshot is current as of now, without a transfer.
+      if (link->progress.snapshot != copy->version().snapshot) continue;
+      link->progress.synced_at = result.time;
+      link->last_duration = {};
+    }
   }
+  // In the last phase of a move, removing old snapshots would delay the task's start on the target.
+  for (const CopyPtr& copy : taken)
+    if (!copy->is_sealed()) co_await prune(copy);
   co_return Result<>{};
+}
+
+DataVersion next_version(const VolumeContext& context, VolumeCopy& copy, WallTime time, uint64_t size_bytes) {
+  std::string& branch_id = copy.primary.branch_id;
+  if (branch_id.empty()) branch_id = context.entropy.hex_id().substr(0, kBranchIdLength);
+  return {.snapshot = next_snapshot_id(copy),
+          .time = time,
+          .size_bytes = size_bytes,
+          .is_promotable = true,
+          .lineage = extend_lineage(copy.version(), branch_id)};
 }
 
 void VolumeSnapshots::request_transfers(VolumeCopy& copy) {
@@ -86,20 +160,23 @@ void VolumeSnapshots::request_transfers(VolumeCopy& copy) {
   context_.copies.notify(copy);
 }
 
-Task<Result<KeptSnapshot>> VolumeSnapshots::name_latest(CopyPtr copy, std::string name, std::string rule) {
-  if (!copy->is_primary()) co_return not_primary_error(*copy);
+Result<> check_can_name(const VolumeCopy& copy, const std::string& name) {
+  if (!copy.is_primary()) return not_primary_error(copy);
+  const std::string volume = "volume " + copy.volume.name;
   // A move has taken its final snapshot, so a name that is added now would not reach the new primary.
-  if (copy->record.sealed_by_move != 0)
-    co_return fail(Code::kConflict, "volume " + copy->volume.name + " is being moved to another node");
-  if (std::ranges::count(copy->record.named, name, &KeptSnapshot::name) > 0)
-    co_return fail(Code::kConflict, "volume " + copy->volume.name + " already has a snapshot named " + name);
-  if (copy->record.named.size() >= kMaxNamedSnapshots)
-    co_return fail(Code::kConflict, "volume " + copy->volume.name + " has " +
-                                        std::to_string(kMaxNamedSnapshots) + " snapshots: remove some first");
+  if (copy.record.sealed_by_move != 0)
+    return fail(Code::kConflict, volume + " is being moved to another node");
+  if (std::ranges::count(copy.record.named, name, &KeptSnapshot::name) > 0)
+    return fail(Code::kConflict, volume + " already has a snapshot named " + name);
+  if (copy.record.named.size() >= kMaxNamedSnapshots)
+    return fail(Code::kConflict,
+                volume + " has " + std::to_string(kMaxNamedSnapshots) + " snapshots: remove some first");
+  return {};
+}
 
-  // If nothing was written after the latest snapshot, it also represents the data at that later time.
-  const KeptSnapshot snapshot{std::move(name), copy->version().snapshot,
-                              std::max(copy->version().time, copy->primary.unchanged_until), std::move(rule)};
+Task<Result<>> VolumeSnapshots::name_latest(CopyPtr copy, std::string name, std::string rule) {
+  CO_TRYV(check_can_name(*copy, name));
+  const KeptSnapshot snapshot{std::move(name), copy->version().snapshot, copy->synced_at(), std::move(rule)};
   const std::string tree = tree_name(snapshot);
   const SnapshotSet::Pin pin(copy->snapshots, tree);
   if (!copy->snapshots.contains(tree))
@@ -108,7 +185,7 @@ Task<Result<KeptSnapshot>> VolumeSnapshots::name_latest(CopyPtr copy, std::strin
   CO_TRYV(
       co_await context_.copies.update(copy, [&](CopyRecord& record) { record.named.push_back(snapshot); }));
   request_transfers(*copy);
-  co_return snapshot;
+  co_return Result<>{};
 }
 
 Task<Result<>> VolumeSnapshots::remove_named(CopyPtr copy, std::vector<std::string> names) {
@@ -121,23 +198,30 @@ Task<Result<>> VolumeSnapshots::remove_named(CopyPtr copy, std::vector<std::stri
   co_return Result<>{};
 }
 
+Task<Result<>> VolumeSnapshots::keep_received(CopyPtr copy, std::string tree) {
+  if (copy->snapshots.contains(tree)) co_return Result<>{};
+  SnapshotOptions options;
+  options.name = tree;
+  options.previous = copy->snapshots.newest();
+  const SnapshotSet::Pin pin(copy->snapshots, options.previous);
+  CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
+  // The pool takes no snapshot of data that equals `previous`, but each name needs a tree of its own.
+  if (!taken.changed) CO_TRYV(co_await context_.pool.copy_snapshot(copy->id(), options.previous, tree));
+  copy->snapshots.add(tree);
+  co_return Result<>{};
+}
+
 Task<Result<>> VolumeSnapshots::sync_named_snapshots(CopyPtr copy, std::vector<KeptSnapshot> wanted) {
   std::vector<KeptSnapshot> held;
+  std::list<SnapshotSet::Pin> pins;
   for (const KeptSnapshot& snapshot : wanted) {
     const std::string tree = tree_name(snapshot);
     const bool is_held =
         std::ranges::count(copy->record.named, snapshot) > 0 && copy->snapshots.contains(tree);
     // A missing snapshot can be taken only from the replica's current data, and only in a pool with reflinks.
     if (!is_held && (snapshot.id != copy->version().snapshot || !check_supported())) continue;
-    if (!copy->snapshots.contains(tree)) {
-      SnapshotOptions options;
-      options.name = tree;
-      if (!held.empty()) options.previous = tree_name(held.back());
-      CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
-      // The pool takes no snapshot of data that equals `previous`, but each name needs a tree of its own.
-      if (!taken.changed) CO_TRYV(co_await context_.pool.copy_snapshot(copy->id(), options.previous, tree));
-      copy->snapshots.add(tree);
-    }
+    if (!is_held) pins.emplace_back(copy->snapshots, tree);
+    CO_TRYV(co_await keep_received(copy, tree));
     held.push_back(snapshot);
   }
   if (held == copy->record.named) co_return Result<>{};
@@ -156,17 +240,11 @@ Task<void> VolumeSnapshots::prune(CopyPtr copy) {
               {{"volume", copy->volume.name}, {"error", removed.error().message}});
 }
 
-void VolumeSnapshots::set_outcome(VolumeCopy& copy, const std::string& work, const Result<>& result) {
-  if (result) {
-    if (copy.primary.warnings.erase(work) > 0) context_.copies.notify(copy);
-    return;
-  }
-  const std::string& error = result.error().message;
-  const std::string warning = "the last " + work + " failed: " + error;
-  if (std::exchange(copy.primary.warnings[work], warning) != warning)
-    log::warn("a volume's " + work + " failed", {{"volume", copy.volume.name}, {"error", error}});
-  context_.host.emit_event(copy.volume.name, work + "-failed", {{"error", error}});
-  context_.copies.notify(copy);
+Task<Result<SnapshotUsage>> VolumeSnapshots::measure(CopyPtr copy) {
+  CO_TRY(SnapshotUsage usage, co_await context_.pool.snapshot_usage(copy->id()));
+  copy->primary.snapshot_bytes = static_cast<uint64_t>(usage.total_bytes);
+  context_.copies.notify(*copy);
+  co_return usage;
 }
 
 }  // namespace panal

@@ -2,7 +2,8 @@
 #pragma once
 #include <set>
 
-#include "io/cancel_token.h"
+#include "agent/volumes/data_version.h"
+#include "io/volume_streams.h"
 #include "swarm/volumes/report.h"
 
 namespace panal {
@@ -20,9 +21,11 @@ struct ReplicaLink {
   uint64_t copied_bytes = 0, total_bytes = 0;
   Duration last_duration = {};  // of the latest incremental transfer
   bool needs_verification = false;
-  int64_t repaired_files = 0;  // by the latest verification
-  bool is_late = false;        // It has missed the recovery point objective. This prevents a second warning.
-  bool is_closed = false;      // The node is no longer a replica, or the term has ended.
+  SendOptions::Mode verification_mode = SendOptions::Mode::kVerify;
+  SendResult verified;     // by the latest verification
+  bool is_ahead = false;   // The replica has data that this node has lost, so it is sent nothing.
+  bool is_late = false;    // It has missed the recovery point objective. This prevents a second warning.
+  bool is_closed = false;  // The node is no longer a replica, or the term has ended.
   // Cancels the current attempt.
   std::shared_ptr<CancelToken> transfer = std::make_shared<CancelToken>();
 
@@ -42,13 +45,18 @@ struct PrimaryTerm {
   std::set<SnapshotId> inherited;
 
   // VolumeSnapshots writes these.
-  WallTime unchanged_until = {};                // The latest snapshot has every write before this time.
-  Duration last_pause = {};                     // For how long the latest snapshot froze the containers.
-  std::map<std::string, std::string> warnings;  // by the kind of work that has failed
+  std::string branch_id;          // of this term's snapshots; empty before the first
+  WallTime unchanged_until = {};  // The latest snapshot has every write before this time.
+  MonoTime last_attempt = {};     // when the latest snapshot with hooks began
+  Duration last_pause = {};       // For how long the latest snapshot froze the containers.
+  uint64_t snapshot_bytes = 0;    // as last measured
 
-  std::optional<uint64_t> measured_bytes;  // by VolumeSchedules, while it takes no snapshots
-  OperationProgress move;                  // by VolumeMover
-  std::string busy_reason;                 // by VolumeCommands, while it needs the data to itself
+  std::set<std::string> companions;               // by update_companions(); the IDs of volumes
+  std::map<std::string, VolumeProblem> problems;  // by set_outcome(), for each kind of work
+  std::string backup_hint;                        // by VolumeBackups
+  std::optional<uint64_t> measured_bytes;         // by VolumeSchedules, while it takes no snapshots
+  OperationProgress move;                         // by VolumeMover
+  std::string busy_reason;                        // by VolumeCommands, while it needs the data to itself
 };
 
 // VolumeReceiver writes these.
@@ -57,6 +65,9 @@ struct ReplicaTerm {
   // What the primary knew of all replicas at its last offer. A new leader learns from it that a newer one
   // exists.
   std::vector<ReplicaProgress> progress_from_primary;
+  bool is_receiving = false;  // The data directory is about to change.
+  // The version with which CopyReconciler is making this node the primary.
+  std::optional<DataVersion> promoted;
   bool is_out_of_space = false;  // A transfer did not fit, so the leader should choose another node.
 };
 

@@ -26,6 +26,7 @@ struct TransferOffer {
   bool is_live = false;     // The primary has no snapshots, and sends its data directory.
   std::vector<KeptSnapshot> named;
   std::vector<ReplicaProgress> replicas = {};  // See ReplicaTerm::progress_from_primary.
+  DataVersion latest = {};                     // Releases before 0.9.0 leave it unset.
 };
 template <class A>
 void fields(A& a, TransferOffer& o) {
@@ -35,6 +36,7 @@ void fields(A& a, TransferOffer& o) {
   a.opt("Live", o.is_live);
   a.opt("NamedSnapshots", o.named);
   a.opt("Replicas", o.replicas);
+  a("Latest", o.latest);
 }
 
 template <class A>
@@ -42,6 +44,8 @@ void fields(A& a, ReplicaContents& s) {
   a("Version", s.version);
   a.opt("NamedSnapshots", s.named);
   a.opt("SupportsSnapshots", s.supports_snapshots);
+  a.opt("ChecksLineage", s.checks_lineage);
+  a.opt("Ahead", s.is_ahead);
 }
 
 }  // namespace panal

@@ -5,37 +5,98 @@
 #include "api/cluster/common.h"
 #include "api/volumes/view.h"
 #include "swarm/control/lookup.h"
+#include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
+
+using VolumeCommandKind = VolumeCommand::Kind;
+
+// Returns whether this manager knows that the volume's primary is down.
+static bool is_primary_down(const ApiDeps& deps, const std::string& name) {
+  const ClusterVolume* volume = find_cluster_volume(deps, name);
+  if (!volume || volume->primary.empty() || volume->primary == deps.swarm->node_id()) return false;
+  const Node* node = deps.swarm->manager()->store().node(volume->primary);
+  return !node || node->state == NodeState::kDown;
+}
+
+// Runs the command for the volume in the request's path. If the primary is down, a replica serves what it
+// can, and the rest fails at once instead of after a timeout.
+static Task<Result<CommandOutput>> run_command(Api& api, Call& call, VolumeCommand command,
+                                               Source input = nullptr, Sink output = nullptr) {
+  ApiDeps& deps = api.deps();
+  command.volume = call.arg();
+  command.skips_hooks = call.request().flag("skip-hooks");
+  command.is_for_replica = is_primary_down(deps, command.volume);
+  if (command.is_for_replica && !replica_can_run(command.kind)) {
+    const Store& store = deps.swarm->manager()->store();
+    const ClusterVolume& volume = *find_cluster_volume(deps, command.volume);
+    co_return fail(Code::kConflict, "volume " + volume.name + " is on " + node_name(store, volume.primary) +
+                                        ", which is down: " + describe_recovery(store, volume));
+  }
+  co_return co_await deps.volume_operations->run(std::move(command), std::move(input), std::move(output));
+}
+
+static JsonArray companions_json(const CommandOutput& output) {
+  return JsonArray(output.companions.begin(), output.companions.end());
+}
 
 static JsonObject snapshot_json(const NamedSnapshot& snapshot) {
   return {{"Name", snapshot.name}, {"CreatedAt", rfc3339(snapshot.time)}};
 }
 
-static Task<Result<>> handle_create_snapshot(Api& api, Call& call) {
-  CO_TRY(const NamedSnapshot snapshot,
-         co_await api.deps().volume_operations->snapshot(call.arg(), call.request().param("name")));
-  co_await call.http.reply(201, dump(snapshot_json(snapshot)));
+static Task<Result<>> handle_create_snapshot(Api& api, Call& call, VolumeCommandKind kind) {
+  CO_TRY(const CommandOutput output,
+         co_await run_command(api, call, {.kind = kind, .name = call.request().param("name")}));
+  if (output.snapshots.empty()) co_return fail(Code::kInternal, "the primary did not name the snapshot");
+  JsonObject out = snapshot_json(output.snapshots.front());
+  out["Group"] = companions_json(output);
+  co_await call.http.reply(201, dump(out));
   co_return Result<>{};
 }
 
-static Task<Result<>> handle_list_snapshots(Api& api, Call& call) {
-  CO_TRY(const auto snapshots, co_await api.deps().volume_operations->list_snapshots(call.arg()));
+static Task<Result<>> handle_list_snapshots(Api& api, Call& call, VolumeCommandKind kind) {
+  CO_TRY(const CommandOutput output, co_await run_command(api, call, {.kind = kind}));
   JsonArray out;
-  for (const NamedSnapshot& snapshot : snapshots) out.push_back(snapshot_json(snapshot));
+  for (const NamedSnapshot& snapshot : output.snapshots) {
+    JsonObject item = snapshot_json(snapshot);
+    item["SizeBytes"] = snapshot.size_bytes;
+    out.push_back(std::move(item));
+  }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-static Task<Result<>> handle_remove_snapshot(Api& api, Call& call) {
-  return api.deps().volume_operations->remove_snapshot(call.arg(0), call.arg(1));
+static Task<Result<>> handle_remove_snapshot(Api& api, Call& call, VolumeCommandKind kind) {
+  CO_TRYV(co_await run_command(api, call, {.kind = kind, .name = call.arg(1)}));
+  co_return Result<>{};
 }
 
-static Task<Result<>> handle_backup(Api& api, Call& call) {
+static Task<Result<>> handle_backup(Api& api, Call& call, VolumeCommandKind kind) {
   const Sink sink = response_sink(call.http, "application/zstd");
-  CO_TRYV(co_await api.deps().volume_operations->backup(call.arg(), call.request().param("snapshot"), sink));
+  CO_TRYV(co_await run_command(api, call, {.kind = kind, .name = call.request().param("snapshot")},
+                               /*input=*/nullptr, sink));
   co_return co_await call.http.end_chunked();
+}
+
+static JsonObject identity_json(const BackupInfo& backup) {
+  return {{"SwarmID", backup.swarm_id},
+          {"VolumeID", backup.volume_id},
+          {"Volume", backup.volume_name},
+          {"CreatedAt", backup.volume_id.empty() ? "" : rfc3339(backup.time)}};
+}
+
+static Task<Result<>> handle_list_backups(Api& api, Call& call, VolumeCommandKind kind) {
+  CO_TRY(const CommandOutput output, co_await run_command(api, call, {.kind = kind}));
+  JsonArray out;
+  for (const BackupInfo& backup : output.backups) {
+    JsonObject item = identity_json(backup);
+    item["File"] = backup.file;
+    item["Own"] = backup.is_own;
+    out.push_back(std::move(item));
+  }
+  co_await call.http.reply(200, dump(out));
+  co_return Result<>{};
 }
 
 // Returns the ID of the node that has the local volume `source`, or an empty string for the primary. The
@@ -67,73 +128,79 @@ static Task<Result<Source>> open_backup(HttpExchange& http) {
       [&http, first, ready] { return first->empty() ? http.read_body() : ready(std::exchange(*first, {})); });
 }
 
-static Task<Result<>> handle_restore(Api& api, Call& call) {
-  const std::string snapshot = call.request().param("snapshot"), source = call.request().param("from");
-  if (!snapshot.empty() && !source.empty())
-    co_return fail(Code::kInvalid, "restore either a snapshot or a local volume, not both");
-  RestoreRequest request;
-  if (!snapshot.empty()) {
-    request.from = RestoreRequest::From::kSnapshot;
-    request.name = snapshot;
-  } else if (!source.empty()) {
-    request.from = RestoreRequest::From::kLocalVolume;
-    request.name = source;
-    CO_TRY(request.node_id, find_source_node(api.deps(), call, source));
-  } else {
-    request.from = RestoreRequest::From::kBackup;
-    CO_TRY(request.backup, co_await open_backup(call.http));
-  }
-  CO_TRY(const std::string previous,
-         co_await api.deps().volume_operations->restore(call.arg(), std::move(request)));
-  co_await call.http.reply(200, dump(JsonObject{{"Previous", previous}}));
+static Task<Result<>> handle_check_backup(Api& api, Call& call) {
+  const Source archive = [&call] { return call.http.read_body(); };
+  CO_TRY(const BackupInfo backup, co_await api.deps().volume_operations->check_backup(archive));
+  JsonObject out = identity_json(backup);
+  out["HasChecksums"] = backup.has_checksums;
+  out["Files"] = backup.file_count;
+  out["SizeBytes"] = backup.size_bytes;
+  co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-static Task<Result<>> handle_verify(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const auto checks, co_await deps.volume_operations->verify(call.arg()));
-  const ManagerPtr manager = deps.swarm ? deps.swarm->manager() : nullptr;
+// A parameter names the source. Without one, the request body is the source, as `kind` says.
+static Task<Result<>> handle_restore(Api& api, Call& call, VolumeCommandKind kind) {
+  static constexpr std::pair<const char*, VolumeCommandKind> kSources[] = {
+      {"snapshot", VolumeCommandKind::kRestoreSnapshot},
+      {"group-snapshot", VolumeCommandKind::kRestoreGroup},
+      {"from", VolumeCommandKind::kRestoreLocal},
+      {"backup", VolumeCommandKind::kRestoreStored}};
+  VolumeCommand command{.kind = kind};
+  for (const auto& [parameter, source_kind] : kSources) {
+    std::string name = call.request().param(parameter);
+    if (name.empty()) continue;
+    if (!command.name.empty())
+      co_return fail(Code::kInvalid, "restore either a snapshot or a local volume or a backup, not several");
+    command.kind = source_kind;
+    command.name = std::move(name);
+  }
+  Source archive;
+  if (command.kind == VolumeCommandKind::kRestoreLocal) {
+    CO_TRY(command.node_id, find_source_node(api.deps(), call, command.name));
+  } else if (command.kind == kind) {
+    CO_TRY(archive, co_await open_backup(call.http));
+  }
+  CO_TRY(const CommandOutput output, co_await run_command(api, call, std::move(command), std::move(archive)));
+  const JsonObject out{
+      {"Previous", output.saved_as}, {"Created", output.is_created}, {"Group", companions_json(output)}};
+  co_await call.http.reply(200, dump(out));
+  co_return Result<>{};
+}
+
+static Task<Result<>> handle_verify(Api& api, Call& call, VolumeCommandKind kind) {
+  CO_TRY(const CommandOutput output,
+         co_await run_command(api, call,
+                              {.kind = kind, .trusts_primary = call.request().flag("trust-primary")}));
+  const ManagerPtr manager = api.deps().swarm ? api.deps().swarm->manager() : nullptr;
   JsonArray out;
-  for (const ReplicaCheck& check : checks) {
+  for (const ReplicaCheck& check : output.checks) {
     const Node* node = manager ? manager->store().node(check.node_id) : nullptr;
     out.push_back(JsonObject{{"Node", node ? node->description.hostname : check.node_id},
                              {"NodeID", check.node_id},
                              {"RepairedFiles", check.repaired_files},
+                             {"RepairedPrimaryFiles", check.repaired_primary_files},
                              {"Error", check.error}});
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-// Fails if this manager knows that the volume's primary is down. Without this check, the user would wait for
-// a connection to time out.
-static Result<> check_primary_is_up(const ApiDeps& deps, const std::string& name) {
-  const ClusterVolume* volume = find_cluster_volume(deps, name);
-  if (!volume || volume->primary.empty() || volume->primary == deps.swarm->node_id()) return {};
-  const Store& store = deps.swarm->manager()->store();
-  if (const Node* node = store.node(volume->primary); node && node->state != NodeState::kDown) return {};
-  return fail(Code::kConflict, "volume " + name + " is on " + node_name(store, volume->primary) +
-                                   ", which is down: wait for it, or run: panal volume failover " + name);
-}
-
-using DataHandler = Task<Result<>> (*)(Api&, Call&);
-
-// Runs the handler on this node unless the primary is known to be down. VolumeOperations does the forwarding.
-static Task<Result<>> run_if_primary_is_up(Api& api, Call& call, DataHandler handler) {
-  CO_TRYV(check_primary_is_up(api.deps(), call.arg()));
-  co_return co_await handler(api, call);
-}
-
 void add_volume_data_routes(Api& api) {
-  const auto on_primary = [&api](DataHandler handler) {
-    return [&api, handler](Call& call) { return run_if_primary_is_up(api, call, handler); };
+  using enum VolumeCommand::Kind;
+  const auto bind = [&api](auto handler, VolumeCommandKind kind) {
+    return [&api, handler, kind](Call& call) { return handler(api, call, kind); };
   };
-  api.route("GET", "/volumes/{}/snapshots", on_primary(handle_list_snapshots));
-  api.route("POST", "/volumes/{}/snapshots", on_primary(handle_create_snapshot));
-  api.route("DELETE", "/volumes/{}/snapshots/{}", on_primary(handle_remove_snapshot));
-  api.route("GET", "/volumes/{}/backup", on_primary(handle_backup));
-  api.route("POST", "/volumes/{}/restore", on_primary(handle_restore));
-  api.route("POST", "/volumes/{}/verify", on_primary(handle_verify));
+  api.route("GET", "/volumes/{}/snapshots", bind(handle_list_snapshots, kListSnapshots));
+  api.route("POST", "/volumes/{}/snapshots", bind(handle_create_snapshot, kSnapshot));
+  api.route("DELETE", "/volumes/{}/snapshots/{}", bind(handle_remove_snapshot, kRemoveSnapshot));
+  api.route("POST", "/volumes/{}/group-snapshots", bind(handle_create_snapshot, kSnapshotGroup));
+  api.route("DELETE", "/volumes/{}/group-snapshots/{}", bind(handle_remove_snapshot, kRemoveGroupSnapshot));
+  api.route_backup("/volumes/{}/backup", bind(handle_backup, kBackup));
+  api.route("GET", "/volumes/{}/backups", bind(handle_list_backups, kListBackups));
+  api.route("POST", "/volumes/{}/restore", bind(handle_restore, kRestoreBackup));
+  api.route("POST", "/volumes/{}/verify", bind(handle_verify, kVerify));
+  api.route("POST", "/panal/backup-check", [&api](Call& call) { return handle_check_backup(api, call); });
 }
 
 }  // namespace panal

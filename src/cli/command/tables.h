@@ -11,6 +11,7 @@ CommandTable image_commands();
 CommandTable network_commands();
 CommandTable volume_commands();
 CommandTable cluster_volume_commands();
+CommandTable volume_data_commands();
 CommandTable system_commands();
 CommandTable context_commands();
 CommandTable swarm_commands();

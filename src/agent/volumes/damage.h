@@ -1,0 +1,19 @@
+// What a primary does about data that fails its checksums or differs from a replica's. Only a side that fails
+// its checksums is ever overwritten. Anything else is recorded until a verification finds no damage.
+#pragma once
+#include "agent/volumes/context.h"
+
+namespace panal {
+
+// Repairs what a transfer to the node has recovered, and records and reports what it has found.
+Task<Result<>> handle_damage(const VolumeContext& context, CopyPtr copy, std::string node_id,
+                             const SendResult& result);
+// Returns what a transfer to the node has left unrepaired and what a person can do, or an empty string.
+std::string describe_unrepaired(const VolumeContext& context, const VolumeCopy& copy,
+                                const std::string& node_id, const SendResult& result);
+// Records whether a backup of the latest snapshot has read damaged files, and fails if there are any.
+Task<Result<>> check_backup_source(const VolumeContext& context, CopyPtr copy, const BackupResult& result);
+// An empty message clears the damage.
+Task<void> set_damage(const VolumeContext& context, CopyPtr copy, std::string message);
+
+}  // namespace panal

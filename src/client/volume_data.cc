@@ -1,0 +1,112 @@
+#include "client/volume_data.h"
+
+namespace panal::client {
+
+VolumeSnapshot VolumeSnapshot::decode(const Json& json) {
+  return {.name = string_at(json, {"Name"}),
+          .created = parse_rfc3339(string_at(json, {"CreatedAt"})),
+          .size_bytes = int_at(json, {"SizeBytes"}),
+          .group = strings_at(json, {"Group"})};
+}
+
+VolumeBackup VolumeBackup::decode(const Json& json) {
+  return {.file = string_at(json, {"File"}),
+          .swarm_id = string_at(json, {"SwarmID"}),
+          .volume_id = string_at(json, {"VolumeID"}),
+          .volume = string_at(json, {"Volume"}),
+          .created = parse_rfc3339(string_at(json, {"CreatedAt"})),
+          .is_own = bool_at(json, {"Own"}),
+          .has_checksums = bool_at(json, {"HasChecksums"}),
+          .file_count = int_at(json, {"Files"}),
+          .size_bytes = int_at(json, {"SizeBytes"})};
+}
+
+VolumeRestore VolumeRestore::decode(const Json& json) {
+  return {.previous = string_at(json, {"Previous"}),
+          .is_created = bool_at(json, {"Created"}),
+          .group = strings_at(json, {"Group"})};
+}
+
+ReplicaVerification ReplicaVerification::decode(const Json& json) {
+  return {.node = string_at(json, {"Node"}),
+          .repaired_files = int_at(json, {"RepairedFiles"}),
+          .repaired_primary_files = int_at(json, {"RepairedPrimaryFiles"}),
+          .error = string_at(json, {"Error"})};
+}
+
+static const char* collection_of(const SnapshotChoice& snapshot) {
+  return snapshot.is_for_group ? "group-snapshots" : "snapshots";
+}
+
+static Result<Json> post_archive(const Client& client, const std::string& path, int archive_fd) {
+  std::string body;
+  const auto collect = [&](std::string_view data) {
+    body += data;
+    return true;
+  };
+  TRYV(client.upload("POST", path, archive_fd, collect, {{"Content-Type", "application/octet-stream"}}));
+  return parse_json(body);
+}
+
+Result<VolumeSnapshot> VolumeDataApi::create_snapshot(const SnapshotChoice& snapshot) const {
+  Query request = query(collection_of(snapshot));
+  request.add_if_set("name", snapshot.name).add_flag("skip-hooks", snapshot.skips_hooks);
+  TRY(const Json response, client_.post(request.target()));
+  return VolumeSnapshot::decode(response);
+}
+
+Result<std::vector<VolumeSnapshot>> VolumeDataApi::list_snapshots() const {
+  TRY(const Json response, client_.get(query("snapshots").target()));
+  return decode_list<VolumeSnapshot>(response);
+}
+
+Result<> VolumeDataApi::remove_snapshot(const SnapshotChoice& snapshot) const {
+  return client_.remove(object_path("volumes", volume_) +
+                        object_path(collection_of(snapshot), snapshot.name));
+}
+
+Result<> VolumeDataApi::back_up(const SnapshotChoice& snapshot, const BodySink& sink) const {
+  Query request = query("backup");
+  request.add_if_set("snapshot", snapshot.name).add_flag("skip-hooks", snapshot.skips_hooks);
+  return client_.stream_backup(request.target(), sink);
+}
+
+Result<std::vector<VolumeBackup>> VolumeDataApi::list_backups() const {
+  TRY(const Json response, client_.get(query("backups").target()));
+  return decode_list<VolumeBackup>(response);
+}
+
+Result<std::vector<ReplicaVerification>> VolumeDataApi::verify(bool trusts_primary) const {
+  TRY(const Json response, client_.post(query("verify").add_flag("trust-primary", trusts_primary).target()));
+  return decode_list<ReplicaVerification>(response);
+}
+
+Result<VolumeRestore> VolumeDataApi::restore(const Query& request) const {
+  TRY(const Json response, client_.post(request.target()));
+  return VolumeRestore::decode(response);
+}
+
+Result<VolumeRestore> VolumeDataApi::restore_snapshot(const SnapshotChoice& snapshot) const {
+  return restore(query("restore").add(snapshot.is_for_group ? "group-snapshot" : "snapshot", snapshot.name));
+}
+
+Result<VolumeRestore> VolumeDataApi::restore_local_volume(const std::string& source,
+                                                          const std::string& node) const {
+  return restore(query("restore").add("from", source).add_if_set("node", node));
+}
+
+Result<VolumeRestore> VolumeDataApi::restore_stored_backup(const std::string& file) const {
+  return restore(query("restore").add("backup", file));
+}
+
+Result<VolumeRestore> VolumeDataApi::restore_backup(int backup_fd) const {
+  TRY(const Json response, post_archive(client_, query("restore").target(), backup_fd));
+  return VolumeRestore::decode(response);
+}
+
+Result<VolumeBackup> check_volume_backup(const Client& client, int backup_fd) {
+  TRY(const Json response, post_archive(client, "/panal/backup-check", backup_fd));
+  return VolumeBackup::decode(response);
+}
+
+}  // namespace panal::client
