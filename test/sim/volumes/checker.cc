@@ -59,6 +59,12 @@ void Checker::on_new_epoch(const Store& store, Lineage& lineage, const EpochStar
                          store.volume(before.meta.id)->options.failover == FailoverMode::kManual;
   if (is_manual && !is_requested) world_.violate(before.name + " has failed over without a user's request");
   if (is_requested && !before.is_lease_enforced) lineage.unfenced_epochs.insert(before.epoch);
+  lineage.is_exact = false;
+  lineage.older.reset();
+  if (lineage.has_forked) {
+    lineage.content = kNoRows;
+    return;
+  }
   const auto& snapshots = ledger_.snapshots[lineage.volume.meta.id];
   const auto base = snapshots.find(start.base);
   if (base == snapshots.end()) return world_.violate("a failover uses a snapshot that was never taken");
@@ -69,7 +75,6 @@ void Checker::on_new_epoch(const Store& store, Lineage& lineage, const EpochStar
     world_.violate("a failover of " + lineage.volume.name +
                    " loses a row that is older than the reported lag");
   lineage.content = base->second;
-  lineage.is_exact = false;
 }
 
 void Checker::check_content(Lineage& lineage, const Host& host) {
@@ -77,9 +82,14 @@ void Checker::check_content(Lineage& lineage, const Host& host) {
   const auto stored = host.disk.volumes.find(id);
   if (stored == host.disk.volumes.end()) return world_.violate("a database runs without its volume's data");
   const RowId content = stored->second.data;
+  if (content != lineage.content && content == lineage.older) {
+    lineage.content = *std::exchange(lineage.older, std::nullopt);
+    lineage.has_forked = true;
+  }
   const auto is_snapshot = [content](const auto& entry) { return entry.second == content; };
-  const bool is_later_snapshot = !lineage.is_exact && ledger_.contains(content, lineage.content) &&
-                                 std::ranges::any_of(ledger_.snapshots[id], is_snapshot);
+  const bool is_later_snapshot =
+      !lineage.is_exact && ledger_.contains(content, lineage.content) &&
+      (lineage.has_forked || std::ranges::any_of(ledger_.snapshots[id], is_snapshot));
   if (content != lineage.content && !is_later_snapshot)
     return world_.violate(fmt::format("{} on node{} ends with row {} instead of row {}", lineage.volume.name,
                                       host.index + 1, content, lineage.content));
@@ -95,9 +105,25 @@ void Checker::check_single_writer(const Host& host, const Database& database) {
       world_.violate("tasks " + other.task_id + " and " + database.task_id + " use the same data at once");
 }
 
+void Checker::check_one_instant(const Host& host, const Database& database) {
+  if (database.volumes.size() != 2) return;
+  std::vector<RowId> contents;
+  std::set<WallTime> failover_times;
+  for (const TaskVolume& volume : database.volumes) {
+    const Lineage& lineage = lineages_.at(volume.id);
+    if (lineage.is_exact || volume.epoch != lineage.volume.epoch || lineage.has_forked) return;
+    contents.push_back(host.disk.volumes.at(volume.id).data);
+    failover_times.insert(lineage.volume.history.back().time);
+  }
+  if (failover_times.size() == 1 &&
+      !(ledger_.has_partners(contents[0], contents[1]) && ledger_.has_partners(contents[1], contents[0])))
+    world_.violate("the volumes of a database have failed over to different instants");
+}
+
 void Checker::on_start(const Host& host, const Database& database) {
   world_.note("the database of task " + database.task_id + " starts");
   check_single_writer(host, database);
+  check_one_instant(host, database);
   for (const TaskVolume& volume : database.volumes)
     if (Lineage& lineage = lineages_.at(volume.id); volume.epoch == lineage.volume.epoch)
       check_content(lineage, host);
@@ -107,6 +133,7 @@ void Checker::write_rows() {
   for (const auto& host : hosts_)
     for (const auto& [container_id, database] : host->containers) {
       if (!host->can_write(container_id)) continue;
+      RowId first_part = kNoRows;
       for (const TaskVolume& volume : database.volumes) {
         Lineage& lineage = lineages_.at(volume.id);
         const bool is_current = volume.epoch == lineage.volume.epoch;
@@ -121,6 +148,8 @@ void Checker::write_rows() {
         if (host->disk.is_full) continue;
         stored->second.data = ledger_.append(stored->second.data, volume.id, host->index, world_.true_time());
         if (is_current) lineage.content = stored->second.data;
+        if (first_part != kNoRows) ledger_.join(first_part, stored->second.data);
+        first_part = stored->second.data;
       }
     }
 }
@@ -160,6 +189,9 @@ std::string Checker::explain_copies(const Store& store, const ClusterVolume& vol
     if (role == VolumeRole::kRetired && !keeps_diverged_data)
       return display_name(*node) + " has deleted its copy, but is still listed as retired";
     if (has_copy && stored->second.data != lineage.content) return display_name(*node) + " has not caught up";
+    const auto is_unnamed = [](const auto& entry) { return !entry.first.contains('.'); };
+    if (has_copy && std::ranges::count_if(stored->second.snapshots, is_unnamed) > 1)
+      return display_name(*node) + " keeps snapshots that it does not need";
     const auto fits = [&](const Service* service) { return satisfies_placement(service->spec.task, *node); };
     if (role == VolumeRole::kPrimary && !std::ranges::all_of(services, fits))
       return "the primary is misplaced";
@@ -212,6 +244,9 @@ void Checker::check_no_row_is_lost(const Store& store) const {
     // A removed node takes its rows with it.
     if (removed_nodes.contains(host->index))
       for (const auto& [id, volume] : host->disk.volumes) keep(volume.data);
+    for (const auto& [id, volume] : host->disk.volumes)
+      for (const auto& [name, content] : volume.snapshots)
+        if (name.contains('.')) keep(content);
     for (const auto& [name, content] : host->disk.local_volumes) {
       keep(content);
       const DivergedVolume expected{world_.node(host->index).node_id(), name};

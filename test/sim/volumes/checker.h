@@ -5,7 +5,10 @@
 // - Under manual failover, only a user replaces a primary.
 // - A database starts with every row after a restart or a move, and with exactly a snapshot after a failover.
 //   That snapshot has every row from before the time that the failover reports.
-// - In the end, every other row is in a diverged volume, unless its node was removed.
+// - Volumes that fail over together start from one instant.
+// - A primary with a restored disk starts no database while it can reach a newer replica.
+// - In the end, every other row is in a diverged volume or a named snapshot, unless its node was removed, and
+//   no node keeps snapshots that it does not need.
 #pragma once
 #include "sim/volumes/host.h"
 
@@ -24,6 +27,11 @@ class Checker {
   // Appends a row to each volume of each database that can write.
   void write_rows();
 
+  // Permits the volume to continue from older data, because a user or a fault has put that there.
+  void allow_older_content(const std::string& volume_id, RowId content) {
+    lineages_.at(volume_id).older = content;
+  }
+
   // Returns what has not converged yet, or an empty string. The databases must have stopped writing.
   std::string explain_unconverged(const Store& store) const;
   // Whether every replica has all rows that were written before `time`.
@@ -39,12 +47,15 @@ class Checker {
     // The content that the current epoch has. If it is not exact, a later snapshot is correct, too.
     RowId content = kNoRows;
     bool is_exact = true;
+    std::optional<RowId> older;
+    bool has_forked = false;             // Its snapshot IDs may stand for two states.
     std::set<uint64_t> unfenced_epochs;  // whose primary may go on writing
   };
 
   void on_new_epoch(const Store& store, Lineage& lineage, const EpochStart& start);
   RowId last_row_before(const Lineage& lineage, WallTime time) const;
   void check_single_writer(const Host& host, const Database& database);
+  void check_one_instant(const Host& host, const Database& database);
   void check_content(Lineage& lineage, const Host& host);
   std::string explain_copies(const Store& store, const ClusterVolume& volume) const;
 

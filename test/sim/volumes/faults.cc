@@ -31,6 +31,25 @@ void Faults::cut_power(int node) {
   hosts_[static_cast<size_t>(node)]->lose_power();
 }
 
+Faults::DiskImage Faults::copy_disk(int node) {
+  DiskImage image{node, hosts_[static_cast<size_t>(node)]->disk.volumes, {}};
+  sim::SimFiles& files = *world_.node(node).files;
+  for (const std::string& name : files.list(kRecordDirectory).value_or(std::vector<std::string>{})) {
+    const std::string path = std::string(kRecordDirectory) + "/" + name;
+    image.records[path] = files.read(path, SIZE_MAX).value_or("");
+  }
+  return image;
+}
+
+void Faults::restore_disk(const DiskImage& image) {
+  world_.note(fmt::format("the disk of n{} is restored from an older copy", image.node + 1));
+  cut_power(image.node);
+  hosts_[static_cast<size_t>(image.node)]->disk.volumes = image.volumes;
+  sim::SimFiles& files = *world_.node(image.node).files;
+  for (const auto& [path, text] : image.records) CHECK(replace_file(files, path, text));
+  CHECK(files.sync_dir(kRecordDirectory));
+}
+
 void Faults::restart_daemon(int node, Duration downtime) {
   world_.stop_for_restart(node, [this, node, downtime] { after(downtime, [this, node] { start(node); }); });
 }

@@ -14,6 +14,16 @@ class Faults {
   // Stops the daemon as for an upgrade, and starts it again after `downtime`.
   void restart_daemon(int node, Duration downtime);
   void cut_power(int node);
+  // A copy of a node's pool and of its volume records, as in a backup of the whole machine.
+  struct DiskImage {
+    int node = 0;
+    std::map<std::string, Disk::Volume> volumes;
+    std::map<std::string, std::string> records;  // by path
+  };
+  DiskImage copy_disk(int node);
+  // Leaves the machine off.
+  void restore_disk(const DiskImage& image);
+  void start(int node);
   // Ends all faults.
   void heal();
 
@@ -25,7 +35,6 @@ class Faults {
   void partition(int node, Duration duration);
   void cut_all_power(Duration duration);
   void fill_disk(int node, Duration duration);
-  void start(int node);
 
   sim::SimWorld& world_;
   Hosts& hosts_;

@@ -29,7 +29,7 @@ void Host::exit_container(const std::string& container_id) {
   if (container == containers.end()) return;
   container->second.state = State::kExited;
   for (const std::string& volume_id : std::exchange(container->second.mounted, {}))
-    if (on_exit) on_exit(volume_id);
+    if (on_users_changed) on_users_changed(volume_id);
 }
 
 void Host::lose_power() {
@@ -179,6 +179,7 @@ class DatabaseExecutor final : public Executor {
     if (!containers_.contains(id) || containers_.at(id).state != State::kStarting)
       co_return fail(Code::kConflict, "the container was killed");
     containers_.at(id).state = State::kRunning;
+    for (const std::string& volume_id : containers_.at(id).mounted) state_.host.on_users_changed(volume_id);
     on_start_(containers_.at(id));
     co_return Result<>{};
   }
@@ -238,14 +239,14 @@ class HostDaemon final : public sim::ProcessAddon {
   HostDaemon(sim::SimNode& node, sim::Process& process, Host& host, Ledger& ledger, sim::Random random,
              std::function<void(const Database&)> on_start)
       : state_{process.loop, host, random.fork(1)},
-        storage_(process.loop, random.fork(2), host.disk, ledger),
+        storage_(process.loop, random.fork(2), host.disk, *node.files, ledger),
         watchdog_(host, state_.is_dead),
         engine_(state_),
         volumes_({process.loop, process.entropy, process.transport, storage_, storage_, watchdog_, engine_,
-                  node.files, "/volumes"}),
+                  node.files, kRecordDirectory}),
         executor_(state_, volumes_.access(), std::move(on_start)) {
-    // The engine learns of an exit from its event loop.
-    host.on_exit = [this](const std::string& volume_id) {
+    // The engine learns of a start or an exit from its event loop.
+    host.on_users_changed = [this](const std::string& volume_id) {
       state_.changed.notify(state_.loop);
       state_.loop.post([this, volume_id] { engine_.on_users_changed(volume_id); });
     };
@@ -257,7 +258,7 @@ class HostDaemon final : public sim::ProcessAddon {
   // A start that the crash has interrupted never completes.
   void die() override {
     state_.is_dead = true;
-    state_.host.on_exit = nullptr;
+    state_.host.on_users_changed = nullptr;
     for (auto& [id, container] : state_.host.containers)
       if (container.state == State::kStarting) state_.host.exit_container(id);
     storage_.die();

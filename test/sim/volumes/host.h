@@ -15,6 +15,8 @@ struct Database {
   State state = State::kCreated;
 };
 
+constexpr const char* kRecordDirectory = "/volumes";
+
 class Host final : public LeaseWatchdog {
  public:
   Host(sim::SimWorld& world, int node) : index(node), world_(world) {}
@@ -23,7 +25,7 @@ class Host final : public LeaseWatchdog {
   Disk disk;
   std::map<std::string, Database> containers;  // by ID
   bool is_asleep = false;
-  std::function<void(const std::string& volume_id)> on_exit;  // Set while a daemon runs.
+  std::function<void(const std::string& volume_id)> on_users_changed;  // Set while a daemon runs.
 
   // Whether the container is running, and neither the watchdog nor a suspend has frozen it.
   bool can_write(const std::string& container_id) const;

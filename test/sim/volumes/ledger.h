@@ -23,11 +23,21 @@ class Ledger {
     std::string volume_id;
     int node = 0;
     WallTime time;
+    RowId partner = kNoRows;  // the row that the same transaction wrote to another volume
   };
 
   RowId append(RowId previous, std::string volume_id, int node, WallTime time) {
     rows_.push_back({previous, rows_[previous].count + 1, std::move(volume_id), node, time});
     return rows_.size() - 1;
+  }
+  void join(RowId row, RowId other) {
+    rows_[row].partner = other;
+    rows_[other].partner = row;
+  }
+  // Whether `other` has the part of every transaction of `content` that went to its volume.
+  bool has_partners(RowId content, RowId other) const {
+    while (content != kNoRows && rows_[content].partner == kNoRows) content = rows_[content].previous;
+    return content == kNoRows || contains(other, rows_[content].partner);
   }
   const std::vector<Row>& rows() const { return rows_; }
   size_t count(RowId content) const { return content == kTornRows ? 0 : rows_[content].count; }

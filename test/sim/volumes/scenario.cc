@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "model/cluster_state.h"
+#include "sim/volumes/commands.h"
 #include "sim/volumes/workload.h"
 
 namespace panal::volume_sim {
@@ -33,6 +34,7 @@ class Scenario {
  public:
   Scenario(uint64_t seed, bool verbose) : world_(seed, draw_shape(sim::Random(seed)), verbose) {
     const bool has_plain_pools = random_.chance(0.15);
+    has_backups_ = !has_plain_pools && random_.chance(0.4);
     for (const auto& node : world_.nodes) {
       hosts_.push_back(std::make_unique<Host>(world_, node->index));
       hosts_.back()->disk.supports_snapshots = !has_plain_pools || random_.chance(0.5);
@@ -46,7 +48,9 @@ class Scenario {
   }
 
   void run() {
-    if (!world_.bootstrap() || !workload_.deploy()) return world_.violate("the swarm failed to start");
+    if (has_backups_) commands_.add_earlier_backups();
+    if (!world_.bootstrap() || !workload_.deploy(has_backups_))
+      return world_.violate("the swarm failed to start");
     write_rows();
     interfere();
     converge();
@@ -54,6 +58,11 @@ class Scenario {
     if (random_.chance(0.25)) check_idle();
     if (random_.chance(0.2)) check_upgrade();
     if (random_.chance(0.2)) check_dead_primary();
+    if (random_.chance(0.15)) check_bad_sector();
+    if (random_.chance(0.3))
+      check_restored_disk();
+    else if (random_.chance(0.2))
+      check_group_restore();
     if (random_.chance(0.3)) check_removal();
   }
 
@@ -81,6 +90,7 @@ class Scenario {
     const double fault_share = random_.chance(0.1) ? 0 : 0.5;
     for (const MonoTime end = world_.timeline.now + kFaultTime;
          world_.timeline.now < end && world_.violation().empty();) {
+      if (random_.chance(0.2)) commands_.make_request();
       if (!random_.chance(fault_share)) {
         workload_.make_request();
       } else if (random_.chance(0.6)) {
@@ -102,6 +112,8 @@ class Scenario {
     int converged_checks = 0;
     for (int round = 0; converged_checks < 2 && world_.violation().empty(); ++round) {
       faults_.heal();
+      commands_.remove_snapshots();
+      if (has_restored_disk_) workload_.replace_stale_primaries();
       reason = workload_.restore_availability() ? "there is no leader, or a request is pending"
                                                 : explain_unconverged();
       converged_checks = reason.empty() ? converged_checks + 1 : 0;
@@ -125,7 +137,8 @@ class Scenario {
     for (const auto& [id, service] : store().services)
       if (service.rebalance && service.rebalance->completed == WallTime{} && !has_unfinished_update(service))
         return "a rebalance has not finished";
-    return checker_.explain_unconverged(store());
+    if (std::string reason = checker_.explain_unconverged(store()); !reason.empty()) return reason;
+    return commands_.explain_backups(store());
   }
 
   // A failure's backoff or an update's monitoring period may still cause a few writes, but then they must
@@ -206,6 +219,78 @@ class Scenario {
     if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
   }
 
+  void write_for(Duration duration) {
+    if (!std::exchange(is_writing_, true)) write_rows();
+    world_.run_for(duration);
+  }
+
+  Host& host_of(const std::string& node_id) {
+    const auto has_id = [&](const auto& host) { return world_.node(host->index).node_id() == node_id; };
+    return **std::ranges::find_if(hosts_, has_id);
+  }
+
+  // Returns the primary of the first volume if it has replicas for all its volumes, or else null.
+  Host* find_replicated_primary() {
+    if (!world_.violation().empty() || !world_.leader()) return nullptr;
+    const std::string& primary = store().volumes.begin()->second.primary;
+    for (const auto& [id, volume] : store().volumes)
+      if (volume.primary == primary && volume.replicas.empty()) return nullptr;
+    return host_of(primary).disk.supports_snapshots ? &host_of(primary) : nullptr;
+  }
+
+  void check_bad_sector() {
+    Host* primary = find_replicated_primary();
+    if (!primary) return;
+    const ClusterVolume volume = store().volumes.begin()->second;
+    primary->disk.volumes.at(volume.meta.id).has_bad_sector = true;
+    if (!commands_.run({VolumeCommand::Kind::kVerify, volume.name}) ||
+        primary->disk.volumes.at(volume.meta.id).has_bad_sector)
+      return world_.violate("a verification has not repaired the primary");
+    converge();
+  }
+
+  // The replicas have every row when the primary's disk goes back in time, so none may be lost. If they are
+  // off when it boots, it may serve the older data.
+  void check_restored_disk() {
+    Host* primary = find_replicated_primary();
+    if (!primary) return;
+    write_for(random_.between(Duration(0s), Duration(5s)));
+    const Faults::DiskImage image = faults_.copy_disk(primary->index);
+    write_for(random_.between(Duration(1s), Duration(20s)));
+    converge();
+    if (find_replicated_primary() != primary) return;
+    const auto volumes = store().volumes;
+    has_restored_disk_ = true;
+    faults_.restore_disk(image);
+    const bool are_replicas_off = random_.chance(0.5);
+    for (const auto& [id, volume] : volumes) {
+      if (!are_replicas_off || volume.primary != world_.node(primary->index).node_id()) continue;
+      checker_.allow_older_content(id, image.volumes.at(id).data);
+      for (const std::string& replica : volume.replicas)
+        if (world_.is_up(host_of(replica).index)) faults_.cut_power(host_of(replica).index);
+    }
+    faults_.start(primary->index);
+    write_for(random_.between(Duration(10s), Duration(60s)));
+    converge();
+    if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
+  }
+
+  void check_group_restore() {
+    using enum VolumeCommand::Kind;
+    Host* primary = find_replicated_primary();
+    if (!primary) return;
+    const std::string name = store().volumes.begin()->second.name;
+    write_for(1s);
+    if (!commands_.run({kSnapshotGroup, name, "kept"})) return world_.violate("a snapshot has failed");
+    for (const auto& [id, volume] : primary->disk.volumes)
+      for (const auto& [tree, content] : volume.snapshots)
+        if (tree.ends_with(".kept")) checker_.allow_older_content(id, content);
+    write_for(2s);
+    if (!commands_.run({kRestoreGroup, name, "kept"})) return world_.violate("a restore has failed");
+    converge();
+    if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
+  }
+
   void check_removal() {
     const MonoTime deadline = world_.timeline.now + 1min;
     while (world_.violation().empty() && workload_.remove_next()) {
@@ -225,7 +310,8 @@ class Scenario {
   Checker checker_{world_, hosts_, ledger_};
   Faults faults_{world_, hosts_, checker_};
   Workload workload_{world_, checker_, faults_};
-  bool is_writing_ = true;
+  DataCommands commands_{world_, checker_};
+  bool is_writing_ = true, has_backups_ = false, has_restored_disk_ = false;
 };
 
 }  // namespace

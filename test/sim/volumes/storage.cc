@@ -12,8 +12,15 @@ static std::unexpected<Error> missing(const std::string& what) {
   return fail(Code::kNotFound, what + " does not exist");
 }
 static std::unexpected<Error> cancelled() { return fail(Code::kCancelled, "the transfer was cancelled"); }
-static std::unexpected<Error> not_simulated() {
-  return fail(Code::kUnsupported, "archives are not simulated");
+
+std::string encode_content(RowId content, const std::string& label) {
+  return std::to_string(content) + " " + label;
+}
+
+std::pair<RowId, std::string> decode_content(const std::string& text) {
+  // A power loss can leave anything in a file.
+  if (!text.contains(' ')) return {kTornRows, ""};
+  return {std::stoull(text), text.substr(text.find(' ') + 1)};
 }
 
 Task<Result<>> SimStorage::work(Space space) {
@@ -81,7 +88,7 @@ Task<Result<>> SimStorage::remove(std::string id) {
 
 Task<Result<VolumeUsage>> SimStorage::usage(std::string id) {
   CO_TRY(const RowId data, read_tree(live_tree(id)));
-  co_return VolumeUsage{static_cast<int64_t>(ledger_.count(data)) * kRowBytes, 1};
+  co_return VolumeUsage{static_cast<int64_t>(ledger_.count(data)) * kRowBytes, data == kNoRows ? 0 : 1};
 }
 
 Task<Result<std::string>> SimStorage::stage(std::string id) {
@@ -109,22 +116,41 @@ Task<Result<>> SimStorage::discard_staged(std::string id) {
 }
 
 Task<Result<SnapshotResult>> SimStorage::take_snapshot(std::string id, SnapshotOptions options) {
+  CO_TRY(const auto results, co_await take_snapshots({{std::move(id), std::move(options)}}));
+  co_return results.front();
+}
+
+Task<Result<std::vector<SnapshotResult>>> SimStorage::take_snapshots(std::vector<SnapshotRequest> requests) {
   if (!disk_.supports_snapshots)
     co_return fail(Code::kUnsupported, kSnapshotsUnsupported, "the kernel lacks XFS");
-  SnapshotResult result;
-  CO_TRYV(co_await change(id, Space::kNeeded, [&](Disk::Volume& volume) -> Result<> {
-    if (volume.snapshots.contains(options.name)) return fail(Code::kConflict, options.name + " exists");
-    const auto previous = volume.snapshots.find(options.previous);
-    if (!options.previous.empty() && previous == volume.snapshots.end()) return missing(options.previous);
-    result.changed = options.previous.empty() || previous->second != volume.data;
+  CO_TRYV(co_await work(Space::kNeeded));
+  for (const auto& [id, options] : requests) {
+    if (!disk_.volumes.contains(id)) co_return missing("volume " + id);
+    const auto& snapshots = disk_.volumes.at(id).snapshots;
+    if (snapshots.contains(options.name)) co_return fail(Code::kConflict, options.name + " exists");
+    if (!options.previous.empty() && !snapshots.contains(options.previous))
+      co_return missing(options.previous);
+  }
+  std::vector<SnapshotResult> results;
+  for (const auto& [id, options] : requests) {
+    Disk::Volume& volume = disk_.volumes.at(id);
+    SnapshotResult& result = results.emplace_back();
+    result.changed = options.previous.empty() || volume.snapshots.at(options.previous) != volume.data;
     result.time = loop_.wall_now();
     result.size_bytes = static_cast<int64_t>(ledger_.count(volume.data)) * kRowBytes;
-    if (!result.changed) return {};
+    if (!result.changed) continue;
     volume.snapshots[options.name] = volume.data;
     if (const auto snapshot = parse_tree_name(options.name)) ledger_.snapshots[id][*snapshot] = volume.data;
+  }
+  CO_TRYV(co_await work(Space::kNone));
+  co_return results;
+}
+
+Task<Result<>> SimStorage::repair(std::string id, RepairOptions) {
+  return change(id, Space::kNeeded, [this, id](Disk::Volume& volume) -> Result<> {
+    if (recovered_.erase(id) > 0) volume.has_bad_sector = false;
     return {};
-  }));
-  co_return result;
+  });
 }
 
 Task<Result<>> SimStorage::copy_snapshot(std::string id, std::string from, std::string to) {
@@ -148,7 +174,7 @@ Task<Result<>> SimStorage::remove_snapshots(std::string id, std::vector<std::str
   });
 }
 
-// ---- Streams. A transfer is the line "ROW LABEL", and the receiver responds with an empty line.
+// ---- Streams. A transfer is one line, and the receiver responds with an empty line.
 
 static Task<Result<std::string>> read_line(Stream& stream) {
   std::string line;
@@ -172,22 +198,31 @@ Task<Result<>> SimStorage::transmit(const SendOptions& options, Stream& stream, 
   }
   CO_TRY(RowId content, read_tree(options.tree));
   if (options.mode == SendOptions::Mode::kPreCopy) content = kTornRows;
-  CO_TRYV(co_await stream.write(std::to_string(content) + " " + options.label + "\n"));
+  if (options.mode == SendOptions::Mode::kVerifyTrustingSender &&
+      disk_.volumes.at(options.tree.content_dir).has_bad_sector)
+    content = kTornRows;
+  CO_TRYV(co_await stream.write(encode_content(content, options.label) + "\n"));
   CO_TRYV(co_await read_line(stream));
   co_return Result<>{};
 }
 
-Task<Result<SendResult>> SimStorage::send(std::string, SendOptions options, Stream& stream, Cancel cancel) {
+Task<Result<SendResult>> SimStorage::send(std::string id, SendOptions options, Stream& stream,
+                                          Cancel cancel) {
   const auto sent = co_await transmit(options, stream, std::move(cancel));
   stream.close();
   CO_TRYV(sent);
-  co_return SendResult{};
+  SendResult result;
+  if (options.mode == SendOptions::Mode::kVerify && disk_.volumes.contains(id) &&
+      disk_.volumes.at(id).has_bad_sector) {
+    recovered_.insert(id);
+    result.repairable = {1, {"rows"}};
+  }
+  co_return result;
 }
 
 Task<Result<std::string>> SimStorage::apply_transfer(std::string id, Stream& stream, Cancel cancel) {
   CO_TRY(const std::string line, co_await read_line(stream));
-  const RowId content = std::stoull(line);
-  const std::string label = line.substr(line.find(' ') + 1);
+  const auto [content, label] = decode_content(line);
   CO_TRYV(co_await change(id, Space::kNeeded, [&](Disk::Volume& volume) -> Result<> {
     if (cancel && cancel->is_cancelled()) return cancelled();
     volume.data = content;
@@ -233,12 +268,45 @@ Task<Result<>> SimStorage::copy_tree(std::string id, VolumeTree tree, std::strin
                 });
 }
 
-Task<Result<BackupResult>> SimStorage::backup(std::string, VolumeTree, Sink, Cancel) {
-  co_return not_simulated();
+// ---- Archives
+
+Task<Result<BackupResult>> SimStorage::backup(std::string, VolumeTree tree, Sink sink, Cancel,
+                                              std::string label) {
+  CO_TRYV(co_await work(Space::kNone));
+  CO_TRY(const RowId content, read_tree(tree));
+  const std::string archive = encode_content(content, label);
+  CO_TRYV(co_await sink(archive));
+  co_return BackupResult{};
 }
-Task<Result<BackupResult>> SimStorage::backup_to_file(std::string, VolumeTree, std::string, Cancel) {
-  co_return not_simulated();
+
+Task<Result<BackupResult>> SimStorage::backup_to_file(std::string, VolumeTree tree, std::string path, Cancel,
+                                                      std::string label) {
+  CO_TRYV(co_await work(Space::kNeeded));
+  CO_TRY(const RowId content, read_tree(tree));
+  if (files_.open_to_read(path)) co_return fail(Code::kConflict, path + " exists");
+  CO_TRYV(replace_file(files_, path, encode_content(content, label)));
+  CO_TRYV(files_.sync_dir(path.substr(0, path.rfind('/'))));
+  CO_TRYV(co_await work(Space::kNone));
+  co_return BackupResult{};
 }
-Task<Result<BackupResult>> SimStorage::restore(std::string, Source, Cancel) { co_return not_simulated(); }
+
+Task<Result<std::string>> SimStorage::read_backup_label(std::string path, Cancel) {
+  CO_TRYV(co_await work(Space::kNone));
+  CO_TRY(const std::string archive, files_.read(path, 2 * kMaxBackupLabelBytes));
+  co_return decode_content(archive).second;
+}
+
+Task<Result<BackupResult>> SimStorage::check_backup(Source, Cancel) {
+  co_return fail(Code::kUnsupported, "checks are not simulated");
+}
+
+Task<Result<BackupResult>> SimStorage::restore(std::string staged_dir, Source source, Cancel) {
+  CO_TRY(const std::string archive, co_await source());
+  CO_TRYV(co_await change(std::move(staged_dir), Space::kNeeded, [&](Disk::Volume& volume) -> Result<> {
+    volume.staged = decode_content(archive).first;
+    return {};
+  }));
+  co_return BackupResult{};
+}
 
 }  // namespace panal::volume_sim

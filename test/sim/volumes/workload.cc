@@ -2,9 +2,11 @@
 
 #include "model/cluster_state.h"
 #include "sim/control.h"
+#include "sim/volumes/commands.h"
 #include "swarm/control/nodes.h"
 #include "swarm/control/services.h"
 #include "swarm/control/volumes.h"
+#include "swarm/volumes/failover_candidates.h"
 
 namespace panal::volume_sim {
 
@@ -23,12 +25,16 @@ void Workload::submit(const std::string& description, const Request& request) {
 
 std::map<std::string, std::string> Workload::draw_options() {
   const bool is_automatic = random_.chance(0.6);
-  return {{"replicas", std::to_string(random_.between(is_automatic ? 1 : 0, 2))},
-          {"interval", std::to_string(random_.between(3, 10)) + "s"},
-          {"failover", is_automatic ? "auto" : "manual"}};
+  std::map<std::string, std::string> options = {
+      {"replicas", std::to_string(random_.between(is_automatic ? 1 : 0, 2))},
+      {"interval", std::to_string(random_.between(3, 10)) + "s"},
+      {"failover", is_automatic ? "auto" : "manual"}};
+  if (has_backups_) options["backup"] = std::string(kBackupDirectory) + ",hourly:1";
+  return options;
 }
 
-bool Workload::deploy() {
+bool Workload::deploy(bool has_backups) {
+  has_backups_ = has_backups;
   using Layout = std::vector<std::vector<std::string>>;  // the volumes of each service
   static const std::vector<Layout> kLayouts = {{{"db"}},
                                                {{"db"}},
@@ -121,6 +127,22 @@ Task<void> Workload::replace_primary(sim::SimNode* manager_node, std::string vol
          [&](const control::Context& context) { return fail_over(context, volume_name); });
 }
 
+Task<void> Workload::fail_over_stale(sim::SimNode* manager_node) {
+  const auto statuses = co_await manager_node->manager()->volumes().statuses("");
+  if (manager_node->process->dying || world_.leader() != manager_node) co_return;
+  for (const VolumeStatus& status : statuses) {
+    const VolumeProblem* stale = find_stale_primary(status);
+    if (!stale || !status.volume.failover_target.empty()) continue;
+    co_return submit(stale->fix, [&](const control::Context& context) {
+      return control::fail_over_volume(context, status.volume.name, split(stale->fix, ' ').back(), statuses);
+    });
+  }
+}
+
+void Workload::replace_stale_primaries() {
+  if (sim::SimNode* leader = world_.leader()) leader->process->scope.spawn(fail_over_stale(leader));
+}
+
 void Workload::make_request() {
   sim::SimNode* leader = world_.leader();
   if (!leader || leader->process->loop.stalled_until() > world_.timeline.now) return;
@@ -199,8 +221,9 @@ bool Workload::remove_next() {
            [&](const control::Context& context) { return control::remove_service(context, id); });
   } else if (const auto& names = store.indexes.volumes_by_name.all(); !names.empty()) {
     const std::string name = names.begin()->first;
-    submit("remove " + name,
-           [&](const control::Context& context) { return control::remove_volume(context, name); });
+    submit("remove " + name, [&](const control::Context& context) {
+      return control::remove_volume(context, name, control::Deletion::kImmediate);
+    });
   }
   return std::ranges::any_of(store.volumes,
                              [](const auto& entry) { return !member_nodes(entry.second).empty(); });

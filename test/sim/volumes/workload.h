@@ -12,11 +12,13 @@ class Workload {
       : world_(world), checker_(checker), faults_(faults), random_(world.random.fork(21)) {}
 
   // Deploys one or two services with one or two volumes, which they may share. Returns false on failure.
-  bool deploy();
+  bool deploy(bool has_backups);
   void make_request();
   // Undoes one thing that could keep a service from running: a drain, or a scale to zero. Returns false if
   // there is nothing left.
   bool restore_availability();
+  // Runs the fix that the status names for a primary that is older than its replica.
+  void replace_stale_primaries();
   // Removes one service or volume. Returns false if there is nothing left.
   bool remove_next();
 
@@ -29,11 +31,13 @@ class Workload {
   void set_availability(const Node& node, Availability availability);
   void change_placement(const Service& service, const Node& node);
   Task<void> replace_primary(sim::SimNode* manager_node, std::string volume_name);
+  Task<void> fail_over_stale(sim::SimNode* manager_node);
 
   sim::SimWorld& world_;
   Checker& checker_;
   Faults& faults_;
   sim::Random random_;
+  bool has_backups_ = false;
 };
 
 }  // namespace panal::volume_sim
