@@ -27,6 +27,11 @@ void fields(A& a, VolumeTree& t) {
   a("content_dir", t.content_dir);
   a("live_dir", t.live_dir);
 }
+template <class A>
+void fields(A& a, PathList& l) {
+  a("count", l.count);
+  a("paths", l.paths);
+}
 
 struct VolumeJob {
   IdMap ids;
@@ -37,8 +42,8 @@ struct VolumeJob {
   // For `send`.
   std::vector<VolumeTree> bases;
   std::string label_base64;  // SendOptions::label, which the receiver stores with the files.
-  // These select SendOptions::Mode::kPreCopy and kVerify. With neither, the mode is kCopy.
-  bool is_pre_copy = false, verifies = false;
+  // These select SendOptions::Mode::kPreCopy, kVerify and kVerifyTrustingSender. With none, it is kCopy.
+  bool is_pre_copy = false, verifies = false, trusts_sender = false;
 };
 template <class A>
 void fields(A& a, VolumeJob& j) {
@@ -51,6 +56,7 @@ void fields(A& a, VolumeJob& j) {
   a("label", j.label_base64);
   a("pre_copy", j.is_pre_copy);
   a("verify", j.verifies);
+  a("trust_sender", j.trusts_sender);
 }
 
 // The last report of a command has its result.
@@ -75,6 +81,7 @@ void fields(A& a, VolumeJobReport& r) {
   a.opt("compared_hashes", r.sent.compared_hashes);
   a.opt("damaged_count", r.sent.damaged_count);
   a.opt("damaged_paths", r.sent.damaged_paths);
+  a("undecided", r.sent.undecided);
   a.opt("file_count", r.backup.file_count);
   a.opt("size", r.backup.size_bytes);
 }

@@ -253,7 +253,12 @@ TEST_CASE_FIXTURE(StreamFixture,
   REQUIRE(::stat(rotten.c_str(), &before) == 0);
   overwrite(rotten, 1000, "bit rot");
   REQUIRE(::utimensat(AT_FDCWD, rotten.c_str(), std::array{before.st_atim, before.st_mtim}.data(), 0) == 0);
-  const SendResult verified = must_transfer(tree, Mode::kVerify);
+  // Nothing shows which side is right.
+  const SendResult undecided = must_transfer(tree, Mode::kVerify);
+  CHECK(undecided.undecided.paths == std::vector<std::string>{"/rotten"});
+  CHECK(undecided.damaged_count == 0);
+  CHECK(read_file(rotten)->contains("bit rot"));
+  const SendResult verified = must_transfer(tree, Mode::kVerifyTrustingSender);
   CHECK(verified.damaged_paths == std::vector<std::string>{"/rotten"});
   CHECK(verified.data_bytes == kVolumeChunkBytes);
   CHECK(difference() == "");

@@ -114,6 +114,7 @@ Task<Result<SendResult>> ConfinedVolumeStreams::send(std::string id, SendOptions
   job.label_base64 = base64_encode(options.label);
   job.is_pre_copy = options.mode == SendOptions::Mode::kPreCopy;
   job.verifies = options.mode == SendOptions::Mode::kVerify;
+  job.trusts_sender = options.mode == SendOptions::Mode::kVerifyTrustingSender;
   Connections connections{.cancel = std::move(cancel), .on_progress = std::move(options.on_progress)};
   CO_TRY(VolumeJobReport report,
          co_await run_transfer("send", std::move(job), stream, std::move(connections)));

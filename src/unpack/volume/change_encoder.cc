@@ -136,6 +136,17 @@ Result<> ChangeEncoder::update_regular(const FileEntry& entry, const FileEntry& 
     }
   }
   TRY(SparseFile file, open_and_record(entry));
+  if (options_.on_undecided && source.size == entry.size && source.mtime == entry.mtime) {
+    bool differs = false;
+    const auto note_difference = [&](const Message&) -> Result<> {
+      differs = true;
+      return {};
+    };
+    TRYV(ContentEncoder({.emit = note_difference, .on_progress = [](int64_t) {}})
+             .send_changed_chunks(entry, file, base));
+    if (differs) options_.on_undecided(entry.path);
+    return {};
+  }
   return content_.send_changed_chunks(entry, file, base);
 }
 

@@ -21,6 +21,8 @@ class ChangeEncoder {
     // Receives each path that differs. The sender reports it as damage if the receiver claims to have the
     // target already.
     std::function<void(const std::string& path)> on_difference;
+    // If set, a file whose data differs although its size and mtime agree stays as it is, and is passed here.
+    std::function<void(const std::string& path)> on_undecided;
     std::function<void(int64_t done_bytes)> on_progress;
     std::vector<Sha256Value> staged_chunks;  // See ContentEncoder::Options.
 

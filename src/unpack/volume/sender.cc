@@ -8,14 +8,13 @@
 #include <cstdio>
 #include <ctime>
 
-#include "base/text.h"
 #include "unpack/volume/change_encoder.h"
+#include "unpack/volume/path_list.h"
 #include "unpack/volume/space_guard.h"
 
 namespace panal::replication {
 namespace {
 
-constexpr size_t kMaxReportedPaths = 10;
 // A ctime has the granularity of a clock tick, and is set when a write starts.
 constexpr int64_t kCtimeMarginSeconds = 2;
 constexpr int64_t kUncheckedListingBytes = 8 << 20;
@@ -46,7 +45,7 @@ class Sender {
  private:
   Result<> receive_hello();
   // Opens this node's copy of the receiver's version. Returns nullopt if there is none, if it cannot be read,
-  // or if the mode is kVerify. The caller then finds the differences by hashes.
+  // or for a verification. The caller then finds the differences by hashes.
   std::optional<TreeVersion> open_base() const;
   Result<TreeVersion> request_listing();
   // Both return the ID of the version that they have sent.
@@ -102,7 +101,9 @@ Result<> Sender::receive_hello() {
 }
 
 std::optional<TreeVersion> Sender::open_base() const {
-  if (receiver_version_.empty() || options_.mode == SendOptions::Mode::kVerify) return std::nullopt;
+  if (receiver_version_.empty() || options_.mode == SendOptions::Mode::kVerify ||
+      options_.mode == SendOptions::Mode::kVerifyTrustingSender)
+    return std::nullopt;
   // The base of a live directory is the manifest of an earlier pass. The receiver's ID becomes part of its
   // path, so it must be hex.
   if (!options_.tree.live_dir.empty()) {
@@ -185,13 +186,14 @@ Result<std::string> Sender::send_live_directory(TreeVersion& base, TreeVersion& 
 Result<> Sender::send_changes(TreeVersion& base, TreeVersion& target,
                               ChangeEncoder::Options encoder_options) {
   encoder_options.emit = [this](const Message& message) { return channel_.send(message); };
+  // A difference means damage only if the receiver claims to have this version already.
+  const bool is_same_version = receiver_version_ == target.id();
+  PathList repaired;
   encoder_options.on_difference = [&](const std::string& path) {
-    // A difference means damage only if the receiver claims to have this version already.
-    if (receiver_version_ != target.id()) return;
-    if (result_.damaged_paths.size() < kMaxReportedPaths)
-      result_.damaged_paths.push_back(to_utf8("/" + path));
-    ++result_.damaged_count;
+    if (is_same_version) add_path(repaired, path);
   };
+  if (is_same_version && options_.mode == SendOptions::Mode::kVerify)
+    encoder_options.on_undecided = [&](const std::string& path) { add_path(result_.undecided, path); };
   encoder_options.on_progress = [&](int64_t done_bytes) {
     if (options_.on_progress) options_.on_progress(done_bytes, target.total_bytes());
   };
@@ -199,6 +201,8 @@ Result<> Sender::send_changes(TreeVersion& base, TreeVersion& target,
   ChangeEncoder encoder(base, target, std::move(encoder_options));
   TRYV(encoder.run());
   result_.data_bytes = encoder.data_bytes();
+  result_.damaged_count = repaired.count;
+  result_.damaged_paths = std::move(repaired.paths);
   return {};
 }
 

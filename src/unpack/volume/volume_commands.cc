@@ -59,6 +59,7 @@ Result<VolumeJobReport> send_command(const VolumeJob& job) {
   SendOptions options{.tree = job.tree, .label = base64_decode(job.label_base64).value_or("")};
   if (job.is_pre_copy) options.mode = SendOptions::Mode::kPreCopy;
   if (job.verifies) options.mode = SendOptions::Mode::kVerify;
+  if (job.trusts_sender) options.mode = SendOptions::Mode::kVerifyTrustingSender;
   for (const VolumeTree& base : job.bases)
     // A missing base could not be mounted into the sandbox, and the transfer also works without it.
     if (exists(base.manifest_path)) options.bases.push_back(base);
