@@ -14,6 +14,9 @@ inline constexpr int kVolumeReportFd = 3;
 
 // This directory exists only while a volume has a received version or a partial transfer.
 inline std::string replica_state_path(const std::string& state_dir) { return state_dir + "/replica"; }
+// This directory has the blocks that senders have recovered from replicas, until VolumePool::repair() applies
+// them. Each file is named like the clones that it repairs, and has its blocks at their offsets.
+inline std::string repairs_path(const std::string& state_dir) { return state_dir + "/repairs"; }
 
 template <class A>
 void fields(A& a, IdRange& r) {
@@ -36,7 +39,7 @@ void fields(A& a, PathList& l) {
 struct VolumeJob {
   IdMap ids;
   std::string state_dir;
-  VolumeTree tree;     // What to read.
+  VolumeTree tree;     // What to read. For `receive`, the snapshot with the latest checksums.
   std::string target;  // The directory or file to write.
 
   // For `send`.
@@ -81,9 +84,12 @@ void fields(A& a, VolumeJobReport& r) {
   a.opt("compared_hashes", r.sent.compared_hashes);
   a.opt("damaged_count", r.sent.damaged_count);
   a.opt("damaged_paths", r.sent.damaged_paths);
+  a("repairable", r.sent.repairable);
+  a("unrecovered", r.sent.unrecovered);
   a("undecided", r.sent.undecided);
   a.opt("file_count", r.backup.file_count);
   a.opt("size", r.backup.size_bytes);
+  a("damaged_in_backup", r.backup.damaged);
 }
 
 }  // namespace panal

@@ -64,7 +64,8 @@ struct SnapshotOptions {
 };
 
 struct SnapshotResult {
-  // If false, the volume equals `previous`. Nothing was frozen or written, and there is no new snapshot.
+  // If false, the volume equals `previous`, and there is no new snapshot. Nothing was frozen, unless another
+  // volume of its group has changed.
   bool changed = true;
   Duration pause{};
   WallTime time;  // The snapshot has every write that completed before this time.
@@ -137,16 +138,14 @@ class VolumePool {
   // Takes snapshots of distinct volumes in one pause of all their users, within the shortest `max_pause`. The
   // results have the order of the requests and one `time`, at which each unchanged volume equaled its
   // `previous`. A failure leaves no new snapshot, but a crash can leave some of them.
-  virtual Task<Result<std::vector<SnapshotResult>>> take_snapshots(std::vector<SnapshotRequest>) {
-    co_return fail(Code::kUnsupported, "group snapshots are not supported");
-  }
+  virtual Task<Result<std::vector<SnapshotResult>>> take_snapshots(std::vector<SnapshotRequest> requests) = 0;
   // Records the checksums of what a replica has received, at the cost of a snapshot. Call it after
   // VolumeStreams::receive(). A call may be skipped, because the next one or the next snapshot covers its
   // data. It does nothing in a pool without snapshots.
-  virtual Task<Result<>> record_checksums(std::string) { co_return Result<>{}; }
+  virtual Task<Result<>> record_checksums(std::string id) = 0;
   // Writes the blocks that transfers have recovered (SendResult::repairable) to the live files and the
   // snapshots that share the damaged ones. It briefly freezes the users. After a failure, it can be repeated.
-  virtual Task<Result<>> repair(std::string, RepairOptions) { co_return Result<>{}; }
+  virtual Task<Result<>> repair(std::string id, RepairOptions options) = 0;
   // Gives a snapshot a second name, which must be new. The two can be removed independently.
   virtual Task<Result<>> copy_snapshot(std::string id, std::string from, std::string to) = 0;
   // Returns the sorted names.

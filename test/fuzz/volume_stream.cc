@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "fuzz.h"
+#include "unpack/volume/chunk_responder.h"
 #include "unpack/volume/journal_player.h"
 #include "unpack/volume/staging_area.h"
 #include "unpack/volume/stream_parser.h"
@@ -58,7 +59,12 @@ void stage_and_apply(const std::vector<Message>& messages) {
   const Fd staging_dir(::open("/staging", O_RDONLY | O_DIRECTORY)), journal(::memfd_create("journal", 0));
   SpaceGuard space(tree.root(), {});
   StagingArea staging(staging_dir.get(), journal.get(), tree, space);
-  for (const Message& message : messages) (void)staging.add(message);
+  ChunkResponder responder(tree, {});
+  for (const Message& message : messages) {
+    if (const auto* request = std::get_if<ChunkRequest>(&message))
+      MUST(responder.respond(*request).value_or(ChunkResponse{}).bytes != "untouched");
+    (void)staging.add(message);
+  }
   (void)staging.add(Commit{});
   RecordFileReader reader(journal.get());
   JournalPlayer player(staging_dir.get(), tree);

@@ -253,7 +253,7 @@ TEST_CASE_FIXTURE(StreamFixture,
   REQUIRE(::stat(rotten.c_str(), &before) == 0);
   overwrite(rotten, 1000, "bit rot");
   REQUIRE(::utimensat(AT_FDCWD, rotten.c_str(), std::array{before.st_atim, before.st_mtim}.data(), 0) == 0);
-  // Nothing shows which side is right.
+  // These snapshots have no checksums, so nothing shows which side is right.
   const SendResult undecided = must_transfer(tree, Mode::kVerify);
   CHECK(undecided.undecided.paths == std::vector<std::string>{"/rotten"});
   CHECK(undecided.damaged_count == 0);
@@ -269,6 +269,19 @@ TEST_CASE_FIXTURE(StreamFixture,
   CHECK(!transfer(snapshot()));
   CHECK(must_transfer(snapshot()).compared_hashes);
   CHECK(difference() == "");
+}
+
+TEST_CASE_FIXTURE(StreamFixture, "volume stream: a replica refuses the blind repair of an earlier release" *
+                                     doctest::skip(kLacksRoot)) {
+  REQUIRE(receive({PutFile{regular_entry("file", 4)}, Data{0, "good"}, Commit{"1", "first"}}));
+  std::vector<Message> messages{ListRequest{}, PutFile{regular_entry("file", 4), "file"}, Data{0, "gxxd"},
+                                Commit{"1", "first"}};
+  const auto refused = receive(messages);
+  REQUIRE(!refused);
+  CHECK(refused.error().message.contains("/file differs"));
+  CHECK(read_file(replica.data_dir + "/file") == "good");
+  messages.back() = Commit{"2", "second"};
+  CHECK(receive(messages) == "second");
 }
 
 TEST_CASE_FIXTURE(StreamFixture,

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "filetree/volume_job.h"
 #include "sys/process/unpack_process.h"
+#include "sys/volumes/snapshot_store.h"
 
 namespace panal {
 
@@ -124,6 +125,12 @@ Task<Result<SendResult>> ConfinedVolumeStreams::send(std::string id, SendOptions
 Task<Result<std::string>> ConfinedVolumeStreams::receive(std::string id, Stream& stream, Cancel cancel) {
   VolumeJob job = job_for(id);
   job.target = pool_.data_path(id);
+  const SnapshotStore store(job.target.substr(0, job.target.rfind('/')));
+  job.tree = store.tree(kReceivedSnapshot);
+  // A former primary's checksums must outlive its snapshots. After a failure, they are computed again.
+  const auto keep_checksums = [&] { return store.copy(store.checksum_base(), kReceivedSnapshot); };
+  if (!exists(job.tree.manifest_path) && !store.list().empty())
+    (void)co_await blocking(loop_, keep_checksums);
   CO_TRY(const VolumeJobReport report,
          co_await run_transfer("receive", std::move(job), stream, {.cancel = std::move(cancel)}));
   co_return base64_decode(report.label_base64).value_or("");

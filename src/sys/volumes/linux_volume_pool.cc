@@ -3,8 +3,11 @@
 #include <fcntl.h>
 
 #include <cstdio>
+#include <set>
 
 #include "filetree/tree_scanner.h"
+#include "filetree/volume_job.h"
+#include "sys/volumes/snapshot_builder.h"
 
 namespace panal {
 
@@ -166,16 +169,63 @@ Task<Result<>> LinuxVolumePool::discard_staged(std::string id) {
 }
 
 Task<Result<SnapshotResult>> LinuxVolumePool::take_snapshot(std::string id, SnapshotOptions options) {
-  CO_TRYV(check_file_name(options.name));
-  if (!options.previous.empty()) CO_TRYV(check_file_name(options.previous));
-  const auto lock = co_await locks_[id].lock(loop_);
-  CO_TRYV(co_await check_exists(id));
+  std::vector<SnapshotRequest> requests{{std::move(id), std::move(options)}};
+  CO_TRY(const auto results, co_await take_snapshots(std::move(requests)));
+  co_return results.front();
+}
+
+Task<Result<std::vector<SnapshotResult>>> LinuxVolumePool::take_snapshots(
+    std::vector<SnapshotRequest> requests) {
+  std::set<std::string> ids;
+  std::vector<Snapshotter::Volume> volumes;
+  for (auto& [id, options] : requests) {
+    CO_TRYV(check_file_name(options.name));
+    if (!options.previous.empty()) CO_TRYV(check_file_name(options.previous));
+    if (!ids.insert(id).second) co_return fail(Code::kInvalid, "volume " + id + " is listed twice");
+    volumes.push_back({SnapshotStore(dir(id)), data_path(id), std::move(options)});
+  }
+  // The locks are taken in sorted order, so that two groups cannot wait for each other.
+  std::vector<AsyncMutex::Guard> locks;
+  for (const std::string& id : ids) {
+    locks.push_back(co_await locks_[id].lock(loop_));
+    CO_TRYV(co_await check_exists(id));
+  }
   if (const PoolStatus pool = status(); !pool.supports_snapshots())
     co_return fail(Code::kUnsupported, kSnapshotsUnsupported,
                    "this node cannot take snapshots: " + pool.fallback_reason);
-  auto taken = co_await snapshotter_.take(SnapshotStore(dir(id)), data_path(id), std::move(options));
+  auto taken = co_await snapshotter_.take(std::move(volumes));
   if (!taken) co_return fail(explain_full_pool(taken.error()));
+  // A former replica's new snapshot has inherited the checksums. A failure only keeps some clones for longer.
+  for (size_t index = 0; index < requests.size(); ++index) {
+    const std::string& id = requests[index].id;
+    const SnapshotStore store(dir(id));
+    const auto work = [&] { return store.remove({kReceivedSnapshot}); };
+    if ((*taken)[index].changed && store.open_manifest(kReceivedSnapshot) &&
+        !exists(replica_state_path(state_path(id))))
+      (void)co_await blocking(loop_, work, Lane::kLong);
+  }
   co_return taken;
+}
+
+Task<Result<>> LinuxVolumePool::record_checksums(std::string id) {
+  CO_TRYV(co_await check_exists(id));
+  if (!status().supports_snapshots()) co_return Result<>{};
+  co_return co_await change(id, [&]() -> Result<> {
+    const SnapshotStore store(dir(id));
+    Result<> updated = update_received_snapshot(store, data_path(id));
+    // The old snapshot holds what the primary has deleted, so it must not keep a full pool full.
+    if (!updated && explain_full_pool(updated.error()).is(kPoolFull)) (void)store.remove({kReceivedSnapshot});
+    return updated;
+  });
+}
+
+Task<Result<>> LinuxVolumePool::repair(std::string id, RepairOptions options) {
+  const auto lock = co_await locks_[id].lock(loop_);
+  CO_TRYV(co_await check_exists(id));
+  const auto repaired = co_await snapshotter_.repair(SnapshotStore(dir(id)), data_path(id),
+                                                     repairs_path(state_path(id)), std::move(options));
+  if (!repaired) co_return fail(explain_full_pool(wrap("repair the damaged files", repaired.error())));
+  co_return Result<>{};
 }
 
 Task<Result<>> LinuxVolumePool::copy_snapshot(std::string id, std::string from, std::string to) {

@@ -37,6 +37,9 @@ class LinuxVolumePool final : public VolumePool {
   Task<Result<>> discard_staged(std::string id) override;
 
   Task<Result<SnapshotResult>> take_snapshot(std::string id, SnapshotOptions options) override;
+  Task<Result<std::vector<SnapshotResult>>> take_snapshots(std::vector<SnapshotRequest> requests) override;
+  Task<Result<>> record_checksums(std::string id) override;
+  Task<Result<>> repair(std::string id, RepairOptions options) override;
   Task<Result<>> copy_snapshot(std::string id, std::string from, std::string to) override;
   Task<Result<std::vector<std::string>>> list_snapshots(std::string id) override;
   Task<Result<>> remove_snapshots(std::string id, std::vector<std::string> names) override;

@@ -1,9 +1,7 @@
 #include "sys/volumes/linux_volume_pool.h"
 
-#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
 #include <sys/xattr.h>
 
 #include <filesystem>
@@ -11,7 +9,7 @@
 #include <thread>
 
 #include "filetree/extent_diff.h"
-#include "sys/process/find_program.h"
+#include "filetree/manifest.h"
 #include "sys/volumes/pool_test.h"
 
 namespace panal {
@@ -19,17 +17,8 @@ namespace {
 
 using PoolFiles = std::map<std::string, std::string>;
 
-bool can_mount_pools() {
-  return ::geteuid() == 0 && exists("/dev/loop-control") && !find_program("mkfs.xfs").empty();
-}
-
-// A pool on XFS or btrfs needs no image.
-bool can_mount_images() {
-  struct statfs info{};
-  if (!can_mount_pools() || ::statfs("/var/tmp", &info) != 0) return false;
-  const auto type = static_cast<uint32_t>(info.f_type);
-  return type != XFS_SUPER_MAGIC && type != BTRFS_SUPER_MAGIC;
-}
+using test::can_mount_images;
+using test::can_mount_pools;
 
 // One run of a daemon. The pool stays mounted afterwards.
 struct PoolDaemon {
@@ -61,8 +50,8 @@ struct PoolDaemon {
   std::string path(const std::string& name) const { return pool.data_path("v") + "/" + name; }
 
   // Returns the clone of each regular file, or an empty string if the file is empty.
-  PoolFiles clones(const std::string& name) const {
-    const VolumeTree tree = pool.snapshot_tree("v", name);
+  PoolFiles clones(const std::string& name, const std::string& id = "v") const {
+    const VolumeTree tree = pool.snapshot_tree(id, name);
     const Fd file(::open(tree.manifest_path.c_str(), O_RDONLY | O_CLOEXEC));
     ManifestReader manifest = ManifestReader::open(file.get()).value();
     PoolFiles paths;
@@ -390,6 +379,62 @@ TEST_CASE("snapshots: they are consistent while a process writes and swaps a dir
       CHECK(list_dir(d.pool.snapshot_tree("v", "").content_dir).size() == 8);
     });
   }
+}
+
+TEST_CASE("snapshots: a group shows one instant, and gives only its changed volumes a snapshot" *
+          doctest::skip(!can_mount_pools() || test::freezer_roots().empty())) {
+  const test::PrivateDirectory dir;
+  const std::string root = test::freezer_roots().front();
+  PoolDaemon(dir.path, dir.path, root).run([&](PoolDaemon& d) -> Task<void> {
+    const std::vector<std::string> ids{"v", "idle", "second"};
+    for (const std::string& id : ids) {
+      CHECK(co_await d.pool.create(id));
+      CHECK(write_file(d.pool.data_path(id) + "/n", std::string(1, 0)));
+    }
+    std::map<std::string, std::string> latest;
+    std::function<std::vector<VolumeUser>()> users;
+    const auto take = [&](std::string name) -> Task<Result<std::vector<SnapshotResult>>> {
+      std::vector<SnapshotRequest> requests;
+      requests.reserve(ids.size());
+      for (const std::string& id : ids) requests.push_back({id, {name, latest[id], users, 1min}});
+      auto results = co_await d.pool.take_snapshots(std::move(requests));
+      for (size_t i = 0; results && i < ids.size(); ++i)
+        if ((*results)[i].changed) latest[ids[i]] = name;
+      co_return results;
+    };
+    const auto counter_in = [&](const std::string& id) {
+      return read_file(d.clones(latest[id], id)["n"]).value()[0];
+    };
+    CHECK(co_await take("first"));
+    CHECK(std::ranges::none_of((co_await take("none")).value(), &SnapshotResult::changed));
+    CHECK((co_await take("first")).error().code == Code::kConflict);
+
+    const Fd first(::open(d.path("n").c_str(), O_WRONLY | O_CLOEXEC));
+    const Fd second(::open((d.pool.data_path("second") + "/n").c_str(), O_WRONLY | O_CLOEXEC));
+    uint8_t counter = 0;
+    test::CgroupProcess writer(root, [&] {
+      ++counter;
+      for (const int fd : {first.get(), second.get()})
+        if (::pwrite(fd, &counter, 1, 0) < 0 || ::usleep(20) != 0) ::_exit(1);
+    });
+    users = [&] { return std::vector<VolumeUser>{{"id", writer.cgroup}}; };
+    for (int round = 0; round < 8; ++round) {
+      const auto results = (co_await take("s" + std::to_string(round))).value();
+      CHECK(static_cast<uint8_t>(counter_in("v") - counter_in("second")) <= 1);
+      CHECK_FALSE(results[1].changed);
+      CHECK(results[0].time == results[1].time);
+    }
+
+    // The users are also listed right before the pause, when each earlier scan has found "idle" unchanged.
+    CHECK(write_file(d.path("other"), "change"));
+    int call_count = 0;
+    users = [&] {
+      if (++call_count == 2 * std::ssize(ids)) CHECK(write_file(d.pool.data_path("idle") + "/n", "x"));
+      return std::vector<VolumeUser>{{"id", writer.cgroup}};
+    };
+    CHECK((co_await take("late")).value()[1].changed);
+    CHECK(counter_in("idle") == 'x');
+  });
 }
 
 }  // namespace panal

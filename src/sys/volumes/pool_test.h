@@ -1,21 +1,36 @@
 // Fixtures for the tests of the pool and the watchdog. They need root.
 #pragma once
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/statfs.h>
 #include <sys/wait.h>
 
 #include <cstdlib>
 #include <functional>
 
 #include "base/fd.h"
+#include "sys/process/find_program.h"
 #include "sys/volumes/freezer.h"
 
 #include <doctest/doctest.h>
 
 namespace panal::test {
+
+inline bool can_mount_pools() {
+  return ::geteuid() == 0 && exists("/dev/loop-control") && !find_program("mkfs.xfs").empty();
+}
+
+// A pool on XFS or btrfs needs no image.
+inline bool can_mount_images() {
+  struct statfs info{};
+  if (!can_mount_pools() || ::statfs("/var/tmp", &info) != 0) return false;
+  const auto type = static_cast<uint32_t>(info.f_type);
+  return type != XFS_SUPER_MAGIC && type != BTRFS_SUPER_MAGIC;
+}
 
 // A temporary directory in a private mount namespace, so that even a crash leaves no mount or loop device.
 struct PrivateDirectory {

@@ -7,14 +7,14 @@
 #include <thread>
 
 #include "filetree/extent_diff.h"
-#include "filetree/tree_scanner.h"
+#include "sys/volumes/snapshot_checksums.h"
+#include "sys/volumes/volume_files.h"
 
 namespace panal {
 
 namespace {
 
 constexpr ErrorReason kFoundChange{"the scan found a change"};
-constexpr ErrorReason kFileIsLeased{"a process has a write lease on the file"};
 // The time between two passes in which a file server, such as Samba, can give up its leases.
 constexpr Duration kLeaseBreakDelay = 250ms;
 // A prefix of the manifest's random ID, which is repeated in every entry.
@@ -37,45 +37,10 @@ void wait_for_clock_tick() {
     std::this_thread::sleep_for(Duration(tick.tv_nsec) / 2);
 }
 
-Result<> for_each_entry(const Fd& manifest, const std::function<Result<>(const FileEntry&)>& visit) {
-  TRY(ManifestReader reader, ManifestReader::open(manifest.get()));
-  for (;;) {
-    TRY(const auto entry, reader.next());
-    if (!entry) return {};
-    TRYV(visit(*entry));
-  }
-}
-
-// Opens the scanned file, and fails with kNotFound if its name now refers to something else. Opening a device
-// could have side effects, so the type is checked first.
-Result<Fd> open_scanned_file(const FileEntry& entry, int dir, const std::string& name) {
-  const Fd handle(::openat(dir, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-  struct stat info{};
-  if (!handle || ::fstat(handle.get(), &info) != 0) return fail(sys_error(errno, "open", entry.path));
-  if (!S_ISREG(info.st_mode) || info.st_ino != entry.inode)
-    return fail(sys_error(ENOENT, "open", entry.path));
-  // O_NONBLOCK keeps a frozen process that holds a lease on the file from blocking this thread. The kernel
-  // still asks the process to give it up.
-  Fd file(::open(("/proc/self/fd/" + std::to_string(handle.get())).c_str(),
-                 O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC));
-  if (!file && errno == EWOULDBLOCK) return fail(Code::kUnavailable, kFileIsLeased, "");
-  if (!file) return fail(sys_error(errno, "open", entry.path));
-  return file;
-}
-
-Result<> scan_directory(const std::string& path, const EntryVisitor& visit) {
-  const Fd root(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  if (!root) return fail(sys_error(errno, "open", path));
-  return scan_tree(root.get(), visit);
-}
-
 }  // namespace
 
-SnapshotBuilder::SnapshotBuilder(SnapshotStore store, std::string data_dir, const std::string& previous)
-    : store_(std::move(store)), data_dir_(std::move(data_dir)) {
-  if (!previous.empty())
-    manifest_ = Fd(::open(store_.tree(previous).manifest_path.c_str(), O_RDONLY | O_NOATIME | O_CLOEXEC));
-}
+SnapshotBuilder::SnapshotBuilder(SnapshotStore store, std::string data_dir, std::string previous)
+    : store_(std::move(store)), data_dir_(std::move(data_dir)), previous_(std::move(previous)) {}
 
 void SnapshotBuilder::count(const FileEntry& entry) {
   usage_.size_bytes += entry.size;
@@ -85,6 +50,9 @@ void SnapshotBuilder::count(const FileEntry& entry) {
 // Fills index_ from the previous snapshot's manifest. If that is missing or damaged, every file counts as
 // changed.
 void SnapshotBuilder::index_previous_snapshot() {
+  has_indexed_previous_ = true;
+  manifest_ = store_.open_manifest(previous_);
+  previous_has_checksums_ = has_checksums(manifest_);
   ManifestIndex index;
   const auto read = for_each_entry(manifest_, [&](const FileEntry& entry) -> Result<> {
     index.add(entry);
@@ -99,7 +67,8 @@ void SnapshotBuilder::index_previous_snapshot() {
 }
 
 Result<bool> SnapshotBuilder::is_unchanged() {
-  index_previous_snapshot();
+  if (!has_indexed_previous_) index_previous_snapshot();
+  usage_ = {};
   size_t entry_count = 0;
   const auto scanned = scan_directory(data_dir_, [&](FileEntry& entry, int, const std::string&) -> Result<> {
     // The error only ends the scan at the first difference.
@@ -123,16 +92,27 @@ Result<> SnapshotBuilder::create_generation(const std::string& manifest_id) {
   return {};
 }
 
-void SnapshotBuilder::discard() const {
-  // The next removal of a snapshot deletes whatever stays.
-  if (!generation_.empty()) (void)remove_tree(store_.clones_dir() + "/" + generation_);
+void SnapshotBuilder::discard(const std::string& name) const {
+  if (generation_.empty()) return;
+  // A manifest that has its name needs its clones. The next removal of a snapshot deletes whatever stays.
+  if (exists(store_.tree(name).manifest_path))
+    (void)store_.remove({name});
+  else
+    (void)remove_tree(store_.clones_dir() + "/" + generation_);
+}
+
+Result<> SnapshotBuilder::record_checksums() const {
+  return record_snapshot_checksums(store_, manifest_,
+                                   {.generation = generation_,
+                                    .base = store_.checksum_base(previous_),
+                                    .older_clones_have_checksums = previous_has_checksums_});
 }
 
 // Reflinks a file into the generation, which is the directory of this snapshot's new clones, and stores the
 // clone's path in `entry`. Returns false if the file changed meanwhile, in which case the clone may be
 // incomplete.
 Result<bool> SnapshotBuilder::clone_file(FileEntry& entry, int dir, const std::string& name) {
-  TRY(const Fd source, open_scanned_file(entry, dir, name));
+  TRY(const Fd source, open_scanned_file(entry, dir, name, O_RDONLY));
   const std::string inode = std::to_string(entry.inode);
   const Fd clone(::openat(generation_dir_.get(), inode.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!clone) return fail(sys_error(errno, "create the clone of", entry.path));
@@ -238,6 +218,26 @@ Result<> SnapshotBuilder::run_pass() {
   TRYV(capture_changes());  // The next pass repeats the files that changed meanwhile.
   if (is_breaking_lease_) std::this_thread::sleep_for(kLeaseBreakDelay);
   return write_manifest();
+}
+
+Result<> update_received_snapshot(const SnapshotStore& store, const std::string& data_dir) {
+  const std::string base = store.checksum_base();
+  const std::string partial = std::string(kReceivedSnapshot) + ".partial";
+  SnapshotBuilder builder(store, data_dir, base);
+  TRY(const bool is_unchanged, builder.is_unchanged());
+  if (is_unchanged && base == kReceivedSnapshot && has_checksums(store.open_manifest(base))) return {};
+  const auto build = [&]() -> Result<> {
+    TRYV(remove_tree(store.tree(partial).manifest_path));
+    TRYV(builder.run_pass());
+    TRYV(builder.record_checksums());
+    return builder.publish(partial);
+  };
+  if (auto built = build(); !built) {
+    builder.discard(partial);
+    return built;
+  }
+  TRYV(store.rename(partial, kReceivedSnapshot));
+  return store.remove({});
 }
 
 }  // namespace panal

@@ -17,10 +17,10 @@ namespace panal {
 class SnapshotBuilder {
  public:
   // A previous snapshot that is missing or damaged only makes the first pass slower.
-  SnapshotBuilder(SnapshotStore store, std::string data_dir, const std::string& previous);
+  SnapshotBuilder(SnapshotStore store, std::string data_dir, std::string previous);
 
   // Returns true if the volume equals the previous snapshot. It writes no files. Call it before any pass,
-  // because it also loads the index with which the first pass skips unchanged files.
+  // and never after one. The first call loads the index with which the first pass skips unchanged files.
   Result<bool> is_unchanged();
   // The first half of a pass, and the only one that reads the volume. An unchanged file costs one stat() and
   // one lookup in memory. Returns false if a file changed or disappeared while it was being captured, or
@@ -30,9 +30,11 @@ class SnapshotBuilder {
   Result<> write_manifest();
   // Runs both halves.
   Result<> run_pass();
+  // Reads the new data of the last manifest, and stores its checksums.
+  Result<> record_checksums() const;
   Result<> publish(const std::string& name) const { return store_.publish(manifest_, name); }
-  // Removes the clones of a snapshot that is not published.
-  void discard() const;
+  // Removes the snapshot's clones, and the snapshot if it was published as `name`.
+  void discard(const std::string& name) const;
   // Describes the volume as of the last complete scan.
   const VolumeUsage& usage() const { return usage_; }
 
@@ -44,7 +46,8 @@ class SnapshotBuilder {
   void count(const FileEntry& entry);
 
   SnapshotStore store_;
-  std::string data_dir_;
+  std::string data_dir_, previous_;
+  bool has_indexed_previous_ = false, previous_has_checksums_ = false;
   Fd manifest_;          // Of the last pass, or of the previous snapshot.
   ManifestIndex index_;  // Of `manifest_`.
   // What capture_changes() has found: a manifest of the changed entries, and which of `index_` are unchanged.
@@ -56,5 +59,8 @@ class SnapshotBuilder {
   bool was_disturbed_ = false;      // This pass has failed to capture a file consistently.
   bool is_breaking_lease_ = false;  // The last pass has asked a process to give up its lease on a file.
 };
+
+// Replaces kReceivedSnapshot with one pass over a replica's files, unless they are unchanged.
+Result<> update_received_snapshot(const SnapshotStore& store, const std::string& data_dir);
 
 }  // namespace panal

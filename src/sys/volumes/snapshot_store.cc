@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <filesystem>
 
 #include "base/log.h"
+#include "filetree/block_checksums.h"
 #include "filetree/damage.h"
 #include "filetree/manifest.h"
 
@@ -29,6 +31,28 @@ Result<> SnapshotStore::create_directories() const {
   return make_dirs(clones_dir_);
 }
 
+std::vector<std::string> SnapshotStore::list() const {
+  std::vector<std::string> names = list_dir(manifests_dir_);
+  std::erase_if(names, [](const std::string& name) { return name.starts_with('.'); });
+  return names;
+}
+
+Fd SnapshotStore::open_manifest(const std::string& name) const {
+  if (name.empty()) return {};
+  return Fd(::open(tree(name).manifest_path.c_str(), O_RDONLY | O_NOATIME | O_CLOEXEC));
+}
+
+std::string SnapshotStore::checksum_base(const std::string& previous) const {
+  if (open_manifest(kReceivedSnapshot)) return kReceivedSnapshot;
+  if (open_manifest(previous)) return previous;
+  const std::vector<std::string> names = list();
+  const auto newest = std::ranges::max_element(names, {}, [this](const std::string& name) {
+    std::error_code ignored;  // The result is then the earliest time.
+    return std::filesystem::last_write_time(tree(name).manifest_path, ignored);
+  });
+  return newest == names.end() ? "" : *newest;
+}
+
 Result<Fd> SnapshotStore::create_manifest() const {
   Fd file(::open(manifests_dir_.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
   if (!file) return fail(sys_error(errno, "create a file in", manifests_dir_));
@@ -47,6 +71,12 @@ Result<> SnapshotStore::publish(const Fd& manifest, const std::string& name) con
 Result<> SnapshotStore::copy(const std::string& from, const std::string& to) const {
   if (::link(tree(from).manifest_path.c_str(), tree(to).manifest_path.c_str()) != 0)
     return fail(sys_error(errno, "copy snapshot", from + " to " + to));
+  return sync_directory(manifests_dir_);
+}
+
+Result<> SnapshotStore::rename(const std::string& from, const std::string& to) const {
+  if (::rename(tree(from).manifest_path.c_str(), tree(to).manifest_path.c_str()) != 0)
+    return fail(sys_error(errno, "rename snapshot", from));
   return sync_directory(manifests_dir_);
 }
 
@@ -88,10 +118,13 @@ Result<> SnapshotStore::remove(const std::vector<std::string>& names) const {
   TRYV(sync_directory(manifests_dir_));
   TRY(const auto referenced, hash_referenced_clones());
   for (const auto& generation : list_dir(clones_dir_)) {
-    for (const auto& inode : list_dir(clones_dir_ + "/" + generation))
-      if (const std::string content = generation + "/" + inode;
-          !std::ranges::binary_search(referenced, std::hash<std::string>{}(content)))
-        ::unlink((clones_dir_ + "/" + content).c_str());
+    for (const auto& name : list_dir(clones_dir_ + "/" + generation)) {
+      const std::string path = generation + "/" + name;
+      const std::string content = path.substr(
+          0, path.size() - (path.ends_with(kChecksumFileSuffix) ? kChecksumFileSuffix.size() : 0));
+      if (!std::ranges::binary_search(referenced, std::hash<std::string>{}(content)))
+        ::unlink((clones_dir_ + "/" + path).c_str());
+    }
     ::rmdir((clones_dir_ + "/" + generation).c_str());  // This fails unless it is empty.
   }
   return {};

@@ -1,12 +1,12 @@
-// Takes crash-consistent snapshots. It clones the volume while its containers run, and freezes them only to
-// clone the last changes. It runs on the event loop and does the file operations on other threads.
+// Takes crash-consistent snapshots. It clones the volumes while their containers run, and freezes them only
+// to clone the last changes. It runs on the event loop and does the file operations on other threads.
 //
 // A pass clones the files that have changed. The users of a volume are the containers that can write to it.
 // The gate (sys/crun/freezer_gate.h) holds back runtime commands for them during the pause.
 #pragma once
 #include "io/async_mutex.h"
 #include "sys/crun/freezer_gate.h"
-#include "sys/volumes/snapshot_builder.h"
+#include "sys/volumes/snapshot_store.h"
 #include "sys/volumes/watchdog.h"
 
 namespace panal {
@@ -20,21 +20,35 @@ class Snapshotter {
         deadlines_(std::move(deadlines)),
         start_watchdog_(std::move(start_watchdog)) {}
 
-  // Creates no snapshot if the volume equals `options.previous`, in which case `changed` is false. A failure
-  // leaves nothing behind, except that the snapshot remains if only its final sync has failed.
-  Task<Result<SnapshotResult>> take(SnapshotStore store, std::string data_dir, SnapshotOptions options);
+  struct Volume {
+    SnapshotStore store;
+    std::string data_dir;
+    SnapshotOptions options;
+  };
+  // Snapshots the volumes in one pause, as VolumePool::take_snapshots() describes.
+  Task<Result<std::vector<SnapshotResult>>> take(std::vector<Volume> volumes);
+  // Applies the blocks in `repairs_dir` to a volume and its snapshots.
+  Task<Result<>> repair(SnapshotStore store, std::string data_dir, std::string repairs_dir,
+                        RepairOptions options);
 
  private:
+  // What to do in a pause. The two steps block.
+  struct PauseJob {
+    std::function<std::vector<VolumeUser>()> users;
+    Duration limit{};
+    std::function<Result<>()> catch_up;  // Runs before each pause, to shorten it. It may be null.
+    // Returns false if it must be repeated. Its argument returns whether the users are still frozen.
+    std::function<Result<bool>(const std::function<bool()>&)> work;
+  };
   struct Attempt {
     bool is_consistent = false;
     WallTime time;
     Duration pause{};
     Duration needed_pause{};  // A limit that would have been enough, if the limit was the problem.
   };
-  Task<Result<Attempt>> build(SnapshotBuilder& builder, const SnapshotOptions& options);
-  Task<Result<Attempt>> attempt_pause(SnapshotBuilder& builder, const SnapshotOptions& options);
-  Result<Attempt> run_frozen_pass(SnapshotBuilder& builder, const std::vector<VolumeUser>& users,
-                                  Duration limit) const;
+  Task<Result<Attempt>> run_paused(const PauseJob& job);
+  Task<Result<Attempt>> attempt_pause(const PauseJob& job);
+  Result<Attempt> run_frozen(const PauseJob& job, const std::vector<VolumeUser>& users) const;
 
   Loop& loop_;
   FreezerGate& gate_;

@@ -3,6 +3,7 @@
 #include <ctime>
 
 #include "unpack/volume/backup_format.h"
+#include "unpack/volume/path_list.h"
 #include "unpack/volume/pax_header.h"
 #include "unpack/volume/zstd_writer.h"
 
@@ -51,6 +52,8 @@ class BackupWriter {
     PaxMember member{.entry = entry};
     TRY(member.data, list_data(file, entry.size));
     TRYV(archive_.write(format_pax_header(member)));
+    const auto checksums = version_.open_checksums(entry);
+    bool is_damaged = false;
     SparseFileHash hash;
     int64_t stored_bytes = 0;
     std::string buffer;
@@ -58,11 +61,16 @@ class BackupWriter {
       for (int64_t offset = run.begin; offset < run.end; offset += std::ssize(buffer)) {
         buffer.resize(std::min(run.end - offset, kBackupReadBytes));
         TRYV(read_exactly(file.fd(), offset, buffer));
+        if (checksums && !is_damaged) {
+          TRY(const auto damaged, checksums->find_damage(offset, buffer));
+          is_damaged = !damaged.empty();
+        }
         hash.add(offset, buffer);
         TRYV(archive_.write(buffer));
       }
       stored_bytes += run.length();
     }
+    if (is_damaged) add_path(result_.damaged, entry.path);
     hashes_.push_back(hash.finish(entry.size));
     // The header of the checksums member needs the total size before the lines are written.
     checksums_bytes_ += std::ssize(checksum_line(hashes_.back(), entry.path));

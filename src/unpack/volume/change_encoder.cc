@@ -23,6 +23,7 @@ ChangeEncoder::ChangeEncoder(TreeVersion& base, TreeVersion& target, Options opt
                   return options_.emit(message);
                 },
                 .digests = options_.sent,
+                .verifier = options_.verifier,
                 .on_progress =
                     [this](int64_t offset) {
                       options_.on_progress(done_bytes_ + std::min(offset, INT64_MAX - done_bytes_));
@@ -101,6 +102,7 @@ Result<> ChangeEncoder::add_regular(const FileEntry& entry, const OldEntry& old)
   if (!inode) {
     TRY(SparseFile file, open_and_record(entry));
     TRYV(emit_change(entry.path, PutFile{portable(entry), ""}));
+    begin_verifying(entry, /*source=*/nullptr);
     return content_.send_whole(entry, file);
   }
   take_source(entry, *inode);
@@ -122,6 +124,7 @@ Result<> ChangeEncoder::update_regular(const FileEntry& entry, const FileEntry& 
     if (entry.content == source.content && entry.size == source.size) return {};
     TRY(SparseFile file, target_.open_data(entry));
     TRY(const SparseFile base_file, base_.open_data(source));
+    begin_verifying(entry, &source);
     return content_.send_changed_extents(entry, file, source, base_file);
   }
   // A file with the same ctime as in the last pass is not read, and keeps its digests for the next pass. An
@@ -136,18 +139,15 @@ Result<> ChangeEncoder::update_regular(const FileEntry& entry, const FileEntry& 
     }
   }
   TRY(SparseFile file, open_and_record(entry));
-  if (options_.on_undecided && source.size == entry.size && source.mtime == entry.mtime) {
-    bool differs = false;
-    const auto note_difference = [&](const Message&) -> Result<> {
-      differs = true;
-      return {};
-    };
-    TRYV(ContentEncoder({.emit = note_difference, .on_progress = [](int64_t) {}})
-             .send_changed_chunks(entry, file, base));
-    if (differs) options_.on_undecided(entry.path);
-    return {};
-  }
+  begin_verifying(entry, &source);
+  // A verification must find what the disk has changed.
+  if (base_.kind() == VersionKind::kListing && target_.kind() == VersionKind::kSnapshot)
+    drop_cached_data(file.fd());
   return content_.send_changed_chunks(entry, file, base);
+}
+
+void ChangeEncoder::begin_verifying(const FileEntry& entry, const FileEntry* source) const {
+  if (options_.verifier) options_.verifier->begin_file(entry, source, target_.open_checksums(entry));
 }
 
 Result<SparseFile> ChangeEncoder::open_and_record(const FileEntry& entry) {

@@ -21,10 +21,10 @@ class ChangeEncoder {
     // Receives each path that differs. The sender reports it as damage if the receiver claims to have the
     // target already.
     std::function<void(const std::string& path)> on_difference;
-    // If set, a file whose data differs although its size and mtime agree stays as it is, and is passed here.
-    std::function<void(const std::string& path)> on_undecided;
     std::function<void(int64_t done_bytes)> on_progress;
-    std::vector<Sha256Value> staged_chunks;  // See ContentEncoder::Options.
+    // See ContentEncoder::Options for these two.
+    std::vector<Sha256Value> staged_chunks;
+    ChunkVerifier* verifier = nullptr;
 
     // The remaining options are for a live target. `sent` records what the receiver gets in this pass (one
     // transfer of a live directory), and becomes the base of the next pass.
@@ -57,6 +57,7 @@ class ChangeEncoder {
   // Emits the data of `entry` that differs from `source`, its old version. The cursor `base` must have just
   // returned `source`.
   Result<> update_regular(const FileEntry& entry, const FileEntry& source, TreeVersion::Cursor& base);
+  void begin_verifying(const FileEntry& entry, const FileEntry* source) const;
   // Opens the file's data, and adds its entry to the sent manifest.
   Result<SparseFile> open_and_record(const FileEntry& entry);
   Result<> record(const FileEntry& entry) { return options_.sent ? options_.sent->add(entry) : Result<>{}; }

@@ -47,6 +47,7 @@ Result<> ContentEncoder::send_range(const FileEntry& entry, SparseFile& file, Fi
     options_.on_progress(chunk.offset);
     if (options_.digests)
       if (const auto digest = chunk.digest()) TRYV(options_.digests->add(*digest));
+    if (options_.verifier) TRYV(options_.verifier->check(chunk));
     return send_chunk(entry, chunk, position);
   }));
   return send_hole({position, range.end});
@@ -78,6 +79,26 @@ Result<> ContentEncoder::send_changed_extents(const FileEntry& entry, SparseFile
   return send_range(entry, file, {common_size, entry.size});
 }
 
+Result<> ContentEncoder::update_chunk(const FileEntry& entry, const FileChunk& chunk,
+                                      const std::optional<ChunkDigest>& theirs) {
+  // A chunk of zeros has no digest, so it also equals a hole in the base.
+  const auto ours = chunk.digest();
+  if (ours && options_.digests) TRYV(options_.digests->add(*ours));
+  FileChunk resolved = chunk;
+  std::vector<FileRange> ranges;
+  if (options_.verifier) {
+    TRY(ranges, options_.verifier->resolve(resolved, ours, theirs));
+  } else if (ours != theirs) {
+    ranges.push_back({chunk.offset, chunk.offset + std::ssize(chunk.bytes)});
+  }
+  for (const FileRange range : ranges) {
+    int64_t position = range.begin;
+    TRYV(send_chunk(entry, resolved.slice(range), position));
+    TRYV(send_hole({position, range.end}));
+  }
+  return {};
+}
+
 Result<> ContentEncoder::send_changed_chunks(const FileEntry& entry, SparseFile& file,
                                              TreeVersion::Cursor& base) {
   const int64_t chunk_count = entry.size / kVolumeChunkBytes + (entry.size % kVolumeChunkBytes > 0 ? 1 : 0);
@@ -87,7 +108,8 @@ Result<> ContentEncoder::send_changed_chunks(const FileEntry& entry, SparseFile&
   const auto erase_chunks_before = [&](int64_t index) -> Result<> {
     while (old_digest && old_digest->index < index) {
       const int64_t begin = old_digest->index * kVolumeChunkBytes;
-      TRYV(send_hole({begin, begin + std::min(kVolumeChunkBytes, entry.size - begin)}));
+      const std::string zeros(std::min(kVolumeChunkBytes, entry.size - begin), '\0');
+      TRYV(update_chunk(entry, {.offset = begin, .bytes = zeros}, old_digest));
       TRY(old_digest, base.next_digest());
     }
     return {};
@@ -101,13 +123,7 @@ Result<> ContentEncoder::send_changed_chunks(const FileEntry& entry, SparseFile&
       expected = old_digest;
       TRY(old_digest, base.next_digest());
     }
-    const auto digest = chunk.digest();
-    if (digest && options_.digests) TRYV(options_.digests->add(*digest));
-    // A chunk of zeros has no digest, so it also equals a hole in the base.
-    if (digest == expected) return {};
-    int64_t position = chunk.offset;
-    TRYV(send_chunk(entry, chunk, position));
-    return send_hole({position, chunk.offset + std::ssize(chunk.bytes)});
+    return update_chunk(entry, chunk, expected);
   }));
   return erase_chunks_before(chunk_count);
 }

@@ -7,7 +7,7 @@
 #include <functional>
 #include <vector>
 
-#include "unpack/volume/messages.h"
+#include "unpack/volume/chunk_verifier.h"
 #include "unpack/volume/tree_version.h"
 
 namespace panal::replication {
@@ -20,6 +20,8 @@ class ContentEncoder {
     Emit emit;
     // Receives the digests of all chunks in send_whole() and send_changed_chunks(). It may be null.
     ManifestWriter* digests = nullptr;
+    // Sees all data that is read. It may be null, and then every differing chunk is sent.
+    ChunkVerifier* verifier = nullptr;
     // Receives the offset up to which the current file has been processed.
     std::function<void(int64_t offset)> on_progress;
     std::vector<Sha256Value> staged_chunks;  // The hashes of the chunks that the receiver has kept.
@@ -40,6 +42,9 @@ class ContentEncoder {
 
  private:
   Result<> send_range(const FileEntry& entry, SparseFile& file, FileRange range);
+  // Sends what the receiver needs of a whole chunk. `theirs` is the digest of the chunk that it has.
+  Result<> update_chunk(const FileEntry& entry, const FileChunk& chunk,
+                        const std::optional<ChunkDigest>& theirs);
   // Sends the chunk's data, and the holes between it and `position`, which it advances.
   Result<> send_chunk(const FileEntry& entry, const FileChunk& chunk, int64_t& position);
   Result<> send_hole(FileRange range);

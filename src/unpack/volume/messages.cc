@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "filetree/block_checksums.h"
+
 namespace panal::replication {
 namespace {
 
@@ -17,6 +19,10 @@ struct MessageEncoder {
   void position(int64_t value) { fields.number(static_cast<uint64_t>(value)); }
   void entry(const FileEntry& value) { write_entry(fields, value); }
   void digest(const ChunkDigest& value) { write_digest(fields, value); }
+  void checksums(const std::vector<uint32_t>& values) {
+    fields.number(values.size());
+    for (const uint32_t value : values) fields.number(value);
+  }
   void require(bool) {}
 };
 
@@ -36,6 +42,10 @@ struct MessageDecoder {
   void position(int64_t& value) { value = static_cast<int64_t>(fields.number(INT64_MAX)); }
   void entry(FileEntry& value) { value = read_entry(fields); }
   void digest(ChunkDigest& value) { value = read_digest(fields); }
+  void checksums(std::vector<uint32_t>& values) {
+    values.resize(fields.number(kVolumeChunkBytes / kChecksumBlockBytes));
+    for (uint32_t& value : values) value = static_cast<uint32_t>(fields.number(UINT32_MAX));
+  }
   void require(bool condition) {
     if (!condition) fields.reject();
   }
@@ -80,6 +90,13 @@ void transcode(Codec codec, Body& body) {
   } else if constexpr (std::is_same_v<T, Commit>) {
     codec.text(body.version_id, kMaxVersionIdBytes);
     codec.text(body.label, kMaxLabelBytes);
+  } else if constexpr (std::is_same_v<T, ChunkRequest>) {
+    codec.path(body.path);
+    codec.position(body.offset);
+    codec.require(!body.path.empty() && body.offset % kVolumeChunkBytes == 0);
+  } else if constexpr (std::is_same_v<T, ChunkResponse>) {
+    codec.text(body.bytes, kVolumeChunkBytes);
+    codec.checksums(body.checksums);
   } else {
     static_assert(std::is_empty_v<T>);
   }

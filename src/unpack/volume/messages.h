@@ -5,6 +5,7 @@
 #pragma once
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "filetree/manifest.h"
 
@@ -15,7 +16,8 @@ inline constexpr int64_t kVolumeChunkBytes = 128 << 10;
 
 namespace replication {
 
-inline constexpr uint64_t kProtocolVersion = 1;
+// Version 2 has added ChunkRequest. Each side works with any version of the other.
+inline constexpr uint64_t kProtocolVersion = 2;
 inline constexpr size_t kMaxLabelBytes = 4096;
 // The maximum number of StagedChunk messages from a receiver. It covers 64 GiB of staged data, and bounds
 // the sender's memory.
@@ -76,10 +78,21 @@ struct Commit {
 // The receiver has applied and synced the changes.
 struct Done {};
 
+// After a listing, the sender may ask for a chunk of the receiver's old files between any two messages, and
+// then waits for the response.
+struct ChunkRequest {
+  std::string path;
+  int64_t offset = 0;  // A multiple of kVolumeChunkBytes.
+};
+struct ChunkResponse {
+  std::string bytes;                // It is shorter than a chunk at the end of the file.
+  std::vector<uint32_t> checksums;  // What the receiver has recorded for the chunk's blocks, if anything.
+};
+
 // The position of an alternative is its record type, so new ones go at the end.
-using Message =
-    std::variant<Hello, StagedChunk, EndOfList, ListRequest, FileEntry, ChunkDigest, Remove, MakeDirectory,
-                 FinishDirectory, PutFile, Data, Staged, Hole, HardLink, Commit, Done>;
+using Message = std::variant<Hello, StagedChunk, EndOfList, ListRequest, FileEntry, ChunkDigest, Remove,
+                             MakeDirectory, FinishDirectory, PutFile, Data, Staged, Hole, HardLink, Commit,
+                             Done, ChunkRequest, ChunkResponse>;
 
 // The record's payload is in `fields`.
 Record encode_message(const Message& message, FieldWriter& fields);

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "filetree/volume_job.h"
+#include "unpack/volume/chunk_responder.h"
 #include "unpack/volume/journal_player.h"
 #include "unpack/volume/staging_area.h"
 #include "unpack/volume/tree_version.h"
@@ -30,6 +31,33 @@ static Result<> sync_state_directory(const std::string& path) {
   if (::fsync(dir.get()) != 0) return fail(sys_error(errno, "fsync", path));
   return {};
 }
+
+namespace {
+
+// A sender before 0.9 overwrites whatever differs in a verification, although its own side may be the damaged
+// one. A newer one first requests the chunk.
+class BlindRepairDetector {
+ public:
+  void observe(const Message& message) {
+    if (std::holds_alternative<ChunkRequest>(message)) has_requested_ = true;
+    if (const auto* file = std::get_if<PutFile>(&message)) patched_path_ = file->source;
+    const bool is_content = std::holds_alternative<Data>(message) ||
+                            std::holds_alternative<Staged>(message) || std::holds_alternative<Hole>(message);
+    if (is_content && !has_requested_ && blind_path_.empty()) blind_path_ = patched_path_;
+  }
+  Result<> check() const {
+    if (blind_path_.empty()) return {};
+    return fail(Code::kInvalid, "/" + blind_path_ +
+                                    " differs from the primary, whose release cannot tell which side is "
+                                    "damaged, so the replica keeps it; upgrade the primary's node");
+  }
+
+ private:
+  bool has_requested_ = false;
+  std::string patched_path_, blind_path_;
+};
+
+}  // namespace
 
 Replica::Replica(Options options, Fd lock, ConfinedTree tree)
     : options_(std::move(options)),
@@ -161,7 +189,7 @@ Result<> Replica::stage_and_commit(Channel& channel) {
   TRYV(staging.list_chunks([&](const Sha256Value& hash) { return channel.send(StagedChunk{hash}); }));
   TRYV(channel.send(EndOfList{}));
   TRYV(channel.flush());
-  if (auto staged = stage_changes(channel, staging); !staged) {
+  if (auto staged = stage_changes(channel, staging, version.version_id); !staged) {
     TRYV(staging.remove_links());
     return staged;
   }
@@ -175,17 +203,30 @@ Result<> Replica::stage_and_commit(Channel& channel) {
   return {};
 }
 
-// Adds the sender's messages to the staging area, up to and including its Commit.
-Result<> Replica::stage_changes(Channel& channel, StagingArea& staging) {
+// Adds the sender's messages to the staging area, up to and including its Commit. `version_id` is that of
+// the current files.
+Result<> Replica::stage_changes(Channel& channel, StagingArea& staging, const std::string& version_id) {
   TRY(Message message, channel.receive());
   // A sender that lacks this replica's version, or that verifies it, first requests the hashes of its files.
   if (std::holds_alternative<ListRequest>(message)) {
     TRYV(send_listing(channel));
     TRY(message, channel.receive());
   }
+  ChunkResponder responder(tree_, options_.checksums);
+  BlindRepairDetector blind_repair;
   for (;;) {
-    TRYV(staging.add(message));
-    if (std::holds_alternative<Commit>(message)) return {};
+    blind_repair.observe(message);
+    if (const auto* commit = std::get_if<Commit>(&message)) {
+      if (!version_id.empty() && commit->version_id == version_id) TRYV(blind_repair.check());
+      return staging.add(message);
+    }
+    if (const auto* request = std::get_if<ChunkRequest>(&message)) {
+      TRY(ChunkResponse response, responder.respond(*request));
+      TRYV(channel.send(std::move(response)));
+      TRYV(channel.flush());
+    } else {
+      TRYV(staging.add(message));
+    }
     TRY(message, channel.receive());
   }
 }
@@ -199,6 +240,7 @@ Result<> Replica::send_listing(Channel& channel) {
     // A hard link has the same data as the path that was listed first.
     if (!entry.is_regular() || !link_to.empty()) return {};
     TRY(SparseFile file, files.open_data(entry));
+    drop_cached_data(file.fd());
     return file.for_each_chunk({0, entry.size}, [&](const FileChunk& chunk) {
       // A chunk of zeros has no digest.
       const auto digest = chunk.digest();

@@ -5,6 +5,7 @@
 // then on recover() completes it after any crash. The journal lists the update's changes, and the staging
 // directory holds their data.
 #pragma once
+#include "io/volume_pool.h"
 #include "unpack/volume/channel.h"
 #include "unpack/volume/confined_tree.h"
 #include "unpack/volume/space_guard.h"
@@ -19,6 +20,7 @@ class Replica {
     std::string data_dir, state_dir;  // Both must be on one mount.
     OwnerMap owners = OwnerMap();
     SpaceGuard::Grow grow;
+    VolumeTree checksums;  // The snapshot that has the latest checksums of the files, if there is one.
   };
   // Waits for the lock, which a process of an earlier daemon may still hold.
   static Result<Replica> open(Options options);
@@ -43,7 +45,7 @@ class Replica {
   Result<> apply_journal();
   Result<> prepare_to_receive();
   Result<> stage_and_commit(Channel& channel);
-  Result<> stage_changes(Channel& channel, StagingArea& staging);
+  Result<> stage_changes(Channel& channel, StagingArea& staging, const std::string& version_id);
   Result<> send_listing(Channel& channel);
   void clean_up_after(const Error& error);
 

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <ctime>
 
+#include "filetree/volume_job.h"
 #include "unpack/volume/change_encoder.h"
 #include "unpack/volume/path_list.h"
 #include "unpack/volume/space_guard.h"
@@ -52,6 +53,7 @@ class Sender {
   Result<std::string> send_snapshot(TreeVersion& base, TreeVersion& target);
   Result<std::string> send_live_directory(TreeVersion& base, TreeVersion& target, time_t scan_start);
   Result<> send_changes(TreeVersion& base, TreeVersion& target, ChangeEncoder::Options encoder_options);
+  ChunkVerifier::Options verifier_options(bool is_same_version);
   std::string sent_path(const std::string& id) const {
     return state_dir_ + "/" + std::string(kSentPrefix) + id;
   }
@@ -61,6 +63,7 @@ class Sender {
   const std::string& state_dir_;
   Channel& channel_;
   std::string receiver_version_;
+  bool serves_chunks_ = false;  // The receiver understands ChunkRequest.
   std::vector<Sha256Value> staged_chunks_;
   SendResult result_;
 };
@@ -88,8 +91,9 @@ Result<> Sender::receive_hello() {
   TRY(const Message first, channel_.receive());
   const auto* hello = std::get_if<Hello>(&first);
   if (!hello) return unexpected_message();
+  if (hello->protocol_version == 0) return unexpected_message();
   // A receiver of a newer release announces a higher protocol version, but still understands this one.
-  if (hello->protocol_version < kProtocolVersion) return unexpected_message();
+  serves_chunks_ = hello->protocol_version >= 2;
   receiver_version_ = hello->version_id;
   for (;;) {
     TRY(const Message message, channel_.receive());
@@ -183,6 +187,23 @@ Result<std::string> Sender::send_live_directory(TreeVersion& base, TreeVersion& 
   return sent.id();
 }
 
+ChunkVerifier::Options Sender::verifier_options(bool is_same_version) {
+  using Policy = ChunkVerifier::Policy;
+  ChunkVerifier::Options options{.repairs_dir = repairs_path(state_dir_)};
+  // This includes a kCopy that has had to compare hashes with the same version.
+  if (is_same_version) options.policy = Policy::kVerify;
+  if (options_.mode == SendOptions::Mode::kVerifyTrustingSender) options.policy = Policy::kTrustSender;
+  if (!serves_chunks_) return options;
+  options.ask = [this](const ChunkRequest& request) -> Result<ChunkResponse> {
+    TRYV(channel_.send(request));
+    TRYV(channel_.flush());
+    TRY(Message response, channel_.receive());
+    if (!std::holds_alternative<ChunkResponse>(response)) return unexpected_message();
+    return std::get<ChunkResponse>(std::move(response));
+  };
+  return options;
+}
+
 Result<> Sender::send_changes(TreeVersion& base, TreeVersion& target,
                               ChangeEncoder::Options encoder_options) {
   encoder_options.emit = [this](const Message& message) { return channel_.send(message); };
@@ -192,8 +213,8 @@ Result<> Sender::send_changes(TreeVersion& base, TreeVersion& target,
   encoder_options.on_difference = [&](const std::string& path) {
     if (is_same_version) add_path(repaired, path);
   };
-  if (is_same_version && options_.mode == SendOptions::Mode::kVerify)
-    encoder_options.on_undecided = [&](const std::string& path) { add_path(result_.undecided, path); };
+  ChunkVerifier verifier(verifier_options(is_same_version), result_);
+  if (target.kind() == TreeVersion::Kind::kSnapshot) encoder_options.verifier = &verifier;
   encoder_options.on_progress = [&](int64_t done_bytes) {
     if (options_.on_progress) options_.on_progress(done_bytes, target.total_bytes());
   };

@@ -30,6 +30,15 @@ std::string_view FileChunk::view(FileRange range) const {
   return std::string_view(bytes).substr(range.begin - offset, range.length());
 }
 
+FileChunk FileChunk::slice(FileRange range) const {
+  FileChunk part{.offset = range.begin, .bytes = std::string(view(range))};
+  for (const FileRange run : data)
+    if (const FileRange common{std::max(run.begin, range.begin), std::min(run.end, range.end)};
+        common.length() > 0)
+      part.data.push_back(common);
+  return part;
+}
+
 std::optional<ChunkDigest> FileChunk::digest() const {
   // The bytes are all zeros if the first one is, and each equals its successor.
   if (bytes.front() == '\0' && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0)

@@ -23,6 +23,8 @@ struct FileChunk {
   std::vector<FileRange> data;  // The parts that are not holes, as ascending offsets in the file.
 
   std::string_view view(FileRange range) const;
+  // `range` must be inside the chunk.
+  FileChunk slice(FileRange range) const;
   // Returns nullopt if the chunk is all zeros, so that a hole equals written zeros.
   std::optional<ChunkDigest> digest() const;
 };

@@ -41,6 +41,7 @@ Result<TreeVersion> TreeVersion::open(const VolumeTree& tree, const OwnerMap& ow
     TRY(version.manifest_, scan_to_manifest(version.data_root(), scratch_dir));
   } else {
     TRY(version.data_, ConfinedTree::open(tree.content_dir));
+    version.content_dir_ = tree.content_dir;
     version.manifest_ = Fd(::open(tree.manifest_path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!version.manifest_) return fail(sys_error(errno, "open", tree.manifest_path));
   }
@@ -114,6 +115,11 @@ Result<SparseFile> TreeVersion::open_data(const FileEntry& entry) {
   if (kind_ == Kind::kLive && (info.st_ino != entry.inode || !S_ISREG(info.st_mode)))
     return fail(Code::kNotFound, entry.path + " was replaced while the volume was being read");
   return SparseFile(std::move(fd));
+}
+
+std::optional<BlockChecksums> TreeVersion::open_checksums(const FileEntry& entry) const {
+  if (kind_ != Kind::kSnapshot || entry.size == 0) return std::nullopt;
+  return BlockChecksums::open(content_dir_ + "/" + entry.content);
 }
 
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "filetree/block_checksums.h"
 #include "filetree/manifest.h"
 #include "io/volume_pool.h"
 #include "unpack/volume/confined_tree.h"
@@ -56,6 +57,8 @@ class TreeVersion {
 
   // Opens the data of a regular file in a snapshot or a live directory.
   Result<SparseFile> open_data(const FileEntry& entry);
+  // Returns nullopt unless this is a snapshot that has checksums for the file.
+  std::optional<BlockChecksums> open_checksums(const FileEntry& entry) const;
   // Returns a descriptor of the file system that holds the data.
   int data_root() const { return data_->root(); }
 
@@ -77,6 +80,7 @@ class TreeVersion {
   Fd manifest_;
   OwnerMap owners_;
   std::optional<ConfinedTree> data_;
+  std::string content_dir_;  // Of a snapshot.
   std::string id_;
   int64_t root_offset_ = 0;
   int64_t total_bytes_ = 0;    // Of all entries, so each hard link counts.

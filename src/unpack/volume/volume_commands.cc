@@ -88,7 +88,8 @@ Result<Replica> open_replica(const VolumeJob& job) {
   return Replica::open({.data_dir = job.target,
                         .state_dir = job.state_dir,
                         .owners = OwnerMap(job.ids),
-                        .grow = ask_pool_to_grow});
+                        .grow = ask_pool_to_grow,
+                        .checksums = job.tree});
 }
 
 Result<VolumeJobReport> receive_command(const VolumeJob& job) {
@@ -121,13 +122,16 @@ Result<VolumeJobReport> backup_command(const VolumeJob& job) {
 Result<BackupResult> write_and_verify(TreeVersion& version, const std::string& path) {
   const Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return fail(sys_error(errno, "create", path));
-  if (auto written = write_backup(version, file.get()); !written) return fail(wrap(path, written.error()));
+  const auto written = write_backup(version, file.get());
+  if (!written) return fail(wrap(path, written.error()));
   if (::fsync(file.get()) != 0 || ::lseek(file.get(), 0, SEEK_SET) != 0)
     return fail(sys_error(errno, "fsync", path));
   // If the kernel takes this hint, the check reads what the disk has instead of the cache.
   (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
   ArchiveInput input(file.get());
-  return read_backup(input, /*builder=*/nullptr);
+  TRY(BackupResult verified, read_backup(input, /*builder=*/nullptr));
+  verified.damaged = written->damaged;
+  return verified;
 }
 
 // Writes a backup to the file `job.target`. The file gets that name only after it has been verified.
