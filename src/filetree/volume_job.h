@@ -39,12 +39,12 @@ void fields(A& a, PathList& l) {
 struct VolumeJob {
   IdMap ids;
   std::string state_dir;
-  VolumeTree tree;     // What to read. For `receive`, the snapshot with the latest checksums.
-  std::string target;  // The directory or file to write.
+  VolumeTree tree;           // What to read. For `receive`, the snapshot with the latest checksums.
+  std::string target;        // The directory or file to write, or the archive whose label is read.
+  std::string label_base64;  // The label of a transfer or a backup.
 
   // For `send`.
   std::vector<VolumeTree> bases;
-  std::string label_base64;  // SendOptions::label, which the receiver stores with the files.
   // These select SendOptions::Mode::kPreCopy, kVerify and kVerifyTrustingSender. With none, it is kCopy.
   bool is_pre_copy = false, verifies = false, trusts_sender = false;
 };
@@ -69,7 +69,8 @@ struct VolumeJobReport {
   int64_t done_bytes = 0, total_bytes = 0;
 
   bool is_disk_full = false;  // Carries the error reason kPoolFull to the daemon.
-  std::string label_base64;
+  bool is_conflict = false;   // Carries the error code kConflict, which has no exit status.
+  std::string label_base64;   // Of a replica's files or of an archive.
   SendResult sent;
   BackupResult backup;
 };
@@ -79,6 +80,7 @@ void fields(A& a, VolumeJobReport& r) {
   a.opt("done", r.done_bytes);
   a.opt("total", r.total_bytes);
   a.opt("disk_full", r.is_disk_full);
+  a.opt("conflict", r.is_conflict);
   a.opt("label", r.label_base64);
   a.opt("data_bytes", r.sent.data_bytes);
   a.opt("compared_hashes", r.sent.compared_hashes);
@@ -89,6 +91,7 @@ void fields(A& a, VolumeJobReport& r) {
   a("undecided", r.sent.undecided);
   a.opt("file_count", r.backup.file_count);
   a.opt("size", r.backup.size_bytes);
+  a.opt("panal_backup", r.backup.is_panal_backup);
   a("damaged_in_backup", r.backup.damaged);
 }
 

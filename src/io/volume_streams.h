@@ -110,11 +110,9 @@ class VolumeStreams {
   virtual Task<Result<BackupResult>> backup_to_file(std::string id, VolumeTree tree, std::string path,
                                                     Cancel cancel, std::string label = {}) = 0;
   // Reads only the start of an archive file. The label is empty if there is none, whatever the file contains.
-  virtual Task<Result<std::string>> read_backup_label(std::string, Cancel) { co_return std::string(); }
+  virtual Task<Result<std::string>> read_backup_label(std::string path, Cancel cancel) = 0;
   // Reads a whole archive and checks it as restore() does, but writes nothing. It needs no pool.
-  virtual Task<Result<BackupResult>> check_backup(Source, Cancel) {
-    co_return fail(Code::kUnsupported, "checking a backup is not supported");
-  }
+  virtual Task<Result<BackupResult>> check_backup(Source source, Cancel cancel) = 0;
   // Extracts a backup, or any tar archive (plain, gzip, bzip2, xz or zstd), into a directory from
   // VolumePool::stage(), and syncs it. An empty, truncated or damaged archive is kInvalid, and so is the
   // output of `docker save`.

@@ -29,6 +29,8 @@
 //                           Completes a replica's interrupted update; detach then forgets its version.
 //   volume backup JOB       Writes a tar.zst of the tree.
 //   volume backup-file JOB  Writes that to the target file, and verifies it.
+//   volume backup-label JOB Reports the label of the target file.
+//   volume check JOB        Verifies the tar on stdin.
 //   volume restore JOB      Extracts the tar on stdin into the empty target directory.
 //   volume copy JOB         Copies the tree into the empty target directory.
 //

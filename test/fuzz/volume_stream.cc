@@ -1,5 +1,6 @@
 // Fuzzes the parser of replication streams, and what a receiver does with the messages. If the first byte is
-// odd, the rest is a compressed stream. Otherwise it is the records, which the target compresses itself.
+// odd, the rest is a compressed stream. Otherwise it is the records, which the target compresses itself. The
+// rest also serves as the pax records from which a backup's label is parsed.
 //
 // The receiver runs in a chroot, so that part needs root. It must not change the file next to the volume.
 #include <fcntl.h>
@@ -11,6 +12,8 @@
 #include <thread>
 
 #include "fuzz.h"
+#include "io/volume_streams.h"
+#include "unpack/volume/backup_label.h"
 #include "unpack/volume/chunk_responder.h"
 #include "unpack/volume/journal_player.h"
 #include "unpack/volume/staging_area.h"
@@ -102,6 +105,7 @@ extern "C" int LLVMFuzzerInitialize(int*, char***) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 1) return 0;
   std::string stream(as_text(data + 1, size - 1));
+  MUST(parse_backup_label(std::string(512, 'x') + stream).size() <= kMaxBackupLabelBytes);
   if (data[0] % 2 == 0) {
     const std::string records = std::exchange(stream, "");
     ZstdWriter compressor(1, [&](std::string_view bytes) -> Result<> {

@@ -24,10 +24,10 @@ struct BackupFixture {
     // NOLINTNEXTLINE(cert-env33-c): the commands are constants of the tests.
     return std::system(("cd " + scratch.path() + " && " + command).c_str()) == 0;
   }
-  void back_up() const {
+  void back_up(const std::string& label = "label") const {
     TreeVersion version = TreeVersion::open({.live_dir = source}, OwnerMap(), scratch.path()).value();
     const Fd file(::open((scratch.path() + "/backup.tar.zst").c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0600));
-    REQUIRE(write_backup(version, file.get()));
+    REQUIRE(write_backup(version, file.get(), label));
   }
   TreeBuilder empty_target() const {
     REQUIRE(remove_tree(target));
@@ -79,7 +79,8 @@ TEST_CASE_FIXTURE(BackupFixture,
       "setfacl -d -m g:77:rx dir"));
   back_up();
   REQUIRE(
-      shell("mkdir target && tar --acls --xattrs -xf backup.tar.zst -C target && cd target && "
+      shell("mkdir target && tar --acls --xattrs -xf backup.tar.zst -C target 2> noise && test ! -s noise && "
+            "cd target && "
             "sha256sum --quiet -c .panal-backup.sha256 && rm .panal-backup.sha256 && touch -r ../source ."));
   CHECK(difference() == "");
   CHECK(shell("test $(du -sk target | cut -f1) -lt 200"));
@@ -109,6 +110,49 @@ TEST_CASE_FIXTURE(BackupFixture, "volume backup: a restore accepts the archives 
   REQUIRE(shell("tar -cf archive source/dir/file source/dir/file"));
   CHECK(restore("archive") == "");
   CHECK(read_file(target + "/source/dir/file").value_or("") == "text\n");
+}
+
+TEST_CASE_FIXTURE(BackupFixture,
+                  "volume backup: its label is found at its start" * doctest::skip(kBackupNeedsRoot)) {
+  const auto read_with = [&](const std::string& name, const auto& read) {
+    const Fd file(::open((scratch.path() + "/" + name).c_str(), O_RDONLY));
+    ArchiveInput input(file.get());
+    return read(input);
+  };
+  const auto check = [](ArchiveInput& input) { return read_backup(input, nullptr).value(); };
+  REQUIRE(write_file(source + "/file", test::random_bytes(1, 2 << 20)));
+  for (const std::string& label : {std::string(), test::random_bytes(2, kMaxBackupLabelBytes)}) {
+    back_up(label);
+    REQUIRE(shell("head -c 1000000 backup.tar.zst > start"));
+    CHECK((read_with("start", read_backup_label) == label));
+    const BackupResult checked = read_with("backup.tar.zst", check);
+    CHECK(checked.is_panal_backup);
+    CHECK((checked.label == label));
+  }
+  REQUIRE(
+      shell("tar --format=pax --pax-option comment:=panal-label:eA== -cf foreign -C source . && : > empty"));
+  for (const char* name : {"foreign", "empty", "source/file"})
+    CHECK(read_with(name, read_backup_label).empty());
+  CHECK_FALSE(read_with("foreign", check).is_panal_backup);
+}
+
+TEST_CASE_FIXTURE(BackupFixture, "volume backup: an image is rejected, but not a volume that holds one" *
+                                     doctest::skip(kBackupNeedsRoot)) {
+  const std::string id(64, 'a');
+  REQUIRE(shell("cd source && mkdir -p blobs/sha256 " + id + " && touch blobs/sha256/" + id + " " + id +
+                "/layer.tar " + id + ".json index.json manifest.json oci-layout repositories"));
+  for (const std::string& names :
+       {std::string("blobs index.json manifest.json oci-layout repositories"),
+        std::string("blobs index.json oci-layout"), id + " " + id + ".json manifest.json"}) {
+    REQUIRE(shell("tar -cf archive -C source " + names));
+    CHECK(restore("archive").contains("is an image"));
+  }
+  for (const std::string names : {".", "manifest.json index.json"}) {
+    REQUIRE(shell("tar -cf archive -C source " + names));
+    CHECK(restore("archive") == "");
+  }
+  back_up();
+  CHECK(restore("backup.tar.zst") == "");
 }
 
 TEST_CASE_FIXTURE(BackupFixture,

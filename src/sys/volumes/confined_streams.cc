@@ -16,6 +16,12 @@ namespace panal {
 static constexpr size_t kMaxVolumeReportBytes = 4 << 20;
 static constexpr size_t kTransferReadBytes = 64 << 10;
 
+static BackupResult backup_result(const VolumeJobReport& report) {
+  BackupResult result = report.backup;
+  result.label = base64_decode(report.label_base64).value_or("");
+  return result;
+}
+
 VolumeJob ConfinedVolumeStreams::job_for(const std::string& id) const {
   return {.ids = ids_, .state_dir = pool_.state_path(id)};
 }
@@ -68,6 +74,7 @@ Task<Result<VolumeJobReport>> ConfinedVolumeStreams::run(std::string command, Vo
   if (cancel->is_cancelled()) co_return fail(Code::kCancelled, "the operation was cancelled");
   Error error = result.error();
   error.message = to_utf8(error.message);  // It may have the name of a file.
+  if (report.is_conflict) error.code = Code::kConflict;
   co_return fail(report.is_disk_full ? with_reason(kPoolFull, std::move(error)) : std::move(error));
 }
 
@@ -162,7 +169,7 @@ Task<Result<BackupResult>> ConfinedVolumeStreams::backup(std::string id, VolumeT
   job.tree = std::move(tree);
   CO_TRY(const VolumeJobReport report,
          co_await run("backup", std::move(job), {.sink = std::move(sink), .cancel = std::move(cancel)}));
-  co_return report.backup;
+  co_return backup_result(report);
 }
 
 Task<Result<BackupResult>> ConfinedVolumeStreams::backup_to_file(std::string id, VolumeTree tree,
@@ -174,7 +181,20 @@ Task<Result<BackupResult>> ConfinedVolumeStreams::backup_to_file(std::string id,
   job.target = std::move(path);
   CO_TRY(const VolumeJobReport report,
          co_await run("backup-file", std::move(job), {.cancel = std::move(cancel)}));
-  co_return report.backup;
+  co_return backup_result(report);
+}
+
+Task<Result<std::string>> ConfinedVolumeStreams::read_backup_label(std::string path, Cancel cancel) {
+  VolumeJob job{.target = std::move(path)};
+  CO_TRY(const VolumeJobReport report,
+         co_await run("backup-label", std::move(job), {.cancel = std::move(cancel)}));
+  co_return backup_result(report).label;
+}
+
+Task<Result<BackupResult>> ConfinedVolumeStreams::check_backup(Source source, Cancel cancel) {
+  CO_TRY(const VolumeJobReport report,
+         co_await run("check", {}, {.source = std::move(source), .cancel = std::move(cancel)}));
+  co_return backup_result(report);
 }
 
 Task<Result<BackupResult>> ConfinedVolumeStreams::restore(std::string staged_dir, Source source,
@@ -182,7 +202,7 @@ Task<Result<BackupResult>> ConfinedVolumeStreams::restore(std::string staged_dir
   VolumeJob job{.ids = ids_, .target = std::move(staged_dir)};
   CO_TRY(const VolumeJobReport report,
          co_await run("restore", std::move(job), {.source = std::move(source), .cancel = std::move(cancel)}));
-  co_return report.backup;
+  co_return backup_result(report);
 }
 
 Task<Result<>> ConfinedVolumeStreams::copy_tree(std::string id, VolumeTree tree, std::string dir,

@@ -24,6 +24,8 @@ class ConfinedVolumeStreams final : public VolumeStreams {
                                     std::string label) override;
   Task<Result<BackupResult>> backup_to_file(std::string id, VolumeTree tree, std::string path, Cancel cancel,
                                             std::string label) override;
+  Task<Result<std::string>> read_backup_label(std::string path, Cancel cancel) override;
+  Task<Result<BackupResult>> check_backup(Source source, Cancel cancel) override;
   Task<Result<BackupResult>> restore(std::string staged_dir, Source source, Cancel cancel) override;
   Task<Result<>> copy_tree(std::string id, VolumeTree tree, std::string dir, Destination destination,
                            Cancel cancel) override;

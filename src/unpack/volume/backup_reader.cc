@@ -5,6 +5,7 @@
 #include "unpack/archive_reader.h"
 #include "unpack/tar_headers.h"
 #include "unpack/volume/backup_format.h"
+#include "unpack/volume/backup_label.h"
 #include "unpack/volume/pax_header.h"
 #include "unpack/volume/tar_entry.h"
 
@@ -28,10 +29,33 @@ bool has_backup_marker(archive_entry* member) {
   return group && group == kBackupMarker;
 }
 
+// Recognizes the output of `docker save` by its top-level names. The archive of a directory that holds an
+// image has the directory as a member, and does not count.
+class ImageArchiveDetector {
+ public:
+  void add(const std::string& path) {
+    const std::string name = path.substr(0, path.find('/'));
+    const bool is_digest =
+        name.find_first_not_of("0123456789abcdef") >= kDigestLength && name.size() >= kDigestLength;
+    if (name == "manifest.json" || name == "oci-layout")
+      has_manifest_ = true;
+    else if (name == "blobs" || is_digest)
+      has_blobs_ = true;
+    else if (name != "index.json" && name != "repositories")
+      has_other_names_ = true;
+  }
+  bool is_image() const { return has_manifest_ && has_blobs_ && !has_other_names_; }
+
+ private:
+  static constexpr size_t kDigestLength = 64;
+  bool has_manifest_ = false, has_blobs_ = false, has_other_names_ = false;
+};
+
 class BackupReader {
  public:
   explicit BackupReader(TreeBuilder* builder) : builder_(builder) {}
   Result<BackupResult> run(ArchiveInput& input);
+  std::string read_label(ArchiveInput& input);
 
  private:
   using BlockVisitor = std::function<Result<>(int64_t offset, std::string_view bytes)>;
@@ -47,6 +71,8 @@ class BackupReader {
   // The decompressor is a reader of its own, so that it can reach its checksum after the archive has ended.
   ArchiveHandle decompressor_ = make_decompressing_reader();
   ArchiveHandle tar_{archive_read_new(), archive_read_free};
+  std::string start_;  // The first decompressed bytes. libarchive does not report the comment in them.
+  ImageArchiveDetector image_detector_;
   bool awaits_checksums_ = false;
   // The hash of the expected checksum line of each regular file. It takes less memory than the line.
   std::vector<Sha256Value> hashes_;
@@ -78,19 +104,31 @@ Result<> BackupReader::open(ArchiveInput& input) {
   if (code != ARCHIVE_OK) return damaged_archive(archive_error_text(decompressor_.get()));
 
   const auto read_plain = [](archive* tar, void* context, const void** buffer) -> la_ssize_t {
-    auto* decompressor = static_cast<archive*>(context);
+    auto& reader = *static_cast<BackupReader*>(context);
+    archive* decompressor = reader.decompressor_.get();
     size_t size = 0;
     la_int64_t offset = 0;
     const int status = archive_read_data_block(decompressor, buffer, &size, &offset);
+    if (status == ARCHIVE_OK)
+      reader.start_.append(static_cast<const char*>(*buffer),
+                           std::min(size, kBackupLabelSearchBytes - reader.start_.size()));
     if (status == ARCHIVE_OK || status == ARCHIVE_EOF) return static_cast<la_ssize_t>(size);
     archive_set_error(tar, EIO, "%s", archive_error_text(decompressor));
     return -1;
   };
   archive_read_support_format_tar(tar_.get());
-  if (archive_read_open(tar_.get(), decompressor_.get(), nullptr, read_plain, nullptr) != ARCHIVE_OK)
+  if (archive_read_open(tar_.get(), this, nullptr, read_plain, nullptr) != ARCHIVE_OK)
     return fail(Code::kInvalid,
                 "the input is not a tar archive, either plain or compressed with gzip, bzip2, xz or zstd");
   return {};
+}
+
+std::string BackupReader::read_label(ArchiveInput& input) {
+  archive_entry* member = nullptr;
+  if (!open(input)) return "";
+  const int code = TarHeaders().next(tar_.get(), &member);
+  if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return "";
+  return has_backup_marker(member) ? parse_backup_label(start_) : "";
 }
 
 Result<BackupResult> BackupReader::run(ArchiveInput& input) {
@@ -106,7 +144,11 @@ Result<BackupResult> BackupReader::run(ArchiveInput& input) {
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return damaged_archive(archive_error_text(tar_.get()));
     // Panal marks its backups in the group name of the first member. Other archives have no checksums to
     // verify.
-    if (is_first) awaits_checksums_ = has_backup_marker(member);
+    if (is_first && has_backup_marker(member)) {
+      awaits_checksums_ = true;
+      result_.is_panal_backup = true;
+      result_.label = parse_backup_label(start_);
+    }
     TRYV(read_member(member));
   }
   // libarchive also reports the end if the input stops between two members. A complete archive has at least
@@ -117,6 +159,10 @@ Result<BackupResult> BackupReader::run(ArchiveInput& input) {
     return damaged_archive("it ends early");
   // Reading to the end makes the decompressor verify its checksum.
   TRYV(for_each_block(decompressor_.get(), [](int64_t, std::string_view) { return Result<>{}; }));
+  if (image_detector_.is_image())
+    return fail(Code::kInvalid,
+                "the archive is an image from `panal save` or `docker save`, not a backup of a volume; load "
+                "it with `panal load`");
   return result_;
 }
 
@@ -129,6 +175,7 @@ Result<> BackupReader::read_member(archive_entry* member) {
     return builder_ ? builder_->add_hard_link(path, target) : Result<>{};
   }
   TRY(const FileEntry entry, from_tar_entry(member));
+  image_detector_.add(entry.path);
   if (awaits_checksums_ && entry.path == kChecksumsName && has_backup_marker(member))
     return verify_checksums();
   if (builder_) return builder_->add(entry, [&](int fd) { return read_file(entry, fd); });
@@ -180,5 +227,7 @@ Result<> BackupReader::verify_checksums() {
 Result<BackupResult> read_backup(ArchiveInput& input, TreeBuilder* builder) {
   return BackupReader(builder).run(input);
 }
+
+std::string read_backup_label(ArchiveInput& input) { return BackupReader(nullptr).read_label(input); }
 
 }  // namespace panal

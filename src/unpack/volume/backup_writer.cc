@@ -3,6 +3,7 @@
 #include <ctime>
 
 #include "unpack/volume/backup_format.h"
+#include "unpack/volume/backup_label.h"
 #include "unpack/volume/path_list.h"
 #include "unpack/volume/pax_header.h"
 #include "unpack/volume/zstd_writer.h"
@@ -31,13 +32,18 @@ class BackupWriter {
           return write_all(output, bytes);
         }) {}
 
-  Result<BackupResult> run() {
-    TRYV(version_.for_each([this](const FileEntry& entry, const std::string& link_to) {
+  Result<BackupResult> run(const std::string& label) {
+    result_.is_panal_backup = true;
+    result_.label = label;
+    TRYV(version_.for_each([&](const FileEntry& entry, const std::string& link_to) {
       if (entry.is_regular() && link_to.empty()) return add_regular(entry);
+      PaxMember member{.entry = entry, .link_to = link_to};
       // The root is the first member. Its group name marks an archive that ends with checksums.
-      const std::string group_name(entry.path.empty() ? kBackupMarker : "");
-      return archive_.write(
-          format_pax_header({.entry = entry, .link_to = link_to, .group_name = group_name}));
+      if (entry.path.empty()) {
+        member.group_name = kBackupMarker;
+        member.comment = format_label_comment(label);
+      }
+      return archive_.write(format_pax_header(member));
     }));
     TRYV(add_checksums());
     TRYV(archive_.write(std::string(2 * kTarBlockBytes, '\0')));  // The end of the archive.
@@ -107,8 +113,9 @@ class BackupWriter {
 
 }  // namespace
 
-Result<BackupResult> write_backup(TreeVersion& version, int output) {
-  return BackupWriter(version, output).run();
+Result<BackupResult> write_backup(TreeVersion& version, int output, const std::string& label) {
+  if (label.size() > kMaxBackupLabelBytes) return fail(Code::kInvalid, "the label of a backup is too long");
+  return BackupWriter(version, output).run(label);
 }
 
 }  // namespace panal

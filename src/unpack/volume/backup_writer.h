@@ -6,6 +6,6 @@
 
 namespace panal {
 
-Result<BackupResult> write_backup(TreeVersion& version, int output);
+Result<BackupResult> write_backup(TreeVersion& version, int output, const std::string& label = "");
 
 }  // namespace panal

@@ -14,7 +14,6 @@
 namespace panal {
 namespace {
 
-constexpr char kPaxRecordsType = 'x';
 constexpr int64_t kMaxUstarBytes = 077777777777;
 constexpr uint32_t kNanosecondsPerSecond = 1'000'000'000;
 
@@ -157,6 +156,7 @@ std::string format_pax_header(const PaxMember& member) {
   // The output is a pax header with `records`, the member's own header, and for a file with holes the `map`
   // of its data.
   std::string records, map;
+  if (!member.comment.empty()) records += pax_record("comment", member.comment);
   if (type == REGTYPE && stored_bytes < entry.size) {
     records += pax_record("GNU.sparse.major", "1") + pax_record("GNU.sparse.minor", "0");
     records +=

@@ -10,12 +10,14 @@
 namespace panal {
 
 inline constexpr int64_t kTarBlockBytes = 512;
+inline constexpr char kPaxRecordsType = 'x';
 
 struct PaxMember {
   FileEntry entry;
   std::string link_to;          // If set, the member is a hard link to that path, and has no data.
   std::string group_name;       // Empty or kBackupMarker. It is not the name of the file's group.
   std::vector<FileRange> data;  // The runs of a regular file that are not holes.
+  std::string comment;          // If set, it is the first record.
 };
 
 // Returns the blocks that precede the member's data. The caller appends the runs, and tar_padding().

@@ -54,9 +54,15 @@ Result<> enter_volume_sandbox(const std::vector<VolumeTree>& readable,
   return enter_sandbox(sandbox, XattrAccess::kTrusted);
 }
 
+std::string label_of(const VolumeJob& job) { return base64_decode(job.label_base64).value_or(""); }
+
+VolumeJobReport report_of(const BackupResult& backup) {
+  return {.label_base64 = base64_encode(backup.label), .backup = backup};
+}
+
 // Sends `job.tree` to a replica over standard input and output, and reports the progress to the daemon.
 Result<VolumeJobReport> send_command(const VolumeJob& job) {
-  SendOptions options{.tree = job.tree, .label = base64_decode(job.label_base64).value_or("")};
+  SendOptions options{.tree = job.tree, .label = label_of(job)};
   if (job.is_pre_copy) options.mode = SendOptions::Mode::kPreCopy;
   if (job.verifies) options.mode = SendOptions::Mode::kVerify;
   if (job.trusts_sender) options.mode = SendOptions::Mode::kVerifyTrustingSender;
@@ -114,15 +120,16 @@ Result<VolumeJobReport> detach_command(const VolumeJob& job) {
 Result<VolumeJobReport> backup_command(const VolumeJob& job) {
   TRYV(enter_volume_sandbox({job.tree}, {job.state_dir}));
   TRY(TreeVersion version, TreeVersion::open(job.tree, OwnerMap(job.ids), job.state_dir));
-  TRY(const BackupResult backup, write_backup(version, STDOUT_FILENO));
-  return VolumeJobReport{.backup = backup};
+  TRY(const BackupResult backup, write_backup(version, STDOUT_FILENO, label_of(job)));
+  return report_of(backup);
 }
 
 // Writes a backup archive of `version` to `path`, syncs it, and reads it back to verify it.
-Result<BackupResult> write_and_verify(TreeVersion& version, const std::string& path) {
+Result<BackupResult> write_and_verify(TreeVersion& version, const std::string& path,
+                                      const std::string& label) {
   const Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return fail(sys_error(errno, "create", path));
-  const auto written = write_backup(version, file.get());
+  const auto written = write_backup(version, file.get(), label);
   if (!written) return fail(wrap(path, written.error()));
   if (::fsync(file.get()) != 0 || ::lseek(file.get(), 0, SEEK_SET) != 0)
     return fail(sys_error(errno, "fsync", path));
@@ -134,24 +141,56 @@ Result<BackupResult> write_and_verify(TreeVersion& version, const std::string& p
   return verified;
 }
 
+// Fails with kConflict if `to` exists.
+Result<> rename_without_replacing(const std::string& from, const std::string& to) {
+  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) return {};
+  // NFS lacks the flag but has hard links, and some FUSE file systems have neither.
+  if (errno != EEXIST && ::link(from.c_str(), to.c_str()) == 0) return remove_tree(from);
+  if (errno == EEXIST || exists(to)) return fail(sys_error(EEXIST, "create", to));
+  if (::rename(from.c_str(), to.c_str()) != 0) return fail(sys_error(errno, "rename", to));
+  return {};
+}
+
 // Writes a backup to the file `job.target`. The file gets that name only after it has been verified.
 Result<VolumeJobReport> backup_file_command(const VolumeJob& job) {
   const std::string dir = job.target.substr(0, job.target.rfind('/') + 1);
   if (!exists(dir)) return fail(Code::kNotFound, "the directory " + dir + " does not exist");
+  if (exists(job.target)) return fail(sys_error(EEXIST, "create", job.target));
   TRYV(enter_volume_sandbox({job.tree}, {job.state_dir, dir}));
   TRY(TreeVersion version, TreeVersion::open(job.tree, OwnerMap(job.ids), job.state_dir));
   // The name is the same for all backups of the volume, so each replaces what a killed one has left.
   const std::string partial = dir + ".panal-backup-" + base_name(parent_dir(job.state_dir)) + ".partial";
-  const auto backup = write_and_verify(version, partial);
-  if (!backup) {
+  // A killed one may have left it as a second link to a complete backup, which must not be truncated.
+  ::unlink(partial.c_str());
+  const auto backup = write_and_verify(version, partial, label_of(job));
+  if (const auto named = backup ? rename_without_replacing(partial, job.target) : fail(backup.error());
+      !named) {
     ::unlink(partial.c_str());
-    return fail(backup.error());
+    return fail(named.error());
   }
-  if (::rename(partial.c_str(), job.target.c_str()) != 0) return fail(sys_error(errno, "rename", job.target));
   // Some network file systems cannot sync a directory, and do not need to.
   if (const Fd parent(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); parent)
     (void)::fsync(parent.get());
-  return VolumeJobReport{.backup = *backup};
+  return report_of(*backup);
+}
+
+Result<VolumeJobReport> backup_label_command(const VolumeJob& job) {
+  // The flag keeps a FIFO from blocking the call.
+  const Fd file(::open(job.target.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  struct stat info;
+  if (!file || ::fstat(file.get(), &info) != 0) return fail(sys_error(errno, "open", job.target));
+  if (!S_ISREG(info.st_mode)) return VolumeJobReport{};
+  ArchiveInput input(file.get());
+  TRYV(enter_volume_sandbox(/*readable=*/{}, /*writable=*/{}));
+  return VolumeJobReport{.label_base64 = base64_encode(read_backup_label(input))};
+}
+
+// Verifies the archive on standard input.
+Result<VolumeJobReport> check_command() {
+  ArchiveInput input(STDIN_FILENO);
+  TRYV(enter_volume_sandbox(/*readable=*/{}, /*writable=*/{}));
+  TRY(const BackupResult backup, read_backup(input, /*builder=*/nullptr));
+  return report_of(backup);
 }
 
 // Extracts the backup archive on standard input into the directory `job.target`.
@@ -166,7 +205,7 @@ Result<VolumeJobReport> restore_command(const VolumeJob& job) {
   // explain() marks the error as kPoolFull if the file system has run out of space.
   if (!backup) return fail(builder.space().explain(backup.error()));
   TRYV(builder.finish());
-  return VolumeJobReport{.backup = *backup};
+  return report_of(*backup);
 }
 
 // Copies `job.tree` into the directory `job.target`.
@@ -189,6 +228,8 @@ Result<VolumeJobReport> dispatch_volume_command(const std::string& command, cons
   if (command == "detach") return detach_command(job);
   if (command == "backup") return backup_command(job);
   if (command == "backup-file") return backup_file_command(job);
+  if (command == "backup-label") return backup_label_command(job);
+  if (command == "check") return check_command();
   if (command == "restore") return restore_command(job);
   if (command == "copy") return copy_command(job);
   return fail(Code::kInternal, "unknown volume command " + command);
@@ -199,7 +240,9 @@ Result<VolumeJobReport> dispatch_volume_command(const std::string& command, cons
 Result<> run_volume_command(const std::string& command, const std::string& job_json) {
   TRY(const auto job, decode_json<VolumeJob>(job_json));
   const auto report = dispatch_volume_command(command, job);
-  send_report(report ? *report : VolumeJobReport{.is_disk_full = report.error().is(kPoolFull)});
+  send_report(report ? *report
+                     : VolumeJobReport{.is_disk_full = report.error().is(kPoolFull),
+                                       .is_conflict = report.error().code == Code::kConflict});
   return report ? Result<>{} : fail(report.error());
 }
 
