@@ -121,9 +121,9 @@ class VolumePool {
   virtual Task<Result<SnapshotUsage>> snapshot_usage(std::string) { co_return SnapshotUsage{}; }
   // Limits the space of the volume's live data, or lifts the limit if `bytes` is 0. Snapshots and staged data
   // do not count. commit_staged() and VolumeStreams::receive() lift the limit, so set it before each start of
-  // a container. Only the first call for a directory walks its files. It fails with kSizeLimitUnsupported,
-  // but never for 0.
-  virtual Task<Result<>> set_size_limit(std::string, int64_t) { co_return Result<>{}; }
+  // a container. The first limit for data of an earlier release walks its files. It fails with
+  // kSizeLimitUnsupported, but never for 0.
+  virtual Task<Result<>> set_size_limit(std::string id, int64_t bytes) = 0;
 
   // Returns the path of a new, empty directory, which the caller fills to restore or import data. It discards
   // an earlier one.

@@ -132,6 +132,11 @@ Task<Result<SendResult>> ConfinedVolumeStreams::send(std::string id, SendOptions
 Task<Result<std::string>> ConfinedVolumeStreams::receive(std::string id, Stream& stream, Cancel cancel) {
   VolumeJob job = job_for(id);
   job.target = pool_.data_path(id);
+  // An update needs space for the old and the new data, and the primary enforces the limit.
+  if (const auto lifted = co_await pool_.set_size_limit(id, 0); !lifted) {
+    stream.close();
+    co_return fail(lifted.error());
+  }
   const SnapshotStore store(job.target.substr(0, job.target.rfind('/')));
   job.tree = store.tree(kReceivedSnapshot);
   // A former primary's checksums must outlive its snapshots. After a failure, they are computed again.

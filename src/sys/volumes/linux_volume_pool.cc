@@ -7,6 +7,7 @@
 
 #include "filetree/tree_scanner.h"
 #include "filetree/volume_job.h"
+#include "sys/volumes/size_limit.h"
 #include "sys/volumes/snapshot_builder.h"
 
 namespace panal {
@@ -91,7 +92,8 @@ Result<> LinuxVolumePool::create_data_directory(const std::string& path) const {
   TRYV(make_dirs(path, 0755));
   if (::chown(path.c_str(), ids_.root_uid(), ids_.root_gid()) != 0)
     return fail(sys_error(errno, "chown", path));
-  return {};
+  // The projects of the data root's own file system belong to the administrator, until a limit is set.
+  return file_system_.kind() == PoolStatus::Kind::kImage ? create_quota_project(path) : Result<>{};
 }
 
 Task<Result<>> LinuxVolumePool::create(std::string id) {
@@ -118,6 +120,7 @@ Task<Result<>> LinuxVolumePool::remove(std::string id) {
   CO_TRYV(check_file_name(id));
   CO_TRYV(co_await open());
   const auto lock = co_await locks_[id].lock(loop_);
+  size_limits_.erase(id);
   const auto work = [this, id]() -> Result<> {
     const std::string path = dir(kUnfinishedPrefix + id);
     TRYV(remove_tree(path));
@@ -149,19 +152,43 @@ Task<Result<VolumeUsage>> LinuxVolumePool::usage(std::string id) {
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
+Result<> LinuxVolumePool::apply_size_limit(const std::string& id, int64_t bytes) const {
+  const Result<> limited = limit_directory_size(data_path(id), bytes, state_path(id) + "/project.partial");
+  if (limited || limited.error().code != Code::kUnsupported) return limited;
+  const std::string remedy =
+      file_system_.kind() == PoolStatus::Kind::kImage
+          ? "its volume pool is mounted without project quotas; reboot the node, with a kernel that has "
+            "CONFIG_XFS_QUOTA"
+          : "its data root has no project quotas; put it on XFS that is mounted with prjquota";
+  return fail(Code::kUnsupported, kSizeLimitUnsupported,
+              "this node cannot limit the size of a volume: " + remedy);
+}
+
+Task<Result<>> LinuxVolumePool::set_size_limit(std::string id, int64_t bytes) {
+  // A task's start must not wait for a snapshot only to set the same limit again.
+  if (const auto known = size_limits_.find(id); known != size_limits_.end() && known->second == bytes)
+    co_return Result<>{};
+  size_limits_.erase(id);
+  CO_TRYV(co_await change(id, [&] { return apply_size_limit(id, bytes); }));
+  size_limits_[id] = bytes;
+  co_return Result<>{};
+}
+
 Task<Result<std::string>> LinuxVolumePool::stage(std::string id) {
   CO_TRYV(co_await change(id, [&] { return create_data_directory(staged_path(id)); }));
   co_return staged_path(id);
 }
 
 Task<Result<>> LinuxVolumePool::commit_staged(std::string id) {
-  co_return co_await change(id, [&]() -> Result<> {
+  const Result<> committed = co_await change(id, [&]() -> Result<> {
     TRYV(sync_file_system(staged_path(id)));
     // After the atomic exchange, the staged path holds the old data.
     TRYV(rename_path(staged_path(id), data_path(id), RENAME_EXCHANGE));
     (void)remove_tree(staged_path(id));  // The commit has succeeded, and the next stage() removes the rest.
     return {};
   });
+  size_limits_.erase(id);
+  co_return committed;
 }
 
 Task<Result<>> LinuxVolumePool::discard_staged(std::string id) {

@@ -31,6 +31,7 @@ class LinuxVolumePool final : public VolumePool {
   std::string data_path(const std::string& id) const override { return dir(id) + "/data"; }
   std::string state_path(const std::string& id) const override { return dir(id) + "/state"; }
   Task<Result<VolumeUsage>> usage(std::string id) override;
+  Task<Result<>> set_size_limit(std::string id, int64_t bytes) override;
 
   Task<Result<std::string>> stage(std::string id) override;
   Task<Result<>> commit_staged(std::string id) override;
@@ -53,6 +54,7 @@ class LinuxVolumePool final : public VolumePool {
   Task<Result<>> check_exists(std::string id);
   Task<Result<>> change(std::string id, std::function<Result<>()> work);
   Result<> create_data_directory(const std::string& path) const;
+  Result<> apply_size_limit(const std::string& id, int64_t bytes) const;
   void remove_leftovers() const;
   Error explain_full_pool(Error error) const;
 
@@ -60,7 +62,8 @@ class LinuxVolumePool final : public VolumePool {
   Snapshotter& snapshotter_;
   PoolFileSystem file_system_;
   IdMap ids_;
-  std::map<std::string, AsyncMutex> locks_;  // By volume.
+  std::map<std::string, AsyncMutex> locks_;     // By volume.
+  std::map<std::string, int64_t> size_limits_;  // What this daemon has set for a volume's data directory.
   AsyncMutex first_open_;
   bool has_removed_leftovers_ = false;
 };

@@ -130,6 +130,16 @@ Task<void> check_random_changes(PoolDaemon& d) {
   ::munmap(mapped, 4096);
 }
 
+// Writes up to 16 MiB to a new file, and returns how many bytes have fit.
+int64_t fill_file(const std::string& path) {
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const std::string step(1 << 20, 'f');
+  for (int i = 0; i < 16 && write_all(file.get(), step);) ++i;
+  return ::lseek(file.get(), 0, SEEK_CUR);
+}
+
+bool kernel_has_xfs_quotas() { return exists("/proc/fs/xfs/xqmstat"); }
+
 int64_t allocated_size(const std::string& path) {
   struct stat info{};
   return ::stat(path.c_str(), &info) == 0 ? info.st_blocks * 512 : -1;
@@ -254,6 +264,45 @@ TEST_CASE("pool: staged data replaces the volume's only when it is committed" *
     CHECK_FALSE(co_await d.pool.commit_staged("v"));
     CHECK(d.live_contents() == PoolFiles{{"new", "2"}});
     CHECK((co_await d.pool.usage("v"))->file_count == 1);
+  });
+}
+
+TEST_CASE("pool: a size limit stops writes, but neither snapshots nor a restore" *
+          doctest::skip(!can_mount_images())) {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    constexpr int64_t kLimit = 8 << 20;
+    CHECK(co_await d.pool.create("v"));
+    CHECK(co_await d.pool.set_size_limit("v", 0));
+    if (!kernel_has_xfs_quotas()) {
+      CHECK((co_await d.pool.set_size_limit("v", kLimit)).error().is(kSizeLimitUnsupported));
+      co_return;
+    }
+    CHECK(co_await d.pool.set_size_limit("v", kLimit));
+    const int64_t written = fill_file(d.path("f"));
+    CHECK((written > kLimit / 2 && written <= kLimit));
+    CHECK(co_await d.snapshot());
+    CHECK(std::ssize(d.contents("s1")["f"]) == written);
+    // What only a snapshot holds does not count.
+    CHECK(remove_tree(d.path("f")));
+    CHECK(fill_file(d.path("g")) > kLimit / 2);
+
+    const std::string staged = (co_await d.pool.stage("v")).value();
+    CHECK(fill_file(staged + "/restored") == 2 * kLimit);
+    CHECK(co_await d.pool.commit_staged("v"));
+    CHECK(co_await d.pool.set_size_limit("v", kLimit));
+    CHECK(fill_file(d.path("over")) <= 0);
+    CHECK(co_await d.pool.set_size_limit("v", 0));
+    CHECK(fill_file(d.path("free")) == 2 * kLimit);
+
+    // The files of an earlier release are in no project.
+    CHECK(co_await d.pool.create("old"));
+    const std::string old = d.pool.data_path("old");
+    CHECK(remove_tree(old));
+    CHECK(make_dirs(old + "/dir"));
+    CHECK(fill_file(old + "/dir/f") == 2 * kLimit);
+    CHECK(co_await d.pool.set_size_limit("old", 3 * kLimit));
+    CHECK(fill_file(old + "/dir/g") <= kLimit);
+    CHECK(::rename((old + "/dir/f").c_str(), (old + "/f").c_str()) == 0);
   });
 }
 

@@ -20,6 +20,8 @@ class PoolFileSystem {
   // Returns the names in the root that do not start with a period.
   Result<std::vector<std::string>> list_volumes() const;
   PoolStatus status() const;
+  // Any thread may call it while a volume exists or is being created.
+  PoolStatus::Kind kind() const { return kind_; }
 
   // Mounts the pool if there is one.
   Task<Result<>> open();

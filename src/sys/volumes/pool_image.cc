@@ -136,7 +136,9 @@ Result<> PoolImage::mount() const {
   TRYV(make_dirs(mount_point_, 0711));
   TRY(const LoopDevice device, attach_loop_device(path_));
   // With "nouuid", a copy of the data root can be mounted next to the original.
-  if (::mount(device.path.c_str(), mount_point_.c_str(), "xfs", 0, "nouuid") == 0) return {};
+  // The first attempt fails if the kernel has no quotas, or if the image is mounted elsewhere without them.
+  for (const char* options : {"nouuid,prjquota", "nouuid"})
+    if (::mount(device.path.c_str(), mount_point_.c_str(), "xfs", 0, options) == 0) return {};
   if (errno == ENODEV) return fail(Code::kUnsupported, "the kernel does not support XFS");
   return fail(sys_error(errno, "mount", path_));
 }

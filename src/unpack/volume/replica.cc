@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "filetree/quota_project.h"
 #include "filetree/volume_job.h"
 #include "unpack/volume/chunk_responder.h"
 #include "unpack/volume/journal_player.h"
@@ -149,7 +150,14 @@ Result<> Replica::prepare_to_receive() {
     TRYV(remove_state_file(kVersionFile));
     TRYV(remove_state_file(kJournalFile));
   }
-  return make_dirs(path_of(kStagingDir));
+  // XFS moves a file into the data directory only if it belongs to the same quota project.
+  const uint32_t project = quota_project(tree_.root());
+  if (const auto staging = open_state_path(path_of(kStagingDir), O_RDONLY | O_DIRECTORY);
+      staging && quota_project(staging->get()) != project)
+    TRYV(remove_tree(path_of(kStagingDir)));
+  TRYV(make_dirs(path_of(kStagingDir)));
+  TRY(const Fd staging, open_state_path(path_of(kStagingDir), O_RDONLY | O_DIRECTORY));
+  return quota_project(staging.get()) == project ? Result<>{} : set_quota_project(staging.get(), project);
 }
 
 Result<std::string> Replica::receive(Channel& channel) {
