@@ -118,7 +118,7 @@ class VolumePool {
   // Walks the volume's files and adds up their allocated space.
   virtual Task<Result<VolumeUsage>> usage(std::string id) = 0;
   // Lists the extents of all files and snapshots, so it is too slow for a periodic report.
-  virtual Task<Result<SnapshotUsage>> snapshot_usage(std::string) { co_return SnapshotUsage{}; }
+  virtual Task<Result<SnapshotUsage>> snapshot_usage(std::string id) = 0;
   // Limits the space of the volume's live data, or lifts the limit if `bytes` is 0. Snapshots and staged data
   // do not count. commit_staged() and VolumeStreams::receive() lift the limit, so set it before each start of
   // a container. The first limit for data of an earlier release walks its files. It fails with

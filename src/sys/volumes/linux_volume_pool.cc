@@ -9,6 +9,7 @@
 #include "filetree/volume_job.h"
 #include "sys/volumes/size_limit.h"
 #include "sys/volumes/snapshot_builder.h"
+#include "sys/volumes/snapshot_usage.h"
 
 namespace panal {
 
@@ -149,6 +150,13 @@ Task<Result<VolumeUsage>> LinuxVolumePool::usage(std::string id) {
     }));
     return usage;
   };
+  co_return co_await blocking(loop_, work, Lane::kLong);
+}
+
+Task<Result<SnapshotUsage>> LinuxVolumePool::snapshot_usage(std::string id) {
+  CO_TRYV(co_await check_exists(id));
+  if (!status().supports_snapshots()) co_return SnapshotUsage{};
+  const auto work = [&] { return measure_snapshots(SnapshotStore(dir(id)), data_path(id)); };
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 

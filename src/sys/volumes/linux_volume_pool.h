@@ -31,6 +31,7 @@ class LinuxVolumePool final : public VolumePool {
   std::string data_path(const std::string& id) const override { return dir(id) + "/data"; }
   std::string state_path(const std::string& id) const override { return dir(id) + "/state"; }
   Task<Result<VolumeUsage>> usage(std::string id) override;
+  Task<Result<SnapshotUsage>> snapshot_usage(std::string id) override;
   Task<Result<>> set_size_limit(std::string id, int64_t bytes) override;
 
   Task<Result<std::string>> stage(std::string id) override;

@@ -251,6 +251,56 @@ TEST_CASE("pool: a full image fails a snapshot, keeps the older ones and can sti
   });
 }
 
+TEST_CASE("pool: it is full only when it can no longer grow" * doctest::skip(!can_mount_images())) {
+  const test::PrivateDirectory dir;
+  const auto allocate_all = [](const std::string& path) {
+    const Fd filler(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    for (int64_t size = 0, step = kPoolStepBytes; step >= 4096; step /= 2)
+      while (::fallocate(filler.get(), 0, size, step) == 0) size += step;
+  };
+  const std::string disk = dir.path + "/disk", root = dir.path + "/root";
+  // NOLINTNEXTLINE(cert-env33-c): the command is a constant of the test.
+  REQUIRE(
+      std::system(
+          fmt::format(
+              "mkfs.ext4 -q -m 0 -O ^has_journal {0} 1400M > /dev/null && mkdir {1} && mount -o loop {0} {1}",
+              disk, root)
+              .c_str()) == 0);
+  PoolDaemon(root, dir.path).run([&](PoolDaemon& d) -> Task<void> {
+    CHECK(co_await d.pool.create("v"));
+    co_await d.pool.stop();  // The image no longer grows by itself.
+    allocate_all(d.path("filler"));
+    CHECK_FALSE(d.pool.status().is_full);
+    allocate_all(root + "/filler");
+    CHECK(d.pool.status().is_full);
+    CHECK(remove_tree(root + "/filler"));
+    CHECK_FALSE(d.pool.status().is_full);
+  });
+}
+
+TEST_CASE("snapshots: their usage is what they hold beyond the live files" *
+          doctest::skip(!can_mount_pools())) {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    const auto in_mib = [](int64_t bytes) { return (bytes + (1 << 19)) >> 20; };
+    CHECK(co_await d.pool.create("v"));
+    CHECK(write_file(d.path("deleted"), std::string(2 << 20, 'd')));
+    CHECK(::link(d.path("deleted").c_str(), d.path("link").c_str()) == 0);
+    CHECK(write_file(d.path("db"), std::string(8 << 20, '1')));
+    CHECK(co_await d.snapshot());
+    CHECK(in_mib((co_await d.pool.snapshot_usage("v"))->total_bytes) == 0);
+
+    const Fd db(::open(d.path("db").c_str(), O_WRONLY | O_CLOEXEC));
+    CHECK(write_all(db.get(), std::string(1 << 20, '2')));
+    for (const char* name : {"deleted", "link"}) CHECK(remove_tree(d.path(name)));
+    CHECK(co_await d.snapshot());
+    CHECK(write_all(db.get(), std::string(4 << 20, '3')));
+    SnapshotUsage usage = (co_await d.pool.snapshot_usage("v")).value();
+    CHECK(in_mib(usage.bytes_by_name["s1"]) == 2 + 1 + 4);
+    CHECK(in_mib(usage.bytes_by_name["s2"]) == 4);
+    CHECK(in_mib(usage.total_bytes) == 2 + 1 + 4);
+  });
+}
+
 TEST_CASE("pool: staged data replaces the volume's only when it is committed" *
           doctest::skip(!can_mount_pools())) {
   with_pool([](PoolDaemon& d) -> Task<void> {

@@ -26,6 +26,8 @@ static constexpr Duration kResizeRetryDelay = 2s;
 // The space from a growth or a reservation stays for at least this long.
 static constexpr Duration kShrinkDelay = 5min;
 static constexpr Duration kHoleCheckInterval = 1min;
+// Transfers stop at 16 MiB, and large writes fail before the last block is taken.
+static constexpr int64_t kFullPoolFreeBytes = 32 << 20;
 
 // Returns whether the directory is on btrfs, or on XFS with reflinks enabled. Other file systems lack either
 // reflinks or a listing of the shared extents.
@@ -76,6 +78,9 @@ PoolStatus PoolFileSystem::status() const {
   if (kind_ == PoolKind::kImage && image_.is_mounted()) {
     const PoolSpace space = image_.space();
     status.free_bytes = space.free_bytes + space.growth_limit();
+    status.is_full = (has_resize_failed_ ? space.free_bytes : status.free_bytes) < kFullPoolFreeBytes;
+  } else if (kind_ == PoolKind::kDataRoot || kind_ == PoolKind::kDirectories) {
+    status.is_full = host.total_bytes > 0 && (host.free_bytes < kFullPoolFreeBytes || !host.has_free_inodes);
   }
   return status;
 }
@@ -197,7 +202,9 @@ Task<Result<>> PoolFileSystem::resize(int64_t expected_bytes) {
   if (change == 0 && !image_.has_unexpected_holes()) co_return Result<>{};
   if (change > 0) shrink_after_ = loop_.now() + kShrinkDelay;
   // Growth is urgent, so it must not queue behind snapshots.
-  co_return co_await blocking(loop_, [&] { return image_.resize(change); }, Lane::kQuick);
+  const Result<> resized = co_await blocking(loop_, [&] { return image_.resize(change); }, Lane::kQuick);
+  has_resize_failed_ = !resized;
+  co_return resized;
 }
 
 Task<Result<>> PoolFileSystem::reserve(int64_t bytes) {

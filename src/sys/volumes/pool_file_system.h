@@ -49,7 +49,8 @@ class PoolFileSystem {
   PoolImage image_;
   PoolStatus::Kind kind_ = PoolStatus::Kind::kUnopened;
   std::string fallback_reason_;
-  AsyncMutex mutex_;  // Held for every change to the pool itself.
+  AsyncMutex mutex_;                // Held for every change to the pool itself.
+  bool has_resize_failed_ = false;  // The last attempt has failed, so the image may be unable to grow.
   MonoTime shrink_after_;
   Event monitor_wakeup_;
   bool is_stopping_ = false;

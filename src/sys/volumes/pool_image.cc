@@ -85,7 +85,7 @@ FileSystemSpace file_system_space(const std::string& path) {
   // As in the percentage that `df` shows, the size excludes the free blocks that are reserved.
   const auto usable_blocks = info.f_blocks - info.f_bfree + info.f_bavail;
   return {static_cast<int64_t>(usable_blocks * info.f_frsize),
-          static_cast<int64_t>(info.f_bavail * info.f_frsize)};
+          static_cast<int64_t>(info.f_bavail * info.f_frsize), info.f_files == 0 || info.f_favail > 0};
 }
 
 bool PoolImage::is_mounted() const {

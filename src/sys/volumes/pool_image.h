@@ -14,6 +14,7 @@ namespace panal {
 
 struct FileSystemSpace {
   int64_t total_bytes = 0, free_bytes = 0;
+  bool has_free_inodes = true;
 };
 // Returns zeros if the path cannot be examined.
 FileSystemSpace file_system_space(const std::string& path);
