@@ -64,7 +64,8 @@ struct SnapshotOptions {
 };
 
 struct SnapshotResult {
-  // If false, the volume equals `previous`. Nothing was frozen or written, and there is no new snapshot.
+  // If false, the volume equals `previous`, and there is no new snapshot. Nothing was frozen, unless another
+  // volume of its group has changed.
   bool changed = true;
   Duration pause{};
   WallTime time;  // The snapshot has every write that completed before this time.
@@ -117,12 +118,12 @@ class VolumePool {
   // Walks the volume's files and adds up their allocated space.
   virtual Task<Result<VolumeUsage>> usage(std::string id) = 0;
   // Lists the extents of all files and snapshots, so it is too slow for a periodic report.
-  virtual Task<Result<SnapshotUsage>> snapshot_usage(std::string) { co_return SnapshotUsage{}; }
+  virtual Task<Result<SnapshotUsage>> snapshot_usage(std::string id) = 0;
   // Limits the space of the volume's live data, or lifts the limit if `bytes` is 0. Snapshots and staged data
   // do not count. commit_staged() and VolumeStreams::receive() lift the limit, so set it before each start of
-  // a container. Only the first call for a directory walks its files. It fails with kSizeLimitUnsupported,
-  // but never for 0.
-  virtual Task<Result<>> set_size_limit(std::string, int64_t) { co_return Result<>{}; }
+  // a container. The first limit for data of an earlier release walks its files. It fails with
+  // kSizeLimitUnsupported, but never for 0.
+  virtual Task<Result<>> set_size_limit(std::string id, int64_t bytes) = 0;
 
   // Returns the path of a new, empty directory, which the caller fills to restore or import data. It discards
   // an earlier one.
@@ -137,16 +138,14 @@ class VolumePool {
   // Takes snapshots of distinct volumes in one pause of all their users, within the shortest `max_pause`. The
   // results have the order of the requests and one `time`, at which each unchanged volume equaled its
   // `previous`. A failure leaves no new snapshot, but a crash can leave some of them.
-  virtual Task<Result<std::vector<SnapshotResult>>> take_snapshots(std::vector<SnapshotRequest>) {
-    co_return fail(Code::kUnsupported, "group snapshots are not supported");
-  }
+  virtual Task<Result<std::vector<SnapshotResult>>> take_snapshots(std::vector<SnapshotRequest> requests) = 0;
   // Records the checksums of what a replica has received, at the cost of a snapshot. Call it after
   // VolumeStreams::receive(). A call may be skipped, because the next one or the next snapshot covers its
   // data. It does nothing in a pool without snapshots.
-  virtual Task<Result<>> record_checksums(std::string) { co_return Result<>{}; }
+  virtual Task<Result<>> record_checksums(std::string id) = 0;
   // Writes the blocks that transfers have recovered (SendResult::repairable) to the live files and the
   // snapshots that share the damaged ones. It briefly freezes the users. After a failure, it can be repeated.
-  virtual Task<Result<>> repair(std::string, RepairOptions) { co_return Result<>{}; }
+  virtual Task<Result<>> repair(std::string id, RepairOptions options) = 0;
   // Gives a snapshot a second name, which must be new. The two can be removed independently.
   virtual Task<Result<>> copy_snapshot(std::string id, std::string from, std::string to) = 0;
   // Returns the sorted names.

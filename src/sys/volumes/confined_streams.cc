@@ -9,11 +9,18 @@
 #include "base/text.h"
 #include "filetree/volume_job.h"
 #include "sys/process/unpack_process.h"
+#include "sys/volumes/snapshot_store.h"
 
 namespace panal {
 
 static constexpr size_t kMaxVolumeReportBytes = 4 << 20;
 static constexpr size_t kTransferReadBytes = 64 << 10;
+
+static BackupResult backup_result(const VolumeJobReport& report) {
+  BackupResult result = report.backup;
+  result.label = base64_decode(report.label_base64).value_or("");
+  return result;
+}
 
 VolumeJob ConfinedVolumeStreams::job_for(const std::string& id) const {
   return {.ids = ids_, .state_dir = pool_.state_path(id)};
@@ -67,6 +74,7 @@ Task<Result<VolumeJobReport>> ConfinedVolumeStreams::run(std::string command, Vo
   if (cancel->is_cancelled()) co_return fail(Code::kCancelled, "the operation was cancelled");
   Error error = result.error();
   error.message = to_utf8(error.message);  // It may have the name of a file.
+  if (report.is_conflict) error.code = Code::kConflict;
   co_return fail(report.is_disk_full ? with_reason(kPoolFull, std::move(error)) : std::move(error));
 }
 
@@ -114,6 +122,7 @@ Task<Result<SendResult>> ConfinedVolumeStreams::send(std::string id, SendOptions
   job.label_base64 = base64_encode(options.label);
   job.is_pre_copy = options.mode == SendOptions::Mode::kPreCopy;
   job.verifies = options.mode == SendOptions::Mode::kVerify;
+  job.trusts_sender = options.mode == SendOptions::Mode::kVerifyTrustingSender;
   Connections connections{.cancel = std::move(cancel), .on_progress = std::move(options.on_progress)};
   CO_TRY(VolumeJobReport report,
          co_await run_transfer("send", std::move(job), stream, std::move(connections)));
@@ -123,6 +132,17 @@ Task<Result<SendResult>> ConfinedVolumeStreams::send(std::string id, SendOptions
 Task<Result<std::string>> ConfinedVolumeStreams::receive(std::string id, Stream& stream, Cancel cancel) {
   VolumeJob job = job_for(id);
   job.target = pool_.data_path(id);
+  // An update needs space for the old and the new data, and the primary enforces the limit.
+  if (const auto lifted = co_await pool_.set_size_limit(id, 0); !lifted) {
+    stream.close();
+    co_return fail(lifted.error());
+  }
+  const SnapshotStore store(job.target.substr(0, job.target.rfind('/')));
+  job.tree = store.tree(kReceivedSnapshot);
+  // A former primary's checksums must outlive its snapshots. After a failure, they are computed again.
+  const auto keep_checksums = [&] { return store.copy(store.checksum_base(), kReceivedSnapshot); };
+  if (!exists(job.tree.manifest_path) && !store.list().empty())
+    (void)co_await blocking(loop_, keep_checksums);
   CO_TRY(const VolumeJobReport report,
          co_await run_transfer("receive", std::move(job), stream, {.cancel = std::move(cancel)}));
   co_return base64_decode(report.label_base64).value_or("");
@@ -154,7 +174,7 @@ Task<Result<BackupResult>> ConfinedVolumeStreams::backup(std::string id, VolumeT
   job.tree = std::move(tree);
   CO_TRY(const VolumeJobReport report,
          co_await run("backup", std::move(job), {.sink = std::move(sink), .cancel = std::move(cancel)}));
-  co_return report.backup;
+  co_return backup_result(report);
 }
 
 Task<Result<BackupResult>> ConfinedVolumeStreams::backup_to_file(std::string id, VolumeTree tree,
@@ -166,7 +186,20 @@ Task<Result<BackupResult>> ConfinedVolumeStreams::backup_to_file(std::string id,
   job.target = std::move(path);
   CO_TRY(const VolumeJobReport report,
          co_await run("backup-file", std::move(job), {.cancel = std::move(cancel)}));
-  co_return report.backup;
+  co_return backup_result(report);
+}
+
+Task<Result<std::string>> ConfinedVolumeStreams::read_backup_label(std::string path, Cancel cancel) {
+  VolumeJob job{.target = std::move(path)};
+  CO_TRY(const VolumeJobReport report,
+         co_await run("backup-label", std::move(job), {.cancel = std::move(cancel)}));
+  co_return backup_result(report).label;
+}
+
+Task<Result<BackupResult>> ConfinedVolumeStreams::check_backup(Source source, Cancel cancel) {
+  CO_TRY(const VolumeJobReport report,
+         co_await run("check", {}, {.source = std::move(source), .cancel = std::move(cancel)}));
+  co_return backup_result(report);
 }
 
 Task<Result<BackupResult>> ConfinedVolumeStreams::restore(std::string staged_dir, Source source,
@@ -174,7 +207,7 @@ Task<Result<BackupResult>> ConfinedVolumeStreams::restore(std::string staged_dir
   VolumeJob job{.ids = ids_, .target = std::move(staged_dir)};
   CO_TRY(const VolumeJobReport report,
          co_await run("restore", std::move(job), {.source = std::move(source), .cancel = std::move(cancel)}));
-  co_return report.backup;
+  co_return backup_result(report);
 }
 
 Task<Result<>> ConfinedVolumeStreams::copy_tree(std::string id, VolumeTree tree, std::string dir,

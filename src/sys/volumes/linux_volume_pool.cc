@@ -3,8 +3,13 @@
 #include <fcntl.h>
 
 #include <cstdio>
+#include <set>
 
 #include "filetree/tree_scanner.h"
+#include "filetree/volume_job.h"
+#include "sys/volumes/size_limit.h"
+#include "sys/volumes/snapshot_builder.h"
+#include "sys/volumes/snapshot_usage.h"
 
 namespace panal {
 
@@ -88,7 +93,8 @@ Result<> LinuxVolumePool::create_data_directory(const std::string& path) const {
   TRYV(make_dirs(path, 0755));
   if (::chown(path.c_str(), ids_.root_uid(), ids_.root_gid()) != 0)
     return fail(sys_error(errno, "chown", path));
-  return {};
+  // The projects of the data root's own file system belong to the administrator, until a limit is set.
+  return file_system_.kind() == PoolStatus::Kind::kImage ? create_quota_project(path) : Result<>{};
 }
 
 Task<Result<>> LinuxVolumePool::create(std::string id) {
@@ -115,6 +121,7 @@ Task<Result<>> LinuxVolumePool::remove(std::string id) {
   CO_TRYV(check_file_name(id));
   CO_TRYV(co_await open());
   const auto lock = co_await locks_[id].lock(loop_);
+  size_limits_.erase(id);
   const auto work = [this, id]() -> Result<> {
     const std::string path = dir(kUnfinishedPrefix + id);
     TRYV(remove_tree(path));
@@ -146,19 +153,50 @@ Task<Result<VolumeUsage>> LinuxVolumePool::usage(std::string id) {
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
+Task<Result<SnapshotUsage>> LinuxVolumePool::snapshot_usage(std::string id) {
+  CO_TRYV(co_await check_exists(id));
+  if (!status().supports_snapshots()) co_return SnapshotUsage{};
+  const auto work = [&] { return measure_snapshots(SnapshotStore(dir(id)), data_path(id)); };
+  co_return co_await blocking(loop_, work, Lane::kLong);
+}
+
+Result<> LinuxVolumePool::apply_size_limit(const std::string& id, int64_t bytes) const {
+  const Result<> limited = limit_directory_size(data_path(id), bytes, state_path(id) + "/project.partial");
+  if (limited || limited.error().code != Code::kUnsupported) return limited;
+  const std::string remedy =
+      file_system_.kind() == PoolStatus::Kind::kImage
+          ? "its volume pool is mounted without project quotas; reboot the node, with a kernel that has "
+            "CONFIG_XFS_QUOTA"
+          : "its data root has no project quotas; put it on XFS that is mounted with prjquota";
+  return fail(Code::kUnsupported, kSizeLimitUnsupported,
+              "this node cannot limit the size of a volume: " + remedy);
+}
+
+Task<Result<>> LinuxVolumePool::set_size_limit(std::string id, int64_t bytes) {
+  // A task's start must not wait for a snapshot only to set the same limit again.
+  if (const auto known = size_limits_.find(id); known != size_limits_.end() && known->second == bytes)
+    co_return Result<>{};
+  size_limits_.erase(id);
+  CO_TRYV(co_await change(id, [&] { return apply_size_limit(id, bytes); }));
+  size_limits_[id] = bytes;
+  co_return Result<>{};
+}
+
 Task<Result<std::string>> LinuxVolumePool::stage(std::string id) {
   CO_TRYV(co_await change(id, [&] { return create_data_directory(staged_path(id)); }));
   co_return staged_path(id);
 }
 
 Task<Result<>> LinuxVolumePool::commit_staged(std::string id) {
-  co_return co_await change(id, [&]() -> Result<> {
+  const Result<> committed = co_await change(id, [&]() -> Result<> {
     TRYV(sync_file_system(staged_path(id)));
     // After the atomic exchange, the staged path holds the old data.
     TRYV(rename_path(staged_path(id), data_path(id), RENAME_EXCHANGE));
     (void)remove_tree(staged_path(id));  // The commit has succeeded, and the next stage() removes the rest.
     return {};
   });
+  size_limits_.erase(id);
+  co_return committed;
 }
 
 Task<Result<>> LinuxVolumePool::discard_staged(std::string id) {
@@ -166,16 +204,63 @@ Task<Result<>> LinuxVolumePool::discard_staged(std::string id) {
 }
 
 Task<Result<SnapshotResult>> LinuxVolumePool::take_snapshot(std::string id, SnapshotOptions options) {
-  CO_TRYV(check_file_name(options.name));
-  if (!options.previous.empty()) CO_TRYV(check_file_name(options.previous));
-  const auto lock = co_await locks_[id].lock(loop_);
-  CO_TRYV(co_await check_exists(id));
+  std::vector<SnapshotRequest> requests{{std::move(id), std::move(options)}};
+  CO_TRY(const auto results, co_await take_snapshots(std::move(requests)));
+  co_return results.front();
+}
+
+Task<Result<std::vector<SnapshotResult>>> LinuxVolumePool::take_snapshots(
+    std::vector<SnapshotRequest> requests) {
+  std::set<std::string> ids;
+  std::vector<Snapshotter::Volume> volumes;
+  for (auto& [id, options] : requests) {
+    CO_TRYV(check_file_name(options.name));
+    if (!options.previous.empty()) CO_TRYV(check_file_name(options.previous));
+    if (!ids.insert(id).second) co_return fail(Code::kInvalid, "volume " + id + " is listed twice");
+    volumes.push_back({SnapshotStore(dir(id)), data_path(id), std::move(options)});
+  }
+  // The locks are taken in sorted order, so that two groups cannot wait for each other.
+  std::vector<AsyncMutex::Guard> locks;
+  for (const std::string& id : ids) {
+    locks.push_back(co_await locks_[id].lock(loop_));
+    CO_TRYV(co_await check_exists(id));
+  }
   if (const PoolStatus pool = status(); !pool.supports_snapshots())
     co_return fail(Code::kUnsupported, kSnapshotsUnsupported,
                    "this node cannot take snapshots: " + pool.fallback_reason);
-  auto taken = co_await snapshotter_.take(SnapshotStore(dir(id)), data_path(id), std::move(options));
+  auto taken = co_await snapshotter_.take(std::move(volumes));
   if (!taken) co_return fail(explain_full_pool(taken.error()));
+  // A former replica's new snapshot has inherited the checksums. A failure only keeps some clones for longer.
+  for (size_t index = 0; index < requests.size(); ++index) {
+    const std::string& id = requests[index].id;
+    const SnapshotStore store(dir(id));
+    const auto work = [&] { return store.remove({kReceivedSnapshot}); };
+    if ((*taken)[index].changed && store.open_manifest(kReceivedSnapshot) &&
+        !exists(replica_state_path(state_path(id))))
+      (void)co_await blocking(loop_, work, Lane::kLong);
+  }
   co_return taken;
+}
+
+Task<Result<>> LinuxVolumePool::record_checksums(std::string id) {
+  CO_TRYV(co_await check_exists(id));
+  if (!status().supports_snapshots()) co_return Result<>{};
+  co_return co_await change(id, [&]() -> Result<> {
+    const SnapshotStore store(dir(id));
+    Result<> updated = update_received_snapshot(store, data_path(id));
+    // The old snapshot holds what the primary has deleted, so it must not keep a full pool full.
+    if (!updated && explain_full_pool(updated.error()).is(kPoolFull)) (void)store.remove({kReceivedSnapshot});
+    return updated;
+  });
+}
+
+Task<Result<>> LinuxVolumePool::repair(std::string id, RepairOptions options) {
+  const auto lock = co_await locks_[id].lock(loop_);
+  CO_TRYV(co_await check_exists(id));
+  const auto repaired = co_await snapshotter_.repair(SnapshotStore(dir(id)), data_path(id),
+                                                     repairs_path(state_path(id)), std::move(options));
+  if (!repaired) co_return fail(explain_full_pool(wrap("repair the damaged files", repaired.error())));
+  co_return Result<>{};
 }
 
 Task<Result<>> LinuxVolumePool::copy_snapshot(std::string id, std::string from, std::string to) {

@@ -31,12 +31,17 @@ class LinuxVolumePool final : public VolumePool {
   std::string data_path(const std::string& id) const override { return dir(id) + "/data"; }
   std::string state_path(const std::string& id) const override { return dir(id) + "/state"; }
   Task<Result<VolumeUsage>> usage(std::string id) override;
+  Task<Result<SnapshotUsage>> snapshot_usage(std::string id) override;
+  Task<Result<>> set_size_limit(std::string id, int64_t bytes) override;
 
   Task<Result<std::string>> stage(std::string id) override;
   Task<Result<>> commit_staged(std::string id) override;
   Task<Result<>> discard_staged(std::string id) override;
 
   Task<Result<SnapshotResult>> take_snapshot(std::string id, SnapshotOptions options) override;
+  Task<Result<std::vector<SnapshotResult>>> take_snapshots(std::vector<SnapshotRequest> requests) override;
+  Task<Result<>> record_checksums(std::string id) override;
+  Task<Result<>> repair(std::string id, RepairOptions options) override;
   Task<Result<>> copy_snapshot(std::string id, std::string from, std::string to) override;
   Task<Result<std::vector<std::string>>> list_snapshots(std::string id) override;
   Task<Result<>> remove_snapshots(std::string id, std::vector<std::string> names) override;
@@ -50,6 +55,7 @@ class LinuxVolumePool final : public VolumePool {
   Task<Result<>> check_exists(std::string id);
   Task<Result<>> change(std::string id, std::function<Result<>()> work);
   Result<> create_data_directory(const std::string& path) const;
+  Result<> apply_size_limit(const std::string& id, int64_t bytes) const;
   void remove_leftovers() const;
   Error explain_full_pool(Error error) const;
 
@@ -57,7 +63,8 @@ class LinuxVolumePool final : public VolumePool {
   Snapshotter& snapshotter_;
   PoolFileSystem file_system_;
   IdMap ids_;
-  std::map<std::string, AsyncMutex> locks_;  // By volume.
+  std::map<std::string, AsyncMutex> locks_;     // By volume.
+  std::map<std::string, int64_t> size_limits_;  // What this daemon has set for a volume's data directory.
   AsyncMutex first_open_;
   bool has_removed_leftovers_ = false;
 };

@@ -1,9 +1,7 @@
 #include "sys/volumes/linux_volume_pool.h"
 
-#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
 #include <sys/xattr.h>
 
 #include <filesystem>
@@ -11,7 +9,7 @@
 #include <thread>
 
 #include "filetree/extent_diff.h"
-#include "sys/process/find_program.h"
+#include "filetree/manifest.h"
 #include "sys/volumes/pool_test.h"
 
 namespace panal {
@@ -19,17 +17,8 @@ namespace {
 
 using PoolFiles = std::map<std::string, std::string>;
 
-bool can_mount_pools() {
-  return ::geteuid() == 0 && exists("/dev/loop-control") && !find_program("mkfs.xfs").empty();
-}
-
-// A pool on XFS or btrfs needs no image.
-bool can_mount_images() {
-  struct statfs info{};
-  if (!can_mount_pools() || ::statfs("/var/tmp", &info) != 0) return false;
-  const auto type = static_cast<uint32_t>(info.f_type);
-  return type != XFS_SUPER_MAGIC && type != BTRFS_SUPER_MAGIC;
-}
+using test::can_mount_images;
+using test::can_mount_pools;
 
 // One run of a daemon. The pool stays mounted afterwards.
 struct PoolDaemon {
@@ -61,8 +50,8 @@ struct PoolDaemon {
   std::string path(const std::string& name) const { return pool.data_path("v") + "/" + name; }
 
   // Returns the clone of each regular file, or an empty string if the file is empty.
-  PoolFiles clones(const std::string& name) const {
-    const VolumeTree tree = pool.snapshot_tree("v", name);
+  PoolFiles clones(const std::string& name, const std::string& id = "v") const {
+    const VolumeTree tree = pool.snapshot_tree(id, name);
     const Fd file(::open(tree.manifest_path.c_str(), O_RDONLY | O_CLOEXEC));
     ManifestReader manifest = ManifestReader::open(file.get()).value();
     PoolFiles paths;
@@ -140,6 +129,16 @@ Task<void> check_random_changes(PoolDaemon& d) {
   }
   ::munmap(mapped, 4096);
 }
+
+// Writes up to 16 MiB to a new file, and returns how many bytes have fit.
+int64_t fill_file(const std::string& path) {
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const std::string step(1 << 20, 'f');
+  for (int i = 0; i < 16 && write_all(file.get(), step);) ++i;
+  return ::lseek(file.get(), 0, SEEK_CUR);
+}
+
+bool kernel_has_xfs_quotas() { return exists("/proc/fs/xfs/xqmstat"); }
 
 int64_t allocated_size(const std::string& path) {
   struct stat info{};
@@ -252,6 +251,56 @@ TEST_CASE("pool: a full image fails a snapshot, keeps the older ones and can sti
   });
 }
 
+TEST_CASE("pool: it is full only when it can no longer grow" * doctest::skip(!can_mount_images())) {
+  const test::PrivateDirectory dir;
+  const auto allocate_all = [](const std::string& path) {
+    const Fd filler(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    for (int64_t size = 0, step = kPoolStepBytes; step >= 4096; step /= 2)
+      while (::fallocate(filler.get(), 0, size, step) == 0) size += step;
+  };
+  const std::string disk = dir.path + "/disk", root = dir.path + "/root";
+  // NOLINTNEXTLINE(cert-env33-c): the command is a constant of the test.
+  REQUIRE(
+      std::system(
+          fmt::format(
+              "mkfs.ext4 -q -m 0 -O ^has_journal {0} 1400M > /dev/null && mkdir {1} && mount -o loop {0} {1}",
+              disk, root)
+              .c_str()) == 0);
+  PoolDaemon(root, dir.path).run([&](PoolDaemon& d) -> Task<void> {
+    CHECK(co_await d.pool.create("v"));
+    co_await d.pool.stop();  // The image no longer grows by itself.
+    allocate_all(d.path("filler"));
+    CHECK_FALSE(d.pool.status().is_full);
+    allocate_all(root + "/filler");
+    CHECK(d.pool.status().is_full);
+    CHECK(remove_tree(root + "/filler"));
+    CHECK_FALSE(d.pool.status().is_full);
+  });
+}
+
+TEST_CASE("snapshots: their usage is what they hold beyond the live files" *
+          doctest::skip(!can_mount_pools())) {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    const auto in_mib = [](int64_t bytes) { return (bytes + (1 << 19)) >> 20; };
+    CHECK(co_await d.pool.create("v"));
+    CHECK(write_file(d.path("deleted"), std::string(2 << 20, 'd')));
+    CHECK(::link(d.path("deleted").c_str(), d.path("link").c_str()) == 0);
+    CHECK(write_file(d.path("db"), std::string(8 << 20, '1')));
+    CHECK(co_await d.snapshot());
+    CHECK(in_mib((co_await d.pool.snapshot_usage("v"))->total_bytes) == 0);
+
+    const Fd db(::open(d.path("db").c_str(), O_WRONLY | O_CLOEXEC));
+    CHECK(write_all(db.get(), std::string(1 << 20, '2')));
+    for (const char* name : {"deleted", "link"}) CHECK(remove_tree(d.path(name)));
+    CHECK(co_await d.snapshot());
+    CHECK(write_all(db.get(), std::string(4 << 20, '3')));
+    SnapshotUsage usage = (co_await d.pool.snapshot_usage("v")).value();
+    CHECK(in_mib(usage.bytes_by_name["s1"]) == 2 + 1 + 4);
+    CHECK(in_mib(usage.bytes_by_name["s2"]) == 4);
+    CHECK(in_mib(usage.total_bytes) == 2 + 1 + 4);
+  });
+}
+
 TEST_CASE("pool: staged data replaces the volume's only when it is committed" *
           doctest::skip(!can_mount_pools())) {
   with_pool([](PoolDaemon& d) -> Task<void> {
@@ -265,6 +314,45 @@ TEST_CASE("pool: staged data replaces the volume's only when it is committed" *
     CHECK_FALSE(co_await d.pool.commit_staged("v"));
     CHECK(d.live_contents() == PoolFiles{{"new", "2"}});
     CHECK((co_await d.pool.usage("v"))->file_count == 1);
+  });
+}
+
+TEST_CASE("pool: a size limit stops writes, but neither snapshots nor a restore" *
+          doctest::skip(!can_mount_images())) {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    constexpr int64_t kLimit = 8 << 20;
+    CHECK(co_await d.pool.create("v"));
+    CHECK(co_await d.pool.set_size_limit("v", 0));
+    if (!kernel_has_xfs_quotas()) {
+      CHECK((co_await d.pool.set_size_limit("v", kLimit)).error().is(kSizeLimitUnsupported));
+      co_return;
+    }
+    CHECK(co_await d.pool.set_size_limit("v", kLimit));
+    const int64_t written = fill_file(d.path("f"));
+    CHECK((written > kLimit / 2 && written <= kLimit));
+    CHECK(co_await d.snapshot());
+    CHECK(std::ssize(d.contents("s1")["f"]) == written);
+    // What only a snapshot holds does not count.
+    CHECK(remove_tree(d.path("f")));
+    CHECK(fill_file(d.path("g")) > kLimit / 2);
+
+    const std::string staged = (co_await d.pool.stage("v")).value();
+    CHECK(fill_file(staged + "/restored") == 2 * kLimit);
+    CHECK(co_await d.pool.commit_staged("v"));
+    CHECK(co_await d.pool.set_size_limit("v", kLimit));
+    CHECK(fill_file(d.path("over")) <= 0);
+    CHECK(co_await d.pool.set_size_limit("v", 0));
+    CHECK(fill_file(d.path("free")) == 2 * kLimit);
+
+    // The files of an earlier release are in no project.
+    CHECK(co_await d.pool.create("old"));
+    const std::string old = d.pool.data_path("old");
+    CHECK(remove_tree(old));
+    CHECK(make_dirs(old + "/dir"));
+    CHECK(fill_file(old + "/dir/f") == 2 * kLimit);
+    CHECK(co_await d.pool.set_size_limit("old", 3 * kLimit));
+    CHECK(fill_file(old + "/dir/g") <= kLimit);
+    CHECK(::rename((old + "/dir/f").c_str(), (old + "/f").c_str()) == 0);
   });
 }
 
@@ -390,6 +478,62 @@ TEST_CASE("snapshots: they are consistent while a process writes and swaps a dir
       CHECK(list_dir(d.pool.snapshot_tree("v", "").content_dir).size() == 8);
     });
   }
+}
+
+TEST_CASE("snapshots: a group shows one instant, and gives only its changed volumes a snapshot" *
+          doctest::skip(!can_mount_pools() || test::freezer_roots().empty())) {
+  const test::PrivateDirectory dir;
+  const std::string root = test::freezer_roots().front();
+  PoolDaemon(dir.path, dir.path, root).run([&](PoolDaemon& d) -> Task<void> {
+    const std::vector<std::string> ids{"v", "idle", "second"};
+    for (const std::string& id : ids) {
+      CHECK(co_await d.pool.create(id));
+      CHECK(write_file(d.pool.data_path(id) + "/n", std::string(1, 0)));
+    }
+    std::map<std::string, std::string> latest;
+    std::function<std::vector<VolumeUser>()> users;
+    const auto take = [&](std::string name) -> Task<Result<std::vector<SnapshotResult>>> {
+      std::vector<SnapshotRequest> requests;
+      requests.reserve(ids.size());
+      for (const std::string& id : ids) requests.push_back({id, {name, latest[id], users, 1min}});
+      auto results = co_await d.pool.take_snapshots(std::move(requests));
+      for (size_t i = 0; results && i < ids.size(); ++i)
+        if ((*results)[i].changed) latest[ids[i]] = name;
+      co_return results;
+    };
+    const auto counter_in = [&](const std::string& id) {
+      return read_file(d.clones(latest[id], id)["n"]).value()[0];
+    };
+    CHECK(co_await take("first"));
+    CHECK(std::ranges::none_of((co_await take("none")).value(), &SnapshotResult::changed));
+    CHECK((co_await take("first")).error().code == Code::kConflict);
+
+    const Fd first(::open(d.path("n").c_str(), O_WRONLY | O_CLOEXEC));
+    const Fd second(::open((d.pool.data_path("second") + "/n").c_str(), O_WRONLY | O_CLOEXEC));
+    uint8_t counter = 0;
+    test::CgroupProcess writer(root, [&] {
+      ++counter;
+      for (const int fd : {first.get(), second.get()})
+        if (::pwrite(fd, &counter, 1, 0) < 0 || ::usleep(20) != 0) ::_exit(1);
+    });
+    users = [&] { return std::vector<VolumeUser>{{"id", writer.cgroup}}; };
+    for (int round = 0; round < 8; ++round) {
+      const auto results = (co_await take("s" + std::to_string(round))).value();
+      CHECK(static_cast<uint8_t>(counter_in("v") - counter_in("second")) <= 1);
+      CHECK_FALSE(results[1].changed);
+      CHECK(results[0].time == results[1].time);
+    }
+
+    // The users are also listed right before the pause, when each earlier scan has found "idle" unchanged.
+    CHECK(write_file(d.path("other"), "change"));
+    int call_count = 0;
+    users = [&] {
+      if (++call_count == 2 * std::ssize(ids)) CHECK(write_file(d.pool.data_path("idle") + "/n", "x"));
+      return std::vector<VolumeUser>{{"id", writer.cgroup}};
+    };
+    CHECK((co_await take("late")).value()[1].changed);
+    CHECK(counter_in("idle") == 'x');
+  });
 }
 
 }  // namespace panal

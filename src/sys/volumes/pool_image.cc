@@ -85,7 +85,7 @@ FileSystemSpace file_system_space(const std::string& path) {
   // As in the percentage that `df` shows, the size excludes the free blocks that are reserved.
   const auto usable_blocks = info.f_blocks - info.f_bfree + info.f_bavail;
   return {static_cast<int64_t>(usable_blocks * info.f_frsize),
-          static_cast<int64_t>(info.f_bavail * info.f_frsize)};
+          static_cast<int64_t>(info.f_bavail * info.f_frsize), info.f_files == 0 || info.f_favail > 0};
 }
 
 bool PoolImage::is_mounted() const {
@@ -136,7 +136,9 @@ Result<> PoolImage::mount() const {
   TRYV(make_dirs(mount_point_, 0711));
   TRY(const LoopDevice device, attach_loop_device(path_));
   // With "nouuid", a copy of the data root can be mounted next to the original.
-  if (::mount(device.path.c_str(), mount_point_.c_str(), "xfs", 0, "nouuid") == 0) return {};
+  // The first attempt fails if the kernel has no quotas, or if the image is mounted elsewhere without them.
+  for (const char* options : {"nouuid,prjquota", "nouuid"})
+    if (::mount(device.path.c_str(), mount_point_.c_str(), "xfs", 0, options) == 0) return {};
   if (errno == ENODEV) return fail(Code::kUnsupported, "the kernel does not support XFS");
   return fail(sys_error(errno, "mount", path_));
 }

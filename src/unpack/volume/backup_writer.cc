@@ -3,6 +3,8 @@
 #include <ctime>
 
 #include "unpack/volume/backup_format.h"
+#include "unpack/volume/backup_label.h"
+#include "unpack/volume/path_list.h"
 #include "unpack/volume/pax_header.h"
 #include "unpack/volume/zstd_writer.h"
 
@@ -30,13 +32,18 @@ class BackupWriter {
           return write_all(output, bytes);
         }) {}
 
-  Result<BackupResult> run() {
-    TRYV(version_.for_each([this](const FileEntry& entry, const std::string& link_to) {
+  Result<BackupResult> run(const std::string& label) {
+    result_.is_panal_backup = true;
+    result_.label = label;
+    TRYV(version_.for_each([&](const FileEntry& entry, const std::string& link_to) {
       if (entry.is_regular() && link_to.empty()) return add_regular(entry);
+      PaxMember member{.entry = entry, .link_to = link_to};
       // The root is the first member. Its group name marks an archive that ends with checksums.
-      const std::string group_name(entry.path.empty() ? kBackupMarker : "");
-      return archive_.write(
-          format_pax_header({.entry = entry, .link_to = link_to, .group_name = group_name}));
+      if (entry.path.empty()) {
+        member.group_name = kBackupMarker;
+        member.comment = format_label_comment(label);
+      }
+      return archive_.write(format_pax_header(member));
     }));
     TRYV(add_checksums());
     TRYV(archive_.write(std::string(2 * kTarBlockBytes, '\0')));  // The end of the archive.
@@ -51,6 +58,8 @@ class BackupWriter {
     PaxMember member{.entry = entry};
     TRY(member.data, list_data(file, entry.size));
     TRYV(archive_.write(format_pax_header(member)));
+    const auto checksums = version_.open_checksums(entry);
+    bool is_damaged = false;
     SparseFileHash hash;
     int64_t stored_bytes = 0;
     std::string buffer;
@@ -58,11 +67,16 @@ class BackupWriter {
       for (int64_t offset = run.begin; offset < run.end; offset += std::ssize(buffer)) {
         buffer.resize(std::min(run.end - offset, kBackupReadBytes));
         TRYV(read_exactly(file.fd(), offset, buffer));
+        if (checksums && !is_damaged) {
+          TRY(const auto damaged, checksums->find_damage(offset, buffer));
+          is_damaged = !damaged.empty();
+        }
         hash.add(offset, buffer);
         TRYV(archive_.write(buffer));
       }
       stored_bytes += run.length();
     }
+    if (is_damaged) add_path(result_.damaged, entry.path);
     hashes_.push_back(hash.finish(entry.size));
     // The header of the checksums member needs the total size before the lines are written.
     checksums_bytes_ += std::ssize(checksum_line(hashes_.back(), entry.path));
@@ -99,8 +113,9 @@ class BackupWriter {
 
 }  // namespace
 
-Result<BackupResult> write_backup(TreeVersion& version, int output) {
-  return BackupWriter(version, output).run();
+Result<BackupResult> write_backup(TreeVersion& version, int output, const std::string& label) {
+  if (label.size() > kMaxBackupLabelBytes) return fail(Code::kInvalid, "the label of a backup is too long");
+  return BackupWriter(version, output).run(label);
 }
 
 }  // namespace panal

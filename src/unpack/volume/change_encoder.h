@@ -22,7 +22,9 @@ class ChangeEncoder {
     // target already.
     std::function<void(const std::string& path)> on_difference;
     std::function<void(int64_t done_bytes)> on_progress;
-    std::vector<Sha256Value> staged_chunks;  // See ContentEncoder::Options.
+    // See ContentEncoder::Options for these two.
+    std::vector<Sha256Value> staged_chunks;
+    ChunkVerifier* verifier = nullptr;
 
     // The remaining options are for a live target. `sent` records what the receiver gets in this pass (one
     // transfer of a live directory), and becomes the base of the next pass.
@@ -55,6 +57,7 @@ class ChangeEncoder {
   // Emits the data of `entry` that differs from `source`, its old version. The cursor `base` must have just
   // returned `source`.
   Result<> update_regular(const FileEntry& entry, const FileEntry& source, TreeVersion::Cursor& base);
+  void begin_verifying(const FileEntry& entry, const FileEntry* source) const;
   // Opens the file's data, and adds its entry to the sent manifest.
   Result<SparseFile> open_and_record(const FileEntry& entry);
   Result<> record(const FileEntry& entry) { return options_.sent ? options_.sent->add(entry) : Result<>{}; }

@@ -8,14 +8,14 @@
 #include <cstdio>
 #include <ctime>
 
-#include "base/text.h"
+#include "filetree/volume_job.h"
 #include "unpack/volume/change_encoder.h"
+#include "unpack/volume/path_list.h"
 #include "unpack/volume/space_guard.h"
 
 namespace panal::replication {
 namespace {
 
-constexpr size_t kMaxReportedPaths = 10;
 // A ctime has the granularity of a clock tick, and is set when a write starts.
 constexpr int64_t kCtimeMarginSeconds = 2;
 constexpr int64_t kUncheckedListingBytes = 8 << 20;
@@ -46,13 +46,14 @@ class Sender {
  private:
   Result<> receive_hello();
   // Opens this node's copy of the receiver's version. Returns nullopt if there is none, if it cannot be read,
-  // or if the mode is kVerify. The caller then finds the differences by hashes.
+  // or for a verification. The caller then finds the differences by hashes.
   std::optional<TreeVersion> open_base() const;
   Result<TreeVersion> request_listing();
   // Both return the ID of the version that they have sent.
   Result<std::string> send_snapshot(TreeVersion& base, TreeVersion& target);
   Result<std::string> send_live_directory(TreeVersion& base, TreeVersion& target, time_t scan_start);
   Result<> send_changes(TreeVersion& base, TreeVersion& target, ChangeEncoder::Options encoder_options);
+  ChunkVerifier::Options verifier_options(bool is_same_version);
   std::string sent_path(const std::string& id) const {
     return state_dir_ + "/" + std::string(kSentPrefix) + id;
   }
@@ -62,6 +63,7 @@ class Sender {
   const std::string& state_dir_;
   Channel& channel_;
   std::string receiver_version_;
+  bool serves_chunks_ = false;  // The receiver understands ChunkRequest.
   std::vector<Sha256Value> staged_chunks_;
   SendResult result_;
 };
@@ -89,8 +91,9 @@ Result<> Sender::receive_hello() {
   TRY(const Message first, channel_.receive());
   const auto* hello = std::get_if<Hello>(&first);
   if (!hello) return unexpected_message();
+  if (hello->protocol_version == 0) return unexpected_message();
   // A receiver of a newer release announces a higher protocol version, but still understands this one.
-  if (hello->protocol_version < kProtocolVersion) return unexpected_message();
+  serves_chunks_ = hello->protocol_version >= 2;
   receiver_version_ = hello->version_id;
   for (;;) {
     TRY(const Message message, channel_.receive());
@@ -102,7 +105,9 @@ Result<> Sender::receive_hello() {
 }
 
 std::optional<TreeVersion> Sender::open_base() const {
-  if (receiver_version_.empty() || options_.mode == SendOptions::Mode::kVerify) return std::nullopt;
+  if (receiver_version_.empty() || options_.mode == SendOptions::Mode::kVerify ||
+      options_.mode == SendOptions::Mode::kVerifyTrustingSender)
+    return std::nullopt;
   // The base of a live directory is the manifest of an earlier pass. The receiver's ID becomes part of its
   // path, so it must be hex.
   if (!options_.tree.live_dir.empty()) {
@@ -182,16 +187,34 @@ Result<std::string> Sender::send_live_directory(TreeVersion& base, TreeVersion& 
   return sent.id();
 }
 
+ChunkVerifier::Options Sender::verifier_options(bool is_same_version) {
+  using Policy = ChunkVerifier::Policy;
+  ChunkVerifier::Options options{.repairs_dir = repairs_path(state_dir_)};
+  // This includes a kCopy that has had to compare hashes with the same version.
+  if (is_same_version) options.policy = Policy::kVerify;
+  if (options_.mode == SendOptions::Mode::kVerifyTrustingSender) options.policy = Policy::kTrustSender;
+  if (!serves_chunks_) return options;
+  options.ask = [this](const ChunkRequest& request) -> Result<ChunkResponse> {
+    TRYV(channel_.send(request));
+    TRYV(channel_.flush());
+    TRY(Message response, channel_.receive());
+    if (!std::holds_alternative<ChunkResponse>(response)) return unexpected_message();
+    return std::get<ChunkResponse>(std::move(response));
+  };
+  return options;
+}
+
 Result<> Sender::send_changes(TreeVersion& base, TreeVersion& target,
                               ChangeEncoder::Options encoder_options) {
   encoder_options.emit = [this](const Message& message) { return channel_.send(message); };
+  // A difference means damage only if the receiver claims to have this version already.
+  const bool is_same_version = receiver_version_ == target.id();
+  PathList repaired;
   encoder_options.on_difference = [&](const std::string& path) {
-    // A difference means damage only if the receiver claims to have this version already.
-    if (receiver_version_ != target.id()) return;
-    if (result_.damaged_paths.size() < kMaxReportedPaths)
-      result_.damaged_paths.push_back(to_utf8("/" + path));
-    ++result_.damaged_count;
+    if (is_same_version) add_path(repaired, path);
   };
+  ChunkVerifier verifier(verifier_options(is_same_version), result_);
+  if (target.kind() == TreeVersion::Kind::kSnapshot) encoder_options.verifier = &verifier;
   encoder_options.on_progress = [&](int64_t done_bytes) {
     if (options_.on_progress) options_.on_progress(done_bytes, target.total_bytes());
   };
@@ -199,6 +222,8 @@ Result<> Sender::send_changes(TreeVersion& base, TreeVersion& target,
   ChangeEncoder encoder(base, target, std::move(encoder_options));
   TRYV(encoder.run());
   result_.data_bytes = encoder.data_bytes();
+  result_.damaged_count = repaired.count;
+  result_.damaged_paths = std::move(repaired.paths);
   return {};
 }
 
