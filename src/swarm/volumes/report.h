@@ -41,7 +41,19 @@ struct OperationProgress {
 struct NamedSnapshot {
   std::string name;
   WallTime time = {};
+  uint64_t size_bytes = 0;  // the space that its removal would free; only a listing of snapshots has it
   bool operator==(const NamedSnapshot&) const = default;
+};
+
+// A reason why a volume's data is not protected as configured, as its primary sees it.
+struct VolumeProblem {
+  // "backup", "scheduled-snapshot", "snapshot", "hook", "verification", "damage", "full", "size" or "stale".
+  // It is a string, because a newer node may report other kinds.
+  std::string kind;
+  std::string message;
+  std::string fix = {};  // a command for a manager; empty if the message says what a person must do
+  WallTime since = {};
+  bool operator==(const VolumeProblem&) const = default;
 };
 
 // A node reports each volume that it is assigned or has a copy of.
@@ -54,6 +66,7 @@ struct VolumeReport {
   SnapshotId snapshot = {};
   WallTime snapshot_time = {};  // on the clock of the primary that took it
   uint64_t size_bytes = 0;
+  uint64_t snapshot_bytes = 0;   // what the snapshots use in addition to `size_bytes`
   bool is_out_of_space = false;  // the copy does not fit on this node, so the leader picks another one
   // Why the node cannot use its copy. On the primary, this means that tasks cannot start.
   std::string error = {};
@@ -65,12 +78,23 @@ struct VolumeReport {
 
   // Only the primary sets the remaining fields.
   OperationProgress operation = {};
-  Duration last_pause = {};                // how long the last snapshot froze the volume's containers
-  Duration interval = {};                  // in effect; it grows if transfers are slow
-  std::vector<std::string> warnings = {};  // such as a failed hook or backup
+  Duration last_pause = {};  // how long the last snapshot froze the volume's containers
+  Duration interval = {};    // in effect; it grows if transfers are slow
+  // The message of each problem, for managers before 0.9.0, and hints that are no problems.
+  std::vector<std::string> warnings = {};
+  std::vector<VolumeProblem> problems = {};
   // `last_verified` is when a verification last succeeded for a replica. It does not refer to backups.
   WallTime last_backup = {}, last_verified = {};
   bool operator==(const VolumeReport&) const = default;
+};
+
+// A complete copy that the swarm has not assigned to its node, such as that of a volume which is newer than
+// the backup from which the swarm was restored.
+struct UnlistedCopy {
+  std::string volume_id, name;
+  uint64_t size_bytes = 0;
+  WallTime time = {};  // of its latest snapshot, or else of the volume's creation
+  bool operator==(const UnlistedCopy&) const = default;
 };
 
 // Each report replaces the node's previous one. The agent sends one at the start of each session, even
@@ -81,6 +105,7 @@ struct NodeVolumeReport {
   // Why the node cannot take snapshots, if it is known that it cannot. It then supports only planned moves.
   std::string snapshot_error = {};
   std::vector<VolumeReport> volumes = {};
+  std::vector<UnlistedCopy> unlisted = {};
   bool operator==(const NodeVolumeReport&) const = default;
 };
 

@@ -24,6 +24,21 @@ template <class A>
 void fields(A& a, NamedSnapshot& s) {
   a("Name", s.name);
   optional_time_field(a, "Time", s.time);
+  a.opt("SizeBytes", s.size_bytes);
+}
+template <class A>
+void fields(A& a, VolumeProblem& p) {
+  a("Kind", p.kind);
+  a("Message", p.message);
+  a.opt("Fix", p.fix);
+  optional_time_field(a, "Since", p.since);
+}
+template <class A>
+void fields(A& a, UnlistedCopy& c) {
+  a("ID", c.volume_id);
+  a("Name", c.name);
+  a.opt("SizeBytes", c.size_bytes);
+  optional_time_field(a, "Time", c.time);
 }
 template <class A>
 void fields(A& a, VolumeReport& r) {
@@ -33,6 +48,7 @@ void fields(A& a, VolumeReport& r) {
   a.opt("Snapshot", r.snapshot);
   optional_time_field(a, "SnapshotTime", r.snapshot_time);
   a.opt("SizeBytes", r.size_bytes);
+  a.opt("SnapshotBytes", r.snapshot_bytes);
   a.opt("OutOfSpace", r.is_out_of_space);
   a.opt("Error", r.error);
   a.opt("Diverged", r.diverged);
@@ -42,6 +58,7 @@ void fields(A& a, VolumeReport& r) {
   if (A::kReading || r.last_pause != Duration{}) nanoseconds_field(a, "LastPause", r.last_pause);
   if (A::kReading || r.interval != Duration{}) nanoseconds_field(a, "Interval", r.interval);
   a.opt("Warnings", r.warnings);
+  a.opt("Problems", r.problems);
   optional_time_field(a, "LastBackup", r.last_backup);
   optional_time_field(a, "LastVerified", r.last_verified);
 }
@@ -51,6 +68,7 @@ void fields(A& a, NodeVolumeReport& r) {
   a.opt("TotalBytes", r.total_bytes);
   a.opt("SnapshotError", r.snapshot_error);
   a.opt("Volumes", r.volumes);
+  a.opt("Unlisted", r.unlisted);
 }
 template <class A>
 void fields(A& a, VolumeStatus& s) {
