@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "model/cluster_state.h"
 #include "swarm/spec/local_volumes.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -52,19 +54,6 @@ bool has_run(const ClusterTask& task) {
          ran_longer_than(task, 0);
 }
 
-// Returns the task that has the service's latest data, or null if no task has run.
-const ClusterTask* find_last_writer(const Store& store, const Service& service) {
-  // A task that should run wins over a newer one, such as the failed step of a start-first update.
-  const auto rank = [](const ClusterTask& task) {
-    return std::tuple(should_run(task), should_run(task) && is_placed(task), task.meta.create_index);
-  };
-  const ClusterTask* last = nullptr;
-  for (const auto& id : store.indexes.tasks_by_service(service.meta.id))
-    if (const ClusterTask* task = store.task(id); has_run(*task) && (!last || rank(*task) > rank(*last)))
-      last = task;
-  return last;
-}
-
 // Collects the changed nodes of one command.
 class RecordWriter {
  public:
@@ -110,9 +99,16 @@ class RecordWriter {
     const auto is_superseded = [&](const LocalVolumeUse& other) {
       return other.volume == volume && (other.service == service || is_unused(other));
     };
+    std::set<std::string> left_on;
     for (const auto& id : store_.indexes.nodes_by_local_volume(volume))
-      if (std::ranges::any_of(store_.node(id)->local_volumes, is_superseded))
+      for (const LocalVolumeUse& other : store_.node(id)->local_volumes) {
+        if (!is_superseded(other)) continue;
+        left_on.insert(other.left_on.begin(), other.left_on.end());
+        if (other.service == service || !task.volume_warning.empty()) left_on.insert(id);
         std::erase_if(records_on(id), is_superseded);
+      }
+    for (const std::string& id : left_on)
+      if (id != task.node_id && store_.node(id)) use.left_on.push_back(id);
     records_on(task.node_id).push_back(std::move(use));
     expire_records(records_on(task.node_id));
   }
@@ -145,6 +141,64 @@ std::optional<VolumeLocation> find_local_volume(const Store& store, const std::s
   const auto record = find_record(store, volume, service_name);
   if (!record) return std::nullopt;
   return location_of(store, *record);
+}
+
+const ClusterTask* find_last_writer(const Store& store, const Service& service) {
+  // A task that should run wins over a newer one, such as the failed step of a start-first update.
+  const auto rank = [](const ClusterTask& task) {
+    return std::tuple(should_run(task), should_run(task) && is_placed(task), task.meta.create_index);
+  };
+  const ClusterTask* last = nullptr;
+  for (const auto& id : store.indexes.tasks_by_service(service.meta.id))
+    if (const ClusterTask* task = store.task(id); has_run(*task) && (!last || rank(*task) > rank(*last)))
+      last = task;
+  return last;
+}
+
+std::vector<LeftData> find_left_data(const Store& store) {
+  std::vector<LeftData> found;
+  for (const auto& [id, node] : store.nodes)
+    for (const LocalVolumeUse& use : node.local_volumes)
+      for (const std::string& left : use.left_on)
+        // If the node has a record of the volume, another service uses it there.
+        if (store.node(left) && !store.indexes.nodes_by_local_volume(use.volume).contains(left))
+          found.push_back({use.volume, use.service, left, id});
+  return found;
+}
+
+Command forget_left_data(const Store& store, const std::string& volume, const std::string& node_id,
+                         WallTime now) {
+  Command command;
+  command.time = now;
+  const auto is_forgotten = [&](const std::string& id) { return node_id.empty() || id == node_id; };
+  for (const auto& id : store.indexes.nodes_by_local_volume(volume)) {
+    Node node = *store.node(id);
+    std::set<std::string> warnings;
+    for (LocalVolumeUse& use : node.local_volumes) {
+      if (use.volume != volume) continue;
+      for (const std::string& left : use.left_on)
+        if (is_forgotten(left)) warnings.insert(describe_left_data(node_name(store, left), volume));
+      std::erase_if(use.left_on, is_forgotten);
+    }
+    if (warnings.empty()) continue;
+    command.put(Kind::kNode, node, node.meta.version);
+
+    for (const auto& task_id : store.indexes.tasks_by_node(id)) {
+      ClusterTask task = *store.task(task_id);
+      std::vector<std::string> parts;
+      for (const std::string& part : split(task.volume_warning, ';')) parts.emplace_back(trim(part));
+      if (!should_run(task) ||
+          std::erase_if(parts, [&](const std::string& part) { return warnings.contains(part); }) == 0)
+        continue;
+      task.volume_warning = join(parts, "; ");
+      command.put(Kind::kTask, task, task.meta.version);
+    }
+  }
+  return command;
+}
+
+std::string describe_left_data(const std::string& hostname, const std::string& volume) {
+  return "data left on " + hostname + ": volume " + volume + " is empty or outdated on this node";
 }
 
 Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now) {

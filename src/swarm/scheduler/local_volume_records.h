@@ -20,6 +20,21 @@ struct VolumeLocation {
 std::optional<VolumeLocation> find_local_volume(const Store& store, const std::string& volume,
                                                 const std::string& service_name);
 
+// Returns the task that has the service's latest data, or null if no task has run.
+const ClusterTask* find_last_writer(const Store& store, const Service& service);
+
+// A `local` volume whose service has gone on with another one of the same name on another node.
+struct LeftData {
+  std::string volume, service;
+  std::string node_id, current_node_id;
+};
+std::vector<LeftData> find_left_data(const Store& store);
+// Returns the writes that end the reports of a volume's left data on a node, or on all if `node_id` is empty.
+Command forget_left_data(const Store& store, const std::string& volume, const std::string& node_id,
+                         WallTime now);
+// Returns the warning for a task that runs without the data on the node `hostname`.
+std::string describe_left_data(const std::string& hostname, const std::string& volume);
+
 // Returns the writes that bring the records of these services up to date. IDs of other objects are ignored.
 // A command has a limited size, so call it until it returns an empty one.
 Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now);

@@ -17,6 +17,26 @@ static bool is_separate_volume(const Store& store, const VolumeLocation& locatio
          location.node && !satisfies_placement(task.spec, *location.node);
 }
 
+// Whether the task may keep data in the mount. The excluded directories have sockets, devices and settings.
+static bool is_writable_bind_mount(const Mount& mount) {
+  static constexpr std::string_view kSystemPaths[] = {"/dev/", "/etc/", "/proc/",
+                                                      "/run/", "/sys/", "/var/run/"};
+  const auto contains_source = [&](std::string_view path) { return (mount.source + "/").starts_with(path); };
+  return mount.type == "bind" && !mount.read_only && std::ranges::none_of(kSystemPaths, contains_source);
+}
+
+// Returns where an earlier task of the service could write to one of this task's bind mounts.
+static std::optional<VolumeLocation> find_bind_mount_data(const Store& store, const Service& service,
+                                                          const ClusterTask& task) {
+  for (const Mount& mount : task.spec.container.mounts) {
+    const ClusterTask* last = is_writable_bind_mount(mount) ? find_last_writer(store, service) : nullptr;
+    const Node* node = last ? store.node(last->node_id) : nullptr;
+    if (node && std::ranges::count(last->spec.container.mounts, mount.source, &Mount::source) > 0)
+      return VolumeLocation{mount.source, display_name(*node), service.spec.name, node};
+  }
+  return std::nullopt;
+}
+
 LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask& task, Filter failed_filter)
     : draft_(draft), task_(task), failed_filter_(std::move(failed_filter)) {
   const Service* service = task.spec.container.mounts.empty() ? nullptr : draft.service(task.service_id);
@@ -26,6 +46,12 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
     auto location = find_local_volume(draft.base, volume, service->spec.name);
     if (location && !is_separate_volume(draft.base, *location, task))
       locations_.push_back(std::move(*location));
+  }
+  // The directory may be on shared storage, so its node is only preferred, and leaving it causes no warning.
+  if (auto location = locations_.empty() ? find_bind_mount_data(draft.base, *service, task) : std::nullopt) {
+    locations_.push_back(std::move(*location));
+    affinity_ = VolumeAffinity::kPreferred;
+    follows_bind_mount_ = true;
   }
 }
 
@@ -102,11 +128,11 @@ std::string LocalVolumePlacement::explain_wait(const VolumeLocation& location,
 }
 
 std::string LocalVolumePlacement::warning_on(const Node& node) const {
+  if (follows_bind_mount_) return {};
   std::vector<std::string> warnings;
   for (const VolumeLocation& location : locations_) {
     if (location.node != &node)
-      warnings.push_back(fmt::format("data left on {}: volume {} is empty or outdated on this node",
-                                     location.hostname, location.volume));
+      warnings.push_back(describe_left_data(location.hostname, location.volume));
     else if (location.has_rejoined)
       warnings.push_back(
           fmt::format("{} joined the swarm again: volume {} is empty if the machine was reinstalled",

@@ -42,6 +42,7 @@ class LocalVolumePlacement {
   Filter failed_filter_;
   VolumeAffinity affinity_ = VolumeAffinity::kNone;
   std::vector<VolumeLocation> locations_;  // of the volumes that were used before, in the order of the mounts
+  bool follows_bind_mount_ = false;        // The only location is that of a bind mount.
 };
 
 // Returns the warning for a service that may start with an empty volume on another node, or an empty string.

@@ -129,6 +129,48 @@ TEST_CASE(
   CHECK(f.warning().empty());
 }
 
+TEST_CASE("volume affinity: each node with earlier data stays on record") {
+  Fixture f;
+  const auto left = [&] {
+    std::string nodes;
+    for (const LeftData& data : find_left_data(f.store)) nodes += data.node_id;
+    return nodes;
+  };
+  for (const char* node : {"a", "b"}) {
+    f.set_availability(node, Availability::kDrain);
+    f.settle();
+  }
+  CHECK(left() == "ab");
+  f.set_availability("a", Availability::kActive);
+  f.set_availability("c", Availability::kDrain);
+  f.settle();
+  CHECK(left() == "bc");
+  f.remove_node("b");
+  CHECK(left() == "c");
+}
+
+TEST_CASE("volume affinity: a task stays with a writable bind mount, and leaves it without a warning") {
+  const auto bind = [](const char* source, bool is_read_only) {
+    return [=](ServiceSpec& spec) {
+      spec.task.container.mounts[0].type = "bind";
+      spec.task.container.mounts[0].source = source;
+      spec.task.container.mounts[0].read_only = is_read_only;
+    };
+  };
+  for (const auto& adjust : {bind("/srv/data", true), bind("/var/run/docker.sock", false)}) {
+    Fixture other(adjust);
+    other.replace_task();
+    CHECK(other.node_of(other.id) == "b");
+  }
+  Fixture f(bind("/srv/data", false));
+  f.replace_task();
+  CHECK(f.node_of(f.id) == "a");
+  f.set_availability("a", Availability::kDrain);
+  f.settle();
+  CHECK(f.node_of(f.id) != "a");
+  CHECK(f.warning().empty());
+}
+
 TEST_CASE("volume affinity: a task that never runs on its empty volume returns to its data") {
   Fixture f;
   f.should_fail = [&](const ClusterTask& task) { return task.service_id == f.id && task.node_id != "a"; };

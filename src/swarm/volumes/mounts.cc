@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "model/cluster_state.h"
+#include "swarm/spec/label_scope.h"
 
 namespace panal {
 
@@ -35,7 +37,7 @@ std::vector<const Service*> services_mounting(const Store& store, const std::str
 
 SharedVolumes find_shared_volumes(const Store& store, const ClusterVolume& volume) {
   SharedVolumes shared{.volume_ids = {volume.meta.id}, .service_ids = {}};
-  if (volume.is_removed) return shared;  // Its name may belong to a new volume.
+  if (volume.is_removed || volume.removal) return shared;  // Its name may belong to a new volume.
   std::vector<std::string> unvisited = {volume.name};
   while (!unvisited.empty()) {
     const auto services = services_mounting(store, unvisited.back());
@@ -49,6 +51,14 @@ SharedVolumes find_shared_volumes(const Store& store, const ClusterVolume& volum
     }
   }
   return shared;
+}
+
+bool accepts_replica(const Node& node, const std::string& volume_name) {
+  const auto label = node.spec.labels.find(kVolumeReplicasLabel);
+  return label != node.spec.labels.end() &&
+         std::ranges::any_of(split(label->second, ','), [&](const std::string& pattern) {
+           return glob_match(trim(pattern), volume_name);
+         });
 }
 
 std::string node_name(const Store& store, const std::string& node_id) {

@@ -23,6 +23,9 @@ struct SharedVolumes {
 };
 SharedVolumes find_shared_volumes(const Store& store, const ClusterVolume& volume);
 
+// Whether the node's label lets it keep a replica of the volume although it cannot run its services.
+bool accepts_replica(const Node& node, const std::string& volume_name);
+
 // Returns the node's name for a message, or its ID if it was removed.
 std::string node_name(const Store& store, const std::string& node_id);
 
