@@ -14,11 +14,13 @@ static constexpr Duration kStatusesTimeout = 1s;
 static std::vector<VolumeStatus> local_statuses(const Store& store, const VolumeObservations& observations,
                                                 const std::string& name) {
   std::vector<VolumeStatus> statuses;
-  if (const ClusterVolume* volume = store.volume_by_name(name))
-    statuses.push_back(observations.status(*volume));
+  const auto add = [&](const ClusterVolume& volume) {
+    statuses.emplace_back(observations.status(volume)).namesakes = observations.namesakes(volume);
+  };
+  if (const ClusterVolume* volume = store.volume_by_name(name)) add(*volume);
   if (!name.empty()) return statuses;
   for (const auto& [volume_name, ids] : store.indexes.volumes_by_name.all())
-    statuses.push_back(observations.status(*store.volume_by_name(volume_name)));
+    add(*store.volume_by_name(volume_name));
   return statuses;
 }
 

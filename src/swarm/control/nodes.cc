@@ -35,9 +35,12 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
 // only copy.
 static Result<> check_is_no_primary(const Store& store, const Node& node) {
   for (const auto& id : store.indexes.volumes_by_node(node.meta.id))
-    if (const ClusterVolume& volume = *store.volume(id); volume.primary == node.meta.id && volume.has_data)
-      return failed_precondition("node " + node.meta.id + " is the primary of volume " + volume.name +
-                                 ": use --force to accept the loss of the writes that no replica has");
+    if (const ClusterVolume& volume = *store.volume(id);
+        volume.primary == node.meta.id && volume.has_data && !volume.removal)
+      return failed_precondition(
+          "node " + node.meta.id + " is the primary of volume " + volume.name +
+          ": use --force to accept the loss of the writes that no replica has, which " +
+          "\"panal volume status\" shows");
   return {};
 }
 

@@ -8,6 +8,7 @@
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/label_scope.h"
 #include "swarm/spec/policies.h"
 #include "swarm/volumes/mounts.h"
 #include "swarm/volumes/options.h"
@@ -38,9 +39,32 @@ static Result<> check_single_task(const ServiceSpec& spec, const std::string& vo
       spec.name, volume, reason));
 }
 
+Result<> check_new_options(const Store& store, const ClusterVolume& volume, const ClusterVolume* current) {
+  const VolumeOptions& options = volume.options;
+  const VolumeOptions before = current ? current->options : VolumeOptions{};
+  if (const auto checked = check_retention(options); !checked && options.keep != before.keep)
+    return fail(wrap("volume " + volume.name, checked.error()));
+  // Any node can become the primary, and an older one would not enforce the size.
+  if (options.size_bytes != 0 && before.size_bytes == 0)
+    TRYV(check_nodes_support(store, kVolumeSizeFeature, kRelease9));
+  // An older manager rejects these options even if their values are empty.
+  if (volume.driver_options.contains("size"))
+    TRYV(check_managers_support(store, kVolumeSizeFeature, kRelease9));
+  if (!volume.driver_options.contains("max-lag")) return {};
+  return check_managers_support(store, kVolumeMaxLagFeature, kRelease9);
+}
+
+Result<> check_is_not_removed(const Store& store, const std::string& name) {
+  const ClusterVolume* volume = store.volume_by_name(name);
+  if (!volume || !volume->removal) return {};
+  return fail(Code::kConflict,
+              "volume " + name + " was removed: to use it, run: panal volume undelete " + name);
+}
+
 // Validates one mount with regard to cluster volumes. Any other mount passes unless it uses the name of one.
 static Result<> check_mount(const Store& store, const ServiceSpec& spec, const Mount& mount) {
   if (mount.type != "volume") return {};
+  TRYV(check_is_not_removed(store, mount.source));
   // Another driver may not use the name of a cluster volume, whether it exists or this spec creates it.
   if (!is_cluster_mount(store, mount)) {
     if (!store.volume_by_name(mount.source) && !mounts_volume(store, spec.task, mount.source)) return {};
@@ -148,6 +172,7 @@ Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, con
     if (!stored) {
       TRYV(check_name_is_unused(store, name));
       TRY(ClusterVolume volume, make_volume(name, mount.volume_labels, mount.driver_options));
+      TRYV(check_new_options(store, volume, /*current=*/nullptr));
       volume.meta.id = context.entropy.swarm_id();
       // The base version 0 requires that the volume does not exist yet.
       command.put(Kind::kVolume, std::move(volume), 0);
@@ -163,27 +188,43 @@ Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, con
       continue;
     ClusterVolume volume = *stored;
     TRYV(set_volume_options(volume, mount.driver_options));
+    TRYV(check_new_options(store, volume, stored));
     command.put(Kind::kVolume, std::move(volume), stored->meta.version);
   }
   return {};
 }
 
+// Returns the options of the mount, or else those of the existing volume. Invalid ones are rejected
+// elsewhere.
+static VolumeOptions options_after_deployment(const Store& store, const ServiceSpec& spec,
+                                              const std::string& name) {
+  const DriverOptions& options = find_describing_mount(store, spec, name)->driver_options;
+  const ClusterVolume* stored = store.volume_by_name(name);
+  return parse_volume_options(options.empty() && stored ? stored->driver_options : options)
+      .value_or(VolumeOptions{});
+}
+
 std::string replica_warning(const Store& store, const ServiceSpec& spec) {
-  for (const std::string& name : cluster_volume_names(store, spec.task)) {
-    // The mount's options apply, or else those of the existing volume. Release 0.8 introduced cluster
-    // volumes.
-    const DriverOptions& options = find_describing_mount(store, spec, name)->driver_options;
-    const ClusterVolume* stored = store.volume_by_name(name);
-    const auto parsed = parse_volume_options(options.empty() && stored ? stored->driver_options : options);
-    const auto eligible = std::ranges::count_if(store.nodes, [&](const auto& entry) {
-      const Node& node = entry.second;
-      return node.spec.availability == Availability::kActive && !is_older(node, kRelease8) &&
-             satisfies_placement(spec.task, node);
-    });
+  const auto names = cluster_volume_names(store, spec.task);
+  for (const std::string& name : names) {
+    const VolumeOptions options = options_after_deployment(store, spec, name);
+    if (std::string text = describe_group_mismatch(
+            names.front(), options_after_deployment(store, spec, names.front()), name, options);
+        !text.empty())
+      return text;
+    size_t eligible = 0, labelled = 0, others = 0;
+    for (const auto& [id, node] : store.nodes) {
+      if (node.spec.availability != Availability::kActive || is_older(node, kRelease8)) continue;
+      ++(satisfies_placement(spec.task, node) ? eligible : accepts_replica(node, name) ? labelled : others);
+    }
     // One of the eligible nodes is the primary, which does not count as a replica.
-    if (parsed && eligible > 0 && eligible <= parsed->replicas)
-      return fmt::format("volume {} will have {} of {} replicas, because too few nodes can run service {}",
-                         name, eligible - 1, parsed->replicas, spec.name);
+    if (eligible == 0 || eligible + labelled > options.replicas) continue;
+    return fmt::format("volume {} will have {} of {} replicas, because too few nodes can run service {}{}",
+                       name, eligible + labelled - 1, options.replicas, spec.name,
+                       others == 0
+                           ? ""
+                           : fmt::format(": to keep a replica on another node, give it the label {}={}",
+                                         kVolumeReplicasLabel, name));
   }
   return {};
 }

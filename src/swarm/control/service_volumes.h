@@ -11,9 +11,15 @@ Result<> check_service_volumes(const Store& store, const ServiceSpec& spec);
 // the service. `current` is null for a new service.
 Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, const Service* current,
                             Command& command);
-// Returns a warning if the service's volumes cannot get their replicas, or an empty string.
+// Returns a warning if the service's volumes cannot get their replicas or cannot fail over together, or an
+// empty string.
 std::string replica_warning(const Store& store, const ServiceSpec& spec);
 
+// Fails if the volume's options need a newer release or too many snapshots. What `current`, the stored
+// volume, already has is accepted.
+Result<> check_new_options(const Store& store, const ClusterVolume& volume, const ClusterVolume* current);
+// Fails if `name` is the one under which a removed volume is kept.
+Result<> check_is_not_removed(const Store& store, const std::string& name);
 // Fails if a service mounts another kind of volume with this name, which a new cluster volume would hide.
 Result<> check_name_is_unused(const Store& store, const std::string& name);
 // Returns the node on which a service uses or last used the local volume, or null. An adoption converts

@@ -6,6 +6,7 @@
 #include "model/cluster_state.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_volumes.h"
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/failover_candidates.h"
@@ -16,7 +17,7 @@
 namespace panal::control {
 
 Result<const ClusterVolume*> find_volume(const Store& store, const std::string& name) {
-  if (const ClusterVolume* volume = store.volume_by_name(name)) return volume;
+  if (const ClusterVolume* volume = store.volume_by_name(name); volume && !volume->removal) return volume;
   return fail(Code::kNotFound, "no such cluster volume: " + name);
 }
 
@@ -46,15 +47,18 @@ static Result<const Node*> find_ready_node(const Store& store, const std::string
 static Result<ClusterVolume> new_volume(const Context& context, const VolumeRequest& request) {
   TRY(ClusterVolume volume, make_volume(request.name, request.labels, request.options));
   TRYV(check_managers_support(context.store, kClusterVolumesFeature, kRelease8));
+  TRYV(check_new_options(context.store, volume, /*current=*/nullptr));
   volume.meta.id = context.entropy.swarm_id();
   return volume;
 }
 
 Result<Command> create_volume(const Context& context, const VolumeRequest& request) {
   if (const ClusterVolume* current = context.store.volume_by_name(request.name)) {
+    TRYV(check_is_not_removed(context.store, request.name));
     if (request.options.empty() || request.options == current->driver_options) return Command{};
     ClusterVolume volume = *current;
     TRYV(set_volume_options(volume, request.options));
+    TRYV(check_new_options(context.store, volume, current));
     return write_volume(context, std::move(volume));
   }
   TRY(ClusterVolume volume, new_volume(context, request));
@@ -86,6 +90,7 @@ Result<Command> adopt_volume(const Context& context, const VolumeRequest& reques
   // A cluster volume of this name may exist already. check_can_adopt() has ensured that it has no data.
   TRY(ClusterVolume volume, current ? Result<ClusterVolume>(*current) : new_volume(context, request));
   if (!request.options.empty()) TRYV(set_volume_options(volume, request.options));
+  TRYV(check_new_options(context.store, volume, current));
   start_creation(volume, node->meta.id, VolumeOperationKind::kAdopt, context.now);
   return write_volume(context, std::move(volume));
 }
@@ -107,12 +112,65 @@ Result<> check_volume_is_unused(const Store& store, const std::string& name, Wal
   return fail(Code::kConflict, "remove " + name + ": volume is in use - [" + join(users, ", ") + "]");
 }
 
-Result<Command> remove_volume(const Context& context, const std::string& name) {
-  TRYV(check_volume_is_unused(context.store, name, context.now));
-  TRY(const ClusterVolume* current, find_volume(context.store, name));
-  ClusterVolume volume = *current;
+Result<Command> remove_volume(const Context& context, const std::string& name, Deletion deletion) {
+  const Store& store = context.store;
+  // Only someone who has looked up the removed volumes knows such a name.
+  if (!check_is_not_removed(store, name)) return purge_volume(context, name);
+  TRYV(check_volume_is_unused(store, name, context.now));
+  ClusterVolume volume = *store.volume_by_name(name);
+  if (deletion == Deletion::kDelayed && volume.has_data &&
+      check_managers_support(store, kDelayedRemovalFeature, kRelease9)) {
+    start_removal(volume, context.now);
+    if (store.volume_by_name(volume.name))
+      return fail(Code::kConflict, "remove " + name + ": remove the volume " + volume.name + " first");
+  } else {
+    mark_removed(volume, context.now);
+  }
+  return write_volume(context, std::move(volume));
+}
+
+std::vector<const ClusterVolume*> find_removed_volumes(const Store& store, const std::string& name) {
+  if (const ClusterVolume* volume = store.volume_by_name(name); volume && volume->removal) return {volume};
+  std::vector<const ClusterVolume*> found;
+  for (const auto& [id, volume] : store.volumes)
+    if (volume.removal && volume.removal->name == name) found.push_back(&volume);
+  return found;
+}
+
+static Result<ClusterVolume> find_removed_volume(const Store& store, const std::string& name) {
+  const auto found = find_removed_volumes(store, name);
+  if (found.empty()) return fail(Code::kNotFound, "no such removed volume: " + name);
+  if (found.size() == 1) return *found.front();
+  return fail(Code::kConflict, std::to_string(found.size()) + " removed volumes were named " + name +
+                                   ": use the name that \"panal volume removed\" shows for one of them");
+}
+
+Result<Command> purge_volume(const Context& context, const std::string& name) {
+  TRY(ClusterVolume volume, find_removed_volume(context.store, name));
   mark_removed(volume, context.now);
   return write_volume(context, std::move(volume));
+}
+
+Result<Command> undelete_volume(const Context& context, const std::string& name,
+                                const std::string& new_name) {
+  TRY(ClusterVolume volume, find_removed_volume(context.store, name));
+  volume.name = new_name.empty() ? volume.removal->name : new_name;
+  volume.removal.reset();
+  TRYV(check_volume_name(volume.name));
+  if (context.store.volume_by_name(volume.name))
+    return fail(Code::kConflict,
+                "volume " + volume.name + " already exists: give the removed one a new name");
+  TRYV(check_name_is_unused(context.store, volume.name));
+  TRYV(set_volume_options(volume, Labels(volume.driver_options)));
+  return write_volume(context, std::move(volume));
+}
+
+Result<Command> dismiss_left_data(const Context& context, const std::string& name,
+                                  const std::string& node_id) {
+  Command command = forget_left_data(context.store, name, node_id, context.now);
+  if (!command.empty()) return command;
+  return fail(Code::kNotFound, "no service has left data in volume " + name +
+                                   (node_id.empty() ? "" : " on " + node_name(context.store, node_id)));
 }
 
 // ---- Moves
@@ -120,7 +178,9 @@ Result<Command> remove_volume(const Context& context, const std::string& name) {
 // Returns why the node cannot take the services, or an empty string. The leader also checks its resources.
 static std::string explain_unsuitable(const Store& store, const SharedVolumes& shared, const Node& node) {
   if (node.state != NodeState::kReady) return "it is down";
-  if (is_older(node, kRelease8)) return "it runs Panal " + node.description.engine_version;
+  const auto has_size = [&](const std::string& id) { return store.volume(id)->options.size_bytes != 0; };
+  if (is_older(node, std::ranges::any_of(shared.volume_ids, has_size) ? kRelease9 : kRelease8))
+    return "it runs Panal " + node.description.engine_version;
   if (!is_schedulable(node)) return "its availability is " + std::string(name_of(node.spec.availability));
   for (const std::string& id : shared.service_ids)
     if (const Service& service = *store.service(id);
@@ -163,8 +223,8 @@ Result<Command> move_volume(const Context& context, const std::string& name, con
       return refuse(": another operation on volume " + volume.name + " is in progress");
     if (const Node* primary = store.node(volume.primary);
         volume.has_data && (!primary || primary->state != NodeState::kReady))
-      return refuse(": " + node_name(store, volume.primary) +
-                    " is down; to use a replica instead, run: panal volume failover " + volume.name);
+      return refuse(": " + (primary ? display_name(*primary) + " is down; " : "its node was removed; ") +
+                    describe_recovery(store, volume));
   }
   TRY(const Node* target,
       target_name.empty() ? choose_target(store, *current, shared) : find_node(store, target_name));
@@ -213,14 +273,6 @@ static bool has_working_primary(const Store& store, const VolumeStatus& status, 
          find_member_ahead_of_store(status).empty() && !has_unlisted_copy(status, target);
 }
 
-// Returns `preferred` if it has a complete copy, or else the node with the newest one, or an empty string.
-static std::string choose_successor(const Store& store, const VolumeStatus& status,
-                                    const std::string& preferred) {
-  const auto candidates = find_failover_candidates(store, status, preferred);
-  if (std::ranges::count(candidates, preferred, &FailoverCandidate::node_id) > 0) return preferred;
-  return candidates.empty() ? "" : candidates.front().node_id;
-}
-
 // Returns a running replica about which nothing is known, or an empty string. It may have the newest data.
 static std::string find_unreported_replica(const Store& store, const VolumeStatus& status) {
   for (const std::string& id : status.volume.replicas)
@@ -243,30 +295,35 @@ Result<Command> fail_over_volume(const Context& context, const std::string& name
     TRY(const Node* node, find_ready_node(store, target_name));
     preferred = node->meta.id;
   }
-  const VolumeStatus named_status = status_of(*named, statuses);
-  if (has_working_primary(store, named_status, preferred))
+  std::vector<VolumeStatus> together;
+  for (const std::string& id : find_shared_volumes(store, *named).volume_ids)
+    if (const ClusterVolume& volume = *store.volume(id); volume.has_data && volume.primary == named->primary)
+      together.push_back(status_of(volume, statuses));
+  const auto is_working = [&](const VolumeStatus& status) {
+    return has_working_primary(store, status, preferred);
+  };
+  if (std::ranges::all_of(together, is_working))
     return refuse("its primary " + node_name(store, named->primary) +
                   " is not marked as down; if it has just failed, try again in a few seconds; to move the " +
                   "volume without data loss, run: panal volume move " + name);
   // Without its report, a replica can be neither ranked nor promoted. Naming another node skips this check.
-  if (const std::string silent = find_unreported_replica(store, named_status);
-      !silent.empty() && (preferred.empty() || preferred == silent))
-    return refuse("the leader has not reported the state of the replica on " + node_name(store, silent) +
-                  ": try again, or name another node");
-  if (!preferred.empty() && choose_successor(store, named_status, preferred) != preferred)
-    return refuse(node_name(store, preferred) + " has no complete replica");
+  for (const VolumeStatus& status : together)
+    if (const std::string silent = find_unreported_replica(store, status);
+        !silent.empty() && (preferred.empty() || preferred == silent))
+      return refuse("the leader has not reported the state of the replica on " + node_name(store, silent) +
+                    ": try again, or name another node");
 
-  // The services cannot start before all their volumes have a primary again.
+  const auto candidates = find_group_candidates(store, together, preferred);
+  if (candidates.empty()) return refuse(explain_no_candidate(store, together));
+  if (!preferred.empty() && std::ranges::count(candidates, preferred, &GroupCandidate::node_id) == 0)
+    return refuse(node_name(store, preferred) + " has no complete replica" +
+                  (together.size() > 1 ? " of each volume of its services" : "") + ", but " +
+                  node_name(store, candidates.front().node_id) + " has");
   Command command;
   command.time = context.now;
-  for (const std::string& id : find_shared_volumes(store, *named).volume_ids) {
-    ClusterVolume volume = *store.volume(id);
-    const VolumeStatus status = status_of(volume, statuses);
-    if (!volume.has_data || has_working_primary(store, status, preferred)) continue;
-    volume.failover_target = choose_successor(store, status, preferred);
-    if (volume.failover_target.empty() && id == named->meta.id)
-      return refuse("no complete replica is reachable");
-    if (!volume.failover_target.empty()) command.put(Kind::kVolume, volume, volume.meta.version);
+  for (VolumeStatus& status : together) {
+    status.volume.failover_target = preferred.empty() ? candidates.front().node_id : preferred;
+    command.put(Kind::kVolume, status.volume, status.volume.meta.version);
   }
   return command;
 }

@@ -10,7 +10,7 @@
 
 namespace panal::control {
 
-// Finds a volume by its exact name. Fails with kNotFound.
+// Finds a volume by its exact name. Fails with kNotFound, also for a removed volume.
 Result<const ClusterVolume*> find_volume(const Store& store, const std::string& name);
 
 struct VolumeRequest {
@@ -31,13 +31,28 @@ Result<Command> adopt_volume(const Context& context, const VolumeRequest& reques
 Result<> check_can_adopt(const Store& store, const std::string& name, const std::string& node_name);
 // Fails while a service or an unfinished task uses the volume.
 Result<> check_volume_is_unused(const Store& store, const std::string& name, WallTime now);
-// The volume must be unused. The nodes then delete their copies.
-Result<Command> remove_volume(const Context& context, const std::string& name);
+enum class Deletion { kDelayed, kImmediate };
+// The volume must be unused. Its nodes delete their copies after kRemovalDelay, or at once if it has no data
+// or if a manager is too old to keep it.
+Result<Command> remove_volume(const Context& context, const std::string& name,
+                              Deletion deletion = Deletion::kDelayed);
+// Returns the removed volumes that have this name now, or else those that had it before.
+std::vector<const ClusterVolume*> find_removed_volumes(const Store& store, const std::string& name);
+// These two take the current name of a removed volume, or its former name if that is unambiguous.
+Result<Command> purge_volume(const Context& context, const std::string& name);
+// An empty `new_name` stands for the former name.
+Result<Command> undelete_volume(const Context& context, const std::string& name, const std::string& new_name);
+
+// Stops reporting the data that services have left in a `local` volume on a node, or on all if `node_id` is
+// empty. The data stays.
+Result<Command> dismiss_left_data(const Context& context, const std::string& name,
+                                  const std::string& node_id);
 
 // Moves the volume, and those that share a service with it, without data loss. If `target_name` is empty, a
 // replica is preferred.
 Result<Command> move_volume(const Context& context, const std::string& name, const std::string& target_name);
-// Promotes a replica of a volume whose primary is down. If `target_name` is empty, the newest one is chosen.
+// Promotes the replicas of a volume whose primary is down, and of those that share a service with it.
+// If `target_name` is empty, the newest one is chosen.
 // `statuses` comes from VolumeServer::statuses(). The leader has finished when the epoch has increased, and
 // has given up if `failover_target` is empty without that.
 Result<Command> fail_over_volume(const Context& context, const std::string& name,

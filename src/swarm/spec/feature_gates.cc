@@ -89,8 +89,25 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
   return check_managers_support(store, release6_feature(spec.task), kRelease6);
 }
 
+// Returns a feature of release 0.9.0 that the swarm uses, or an empty string.
+static std::string release9_feature(const Store& store) {
+  // An older leader would open the node's ports again.
+  for (const auto& [id, node] : store.nodes)
+    if (const auto label = node.spec.labels.find("panal.publish");
+        label != node.spec.labels.end() && label->second != "yes")
+      return "the label panal.publish";
+  for (const auto& [id, volume] : store.volumes) {
+    if (volume.is_removed) continue;
+    if (volume.removal) return kDelayedRemovalFeature;
+    if (volume.options.size_bytes != 0) return kVolumeSizeFeature;
+    if (volume.options.max_lag != Duration{}) return kVolumeMaxLagFeature;
+  }
+  return {};
+}
+
 // Returns a feature of `release` that the swarm uses, or an empty string.
 static std::string feature_in_use(const Store& store, const Release& release) {
+  if (release == kRelease9) return release9_feature(store);
   if (release == kRelease8) {
     if (!store.volumes.empty()) return kClusterVolumesFeature;
     for (const auto& [label, services] : store.indexes.services_by_label.all())
@@ -139,7 +156,7 @@ static std::string feature_in_use(const Store& store, const Release& release) {
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version) {
   // An unknown release passes, and so does this daemon's own version, as in is_older().
   if (version.empty() || version == kVersion) return {};
-  for (const Release& release : {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8})
+  for (const Release& release : {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8, kRelease9})
     if (parse_release(version) < release)
       if (const std::string feature = feature_in_use(store, release); !feature.empty())
         return unsupported_error(hostname, version, feature);

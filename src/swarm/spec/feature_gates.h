@@ -13,6 +13,9 @@ constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 
                   kRelease8 = {0, 8, 0}, kRelease9 = {0, 9, 0};
 constexpr const char* kIngressMtuFeature = "the MTU option of the ingress network";
 constexpr const char* kClusterVolumesFeature = "cluster volumes";
+constexpr const char* kVolumeSizeFeature = "the volume option size";
+constexpr const char* kVolumeMaxLagFeature = "the volume option max-lag";
+constexpr const char* kDelayedRemovalFeature = "the delayed removal of volumes";
 constexpr const char* kHttpIngressFeature = "the HTTP ingress";
 constexpr const char* kWireGuardFeature = "the WireGuard transport";
 

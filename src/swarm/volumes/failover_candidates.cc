@@ -1,6 +1,11 @@
 #include "swarm/volumes/failover_candidates.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+
+#include "base/text.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -51,6 +56,77 @@ std::vector<FailoverCandidate> find_failover_candidates(const Store& store, cons
   }
   std::ranges::stable_sort(candidates, std::greater<>(), &FailoverCandidate::rank);
   return candidates;
+}
+
+std::vector<GroupCandidate> find_group_candidates(const Store& store,
+                                                  const std::vector<VolumeStatus>& statuses,
+                                                  const std::string& requested_id) {
+  std::map<std::string, GroupCandidate> by_node;
+  for (const VolumeStatus& status : statuses)
+    for (const FailoverCandidate& candidate : find_failover_candidates(store, status, requested_id)) {
+      by_node[candidate.node_id].node_id = candidate.node_id;
+      by_node[candidate.node_id].ranks.push_back(candidate.rank());
+    }
+  std::vector<GroupCandidate> candidates;
+  for (auto& [id, candidate] : by_node)
+    if (candidate.ranks.size() == statuses.size()) candidates.push_back(std::move(candidate));
+  std::ranges::stable_sort(candidates, std::greater<>(), &GroupCandidate::ranks);
+  return candidates;
+}
+
+// Returns what a user can do if no running node has a complete replica.
+static std::string describe_last_resort(const Store& store, const ClusterVolume& volume) {
+  std::vector<std::string> stopped;
+  for (const std::string& id : member_nodes(volume))
+    if (const Node* node = store.node(id);
+        node && node->state != NodeState::kReady && is_primary_or_replica(role_of(volume, id)))
+      stopped.push_back(node_name(store, id));
+  std::string text =
+      stopped.empty() ? "to go on" : "start " + join(stopped, " or ") + "; if the data is lost";
+  text += fmt::format(", remove its services, run \"panal volume rm --force {}\", and then ", volume.name);
+  // A machine that was removed from the swarm keeps its copy.
+  if (!store.node(volume.primary))
+    text += fmt::format("\"panal volume adopt {}\" if its machine has joined again, or ", volume.name);
+  return text + fmt::format("\"panal volume restore -i FILE {}\"", volume.name);
+}
+
+std::string explain_no_candidate(const Store& store, const std::vector<VolumeStatus>& statuses) {
+  for (const VolumeStatus& status : statuses)
+    for (const FailoverCandidate& candidate : find_failover_candidates(store, status, /*requested_id=*/""))
+      for (const VolumeStatus& other : statuses)
+        if (std::ranges::count(find_failover_candidates(store, other, /*requested_id=*/""), candidate.node_id,
+                               &FailoverCandidate::node_id) == 0)
+          return fmt::format(
+              "{0} has a complete replica of volume {1} but not of volume {2}, which must fail over with it: "
+              "wait "
+              "for a node that has both, or remove volume {2} from its service and run: panal volume "
+              "failover {1}",
+              node_name(store, candidate.node_id), status.volume.name, other.volume.name);
+  return "no complete replica is reachable: " + describe_last_resort(store, statuses.front().volume);
+}
+
+std::string describe_recovery(const Store& store, const ClusterVolume& volume) {
+  const auto is_ready = [&](const std::string& id) {
+    return store.node(id) && store.node(id)->state == NodeState::kReady;
+  };
+  if (std::ranges::none_of(volume.replicas, is_ready)) return describe_last_resort(store, volume);
+  return "to use a replica instead, run: panal volume failover " + volume.name;
+}
+
+const VolumeProblem* find_stale_primary(const VolumeStatus& status) {
+  const auto report = status.reports.find(status.volume.primary);
+  if (report == status.reports.end() || report->second.error.empty()) return nullptr;
+  return find_problem(report->second, "stale");
+}
+
+std::optional<WallTime> failover_loses_since(const VolumeStatus& status, const std::string& node_id) {
+  const auto report = status.reports.find(node_id);
+  // After a restore of the swarm, the node may be the actual primary. Only a primary reports an interval.
+  const bool is_actual_primary = report != status.reports.end() &&
+                                 report->second.epoch > status.volume.epoch &&
+                                 report->second.interval != Duration{};
+  if (is_actual_primary || find_stale_primary(status)) return std::nullopt;
+  return replica_synced_at(status, node_id);
 }
 
 }  // namespace panal

@@ -32,4 +32,25 @@ struct FailoverCandidate {
 std::vector<FailoverCandidate> find_failover_candidates(const Store& store, const VolumeStatus& status,
                                                         const std::string& requested_id);
 
+// A node that has a complete copy of each volume that must fail over with the others.
+struct GroupCandidate {
+  std::string node_id;
+  std::vector<decltype(FailoverCandidate().rank())> ranks;  // one for each volume
+};
+// Returns those nodes, best first. Copies on different nodes would be from different instants, which an
+// application cannot recover from.
+std::vector<GroupCandidate> find_group_candidates(const Store& store,
+                                                  const std::vector<VolumeStatus>& statuses,
+                                                  const std::string& requested_id);
+// Returns why no node can take over these volumes, and what a user can do.
+std::string explain_no_candidate(const Store& store, const std::vector<VolumeStatus>& statuses);
+// Returns the way out for a volume whose primary cannot be used, as a clause that ends with a command.
+std::string describe_recovery(const Store& store, const ClusterVolume& volume);
+
+// Returns the primary's finding that its own data is older than a replica's, or null.
+const VolumeProblem* find_stale_primary(const VolumeStatus& status);
+// Returns the time from which writes are missing after a failover to the node. Returns nullopt if the
+// failover loses nothing, because that node's copy is newer than the primary's.
+std::optional<WallTime> failover_loses_since(const VolumeStatus& status, const std::string& node_id);
+
 }  // namespace panal

@@ -10,12 +10,14 @@ namespace panal {
 
 static constexpr size_t kMaxTextBytes = 512;
 static constexpr size_t kMaxListEntries = 64;
+static constexpr size_t kMaxUnlistedCopies = 1024;
 static constexpr size_t kMaxNamedSnapshots = 4096;
 // A failover skips past the epochs that nodes report, so a false report must not be able to use them all up.
 static constexpr uint64_t kMaxEpochLead = 1'000'000;
 // Within these limits, no calculation with a reported time or duration overflows.
 static constexpr WallTime kMaxTime(std::chrono::years(200));
 static constexpr Duration kMaxDuration = std::chrono::years(1);
+static constexpr Duration kFirstReportTimeout = 30s;
 
 static void sanitize(WallTime& time) { time = std::clamp(time, WallTime{}, kMaxTime); }
 static void sanitize(Duration& duration) { duration = std::clamp(duration, Duration{}, kMaxDuration); }
@@ -39,11 +41,16 @@ static void sanitize(VolumeReport& report, const ClusterVolume& volume) {
   truncate(report.diverged, kMaxListEntries);
   truncate(report.replicas, kMaxListEntries);
   truncate(report.warnings, kMaxListEntries);
+  truncate(report.problems, kMaxListEntries);
   truncate(report.named_snapshots, kMaxNamedSnapshots);
   sanitize(report.error);
   sanitize(report.operation.error);
   for (std::string& name : report.diverged) sanitize(name);
   for (std::string& warning : report.warnings) sanitize(warning);
+  for (VolumeProblem& problem : report.problems) {
+    for (std::string* text : {&problem.kind, &problem.message, &problem.fix}) sanitize(*text);
+    sanitize(problem.since);
+  }
   for (NamedSnapshot& snapshot : report.named_snapshots) {
     sanitize(snapshot.name);
     sanitize(snapshot.time);
@@ -58,6 +65,7 @@ static void sanitize(VolumeReport& report, const ClusterVolume& volume) {
 // ---- Input
 
 void VolumeObservations::begin_term(MonoTime now) {
+  term_start_ = now;
   for (const auto& [id, volume] : store_.volumes) {
     on_volume_written(id, now);
     volumes_[id].lease_start = now;
@@ -131,14 +139,20 @@ bool VolumeObservations::record_report(const std::string& node_id, NodeVolumeRep
   }
 
   sanitize(report.snapshot_error);
-  // Only more free space or a change in snapshot support can let the node take a copy that it could not take
-  // before.
-  const bool has_changed =
-      report.free_bytes > node.free_bytes || report.snapshot_error != node.snapshot_error;
+  truncate(report.unlisted, kMaxUnlistedCopies);
+  for (UnlistedCopy& copy : report.unlisted) {
+    sanitize(copy.volume_id);
+    sanitize(copy.name);
+    sanitize(copy.time);
+  }
+  // Only these changes can let the node take a copy that it could not take before, or let a creation go on.
+  const bool has_changed = report.free_bytes > node.free_bytes ||
+                           report.snapshot_error != node.snapshot_error || report.unlisted != node.unlisted;
   changes_.has_node_changes |= has_changed && !store_.volumes.empty();
   node.free_bytes = report.free_bytes;
   node.total_bytes = report.total_bytes;
   node.snapshot_error = std::move(report.snapshot_error);
+  node.unlisted = std::move(report.unlisted);
   node.is_connected = true;
   return changes_.has_node_changes || !changes_.volume_ids.empty();
 }
@@ -154,6 +168,7 @@ bool VolumeObservations::record_renewal(const ClusterVolume& volume, uint64_t en
   set_time(now);
   const bool had_expired = lease_remaining(volume) <= 0s;
   VolumeState& state = volumes_[volume.meta.id];
+  if (!state.last_renewal || now - *state.last_renewal > kLeaseDuration) state.renewing_since = now;
   state.lease_start = now;
   state.last_renewal = now;
   state.ended_extension = ended_extension;
@@ -189,6 +204,10 @@ bool VolumeObservations::is_connected(const std::string& node_id) const {
   return node && node->is_connected;
 }
 
+Duration VolumeObservations::time_to_report(const std::string& node_id) const {
+  return term_start_ && !storage(node_id) ? *term_start_ + kFirstReportTimeout - now_ : Duration{};
+}
+
 VolumeStatus VolumeObservations::status(const ClusterVolume& volume) const {
   VolumeStatus status{volume};
   if (const VolumeState* state = find(volume))
@@ -198,6 +217,17 @@ VolumeStatus VolumeObservations::status(const ClusterVolume& volume) const {
         status.reports[node_id] = found;
   if (const NodeStorage* primary = storage(volume.primary)) status.snapshot_error = primary->snapshot_error;
   return status;
+}
+
+std::map<std::string, UnlistedCopy> VolumeObservations::namesakes(const ClusterVolume& volume) const {
+  std::map<std::string, UnlistedCopy> found;
+  for (const auto& [node_id, node] : nodes_)
+    for (const UnlistedCopy& copy : node.unlisted) {
+      if (store_.volume(copy.volume_id)) continue;  // The node is about to get a role for it.
+      if (copy.name == volume.name) found[node_id] = copy;
+      if (copy.name.starts_with(volume.name + "-old-")) found.try_emplace(node_id, copy);
+    }
+  return found;
 }
 
 // A volume whose epoch has not been committed yet has a full lease ahead of it.
@@ -212,6 +242,13 @@ Duration VolumeObservations::lease_remaining(const ClusterVolume& volume) const 
 std::optional<MonoTime> VolumeObservations::last_renewal(const ClusterVolume& volume) const {
   const VolumeState* state = find(volume);
   return state ? state->last_renewal : std::nullopt;
+}
+
+std::optional<VolumeObservations::RenewalPeriod> VolumeObservations::renewal_period(
+    const ClusterVolume& volume) const {
+  const VolumeState* state = find(volume);
+  if (!state || !state->last_renewal || state->lease_key.first != volume.epoch) return std::nullopt;
+  return RenewalPeriod{*state->last_renewal - state->renewing_since, now_ - *state->last_renewal};
 }
 
 bool VolumeObservations::has_extension_ended(const ClusterVolume& volume) const {

@@ -22,6 +22,11 @@ class VolumeObservations {
     std::string snapshot_error;
     bool is_connected = true;
     std::vector<std::string> volume_ids;
+    std::vector<UnlistedCopy> unlisted;
+  };
+  // A period in which a primary has renewed its lease without a gap.
+  struct RenewalPeriod {
+    Duration length, time_since_end;
   };
 
   explicit VolumeObservations(const Store& store) : store_(store) {}
@@ -48,13 +53,19 @@ class VolumeObservations {
   const VolumeReport* report(const ClusterVolume& volume, const std::string& node_id) const;
   // Whether the node has sent a volume report in its current session.
   bool is_connected(const std::string& node_id) const;
+  // Returns for how much longer a new leader expects the node's first report. It is not positive after that.
+  Duration time_to_report(const std::string& node_id) const;
   VolumeStatus status(const ClusterVolume& volume) const;
+  // Returns VolumeStatus::namesakes, which status() omits because it must search all nodes.
+  std::map<std::string, UnlistedCopy> namesakes(const ClusterVolume& volume) const;
 
   // Returns the time until the primary has certainly stopped its tasks. It is negative from then on.
   Duration lease_remaining(const ClusterVolume& volume) const;
   // Returns when the primary last asked this leader for a lease in the current epoch and failover mode. The
   // leader relies on the lease only after such a request.
   std::optional<MonoTime> last_renewal(const ClusterVolume& volume) const;
+  // Returns the period that ends with last_renewal().
+  std::optional<RenewalPeriod> renewal_period(const ClusterVolume& volume) const;
   // Whether the primary has confirmed that it no longer holds the volume's extended lease.
   bool has_extension_ended(const ClusterVolume& volume) const;
   // Returns for how long the current phase of the volume's operation has made no progress. A move times out
@@ -64,8 +75,8 @@ class VolumeObservations {
  private:
   struct VolumeState {
     std::map<std::string, VolumeReport> reports;  // by node ID
-    std::pair<uint64_t, FailoverMode> lease_key;  // the epoch and the mode that the next two belong to
-    MonoTime lease_start;
+    std::pair<uint64_t, FailoverMode> lease_key;  // the epoch and the mode that the next three belong to
+    MonoTime lease_start, renewing_since;
     std::optional<MonoTime> last_renewal;
     uint64_t ended_extension = 0;  // needs no reset, because the numbers of extensions never repeat
     std::pair<uint64_t, VolumeOperationPhase> operation_key;  // the step that the next two belong to
@@ -81,6 +92,7 @@ class VolumeObservations {
   std::map<std::string, NodeStorage> nodes_;
   Changes changes_;
   MonoTime now_;
+  std::optional<MonoTime> term_start_;
 };
 
 }  // namespace panal

@@ -140,6 +140,20 @@ Result<> check_retention(const VolumeOptions& options) {
       kMaxScheduledSnapshots));
 }
 
+std::string describe_group_mismatch(const std::string& name, const VolumeOptions& options,
+                                    const std::string& other_name, const VolumeOptions& other) {
+  if (options.replicas != other.replicas)
+    return fmt::format(
+        "volume {} has replicas={} and volume {} has replicas={}, but they can fail over only to a node that "
+        "has both",
+        name, options.replicas, other_name, other.replicas);
+  if (options.failover == other.failover) return {};
+  return fmt::format(
+      "volume {} has failover={} and volume {} has failover={}, but they fail over together, and so only on "
+      "request",
+      name, name_of(options.failover), other_name, name_of(other.failover));
+}
+
 Result<> set_volume_options(ClusterVolume& volume, const std::map<std::string, std::string>& options) {
   const auto parsed = parse_volume_options(options);
   if (!parsed) return fail(wrap("volume " + volume.name, parsed.error()));

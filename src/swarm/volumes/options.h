@@ -12,6 +12,11 @@ Result<VolumeOptions> parse_volume_options(const std::map<std::string, std::stri
 // stored volumes and services may exceed the limit.
 Result<> check_retention(const VolumeOptions& options);
 
+// Returns a warning if two volumes that must fail over together are protected differently, or an empty
+// string.
+std::string describe_group_mismatch(const std::string& name, const VolumeOptions& options,
+                                    const std::string& other_name, const VolumeOptions& other);
+
 // Returns a volume that has neither an ID nor a primary.
 Result<ClusterVolume> make_volume(const std::string& name, const Labels& labels,
                                   const std::map<std::string, std::string>& options);

@@ -15,8 +15,13 @@ bool from_name(std::string_view name, OperationState& value) {
   return find_enum(kOperationStates, name, value);
 }
 
+const VolumeProblem* find_problem(const VolumeReport& report, std::string_view kind) {
+  const auto it = std::ranges::find(report.problems, kind, &VolumeProblem::kind);
+  return it == report.problems.end() ? nullptr : &*it;
+}
+
 // The replica knows when its snapshot was taken. Only the primary knows for how long nothing has changed
-// since.
+// since, and the replica repeats what it last heard of that.
 std::optional<WallTime> replica_synced_at(const VolumeStatus& status, const std::string& node_id) {
   std::optional<WallTime> synced_at;
   const auto own = status.reports.find(node_id);
@@ -24,13 +29,15 @@ std::optional<WallTime> replica_synced_at(const VolumeStatus& status, const std:
     if (!own->second.snapshot.is_set()) return std::nullopt;
     synced_at = own->second.snapshot_time;
   }
-  const auto primary = status.reports.find(status.volume.primary);
-  if (primary == status.reports.end()) return synced_at;
-  for (const ReplicaProgress& replica : primary->second.replicas) {
-    // The primary's claim does not count if it names a newer snapshot than the replica itself reports.
-    const bool is_confirmed = own == status.reports.end() || replica.snapshot <= own->second.snapshot;
-    if (replica.node_id == node_id && replica.snapshot.is_set() && is_confirmed)
-      synced_at = std::max(synced_at.value_or(WallTime{}), replica.synced_at);
+  for (const std::string& witness : {status.volume.primary, node_id}) {
+    const auto report = status.reports.find(witness);
+    if (report == status.reports.end()) continue;
+    for (const ReplicaProgress& replica : report->second.replicas) {
+      // A claim does not count if it names a newer snapshot than the replica itself reports.
+      const bool is_confirmed = own == status.reports.end() || replica.snapshot <= own->second.snapshot;
+      if (replica.node_id == node_id && replica.snapshot.is_set() && is_confirmed)
+        synced_at = std::max(synced_at.value_or(WallTime{}), replica.synced_at);
+    }
   }
   return synced_at;
 }

@@ -93,7 +93,8 @@ struct VolumeReport {
 struct UnlistedCopy {
   std::string volume_id, name;
   uint64_t size_bytes = 0;
-  WallTime time = {};  // of its latest snapshot, or else of the volume's creation
+  WallTime time = {};        // of its latest snapshot, or else of the volume's creation
+  bool was_primary = false;  // It may then have writes after that time.
   bool operator==(const UnlistedCopy&) const = default;
 };
 
@@ -115,7 +116,12 @@ struct VolumeStatus {
   // By node ID. A node that is down keeps its last report until the leader changes.
   std::map<std::string, VolumeReport> reports = {};
   std::string snapshot_error = {};  // of the primary
+  // By node ID: the unlisted copies that have the volume's name, or that were renamed to make way for it.
+  std::map<std::string, UnlistedCopy> namesakes = {};
 };
+
+// Returns the report's problem of this kind, or null.
+const VolumeProblem* find_problem(const VolumeReport& report, std::string_view kind);
 
 // Returns the time before which the replica has every write, or nullopt if it has no complete snapshot. Its
 // lag is the time since then.

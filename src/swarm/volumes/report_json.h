@@ -39,6 +39,7 @@ void fields(A& a, UnlistedCopy& c) {
   a("Name", c.name);
   a.opt("SizeBytes", c.size_bytes);
   optional_time_field(a, "Time", c.time);
+  a.opt("WasPrimary", c.was_primary);
 }
 template <class A>
 void fields(A& a, VolumeReport& r) {
@@ -75,6 +76,7 @@ void fields(A& a, VolumeStatus& s) {
   a("Volume", s.volume);
   a.opt("Reports", s.reports);
   a.opt("SnapshotError", s.snapshot_error);
+  a.opt("Namesakes", s.namesakes);
 }
 
 PANAL_JSON(extern, NodeVolumeReport)

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/mounts.h"
+#include "swarm/volumes/options.h"
 
 namespace panal {
 
@@ -53,6 +54,24 @@ static ReplicaSummary summarize_replica(const Store& store, const VolumeStatus& 
   return out;
 }
 
+// Returns the volumes that must fail over together with this one.
+static std::vector<const ClusterVolume*> find_siblings(const Store& store, const ClusterVolume& volume) {
+  std::vector<const ClusterVolume*> siblings;
+  for (const std::string& id : find_shared_volumes(store, volume).volume_ids)
+    if (const ClusterVolume* other = store.volume(id);
+        id != volume.meta.id && other->has_data && other->primary == volume.primary)
+      siblings.push_back(other);
+  return siblings;
+}
+
+// Returns a sibling of which the node has no replica, or null.
+static const ClusterVolume* find_missing_sibling(const std::vector<const ClusterVolume*>& siblings,
+                                                 const std::string& node_id) {
+  for (const ClusterVolume* sibling : siblings)
+    if (role_of(*sibling, node_id) != VolumeRole::kReplica) return sibling;
+  return nullptr;
+}
+
 // Returns an empty string if tasks can use the volume.
 static std::string explain_unavailable(const VolumeSummary& summary) {
   if (!summary.volume.wait_reason.empty()) return summary.volume.wait_reason;
@@ -71,26 +90,87 @@ static std::string explain_move(const Store& store, const VolumeSummary& summary
   return move.error.empty() ? text : text + ": " + move.error;
 }
 
-// Returns an empty string if the volume has all its replicas, and they are current.
-static std::string explain_degraded(const VolumeSummary& summary, const VolumeStatus& status) {
-  const ClusterVolume& volume = summary.volume;
-  if (volume.options.replicas > 0 && !status.snapshot_error.empty())
-    return summary.primary_hostname + " cannot take snapshots: " + status.snapshot_error;
-  if (!volume.replica_warning.empty()) return volume.replica_warning;
-  if (summary.replicas.size() < volume.options.replicas)
-    return fmt::format("it has {} of {} replicas", summary.replicas.size(), volume.options.replicas);
-  for (const ReplicaSummary& replica : summary.replicas)
-    if (replica.state != ReplicaState::kCurrent)
-      return fmt::format("the replica on {} is {}{}", replica.hostname,
-                         replica.state == ReplicaState::kCopying ? "not complete" : name_of(replica.state),
-                         replica.error.empty() ? "" : ": " + replica.error);
-  return {};
+// Adds what the nodes have reported to the defects, the hints and the warnings.
+static void add_reported(const Store& store, const VolumeStatus& status, VolumeSummary& summary) {
+  const auto add = [&](VolumeProblem problem) {
+    summary.warnings.push_back(problem.message);
+    summary.defects.push_back(
+        {VolumeDefect::Kind::kReported, problem.message, status.volume.primary, problem});
+  };
+  for (const VolumeProblem& problem : summary.primary_report.problems) add(problem);
+  for (const std::string& warning : summary.primary_report.warnings) {
+    if (std::ranges::count(summary.warnings, warning) > 0) continue;
+    // Releases before 0.9.0 report a problem only as a text: "the last backup failed: ...".
+    if (const auto words = split(warning, ' ');
+        warning.starts_with("the last ") && words.size() > 3 && words[3] == "failed:")
+      add({.kind = words[2], .message = warning});
+    else
+      summary.hints.push_back(warning);
+  }
+  for (const auto& [node_id, report] : status.reports) {
+    if (!has_unlisted_copy(status, node_id)) continue;
+    const std::string node = node_name(store, node_id);
+    const std::string cause = node + " reports a newer copy than the swarm knows of";
+    summary.defects.push_back({VolumeDefect::Kind::kUnlistedCopy, cause, node_id});
+    summary.warnings.push_back(fmt::format(
+        "{}; if the swarm was restored from a backup, promote it with: panal volume failover {} {}", cause,
+        status.volume.name, node));
+  }
+  for (const auto& [node_id, copy] : status.namesakes)
+    if (status.volume.has_data)
+      summary.hints.push_back(fmt::format(
+          "{} has the data of an earlier volume of this name ({}) in its volume {}",
+          node_name(store, node_id), human_size(static_cast<double>(copy.size_bytes)), copy.name));
 }
 
-static std::pair<VolumeState, std::string> state_of(const Store& store, const VolumeSummary& summary,
-                                                    const VolumeStatus& status) {
+static void add_replica_defects(const VolumeStatus& status, VolumeSummary& summary) {
   const ClusterVolume& volume = summary.volume;
-  if (volume.primary.empty()) return {VolumeState::kUnused, volume.wait_reason};
+  const auto add_too_few = [&](std::string cause) {
+    summary.defects.push_back({VolumeDefect::Kind::kTooFewReplicas, std::move(cause)});
+  };
+  if (volume.options.replicas > 0 && !status.snapshot_error.empty())
+    add_too_few(summary.primary_hostname + " cannot take snapshots: " + status.snapshot_error);
+  else if (!volume.replica_warning.empty())
+    add_too_few(volume.replica_warning);
+  else if (summary.replicas.size() < volume.options.replicas)
+    add_too_few(fmt::format("it has {} of {} replicas", summary.replicas.size(), volume.options.replicas));
+  for (const ReplicaSummary& replica : summary.replicas) {
+    // With a low max-lag, a replica can be stale before it counts as lagging.
+    const bool is_stale = std::ranges::count(volume.stale_replicas, replica.node_id) > 0;
+    if (replica.state == ReplicaState::kCurrent && !is_stale) continue;
+    const ReplicaState state =
+        replica.state == ReplicaState::kCurrent ? ReplicaState::kLagging : replica.state;
+    summary.defects.push_back(
+        {VolumeDefect::Kind::kReplicaBehind,
+         fmt::format("the replica on {} is {}{}{}", replica.hostname,
+                     state == ReplicaState::kCopying ? "not complete" : name_of(state),
+                     is_stale && replica.synced_at ? ", and too old for an automatic failover" : "",
+                     replica.error.empty() ? "" : ": " + replica.error),
+         replica.node_id});
+  }
+}
+
+static void add_group_defects(const std::vector<const ClusterVolume*>& siblings, VolumeSummary& summary) {
+  const ClusterVolume& volume = summary.volume;
+  const auto is_partial = [&](const std::string& id) {
+    return find_missing_sibling(siblings, id) != nullptr;
+  };
+  if (!volume.replicas.empty() && std::ranges::all_of(volume.replicas, is_partial))
+    summary.defects.push_back({VolumeDefect::Kind::kSplitGroup,
+                               fmt::format("{} has no replica of volume {}, which must fail over with it",
+                                           summary.replicas.front().hostname,
+                                           find_missing_sibling(siblings, volume.replicas.front())->name),
+                               volume.replicas.front()});
+  for (const ClusterVolume* sibling : siblings)
+    if (std::string text =
+            describe_group_mismatch(volume.name, volume.options, sibling->name, sibling->options);
+        !text.empty() && volume.name < sibling->name)
+      summary.hints.push_back(std::move(text));
+}
+
+static std::pair<VolumeState, std::string> state_of(const Store& store, const VolumeSummary& summary) {
+  const ClusterVolume& volume = summary.volume;
+  if (volume.primary.empty() && volume.wait_reason.empty()) return {VolumeState::kUnused, ""};
   if (volume.operation && volume.operation->kind == VolumeOperationKind::kMove && !summary.is_primary_down)
     return {VolumeState::kMoving, explain_move(store, summary, *volume.operation)};
   if (std::string reason = explain_unavailable(summary); !reason.empty())
@@ -98,9 +178,8 @@ static std::pair<VolumeState, std::string> state_of(const Store& store, const Vo
   if (!summary.has_primary_report)
     return {VolumeState::kUnknown, "this manager has no report from " + summary.primary_hostname +
                                        ", because the leader is new or does not respond"};
-  std::string reason = explain_degraded(summary, status);
-  const VolumeState state = reason.empty() ? VolumeState::kHealthy : VolumeState::kDegraded;
-  return {state, std::move(reason)};
+  if (summary.defects.empty()) return {VolumeState::kHealthy, ""};
+  return {VolumeState::kDegraded, summary.defects.front().cause};
 }
 
 VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, WallTime now) {
@@ -113,16 +192,15 @@ VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, W
   out.size_bytes = out.primary_report.size_bytes;
   // The primary lengthens the interval if transfers are slow.
   out.interval = std::max(out.primary_report.interval, volume.options.interval);
-  out.warnings = out.primary_report.warnings;
-  for (const auto& [node_id, report] : status.reports)
-    if (has_unlisted_copy(status, node_id))
-      out.warnings.push_back(fmt::format(
-          "{0} reports a newer copy than the swarm knows of; if the swarm was restored from a backup, "
-          "promote it with: panal volume failover {1} {0}",
-          node_name(store, node_id), volume.name));
-  if (const auto candidates = find_failover_candidates(store, status, /*requested_id=*/"");
-      !candidates.empty())
-    out.failover_node_id = candidates.front().node_id;
+  const auto siblings = find_siblings(store, volume);
+  for (const FailoverCandidate& candidate : find_failover_candidates(store, status, /*requested_id=*/"")) {
+    if (role_of(volume, candidate.node_id) == VolumeRole::kReplica &&
+        find_missing_sibling(siblings, candidate.node_id))
+      continue;
+    out.failover_node_id = candidate.node_id;
+    out.failover_loses_since = failover_loses_since(status, candidate.node_id);
+    break;
+  }
 
   for (const auto& node_id : volume.replicas)
     out.replicas.push_back(summarize_replica(store, status, out, node_id, now));
@@ -131,7 +209,15 @@ VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, W
   for (const auto& id : store.indexes.services_by_volume(volume.name))
     out.services.push_back(store.service(id)->spec.name);
   std::ranges::sort(out.services);
-  std::tie(out.state, out.message) = state_of(store, out, status);
+
+  // The last report of a primary that is down is out of date, and its replicas cannot catch up.
+  if (!out.is_primary_down) add_reported(store, status, out);
+  if (volume.has_data && out.has_primary_report && !volume.operation && explain_unavailable(out).empty()) {
+    add_replica_defects(status, out);
+    add_group_defects(siblings, out);
+  }
+  out.warnings.insert(out.warnings.end(), out.hints.begin(), out.hints.end());
+  std::tie(out.state, out.message) = state_of(store, out);
   return out;
 }
 

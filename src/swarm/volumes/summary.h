@@ -26,13 +26,28 @@ struct ReplicaSummary {
 
 enum class VolumeState {
   kUnused,       // The volume has no primary yet, so it has no data.
-  kHealthy,      // The primary is up, and all replicas are current.
-  kDegraded,     // The primary is up, but a replica is missing or not current.
+  kHealthy,      // The primary is up, and the data is protected as configured.
+  kDegraded,     // The primary is up, but the summary has a problem.
   kMoving,       // A planned move is in progress.
   kUnavailable,  // No task can use the volume now.
   kUnknown,      // The leader has not responded, or has not heard from the primary yet.
 };
 std::string_view name_of(VolumeState state);
+
+// A reason why a volume is degraded. doctor/volume_checks.h adds the advice.
+struct VolumeDefect {
+  enum class Kind {
+    kReported,      // by the primary; `reported` has the details
+    kUnlistedCopy,  // The node has a newer copy than the swarm knows of.
+    kTooFewReplicas,
+    kReplicaBehind,  // The node's replica is not current.
+    kSplitGroup,     // No node has replicas of all volumes that must fail over together.
+  };
+  Kind kind = Kind::kTooFewReplicas;
+  std::string cause;
+  std::string node_id = {};
+  VolumeProblem reported = {};
+};
 
 struct VolumeSummary {
   struct Diverged {
@@ -47,10 +62,13 @@ struct VolumeSummary {
   std::vector<ReplicaSummary> replicas = {};
   std::vector<Diverged> diverged = {};
   std::vector<std::string> services = {};  // the names of those that mount the volume
-  std::vector<std::string> warnings = {};
-  VolumeReport primary_report = {};  // empty without `has_primary_report`
+  std::vector<VolumeDefect> defects = {};  // The first one is the `message` of a degraded volume.
+  std::vector<std::string> hints = {};     // risks that do not make the volume degraded
+  std::vector<std::string> warnings = {};  // the hints, and the causes that nodes have reported
+  VolumeReport primary_report = {};        // empty without `has_primary_report`
   bool has_primary_report = false;
-  std::string failover_node_id = {};  // the node that a failover would promote, if any
+  std::string failover_node_id = {};                  // the node that a failover would promote, if any
+  std::optional<WallTime> failover_loses_since = {};  // unset if that failover would lose nothing
   uint64_t size_bytes = 0;
   Duration interval = {};  // in effect
 };

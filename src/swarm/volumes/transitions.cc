@@ -27,6 +27,7 @@ void start_epoch(ClusterVolume& volume, EpochStart start) {
   volume.primary = start.node_id;
   volume.epoch = std::max(volume.epoch + 1, start.epoch);
   volume.failover_target.clear();
+  std::erase(volume.stale_replicas, start.node_id);
 
   // The lease counts as enforced at once, because the node learns of its new role and of the failover mode in
   // the same assignment.
@@ -64,11 +65,29 @@ void finish_operation(ClusterVolume& volume, std::string error, WallTime now) {
   volume.last_result = {operation->id, operation->kind, operation->target, std::move(error), now};
 }
 
+void start_removal(ClusterVolume& volume, WallTime now) {
+  constexpr size_t kNameBytes = 160, kIdBytes = 12;  // The result is within the limit for names.
+  finish_operation(volume, "the volume was removed", now);
+  volume.removal = {volume.name, now};
+  volume.name = volume.name.substr(0, kNameBytes) + "-removed-" + volume.meta.id.substr(0, kIdBytes);
+  // `driver_options` keeps these for an undeletion.
+  volume.options.keep.clear();
+  volume.options.backup_directory.clear();
+  volume.options.backup_keep.clear();
+  volume.options.failover = FailoverMode::kManual;
+  volume.is_lease_enforced = false;
+  volume.failover_target.clear();
+  volume.hooks.clear();
+  volume.wait_reason.clear();
+  volume.replica_warning.clear();
+}
+
 void mark_removed(ClusterVolume& volume, WallTime now) {
   finish_operation(volume, "the volume was removed", now);
   for (const std::string& node_id : member_nodes(volume)) retire_node(volume, node_id);
   volume.primary.clear();
   volume.failover_target.clear();
+  volume.removal.reset();
   volume.is_removed = true;
 }
 

@@ -8,6 +8,9 @@
 
 namespace panal {
 
+// How long a removed volume can be undeleted.
+constexpr Duration kRemovalDelay = std::chrono::days(7);
+
 // Makes `start.node_id` the primary. The previous primary becomes a replica, or is retired if the volume has
 // no data yet. Any operation must have been finished. The new epoch is at least `start.epoch`.
 void start_epoch(ClusterVolume& volume, EpochStart start);
@@ -23,6 +26,8 @@ void finish_operation(ClusterVolume& volume, std::string error, WallTime now);
 void add_replica(ClusterVolume& volume, const std::string& node_id);
 // Orders the node to delete its copy. See ClusterVolume::retired.
 void retire_node(ClusterVolume& volume, const std::string& node_id);
+// Frees the volume's name by renaming it, and ends its schedules and its lease. The nodes keep their copies.
+void start_removal(ClusterVolume& volume, WallTime now);
 // Frees the volume's name, and retires all its nodes.
 void mark_removed(ClusterVolume& volume, WallTime now);
 

@@ -1,5 +1,11 @@
 // Chooses the first node of a cluster volume (model/cluster_volume.h), and follows the volume's creation or
 // adoption there. A namesake is a local volume that has the name of the cluster volume.
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/shell_words.h"
+#include "base/text.h"
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/volumes/steps.h"
 #include "swarm/scheduler/local_volume_records.h"
@@ -65,8 +71,44 @@ static void wait_for_upgrade(const VolumeGroup& group, ClusterVolume& volume, co
   group.wait_for_nodes();
 }
 
+// Returns why the volume must not be created empty, or an empty string. After the swarm was restored from a
+// backup, the nodes have copies of the volumes that are newer than that backup.
+static std::string explain_unlisted_copy(const VolumeGroup& group, const ClusterVolume& volume) {
+  // A user has decided already.
+  if (volume.operation &&
+      (volume.operation->is_requested || volume.operation->kind != VolumeOperationKind::kCreate))
+    return {};
+  auto copies = group.observations.namesakes(volume);
+  std::erase_if(copies, [&](const auto& entry) { return entry.second.name != volume.name; });
+  const auto newest = std::ranges::max_element(
+      copies, {}, [](const auto& entry) { return std::pair(entry.second.time, entry.second.was_primary); });
+  if (newest == copies.end()) return {};
+  const std::string node = group.name_of(newest->first);
+  return fmt::format(
+      "{} has a volume named {} ({}) that the swarm does not list: to use its data, run: panal volume adopt "
+      "--node {} {}; {}",
+      node, volume.name, human_size(static_cast<double>(newest->second.size_bytes)), shell_quote(node),
+      volume.name, suggest_empty_volume(volume));
+}
+
+// Returns a ready node that is about to report to a new leader, or null. It may have an unlisted copy.
+static const Node* find_awaited_node(const VolumeGroup& group) {
+  for (const auto& [id, node] : group.draft.base.nodes) {
+    const Duration remaining = group.observations.time_to_report(id);
+    if (remaining <= 0s || !group.is_ready(id) || is_older(node, kRelease9)) continue;
+    group.wake_after(std::min<Duration>(remaining, 1s));
+    return &node;
+  }
+  return nullptr;
+}
+
 void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
   const WallTime now = group.draft.now;
+  if (std::string reason = explain_unlisted_copy(group, volume); !reason.empty()) {
+    finish_operation(volume, reason, now);
+    volume.wait_reason = std::move(reason);
+    return group.wait_for_nodes();
+  }
   if (volume.operation) follow_operation(group, volume);
   if (volume.has_data || volume.is_removed) return;
   // An adoption cannot continue on another node, so it fails together with its node.
@@ -79,6 +121,10 @@ void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
   const Node* namesake = find_local_namesake(group, volume);
   if (needs_other_node(group, volume)) {
     if (namesake && is_older(*namesake, kRelease8)) return wait_for_upgrade(group, volume, *namesake);
+    if (const Node* awaited = volume.primary.empty() ? find_awaited_node(group) : nullptr) {
+      volume.wait_reason = "waiting for " + display_name(*awaited) + " to report its volumes";
+      return group.wait_for_nodes();
+    }
     const Node* node = namesake ? namesake : choose_primary(group);
     if (node) start_creation(volume, node->meta.id, VolumeOperationKind::kCreate, now);
   }

@@ -53,10 +53,17 @@ bool VolumeGroup::is_ready(const std::string& node_id) const {
 bool VolumeGroup::is_eligible(const Node& node) const {
   // Releases before 0.8.0 do not support cluster volumes.
   if (node.spec.availability == Availability::kDrain || is_older(node, kRelease8)) return false;
+  const auto has_size = [](const ClusterVolume& volume) { return volume.options.size_bytes != 0; };
+  if (is_older(node, kRelease9) && std::ranges::any_of(volumes, has_size)) return false;
   // The placement of a stopped service or a finished job counts only if no service is active.
   return std::ranges::all_of(
       active_services.empty() ? services : active_services,
       [&](const Service* service) { return satisfies_placement(service->spec.task, node); });
+}
+
+bool VolumeGroup::may_hold_replica(const ClusterVolume& volume, const Node& node) const {
+  return is_eligible(node) || (node.spec.availability != Availability::kDrain && !is_older(node, kRelease8) &&
+                               accepts_replica(node, volume.name));
 }
 
 // Frees what the services' tasks hold on the node, and then claims it for their successors one by one,
@@ -121,8 +128,17 @@ bool VolumeGroup::has_room(const ClusterVolume& volume, const std::string& node_
   if (!storage || storage->total_bytes == 0) return true;
   const VolumeReport* primary = observations.report(volume, volume.primary);
   const uint64_t reserve = std::max(kMinFreeBytes, storage->total_bytes / 10);
-  return storage->free_bytes >= reserve &&
-         storage->free_bytes - reserve >= (primary ? primary->size_bytes : 0);
+  const auto fits_into = [&](uint64_t free_bytes) {
+    return free_bytes >= reserve && free_bytes - reserve >= (primary ? primary->size_bytes : 0);
+  };
+  if (fits_into(storage->free_bytes)) return true;
+  // The copies of removed volumes are deleted if the node needs their space.
+  uint64_t reclaimable_bytes = 0;
+  for (const std::string& id : draft.base.indexes.volumes_by_node(node_id))
+    if (const ClusterVolume& other = *draft.base.volume(id); other.removal)
+      if (const VolumeReport* report = observations.report(other, node_id))
+        reclaimable_bytes += report->size_bytes + report->snapshot_bytes;
+  return fits_into(storage->free_bytes + reclaimable_bytes);
 }
 
 // ---- Failures

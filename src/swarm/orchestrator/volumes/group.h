@@ -33,6 +33,8 @@ class VolumeGroup {
   bool is_ready(const std::string& node_id) const;
   // Whether the node could run the services some day: it is not drained, and meets their placement.
   bool is_eligible(const Node& node) const;
+  // Whether the node may keep a replica: it is eligible, or its label accepts the volume.
+  bool may_hold_replica(const ClusterVolume& volume, const Node& node) const;
   // Whether the scheduler would place the tasks of all active services on the node now.
   bool can_run_services(const Node& node) const;
   // Whether a task that mounts the volume may be running on its primary.

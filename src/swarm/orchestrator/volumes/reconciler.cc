@@ -112,6 +112,10 @@ static bool is_last_record(const Draft& draft, const std::string& volume_id) {
 static void reconcile_removal(VolumeGroup& group) {
   ClusterVolume& volume = group.volumes.front();
   update_members(group, volume);
+  if (volume.removal) {
+    reconcile_delayed_removal(group, volume);
+    return group.write_changes();
+  }
   const bool is_result_needed =
       !volume.last_result.error.empty() &&
       !group.draft.has_elapsed(group.subject(), volume.last_result.time, kResultRetention);
@@ -135,16 +139,13 @@ static void reconcile_group(VolumeGroup& group) {
 
   // These volumes have a working primary, after a failover if necessary. A move needs that for the whole
   // group.
-  std::vector<ClusterVolume*> working;
-  for (ClusterVolume& volume : group.volumes)
-    if (volume.has_data && reconcile_failover(group, volume)) working.push_back(&volume);
+  const std::vector<ClusterVolume*> working = reconcile_failover(group);
   if (working.size() == group.volumes.size()) reconcile_move(group);
-  for (ClusterVolume* volume : working) {
-    // The steps above turn a former primary or the target of a cancelled move into a replica, even if that
-    // node was removed from the swarm.
+  // The steps above turn a former primary or the target of a cancelled move into a replica, even if that node
+  // was removed from the swarm.
+  for (ClusterVolume* volume : working)
     std::erase_if(volume->replicas, [&](const std::string& id) { return !group.draft.node(id); });
-    reconcile_replicas(group, *volume);
-  }
+  reconcile_replicas(group, working);
   group.write_changes();
 }
 
@@ -158,7 +159,7 @@ void reconcile_volumes(Draft& draft, const VolumeObservations& observations) {
     const SharedVolumes shared = find_shared_volumes(draft.base, *volume);
     visited.insert(shared.volume_ids.begin(), shared.volume_ids.end());
     VolumeGroup group(draft, observations, shared);
-    if (volume->is_removed)
+    if (volume->is_removed || volume->removal)
       reconcile_removal(group);
     else
       reconcile_group(group);

@@ -5,14 +5,17 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/transitions.h"
 
 namespace panal {
 
 static constexpr Duration kMaxOfflineTime = 1h;
 static constexpr const char* kZoneLabel = "zone";
+static constexpr size_t kMaxObstacles = 3;  // in one warning
 
 static std::string zone_of(const Node& node) {
   const auto label = node.spec.labels.find(kZoneLabel);
@@ -30,15 +33,15 @@ static std::string find_replica_error(const VolumeGroup& group, const ClusterVol
 // Whether the replica counts towards the desired number. If not, it stays only until it has been replaced.
 static bool is_useful(const VolumeGroup& group, const ClusterVolume& volume, const Node& node) {
   const std::string& id = node.meta.id;
-  if (!group.is_eligible(node) || !group.supports_snapshots(id) ||
+  if (!group.may_hold_replica(volume, node) || !group.supports_snapshots(id) ||
       !find_replica_error(group, volume, id).empty())
     return false;
   // The node's last write is no earlier than the one that marked it down, so the offline time counts from it.
   return group.is_ready(id) || !group.draft.has_elapsed(group.subject(), node.meta.updated, kMaxOfflineTime);
 }
 
-// Returns the number of the group's other volumes that have a replica on the node. Sharing nodes lets the
-// whole group fail over without a further copy.
+// Returns the number of the group's other volumes that have a replica on the node. A group can fail
+// over only to a node that has all its volumes.
 static size_t count_siblings(const VolumeGroup& group, const ClusterVolume& volume,
                              const std::string& node_id) {
   return static_cast<size_t>(std::ranges::count_if(group.volumes, [&](const ClusterVolume& other) {
@@ -46,40 +49,70 @@ static size_t count_siblings(const VolumeGroup& group, const ClusterVolume& volu
   }));
 }
 
-// Returns the node for an additional replica, or null. It prefers nodes without a recent failure, then those
-// of the group's other replicas, then a zone without a copy, then the most free space. `useful` lists the
-// replicas for which is_useful() is true.
+// Whether the node could become a replica now.
+static bool can_take_replica(const VolumeGroup& group, const ClusterVolume& volume, const Node& node) {
+  const VolumeRole role = role_of(volume, node.meta.id);
+  return role != VolumeRole::kPrimary && role != VolumeRole::kReplica && is_schedulable(node) &&
+         group.has_room(volume, node.meta.id) && is_useful(group, volume, node) &&
+         !group.is_backing_off(volume, node.meta.id);
+}
+
+// Returns the node for an additional replica, or null. It prefers the nodes in `shared`, then nodes without a
+// recent failure, those that can hold the whole group, those that can run its services, those of its other
+// replicas, a zone without a copy, and the most free space. `useful` lists the replicas that count.
 static const Node* choose_replica_node(const VolumeGroup& group, const ClusterVolume& volume,
-                                       const std::vector<std::string>& useful) {
+                                       const std::vector<std::string>& useful,
+                                       const std::vector<std::string>& shared) {
   std::set<std::string> zones = {zone_of(*group.draft.node(volume.primary))};
   for (const std::string& id : useful) zones.insert(zone_of(*group.draft.node(id)));
   const Node* best = nullptr;
-  std::tuple<bool, size_t, bool, uint64_t> best_rank;
+  std::tuple<bool, bool, bool, bool, size_t, bool, uint64_t> best_rank;
   for (const auto& [id, node] : group.draft.base.nodes) {
-    const VolumeRole role = role_of(volume, id);
-    if (role == VolumeRole::kPrimary || role == VolumeRole::kReplica || !is_schedulable(node)) continue;
+    if (!can_take_replica(group, volume, node)) continue;
+    const auto fits = [&](const ClusterVolume& member) {
+      return role_of(member, id) == VolumeRole::kReplica ||
+             (group.may_hold_replica(member, node) && group.has_room(member, id));
+    };
     const auto* storage = group.observations.storage(id);
-    const std::tuple rank(!group.recent_failure(volume, id), count_siblings(group, volume, id),
-                          !zones.contains(zone_of(node)), storage ? storage->free_bytes : 0);
-    if ((best && rank <= best_rank) || !group.has_room(volume, id) || !is_useful(group, volume, node) ||
-        group.is_backing_off(volume, id))
-      continue;
+    const std::tuple rank(std::ranges::count(shared, id) > 0, !group.recent_failure(volume, id),
+                          std::ranges::all_of(group.volumes, fits), group.is_eligible(node),
+                          count_siblings(group, volume, id), !zones.contains(zone_of(node)),
+                          storage ? storage->free_bytes : 0);
+    if (best && rank <= best_rank) continue;
     best = &node;
     best_rank = rank;
   }
   return best;
 }
 
+// Removes replicas outside `shared` from `useful` for as long as nodes in `shared` can replace them.
+static void drop_separate_replicas(const VolumeGroup& group, const ClusterVolume& volume,
+                                   std::vector<std::string>& useful, const std::vector<std::string>& shared,
+                                   size_t desired) {
+  const auto is_shared = [&](const std::string& id) { return std::ranges::count(shared, id) > 0; };
+  const auto additional = static_cast<size_t>(std::ranges::count_if(shared, [&](const std::string& id) {
+    // After a failure, the node would only be tried and dropped again.
+    return !group.recent_failure(volume, id) && can_take_replica(group, volume, *group.draft.node(id));
+  }));
+  std::ranges::stable_sort(useful, std::greater<>(), [&](const std::string& id) {
+    return std::pair(is_shared(id), group.snapshot_on(volume, id).is_set());
+  });
+  while (!shared.empty() && !useful.empty() && !is_shared(useful.back()) &&
+         useful.size() + additional > desired)
+    useful.pop_back();
+}
+
 // Retires the replicas beyond the desired number, and removes them from `useful`. It prefers to keep those
-// that have a snapshot, then those on a ready node, outside the primary's zone, with the group's other
-// replicas, and with the newest snapshot.
+// that have a snapshot, then those on a ready node, with the group's other replicas, on a node that can
+// run its services, outside the primary's zone, and with the newest snapshot.
 static void retire_surplus(const VolumeGroup& group, ClusterVolume& volume, std::vector<std::string>& useful,
                            size_t desired) {
   const std::string primary_zone = zone_of(*group.draft.node(volume.primary));
   std::ranges::stable_sort(useful, std::greater<>(), [&](const std::string& id) {
     const SnapshotId snapshot = group.snapshot_on(volume, id);
-    return std::tuple(snapshot.is_set(), group.is_ready(id), zone_of(*group.draft.node(id)) != primary_zone,
-                      count_siblings(group, volume, id), snapshot);
+    return std::tuple(snapshot.is_set(), group.is_ready(id), count_siblings(group, volume, id),
+                      group.is_eligible(*group.draft.node(id)),
+                      zone_of(*group.draft.node(id)) != primary_zone, snapshot);
   });
   for (; useful.size() > desired; useful.pop_back()) retire_node(volume, useful.back());
 }
@@ -103,23 +136,56 @@ static void retire_replaced(const VolumeGroup& group, ClusterVolume& volume,
   }
 }
 
-void reconcile_replicas(const VolumeGroup& group, ClusterVolume& volume) {
-  // No copy is deleted before the primary has confirmed that it has the data in this epoch.
-  const VolumeReport* primary = group.observations.report(volume, volume.primary);
-  if (volume.operation || !primary || primary->epoch != volume.epoch || !primary->has_copy ||
-      !group.observations.is_connected(volume.primary))
-    return;
+// Returns why the node has no replica, as a clause. The obstacles that a user is least likely to guess have
+// the lowest numbers.
+static std::pair<int, std::string> find_obstacle(const VolumeGroup& group, const ClusterVolume& volume,
+                                                 const Node& node) {
+  const std::string &id = node.meta.id, &name = display_name(node);
+  if (const VolumeNodeFailure* failure = group.recent_failure(volume, id))
+    return {0, "the copy on " + name + " has failed: " + failure->error};
+  if (!group.supports_snapshots(id))
+    return {1, name + " cannot take snapshots: " + group.observations.storage(id)->snapshot_error};
+  if (!group.has_room(volume, id)) return {1, name + " does not have enough free space"};
+  if (!group.is_ready(id)) return {2, name + " is down"};
+  if (!is_schedulable(node))
+    return {2, name + (node.spec.availability == Availability::kDrain ? " is drained" : " is paused")};
+  if (is_older(node, volume.options.size_bytes != 0 ? kRelease9 : kRelease8))
+    return {2, name + " runs Panal " + node.description.engine_version};
+  if (!group.may_hold_replica(volume, node)) return {3, name + " cannot run its services"};
+  return {0, "the copy on " + name + " has failed: " + find_replica_error(group, volume, id)};
+}
 
+static std::string explain_missing_replicas(const VolumeGroup& group, const ClusterVolume& volume) {
+  if (!group.supports_snapshots(volume.primary))
+    return group.name_of(volume.primary) +
+           " cannot take snapshots: " + group.observations.storage(volume.primary)->snapshot_error;
+  std::vector<std::pair<int, std::string>> obstacles;
+  for (const auto& [id, node] : group.draft.base.nodes)
+    if (id != volume.primary && role_of(volume, id) != VolumeRole::kReplica)
+      obstacles.push_back(find_obstacle(group, volume, node));
+  if (obstacles.empty()) return "the swarm has no other node";
+  std::ranges::sort(obstacles);
+  std::vector<std::string> clauses;
+  for (size_t i = 0; i < std::min(obstacles.size(), kMaxObstacles); ++i)
+    clauses.push_back(obstacles[i].second);
+  if (obstacles.size() > kMaxObstacles) clauses.emplace_back("no other node qualifies");
+  return join(clauses, "; ");
+}
+
+// Returns the replicas that count towards the desired number. `shared` are those of the group's previous
+// volume.
+static std::vector<std::string> place_replicas(const VolumeGroup& group, ClusterVolume& volume,
+                                               const std::vector<std::string>& shared) {
   // Replication sends snapshots, so a primary that cannot take any has no replicas.
-  const bool can_replicate = group.supports_snapshots(volume.primary);
-  const size_t desired = can_replicate ? volume.options.replicas : 0;
+  const size_t desired = group.supports_snapshots(volume.primary) ? volume.options.replicas : 0;
   std::vector<std::string> useful;
   for (const std::string& id : volume.replicas)
     if (is_useful(group, volume, *group.draft.node(id))) useful.push_back(id);
+  drop_separate_replicas(group, volume, useful, shared, desired);
   retire_surplus(group, volume, useful, desired);
   retire_replaced(group, volume, useful, desired);
   while (useful.size() < desired) {
-    const Node* node = choose_replica_node(group, volume, useful);
+    const Node* node = choose_replica_node(group, volume, useful, shared);
     if (!node) break;
     add_replica(volume, node->meta.id);
     useful.push_back(node->meta.id);
@@ -128,14 +194,25 @@ void reconcile_replicas(const VolumeGroup& group, ClusterVolume& volume) {
   volume.replica_warning.clear();
   // No further node qualifies now, so the group is reconciled again when a node changes.
   if (useful.size() < desired) group.wait_for_nodes();
-  if (volume.replicas.size() >= volume.options.replicas) return;
-  const std::string reason =
-      can_replicate
-          ? "no other node can run its services, supports snapshots and has enough free space"
-          : group.name_of(volume.primary) +
-                " cannot take snapshots: " + group.observations.storage(volume.primary)->snapshot_error;
-  volume.replica_warning = fmt::format("volume {} has {} of {} replicas, because {}", volume.name,
-                                       volume.replicas.size(), volume.options.replicas, reason);
+  if (volume.replicas.size() < volume.options.replicas)
+    volume.replica_warning =
+        fmt::format("volume {} has {} of {} replicas, because {}", volume.name, volume.replicas.size(),
+                    volume.options.replicas, explain_missing_replicas(group, volume));
+  return useful;
+}
+
+void reconcile_replicas(const VolumeGroup& group, std::vector<ClusterVolume*> volumes) {
+  // Each volume follows the nodes of the one before it, so the last one's nodes have the whole group.
+  std::ranges::stable_sort(volumes, std::greater<>(),
+                           [](const ClusterVolume* volume) { return volume->options.replicas; });
+  std::vector<std::string> shared;
+  for (ClusterVolume* volume : volumes) {
+    // No copy is deleted before the primary has confirmed that it has the data in this epoch.
+    const VolumeReport* primary = group.observations.report(*volume, volume->primary);
+    if (!volume->operation && primary && primary->epoch == volume->epoch && primary->has_copy &&
+        group.observations.is_connected(volume->primary))
+      shared = place_replicas(group, *volume, shared);
+  }
 }
 
 }  // namespace panal
