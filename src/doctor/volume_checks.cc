@@ -5,7 +5,12 @@
 #include <algorithm>
 
 #include "base/shell_words.h"
+#include "base/text.h"
 #include "model/cluster_state.h"
+#include "swarm/scheduler/local_volume_records.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/label_scope.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -17,66 +22,236 @@ static std::string format_lag(const ReplicaSummary& replica) {
   return format_go_duration(std::chrono::ceil<std::chrono::seconds>(replica.lag));
 }
 
-// Builds the problem for a volume whose primary node is down. It suggests a failover only if a replica could
-// take over.
-static Problem primary_is_down(const VolumeSummary& summary) {
-  const std::string& name = summary.volume.name;
-  Problem problem{.check = kCheck,
-                  .message = fmt::format("Volume {} is unavailable, because its primary node is down.", name),
-                  .fix = "Start that node. No running node has a complete replica.",
-                  .commands = {},
-                  .node = summary.primary_hostname};
+// Returns a problem without advice. `part` tells apart the problems of one kind.
+static Problem make_problem(const VolumeSummary& summary, const std::string& kind, std::string message,
+                            const std::string& part = "") {
+  return {.check = kCheck,
+          .message = std::move(message),
+          .fix = {},
+          .commands = {},
+          .node = summary.primary_hostname,
+          .kind = "volume-" + kind,
+          .object = "volume/" + summary.volume.name + (part.empty() ? "" : "/" + part)};
+}
+
+// ---- Unavailable volumes
+
+// Returns the end of a sentence that proposes a failover, with its price.
+static std::string describe_failover(const Store& store, const VolumeSummary& summary) {
   const ReplicaSummary* replica = best_replica(summary);
-  if (std::ranges::count(summary.replicas, ReplicaState::kUnknown, &ReplicaSummary::state) > 0)
-    problem.fix = "Start that node. The leader has not reported the state of the replicas.";
-  if (!replica) return problem;
-  problem.fix = fmt::format(
-      "Start that node. If it is switched off and will not return soon, fail over to {}, which has the data "
-      "as of {} ago.",
-      replica->hostname, format_lag(*replica));
-  problem.commands = {"panal volume failover " + shell_quote(name)};
+  if (!replica || !summary.failover_loses_since)
+    return "fail over to " + node_name(store, summary.failover_node_id) + ", which has the newest data.";
+  return fmt::format("fail over to {}, which has the data as of {} ago.", replica->hostname,
+                     format_lag(*replica));
+}
+
+// It suggests a failover only if a replica could take over.
+static Problem describe_unavailable(const Store& store, const VolumeSummary& summary) {
+  const ClusterVolume& volume = summary.volume;
+  Problem problem = make_problem(summary, "unavailable",
+                                 fmt::format("Volume {} is unavailable: {}.", volume.name, summary.message));
+  const bool is_stopped = summary.is_primary_down && store.node(volume.primary);
+  if (!store.node(volume.primary)) problem.node.clear();
+  if (is_stopped) problem.remedy = Remedy::kStartNode;
+
+  if (!summary.failover_node_id.empty()) {
+    problem.commands = {"panal volume failover " + shell_quote(volume.name)};
+    problem.fix = is_stopped ? "Start that node. If it is switched off and will not return soon, "
+                  : summary.failover_loses_since ? "Remove the cause, or "
+                                                 : "To go on, ";
+    problem.fix += describe_failover(store, summary);
+    // The node that is not promoted saves its own writes as diverged data.
+    if (!is_stopped && !summary.failover_loses_since) problem.remedy = Remedy::kRun;
+  } else if (is_stopped) {
+    const bool is_unknown =
+        std::ranges::count(summary.replicas, ReplicaState::kUnknown, &ReplicaSummary::state) > 0;
+    problem.fix = is_unknown ? "Start that node. The leader has not reported the state of the replicas."
+                             : "Start that node. No running node can take over.";
+  } else if (volume.operation && volume.wait_reason.empty() && summary.primary_report.error.empty()) {
+    problem.fix = "Wait until that has finished.";
+    problem.remedy = Remedy::kWait;
+  } else {
+    problem.fix = "Remove the cause, and check the result.";
+    problem.commands = {"panal volume status " + shell_quote(volume.name)};
+  }
   return problem;
 }
 
-// Reports a cluster volume that is unavailable or degraded, and each of its warnings.
-static void check_state(const VolumeSummary& summary, DoctorReport& report) {
-  const std::string& name = summary.volume.name;
-  const auto add = [&](std::string message, std::string fix) {
-    report.problems.push_back({kCheck,
-                               std::move(message),
-                               std::move(fix),
-                               {"panal volume status " + shell_quote(name)},
-                               summary.primary_hostname});
-  };
+// ---- Degraded volumes
+
+// Returns the command that changes the number of replicas. It repeats the other options, which would be
+// reset.
+static std::string set_replicas_command(const ClusterVolume& volume, size_t replicas) {
+  auto options = volume.driver_options;
+  options["replicas"] = std::to_string(replicas);
+  if (replicas == 0) options.erase("failover");
+  std::string command = "panal volume create -d panal";
+  for (const auto& [key, value] : options) command += " -o " + shell_quote(key + "=" + value);
+  return command + " " + shell_quote(volume.name);
+}
+
+// Returns the command that lets the node keep replicas of these volumes, in addition to those that it
+// accepts.
+static std::string accept_replicas_command(const Store& store, const SharedVolumes& shared,
+                                           const Node& node) {
+  std::vector<std::string> names;
+  if (const auto label = node.spec.labels.find(kVolumeReplicasLabel);
+      label != node.spec.labels.end() && !label->second.empty())
+    names.push_back(label->second);
+  for (const std::string& id : shared.volume_ids)
+    if (const ClusterVolume* volume = store.volume(id); volume && !accepts_replica(node, volume->name))
+      names.push_back(volume->name);
+  return fmt::format("panal node update --label-add {} {}",
+                     shell_quote(fmt::format("{}={}", kVolumeReplicasLabel, join(names, ","))),
+                     shell_quote(display_name(node)));
+}
+
+// Advises the least intrusive step that gives the volume another replica.
+static void advise_on_missing_replica(const Store& store, const ClusterVolume& volume, Problem& problem) {
+  const SharedVolumes shared = find_shared_volumes(store, volume);
+  const Node *inactive = nullptr, *excluded = nullptr;
+  for (const auto& [id, node] : store.nodes) {
+    const VolumeRole role = role_of(volume, id);
+    if (role == VolumeRole::kPrimary || role == VolumeRole::kReplica) continue;
+    const auto can_run = [&](const std::string& service) {
+      return satisfies_placement(store.service(service)->spec.task, node);
+    };
+    if (!accepts_replica(node, volume.name) && !std::ranges::all_of(shared.service_ids, can_run)) {
+      if (is_schedulable(node)) excluded = &node;
+    } else if (!is_schedulable(node)) {
+      inactive = &node;
+    }
+  }
+  if (inactive && inactive->spec.availability == Availability::kActive) {
+    problem.node = display_name(*inactive);
+    problem.fix = "Start " + problem.node + ".";
+    problem.remedy = Remedy::kStartNode;
+  } else if (inactive) {
+    problem.fix = "Make " + display_name(*inactive) + " active again.";
+    problem.commands = {"panal node update --availability active " + shell_quote(display_name(*inactive))};
+  } else if (excluded) {
+    problem.fix = fmt::format("If {} may store this data, let it keep a replica without running the service.",
+                              display_name(*excluded));
+    problem.commands = {accept_replicas_command(store, shared, *excluded)};
+  } else {
+    problem.fix =
+        "Remove the cause, or add a node that has xfsprogs and free space. Otherwise, accept fewer replicas.";
+    problem.commands = {set_replicas_command(volume, volume.replicas.size())};
+  }
+}
+
+static void advise_on_replica(const ReplicaSummary& replica, Problem& problem) {
+  problem.node = replica.hostname;
+  if (replica.state == ReplicaState::kDown) {
+    problem.fix = "Start that node. After an hour, the replica goes to another node if one qualifies.";
+    problem.remedy = Remedy::kStartNode;
+  } else if (replica.error.empty()) {
+    problem.fix = "Wait for the transfer.";
+    problem.remedy = Remedy::kWait;
+  } else {
+    problem.fix = "Remove the cause. The transfer is retried.";
+  }
+}
+
+static void advise_on_split_group(const Store& store, const ClusterVolume& volume, const Node* node,
+                                  Problem& problem) {
+  const SharedVolumes shared = find_shared_volumes(store, volume);
+  bool is_label_incomplete = false;
+  for (const std::string& id : shared.volume_ids) {
+    const ClusterVolume* other = store.volume(id);
+    if (!other) continue;
+    if (other->options.replicas == 0)
+      problem.commands.push_back(set_replicas_command(*other, volume.options.replicas));
+    is_label_incomplete |=
+        node && accepts_replica(*node, volume.name) && !accepts_replica(*node, other->name);
+  }
+  if (is_label_incomplete) problem.commands.push_back(accept_replicas_command(store, shared, *node));
+  problem.fix = problem.commands.empty() ? "Make sure that this node has room for all volumes of the service."
+                                         : "Replicate all volumes of the service to that node.";
+}
+
+static Problem describe_reported(const VolumeSummary& summary, const VolumeProblem& reported) {
+  Problem problem =
+      make_problem(summary, reported.kind,
+                   fmt::format("Volume {} reports a problem: {}.", summary.volume.name, reported.message));
+  problem.since = reported.since;
+  // The command comes from a node that may be a worker, so a program must not run it unseen.
+  problem.fix = reported.fix.empty() ? "Remove the cause, and check the result after the next attempt."
+                                     : "Run this on a manager.";
+  problem.commands = {reported.fix.empty() ? "panal volume status " + shell_quote(summary.volume.name)
+                                           : reported.fix};
+  return problem;
+}
+
+static Problem describe_defect(const Store& store, const VolumeSummary& summary, const VolumeDefect& defect) {
+  const ClusterVolume& volume = summary.volume;
   const bool has_current_replica =
       std::ranges::count(summary.replicas, ReplicaState::kCurrent, &ReplicaSummary::state) > 0;
-  if (summary.is_primary_down)
-    report.problems.push_back(primary_is_down(summary));
-  else if (summary.state == VolumeState::kUnavailable)
-    add(fmt::format("Volume {} is unavailable: {}.", name, summary.message),
-        "Remove the cause, and check the result.");
-  else if (summary.state == VolumeState::kDegraded)
-    add(fmt::format("Volume {} {}: {}.", name,
-                    has_current_replica ? "has too few current replicas"
-                                        : "would lose more than one interval of writes if its node failed",
-                    summary.message),
-        "Make sure that enough running nodes can run its service and have xfsprogs and free space, and check "
-        "the result.");
-  for (const std::string& warning : summary.warnings)
-    add(fmt::format("Volume {} reports a problem: {}.", name, warning),
-        "Remove the cause, and check the result after the next attempt.");
+  const std::string risk = has_current_replica
+                               ? "has too few current replicas"
+                               : "would lose more than one interval of writes if its node failed";
+  const auto make = [&](const std::string& kind, const std::string& effect, const std::string& part) {
+    return make_problem(summary, kind, fmt::format("Volume {} {}: {}.", volume.name, effect, defect.cause),
+                        part);
+  };
+  Problem problem;
+  switch (defect.kind) {
+    case VolumeDefect::Kind::kReported:
+      return describe_reported(summary, defect.reported);
+    case VolumeDefect::Kind::kUnlistedCopy:
+      problem = make("unlisted-copy", "may be outdated", defect.node_id);
+      problem.node = node_name(store, defect.node_id);
+      problem.fix = "If the swarm was restored from a backup, promote that copy.";
+      problem.commands = {"panal volume failover " + shell_quote(volume.name) + " " +
+                          shell_quote(problem.node)};
+      break;
+    case VolumeDefect::Kind::kTooFewReplicas:
+      problem = make("too-few-replicas", risk, "");
+      advise_on_missing_replica(store, volume, problem);
+      break;
+    case VolumeDefect::Kind::kReplicaBehind:
+      problem = make("replica-behind", risk, defect.node_id);
+      advise_on_replica(*std::ranges::find(summary.replicas, defect.node_id, &ReplicaSummary::node_id),
+                        problem);
+      break;
+    case VolumeDefect::Kind::kSplitGroup:
+      problem = make("split-group", "cannot fail over", "");
+      advise_on_split_group(store, volume, store.node(defect.node_id), problem);
+      break;
+  }
+  return problem;
+}
+
+static void check_state(const Store& store, const VolumeSummary& summary, DoctorReport& report) {
+  const bool is_unavailable = summary.state == VolumeState::kUnavailable;
+  if (is_unavailable) report.problems.push_back(describe_unavailable(store, summary));
+  std::map<std::string, int> counts;  // of the kinds that the primary has reported
+  for (const VolumeDefect& defect : summary.defects) {
+    if (is_unavailable && defect.reported.kind == "stale") continue;  // It is the cause of that.
+    Problem& problem = report.problems.emplace_back(describe_defect(store, summary, defect));
+    if (defect.kind == VolumeDefect::Kind::kReported && ++counts[problem.kind] > 1)
+      problem.object += "/" + std::to_string(counts[problem.kind]);
+  }
+  for (size_t i = 0; i < summary.hints.size(); ++i)
+    report.hints.push_back(make_problem(summary, "hint",
+                                        fmt::format("Volume {}: {}.", summary.volume.name, summary.hints[i]),
+                                        std::to_string(i + 1)));
 }
 
 // Reports each local volume in which a node keeps writes that the volume's new primary never received.
 static void check_diverged(const VolumeSummary& summary, DoctorReport& report) {
-  for (const auto& copy : summary.diverged)
-    report.problems.push_back(
-        {kCheck,
-         fmt::format("The local volume {} has writes to volume {} that a failover left behind.", copy.volume,
-                     summary.volume.name),
-         "Copy what you need from it, and then remove it on that node.",
-         {"docker volume rm " + shell_quote(copy.volume)},
-         copy.hostname});
+  for (const auto& copy : summary.diverged) {
+    Problem problem =
+        make_problem(summary, "diverged",
+                     fmt::format("The local volume {} has writes to volume {} that a failover left behind.",
+                                 copy.volume, summary.volume.name),
+                     copy.node_id + "/" + copy.volume);
+    problem.fix = "Copy what you need from it, and then remove it on " + copy.hostname + ".";
+    problem.commands = {"panal volume rm " + shell_quote(copy.volume)};
+    problem.node = copy.hostname;
+    problem.run_on = copy.hostname;
+    report.problems.push_back(std::move(problem));
+  }
 }
 
 static std::string describe_volume(const VolumeSummary& summary) {
@@ -90,26 +265,55 @@ static std::string describe_volume(const VolumeSummary& summary) {
   return text + (summary.replicas.empty() ? ", and no replica." : ".");
 }
 
-// Reports the tasks that may run without their earlier data. The scheduler sets `volume_warning` if a task's
-// local volumes were last used on another node.
+// ---- Local volumes
+
+// Reports the data that services have left on other nodes. Without such a record, as when the node was
+// removed, only the first task that has started without the data has a warning.
 static void check_local_volumes(const Store& store, DoctorReport& report) {
+  const auto describe = [](const std::string& service, const std::string& warning) {
+    return fmt::format("Service {} may have started without its earlier data ({}).", service, warning);
+  };
+  std::set<std::string> reported, objects;
+  for (const LeftData& left : find_left_data(store)) {
+    reported.insert(left.service);
+    const std::string node = node_name(store, left.node_id);
+    const std::string object = "volume/" + left.volume + "/" + left.node_id;
+    if (!objects.insert(object).second) continue;
+    const std::string way_back =
+        store.volume_by_name(left.volume)
+            ? "Copy what you need from it"
+            : "To return to that data, add the placement constraint node.hostname==" + node;
+    report.problems.push_back(
+        {.check = kCheck,
+         .message = describe(left.service, describe_left_data(node, left.volume)),
+         .fix = fmt::format("{}. If you do not need it, remove the volume on {}, or dismiss this problem.",
+                            way_back, node),
+         .commands = {"panal volume dismiss " + shell_quote(left.volume) + " " + shell_quote(node)},
+         .node = node_name(store, left.current_node_id),
+         .kind = "volume-data-left",
+         .object = object});
+  }
   for (const auto& [id, task] : store.tasks) {
     const Node* node = store.node(task.node_id);
-    if (task.volume_warning.empty() || !should_run(task) || !is_placed(task) || !node) continue;
+    if (task.volume_warning.empty() || !should_run(task) || !is_placed(task) || !node ||
+        !reported.insert(task.service_name).second)
+      continue;
     report.problems.push_back(
-        {kCheck,
-         fmt::format("Service {} may have started without its earlier data ({}).", task.service_name,
-                     task.volume_warning),
-         "If the data is on another node, move the service back with a placement constraint. Otherwise, "
-         "restart the service to clear this problem.",
-         {"docker service update --force " + shell_quote(task.service_name)},
-         node->description.hostname});
+        {.check = kCheck,
+         .message = describe(task.service_name, task.volume_warning),
+         .fix =
+             "If the data is on another node, move the service back with a placement constraint. Otherwise, "
+             "restart the service to clear this problem.",
+         .commands = {"panal service update --force " + shell_quote(task.service_name)},
+         .node = node->description.hostname,
+         .kind = "volume-data-left",
+         .object = "service/" + task.service_name});
   }
 }
 
 void check_volumes(const Store& store, const std::vector<VolumeSummary>& volumes, DoctorReport& report) {
   for (const VolumeSummary& summary : volumes) {
-    check_state(summary, report);
+    check_state(store, summary, report);
     check_diverged(summary, report);
     if (volumes.size() <= kMaxVolumeNotes) report.notes.push_back(describe_volume(summary));
   }

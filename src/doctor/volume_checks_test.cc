@@ -1,58 +1,125 @@
 #include "doctor/volume_checks.h"
 
-#include <doctest/doctest.h>
+#include "swarm/testing/volume_cluster_test.h"
 
 namespace panal {
 namespace {
 
-VolumeSummary healthy_volume() {
-  VolumeSummary summary;
-  summary.volume.name = "db";
-  summary.state = VolumeState::kHealthy;
-  summary.primary_hostname = "a";
-  summary.replicas = {{"id", "b", ReplicaState::kCurrent, WallTime{}, 42s}};
-  return summary;
-}
-
-DoctorReport report_for(const VolumeSummary& summary) {
-  DoctorReport report;
-  check_volumes(Store(), {summary}, report);
-  return report;
-}
+struct CheckedVolume : test::VolumeCluster {
+  // The replica on b is 42 seconds behind.
+  void deploy_and_replicate(const Labels& options = {}) {
+    deploy(options);
+    report_of("b").snapshot_time = now - 42s;
+    send("b");
+  }
+  DoctorReport check() const {
+    DoctorReport result;
+    check_volumes(store, store.volume_by_name("data") ? std::vector{summary()} : std::vector<VolumeSummary>{},
+                  result);
+    return result;
+  }
+};
 
 }  // namespace
 
 TEST_CASE("doctor: a healthy volume is a note with its primary, replicas and lag") {
-  const DoctorReport report = report_for(healthy_volume());
-  CHECK(report.problems.empty());
-  CHECK(report.notes.at(0) == "Volume db has its primary on a, and a replica on b (lag 42s).");
+  CheckedVolume c;
+  c.deploy_and_replicate();
+  CHECK(c.check().problems.empty());
+  CHECK(c.check().notes.at(0) == "Volume data has its primary on a, and a replica on b (lag 42s).");
 }
 
 TEST_CASE("doctor: a failover is suggested only if a replica can take over") {
-  VolumeSummary summary = healthy_volume();
-  summary.state = VolumeState::kUnavailable;
-  summary.is_primary_down = true;
-  summary.failover_node_id = "id";
-  const Problem problem = report_for(summary).problems.at(0);
+  CheckedVolume c;
+  c.deploy_and_replicate();
+  c.lose("a");
+  const Problem problem = c.check().problems.at(0);
   CHECK(problem.fix.contains("fail over to b, which has the data as of 42s ago"));
-  CHECK(problem.commands.at(0) == "panal volume failover db");
+  CHECK(problem.commands.at(0) == "panal volume failover data");
+  CHECK((problem.remedy == Remedy::kStartNode && problem.node == "a"));
 
-  summary.replicas.at(0).state = ReplicaState::kDown;
-  summary.failover_node_id.clear();
-  CHECK(report_for(summary).problems.at(0).commands.empty());
+  c.lose("b");
+  CHECK(c.check().problems.at(0).commands.empty());
+  CHECK(c.check().problems.at(0).message.contains("start a or b"));
 }
 
 TEST_CASE("doctor: missing replicas, warnings and diverged data are separate problems") {
-  VolumeSummary summary = healthy_volume();
-  summary.state = VolumeState::kDegraded;
-  summary.message = "it has 1 of 2 replicas";
-  summary.warnings = {"the backup failed"};
-  summary.diverged = {{"id", "c", "db-diverged"}};
-  const DoctorReport report = report_for(summary);
+  CheckedVolume c;
+  c.deploy_and_replicate({{"replicas", "3"}, {"keep", "daily:7"}});
+  c.report_of("a").warnings = {"the last backup failed: no such directory"};
+  c.report_of("c").diverged = {"data-diverged"};
+  for (const char* node : {"a", "c"}) c.send(node);
+  const DoctorReport report = c.check();
   REQUIRE(report.problems.size() == 3);
-  CHECK(report.problems[0].message.ends_with("too few current replicas: it has 1 of 2 replicas."));
-  CHECK(report.problems[1].message.contains("the backup failed"));
-  CHECK(report.problems[2].node == "c");
+  CHECK(report.problems[0].kind == "volume-backup");
+  CHECK(report.problems[0].message.contains("the last backup failed"));
+  CHECK(report.problems[1].message.contains("too few current replicas: volume data has 2 of 3 replicas"));
+  CHECK(report.problems[1].commands.at(0) ==
+        "panal volume create -d panal -o keep=daily:7 -o replicas=2 data");
+  CHECK((report.problems[2].node == "c" && report.problems[2].run_on == "c"));
+}
+
+TEST_CASE("doctor: a problem of the primary makes the volume degraded, and a hint does not") {
+  CheckedVolume c;
+  c.deploy_and_replicate();
+  c.report_of("a").warnings = {"the directory has other backups"};
+  c.send("a");
+  CHECK(c.summary().state == VolumeState::kHealthy);
+  CHECK((c.check().problems.empty() && c.check().hints.size() == 1));
+
+  c.report_of("a").problems = {{"damage", "a file is damaged", "panal volume verify data", c.now}};
+  c.report_of("a").warnings.emplace_back("a file is damaged");
+  c.send("a");
+  c.pass(1h);  // The replica lags, too.
+  CHECK(c.summary().state == VolumeState::kDegraded);
+  CHECK(c.summary().message == "a file is damaged");
+  const DoctorReport report = c.check();
+  REQUIRE(report.problems.size() == 2);
+  CHECK(report.problems[0].commands.at(0) == "panal volume verify data");
+  CHECK((report.problems[0].since == c.now - 1h));
+}
+
+TEST_CASE("doctor: the fix for a pinned volume keeps the volumes that the node accepts") {
+  CheckedVolume c;
+  c.spec.task.placement.constraints = {"node.hostname==a"};
+  c.edit_node("c", [](Node& node) { node.spec.labels["panal.volume-replicas"] = "photos"; });
+  c.submit(c.create_command());
+  c.report_operation(OperationState::kDone);
+  CHECK(c.check().problems.at(0).commands.at(0) ==
+        "panal node update --label-add panal.volume-replicas=photos,data c");
+}
+
+TEST_CASE("doctor: a volume cannot fail over without the other volumes of its service") {
+  CheckedVolume c;
+  c.deploy_group({}, {{"replicas", "0"}});
+  c.report_of("b");
+  c.send("b");
+  CHECK(c.summary().message == "b has no replica of volume wal, which must fail over with it");
+  CHECK(c.check().problems.at(0).commands.at(0) == "panal volume create -d panal -o replicas=1 wal");
+  CHECK(c.check().hints.at(0).message.contains("replicas=1 and volume wal has replicas=0"));
+}
+
+TEST_CASE("doctor: left data is reported until it is dismissed") {
+  CheckedVolume c;
+  c.mount().driver_name.clear();
+  c.submit(c.create_command());
+  c.settle();
+  c.set_availability("a", Availability::kDrain);
+  c.settle();
+  c.set_availability("a", Availability::kActive);
+  SUBCASE("by the first task") {}
+  SUBCASE("after an update") {
+    ++c.spec.task.force_update;
+    c.update(c.service().meta.id, c.spec);
+    c.settle();
+  }
+  REQUIRE(c.check().problems.size() == 1);
+  CHECK(c.check().problems[0].message.contains("data left on a: volume data"));
+  CHECK(c.check().problems[0].commands.at(0) == "panal volume dismiss data a");
+  CHECK(!control::dismiss_left_data(c.context(), "data", "c"));
+  c.submit(control::dismiss_left_data(c.context(), "data", "a"));
+  c.settle();
+  CHECK(c.check().problems.empty());
 }
 
 }  // namespace panal

@@ -48,6 +48,10 @@ void write_volume_metrics(Exposition& out, const std::vector<VolumeSummary>& vol
   };
   reported_gauge("panal_volume_size_bytes", "Size of a cluster volume's data.",
                  [](const VolumeSummary& summary) { return static_cast<double>(summary.size_bytes); });
+  reported_gauge("panal_volume_snapshot_bytes", "Space that a cluster volume's snapshots use on its primary.",
+                 [](const VolumeSummary& summary) {
+                   return static_cast<double>(summary.primary_report.snapshot_bytes);
+                 });
   gauge("panal_volume_replicas_desired", "Number of replicas that a cluster volume should have.",
         [](const VolumeSummary& summary) { return summary.volume.options.replicas; });
   gauge("panal_volume_interval_seconds", "Time between two replicated snapshots.",
