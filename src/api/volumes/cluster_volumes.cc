@@ -4,10 +4,14 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/ui/node_query.h"
+#include "api/volumes/local_copies.h"
 #include "api/volumes/view.h"
 #include "base/json_path.h"
+#include "doctor/volume_checks.h"
+#include "model/doctor_report.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_volumes.h"
+#include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -24,8 +28,7 @@ static Task<void> wait_for_agent(Loop& loop, std::function<bool()> is_done) {
   while (!is_done() && loop.now() < deadline) co_await loop.sleep(kAgentPollInterval);
 }
 
-// If this node has just become the volume's primary, this waits until a container can mount the volume.
-static Task<void> wait_until_mountable(ApiDeps& deps, std::string name) {
+Task<void> wait_until_mountable(ApiDeps& deps, std::string name) {
   const auto is_done = [&] {
     const ClusterVolume* volume = find_cluster_volume(deps, name);
     if (!volume || volume->primary != deps.swarm->node_id()) return true;
@@ -107,15 +110,20 @@ static Task<Result<>> check_no_standalone_container(ApiDeps& deps, const Store& 
   co_return Result<>{};
 }
 
-Task<Result<>> remove_cluster_volume(Api& api, std::string name, UnreachablePrimary unreachable) {
+Task<Result<>> remove_cluster_volume(Api& api, std::string name, UnreachablePrimary unreachable,
+                                     control::Deletion deletion) {
   ApiDeps& deps = api.deps();
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRYV(control::check_volume_is_unused(manager->store(), name, deps.loop.wall_now()));
-  CO_TRYV(co_await check_no_standalone_container(deps, manager->store(), name, unreachable));
-  const auto build = [&](const control::Context& context) { return control::remove_volume(context, name); };
+  if (control::check_is_not_removed(manager->store(), name)) {
+    CO_TRYV(control::check_volume_is_unused(manager->store(), name, deps.loop.wall_now()));
+    CO_TRYV(co_await check_no_standalone_container(deps, manager->store(), name, unreachable));
+  }
+  const auto build = [&](const control::Context& context) {
+    return control::remove_volume(context, name, deletion);
+  };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
 
-  // This node lists the volume until its agent has deleted the data.
+  // This node lists the volume until its agent has renamed or deleted its copy.
   const auto is_gone = [&] {
     const auto local = deps.volumes.find(name);
     return !local || (*local)->driver != kClusterVolumeDriver;
@@ -176,6 +184,26 @@ static Task<Result<>> handle_move(Api& api, Call& call) {
   co_return co_await run_operation(api, call, manager, start);
 }
 
+// Describes what handle_failover() would do to each volume of the group, or fails as it would.
+static Task<Result<>> handle_failover_preview(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses("");
+  const std::string node = resolve_self(deps, call.request().param("node"));
+  CO_TRY(const Command command,
+         control::fail_over_volume(control_context(deps, *manager), call.arg(), node, statuses));
+  JsonArray out;
+  for (const Change& change : command.changes) {
+    const std::string& target = std::get<ClusterVolume>(*change.object).failover_target;
+    for (const VolumeStatus& status : statuses)
+      if (status.volume.meta.id == change.id)
+        out.push_back(failover_json(manager->store(), status.volume.name, target,
+                                    failover_loses_since(status, target)));
+  }
+  co_await call.http.reply(200, dump(out));
+  co_return Result<>{};
+}
+
 // Requests the promotion of a replica, and waits until the leader has carried it out or given up.
 static Task<Result<>> handle_failover(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
@@ -230,6 +258,7 @@ static Task<Result<>> handle_adopt(Api& api, Call& call) {
 
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   const Store& store = manager->store();
+  const bool is_node_named = !node.empty();
   // Without ?node=, the source is the node on which a service last used the volume, or else this node.
   if (const Node* used = node.empty() ? control::find_adoption_node(store, request.name) : nullptr)
     node = used->meta.id;
@@ -238,6 +267,7 @@ static Task<Result<>> handle_adopt(Api& api, Call& call) {
   node = source_node->meta.id;
   // These checks come first, because an adoption stops the volume's tasks.
   CO_TRYV(control::check_can_adopt(store, request.name, node));
+  if (!is_node_named) CO_TRYV(co_await check_is_only_copy(deps, manager, request.name, node));
   CO_TRY(const auto source, co_await describe_volume_on(deps, store, node, request.name));
   if (!source)
     co_return fail(Code::kNotFound,
@@ -261,7 +291,21 @@ static Task<Result<>> handle_list(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// Responds with the part of the doctor's report that is about volumes.
+static Task<Result<>> handle_list_problems(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  const ManagerPtr manager = deps.swarm->manager();
+  if (!manager) co_return fail(deps.swarm->not_manager_error());
+  const auto summaries = co_await summarize_volumes(deps);
+  DoctorReport report;
+  check_volumes(manager->store(), summaries, report);
+  co_await call.http.reply(200, encode_json(report));
+  co_return Result<>{};
+}
+
 void add_cluster_volume_routes(Api& api) {
+  api.route("GET", "/panal/volume-problems", [&api](Call& call) { return handle_list_problems(api, call); });
+  api.route("GET", "/volumes/{}/failover", [&api](Call& call) { return handle_failover_preview(api, call); });
   api.route("GET", "/panal/cluster-volumes", [&api](Call& call) { return handle_list(api, call); });
   api.route("POST", "/volumes/{}/move", [&api](Call& call) { return handle_move(api, call); });
   api.route("POST", "/volumes/{}/failover", [&api](Call& call) { return handle_failover(api, call); });

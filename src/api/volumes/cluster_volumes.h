@@ -13,7 +13,10 @@ Task<Result<Volume>> create_cluster_volume(Api& api, control::VolumeRequest requ
 // container uses the volume.
 enum class UnreachablePrimary { kRefuse, kIgnore };
 // Fails while a service or a container uses the volume.
-Task<Result<>> remove_cluster_volume(Api& api, std::string name, UnreachablePrimary unreachable);
+Task<Result<>> remove_cluster_volume(Api& api, std::string name, UnreachablePrimary unreachable,
+                                     control::Deletion deletion);
+// If this node has just become the volume's primary, this waits until a container can mount the volume.
+Task<void> wait_until_mountable(ApiDeps& deps, std::string name);
 // Responds with the cluster volume that the path names, including its Status.
 Task<Result<>> reply_with_cluster_volume(Api& api, Call& call);
 

@@ -1,8 +1,10 @@
 #include "api/volumes/view.h"
 
 #include "agent/volumes/operations.h"
+#include "api/volumes/local_copies.h"
 #include "engine/volumes/plugins.h"
 #include "node/swarm_node.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -15,11 +17,12 @@ const ClusterVolume* find_cluster_volume(const ApiDeps& deps, const std::string&
 Task<std::vector<VolumeSummary>> summarize_volumes(ApiDeps& deps, std::string name) {
   std::vector<VolumeSummary> summaries;
   const ManagerPtr manager = deps.swarm ? deps.swarm->manager() : nullptr;
+  if (manager && name.empty()) co_await forget_removed_local_volumes(deps, manager);
   if (!manager || manager->store().volumes.empty()) co_return summaries;
   if (!name.empty() && !find_cluster_volume(deps, name)) co_return summaries;
   const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses(std::move(name));
   for (const VolumeStatus& status : statuses)
-    if (!status.volume.is_removed)
+    if (!status.volume.is_removed && !status.volume.removal)
       summaries.push_back(summarize_volume(manager->store(), status, deps.loop.wall_now()));
   co_return summaries;
 }
@@ -65,8 +68,10 @@ static JsonObject report_json(const ClusterVolume& volume, const VolumeReport& r
                  {"Failover", name_of(volume.options.failover)},
                  {"Interval", format_go_duration(std::max(report.interval, volume.options.interval))},
                  {"SizeBytes", report.size_bytes},
+                 {"SnapshotBytes", report.snapshot_bytes},
                  {"LastPause", format_go_duration(report.last_pause)}};
   out["Warnings"] = to_json(report.warnings);
+  if (volume.options.size_bytes != 0) out["SizeLimitBytes"] = volume.options.size_bytes;
   if (report.last_backup != WallTime{}) out["LastBackupAt"] = rfc3339(report.last_backup);
   if (report.last_verified != WallTime{}) out["LastVerifiedAt"] = rfc3339(report.last_verified);
   return out;
@@ -82,7 +87,14 @@ std::optional<JsonObject> local_status_json(const ApiDeps& deps, const std::stri
   return report_json(status->volume, report);
 }
 
-static JsonObject status_json(const VolumeSummary& summary) {
+JsonObject failover_json(const Store& store, const std::string& volume, const std::string& node_id,
+                         std::optional<WallTime> lost_since) {
+  JsonObject out{{"Volume", volume}, {"Node", node_name(store, node_id)}, {"NodeID", node_id}};
+  if (lost_since) out["LostSince"] = rfc3339(*lost_since);
+  return out;
+}
+
+static JsonObject status_json(const ApiDeps& deps, const VolumeSummary& summary) {
   JsonArray replicas, diverged;
   for (const ReplicaSummary& replica : summary.replicas) replicas.push_back(replica_json(replica));
   for (const auto& copy : summary.diverged)
@@ -97,12 +109,15 @@ static JsonObject status_json(const VolumeSummary& summary) {
   out["Replicas"] = std::move(replicas);
   out["Diverged"] = std::move(diverged);
   out["Services"] = to_json(summary.services);
+  if (const ManagerPtr manager = deps.swarm->manager(); manager && !summary.failover_node_id.empty())
+    out["NextFailover"] = failover_json(manager->store(), summary.volume.name, summary.failover_node_id,
+                                        summary.failover_loses_since);
   return out;
 }
 
 JsonObject volume_json(const ApiDeps& deps, const VolumeSummary& summary) {
   JsonObject out = volume_json(deps, as_engine_volume(deps, summary.volume));
-  out["Status"] = status_json(summary);
+  out["Status"] = status_json(deps, summary);
   return out;
 }
 

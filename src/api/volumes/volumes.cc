@@ -3,7 +3,9 @@
 #include "api/body.h"
 #include "api/volumes/cluster_volumes.h"
 #include "api/volumes/data.h"
+#include "api/volumes/local_copies.h"
 #include "api/volumes/prune.h"
+#include "api/volumes/removal.h"
 #include "api/volumes/view.h"
 #include "base/text.h"
 #include "engine/volumes/plugins.h"
@@ -38,13 +40,10 @@ static bool refers_to_cluster_volume(const ApiDeps& deps, const std::string& nam
   return find_cluster_volume(deps, name) && !find_engine_volume(deps, name);
 }
 
-// Returns true if no container on this node uses the volume and, for a cluster volume, no service does.
+// Returns true if no container on this node uses the volume. A cluster volume is never dangling, because
+// cleanup scripts remove such volumes, and it has the data of a stack that may be deployed again.
 static bool is_dangling(ApiDeps& deps, const Volume& volume) {
-  const bool is_cluster_volume = volume.driver == kClusterVolumeDriver && is_in_swarm(deps);
-  // A worker does not know which services use a cluster volume, so it assumes that one does.
-  if (is_cluster_volume && (!deps.swarm->manager() ||
-                            !deps.swarm->manager()->store().indexes.services_by_volume(volume.name).empty()))
-    return false;
+  if (volume.driver == kClusterVolumeDriver && is_in_swarm(deps)) return false;
   return deps.containers.records().containers_using_volume(volume.name).empty();
 }
 
@@ -66,7 +65,7 @@ static Task<Result<>> list_volumes(Api& api, Call& call) {
     if (find_engine_volume(deps, name)) add_if_matching(volume);
   if (deps.swarm && deps.swarm->manager())
     for (const auto& [id, volume] : deps.swarm->manager()->store().volumes)
-      if (!volume.is_removed) add_if_matching(as_engine_volume(deps, volume));
+      if (!volume.is_removed && !volume.removal) add_if_matching(as_engine_volume(deps, volume));
   for (const Volume& volume : of_plugins.volumes)
     if (!deps.volumes.all().contains(volume.name)) add_if_matching(volume);
   const Json warnings = of_plugins.warnings.empty() ? Json(nullptr) : to_json(of_plugins.warnings);
@@ -140,9 +139,13 @@ static Task<Result<>> remove_volume(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   const auto unreachable =
       call.request().flag("force") ? UnreachablePrimary::kIgnore : UnreachablePrimary::kRefuse;
+  const auto deletion =
+      call.request().flag("purge") ? control::Deletion::kImmediate : control::Deletion::kDelayed;
+  if (deletion == control::Deletion::kImmediate && names_removed_volume(deps, call.arg()))
+    co_return co_await purge_removed_volume(api, call.arg());
   // This parameter reaches a cluster volume that a local volume hides.
   if (call.request().param("scope") == "global" && !refers_to_cluster_volume(deps, call.arg()))
-    co_return co_await remove_cluster_volume(api, call.arg(), unreachable);
+    co_return co_await remove_cluster_volume(api, call.arg(), unreachable, deletion);
   // A plugin may have a volume that another node has created. discover() adds a record for it.
   if (!refers_to_cluster_volume(deps, call.arg())) CO_TRYV(co_await deps.volumes.discover(call.arg()));
   const auto users = deps.containers.records().containers_using_volume(call.arg());
@@ -152,7 +155,7 @@ static Task<Result<>> remove_volume(Api& api, Call& call) {
     co_return fail(Code::kConflict, "remove " + call.arg() + ": volume is in use - [" + user_list + "]");
   }
   if (refers_to_cluster_volume(deps, call.arg()))
-    co_return co_await remove_cluster_volume(api, call.arg(), unreachable);
+    co_return co_await remove_cluster_volume(api, call.arg(), unreachable, deletion);
   co_return co_await deps.volumes.remove(call.arg(), call.request().flag("force"));
 }
 
@@ -164,6 +167,8 @@ void add_volume_routes(Api& api) {
   api.route("PUT", "/volumes/{}", [&api](Call& call) { return update_volume(api, call); });
   api.route("DELETE", "/volumes/{}", [&api](Call& call) { return remove_volume(api, call); });
   add_cluster_volume_routes(api);
+  add_removed_volume_routes(api);
+  add_local_copy_routes(api);
   add_volume_data_routes(api);
 }
 

@@ -1,0 +1,15 @@
+// The requests about cluster volumes that were removed, but whose nodes still keep their copies.
+#pragma once
+#include "api/api.h"
+
+namespace panal {
+
+// Whether a removed volume has or had this name. It is false unless this node is a manager.
+bool names_removed_volume(const ApiDeps& deps, const std::string& name);
+// Makes the nodes delete their copies now. Fails if another volume has the name, which the user might mean.
+Task<Result<>> purge_removed_volume(Api& api, std::string name);
+
+// Adds the routes that list and undelete removed volumes.
+void add_removed_volume_routes(Api& api);
+
+}  // namespace panal
