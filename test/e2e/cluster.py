@@ -282,6 +282,9 @@ class Cluster:
                 until(lambda: api("DELETE", "/networks/" + network["Id"]).status in (204, 404), f"network {network['Name']} is free", PATIENCE)
         for host in hosts:
             host.remove_everything()
+        removed = api("GET", "/panal/removed-volumes")
+        for volume in removed.json if removed.status == 200 else ():
+            api("DELETE", f"/volumes/{volume['Name']}?purge=1")
 
 
 def node_row(item):

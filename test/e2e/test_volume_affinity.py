@@ -8,6 +8,7 @@ import lab
 from case import OwnClusterCase, SwarmCase
 from cluster import PATIENCE
 from lab import until
+from test_volume_commands import panal
 
 REQUIRED = "panal.volume-affinity=required"
 STACK = """services:
@@ -83,6 +84,16 @@ class VolumeAffinityTest(SwarmCase, Database):
         self.assertEqual(until(events, "the event is emitted"), [{"name": "data", "driver": "local", "service": "db", "node.old": "node2", "node.new": "node1"}])
         problems = self.cluster.host(1).api("GET", "/panal/doctor").expect().json["Problems"]
         self.assertTrue(any(problem["Check"] == "volumes" and warning in problem["Message"] for problem in problems), problems)
+
+        manager = self.cluster.host(1)
+        self.docker("node", "update", "--availability", "active", "node2").check()
+        self.docker("service", "update", "-d", "--force", "db").check()
+        self.wait_on("node1", after=task["ID"])
+        self.assertIn("panal volume dismiss data node2", panal(manager, "volume", "status").check().err)
+        self.assertRegex(panal(manager, "volume", "adopt", "data").err, r"on node1 \(0B, created .*\) and on node2 \(5B, created .*--node")
+        self.docker("container", "prune", "--force", node=2).check()
+        until(lambda: self.docker("volume", "rm", "data", node=2).code == 0, "the left copy is removed", PATIENCE)
+        self.assertEqual(panal(manager, "volume", "status").check().err, "")
 
     def test_a_required_node_is_awaited(self):
         self.create_database("--label", REQUIRED)

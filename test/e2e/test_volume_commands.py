@@ -53,7 +53,8 @@ class ClusterVolumeCommandsTest(SwarmCase):
         self.assertFails(self.docker("volume", "create", "-d", "panal", "-o", "replicas=many", "db"), "replicas")
         self.docker("volume", "create", "-d", "panal", "-o", "replicas=0", "--label", "a=b", "db").check()
         listed = ("volume", "ls", "--format", "{{.Driver}} {{.Name}} {{.Scope}}")
-        until(lambda: self.docker(*listed, "--filter", "label=a=b", "--filter", "dangling=true", node=2).lines == ["panal db global"], "node2 lists it")
+        until(lambda: self.docker(*listed, "--filter", "label=a=b", "--filter", "dangling=false", node=2).lines == ["panal db global"], "node2 lists it")
+        self.assertEqual(self.docker(*listed, "--filter", "dangling=true", node=2).lines, [])
         found = self.inspect("db", "volume")
         self.assertEqual((found["Options"], found["Status"]["State"]), ({"replicas": "0"}, "healthy"))
         self.assertFails(self.docker("volume", "create", "db"), "already exists with the driver panal")
@@ -108,6 +109,32 @@ class ClusterVolumeCommandsTest(SwarmCase):
 
         self.docker("stack", "rm", "shop").check()
         until(lambda: self.docker("volume", "rm", "shop_data").code == 0, "the unused volume is removed", PATIENCE)
+
+    def test_a_removed_volume_is_undeleted(self):
+        def run(name, script):
+            return self.docker("run", "--rm", "-v", f"{name}:/data", "alpine", "sh", "-c", script).check().out
+
+        self.docker("volume", "create", "-d", "panal", "-o", "interval=1s", "db").check()
+        run("db", "echo first > /data/row")
+        self.volume("snapshot", "db", "one").check()
+        self.wait_healthy("db")
+        self.docker("volume", "rm", "db").check()
+        self.assertRegex(self.volume("removed").check().lines[1], r"^db-removed-\w+ +db +\S+ +node1, node2 ")
+        self.assertRegex(panal(self.cluster.host(1), "system", "df", "-v").check().out, r"Cluster Volumes space usage:\n\n.*\ndb-removed-")
+
+        self.docker("volume", "create", "-d", "panal", "-o", "replicas=0", "db").check()
+        self.assertEqual(run("db", "ls /data"), "")
+        self.assertFails(self.volume("undelete", "db"), "give the removed one a new name")
+        self.assertFails(self.volume("rm", "--purge", "db"), "both an existing and a removed volume")
+        self.assertEqual(self.volume("undelete", "db", "old").check().line, "old")
+        self.assertEqual(run("old", "cat /data/row"), "first\n")
+        self.assertEqual(self.volume("snapshots", "-q", "old").check().lines, ["one"])
+
+        self.docker("volume", "rm", "old").check()
+        self.volume("rm", "--purge", "db", "old").check()
+        self.assertEqual(self.volume("removed", "-q").check().lines, [])
+        for host in self.cluster.hosts:
+            until(lambda: not os.listdir(os.path.join(host.data_root, "volume-records")), "the copies are deleted", PATIENCE)
 
     def test_a_local_volume_is_adopted_where_its_service_ran(self):
         self.create("shop_db", "--constraint", "node.hostname==node2", "--mount", "src=old,dst=/data", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))

@@ -386,7 +386,7 @@ class VolumeFaultTest(ReplicationCase):
         self.create_writer(node=2)
         self.assertEqual(self.shell(2, "head -n 1 /data/rows"), "41\n")
         self.docker("service", "rm", "db").check()
-        until(lambda: self.docker("volume", "rm", "db").code == 0, "the volume is free", PATIENCE)
+        until(lambda: self.volume("rm", "--purge", "db").code == 0, "the volume is free", PATIENCE)
         until(lambda: not os.listdir(os.path.join(host.data_root, "volume-records")), "the copies are deleted", PATIENCE)
         self.assertEqual(host.docker("volume", "ls", "-q").check().lines, [])
 

@@ -41,6 +41,7 @@ constexpr Example kExamples[] = {
     {"volume backup", "Save the current data to a file", "-o db.tar.zst db"},
     {"volume restore", "Return to a snapshot", "db before-upgrade"},
     {"volume restore", "Restore a backup", "-i db.tar.zst db"},
+    {"volume undelete", "Bring back the removed volume \"db\" as \"db2\"", "db db2"},
     {"volume adopt", "Convert the local volume \"db\" on node2", "--node node2 db"},
     {"context create", "Save an SSH connection to a server", "--docker host=ssh://admin@server production"},
     {"swarm init", "Create a swarm that other nodes reach at this address", "--advertise-addr 192.168.1.10"},

@@ -7,6 +7,7 @@
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
 #include "cli/system/commands.h"
+#include "cli/volume/status.h"
 #include "client/system.h"
 
 namespace panal::cli {
@@ -184,6 +185,7 @@ Result<int> show_verbose_usage(Session& session, const client::DiskUsage& usage)
     std::printf("%s%s\n\n%s", &section == sections ? "" : "\n", section.title.c_str(),
                 escape_control_characters(text).c_str());
   }
+  TRYV(print_cluster_volume_usage(session));
   return 0;
 }
 

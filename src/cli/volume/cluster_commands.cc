@@ -11,6 +11,8 @@
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
+#include "cli/volume/failover_loss.h"
+#include "cli/volume/status.h"
 #include "client/cluster_volumes.h"
 
 namespace panal::cli {
@@ -24,6 +26,7 @@ constexpr Flag kListFlags[] = {
     {"quiet", 'q', FlagType::kBool, "Print only names"},
 };
 constexpr Flag kMoveFlags[] = {{"detach", 'd', FlagType::kBool, "Return without waiting for the move"}};
+constexpr Flag kFailoverFlags[] = {{"force", 'f', FlagType::kBool, "Do not ask for confirmation"}};
 constexpr Flag kSnapshotFlags[] = {
     {"rm", 0, FlagType::kBool, "Remove the named snapshot instead of taking one"}};
 constexpr Flag kBackupFlags[] = {{"output", 'o', FlagType::kString, "Write to this file instead of stdout"}};
@@ -35,7 +38,8 @@ constexpr Flag kRestoreFlags[] = {
 };
 constexpr Flag kAdoptFlags[] = {
     {"node", 0, FlagType::kString,
-     "Node that has the local volume (default: where a service last used it, or this node)"},
+     "Node that has the local volume; required if several have data (default: where a service last used it, "
+     "or this node)"},
     {"opt", 'o', FlagType::kStringList, "Set an option of the panal driver (KEY=VALUE), such as replicas=2"},
 };
 
@@ -48,59 +52,6 @@ std::string second_argument(const Session& session) {
 
 void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
 
-// Returns a text such as "node2 (lag 12s), node3 (copying)".
-std::string format_replicas(const std::vector<client::VolumeReplica>& replicas) {
-  std::vector<std::string> cells;
-  for (const client::VolumeReplica& replica : replicas) {
-    std::vector<std::string> details;
-    // A replica has a lag once its first copy is complete. The lag then replaces any state but "down".
-    if (replica.state == "down" || !replica.lag_seconds) details.push_back(replica.state);
-    if (replica.lag_seconds)
-      details.push_back("lag " + format_go_duration(std::chrono::seconds(*replica.lag_seconds)));
-    cells.push_back(replica.node + " (" + join(details, ", ") + ")");
-  }
-  return join(cells, ", ");
-}
-
-Result<int> show_status(Session& session) {
-  TRY(auto volumes, ClusterVolumeApi(session.client).list());
-  const auto& names = session.args.positional;
-  for (const std::string& name : names)
-    if (std::ranges::count(volumes, name, &client::ClusterVolumeInfo::name) == 0)
-      return fail(Code::kNotFound, "no such cluster volume: " + name);
-  if (!names.empty())
-    std::erase_if(volumes, [&](const auto& volume) { return std::ranges::count(names, volume.name) == 0; });
-
-  std::vector<JsonObject> rows;
-  rows.reserve(volumes.size());
-  for (const client::ClusterVolumeInfo& volume : volumes)
-    rows.push_back(
-        {{"Message", volume.message},
-         {"Name", volume.name},
-         {"Primary", volume.primary},
-         {"Replicas", format_replicas(volume.replicas)},
-         // The state is "unknown" while the manager has no report from the node that holds the volume.
-         {"Size", volume.state == "unknown"
-                      ? "N/A"
-                      : format_size(static_cast<double>(volume.size_bytes), /*digits=*/3)},
-         {"State", volume.state}});
-  sort_rows(rows);
-  const ListSpec list_spec{.go_type = "*volume.statusContext",
-                           .columns = {{"NAME", "Name"},
-                                       {"STATE", "State"},
-                                       {"SIZE", "Size"},
-                                       {"PRIMARY", "Primary"},
-                                       {"REPLICAS", "Replicas"},
-                                       {"MESSAGE", "Message"}},
-                           .quiet_field = "Name"};
-  TRY(const int status, print_list(session, list_spec, rows));
-  std::fflush(stdout);
-  for (const client::ClusterVolumeInfo& volume : volumes)
-    for (const std::string& warning : volume.warnings)
-      print_error("WARNING: " + volume.name + ": " + warning);
-  return status;
-}
-
 Result<int> move_volume(Session& session) {
   const bool detach = session.args.get_bool("detach");
   TRY(const auto volume,
@@ -112,8 +63,21 @@ Result<int> move_volume(Session& session) {
 }
 
 Result<int> fail_over_volume(Session& session) {
-  TRY(const auto volume,
-      ClusterVolumeApi(session.client).fail_over(volume_argument(session), second_argument(session)));
+  const ClusterVolumeApi api(session.client);
+  const auto preview = api.preview_failover(volume_argument(session), second_argument(session));
+  // Releases before 0.9.0 have no preview.
+  if (!preview && preview.error().code != Code::kNotFound) return fail(preview.error());
+  const auto failovers = preview.value_or(std::vector<client::VolumeFailover>{});
+  for (const client::VolumeFailover& failover : failovers) warn_about_failover(failover);
+  const bool loses_writes =
+      std::ranges::any_of(failovers, [](const auto& failover) { return failover.lost_since.has_value(); });
+  if (loses_writes && !session.args.get_bool("force") && ::isatty(0) && ::isatty(1) &&
+      !confirm("Do you want to fail over?"))
+    return fail(Code::kCancelled, "the failover has been cancelled");
+
+  // The request names the node whose loss the user has seen.
+  const std::string node = failovers.empty() ? second_argument(session) : failovers.front().node_id;
+  TRY(const auto volume, api.fail_over(volume_argument(session), node));
   print_line("Volume " + volume.name + " is on " + volume.primary + ".");
   print_line(
       "If its old node returns, the writes that were not replicated are kept there as a local volume.");
@@ -123,6 +87,19 @@ Result<int> fail_over_volume(Session& session) {
 Result<int> adopt_volume(Session& session) {
   TRY(const Json options, collect_key_values(session.args, "opt"));
   TRYV(ClusterVolumeApi(session.client).adopt(volume_argument(session), session.args.get("node"), options));
+  print_line(volume_argument(session));
+  return 0;
+}
+
+Result<int> undelete_volume(Session& session) {
+  TRY(const std::string name,
+      ClusterVolumeApi(session.client).undelete(volume_argument(session), second_argument(session)));
+  print_line(name);
+  return 0;
+}
+
+Result<int> dismiss_left_data(Session& session) {
+  TRYV(ClusterVolumeApi(session.client).dismiss(volume_argument(session), second_argument(session)));
   print_line(volume_argument(session));
   return 0;
 }
@@ -215,9 +192,9 @@ CommandTable cluster_volume_commands() {
       {"volume status",
        "",
        "[VOLUME...]",
-       "Show the primary node, the replicas and their lag for cluster volumes",
+       "Show the nodes, the last backup and the problems of cluster volumes",
        {kListFlags},
-       show_status},
+       show_volume_status},
       {"volume move",
        "",
        "VOLUME [NODE]",
@@ -228,7 +205,7 @@ CommandTable cluster_volume_commands() {
        "",
        "VOLUME [NODE]",
        "Promote a replica of a cluster volume whose node is down, without the latest writes",
-       {},
+       {kFailoverFlags},
        fail_over_volume},
       {"volume snapshot",
        "",
@@ -266,6 +243,24 @@ CommandTable cluster_volume_commands() {
        "Convert a local volume to a cluster volume",
        {kAdoptFlags},
        adopt_volume},
+      {"volume removed",
+       "",
+       "",
+       "List the removed cluster volumes that can be undeleted",
+       {kListFlags},
+       list_removed_volumes},
+      {"volume undelete",
+       "",
+       "VOLUME [NEW_NAME]",
+       "Bring back a removed cluster volume with its snapshots",
+       {},
+       undelete_volume},
+      {"volume dismiss",
+       "",
+       "VOLUME [NODE]",
+       "Stop reporting the data that a service has left in a local volume",
+       {},
+       dismiss_left_data},
   };
   return kCommands;
 }

@@ -10,6 +10,7 @@
 #include "cli/options/filters.h"
 #include "cli/options/key_values.h"
 #include "cli/system/prune.h"
+#include "client/cluster_volumes.h"
 #include "client/volumes.h"
 
 namespace panal::cli {
@@ -28,7 +29,11 @@ constexpr Flag kCreateFlags[] = {
     {"name", 0, FlagType::kString, "Name of the volume, as an alternative to the VOLUME argument"},
     {"opt", 'o', FlagType::kStringList, "Set a volume driver option (KEY=VALUE), such as type=nfs"},
 };
-constexpr Flag kRemoveFlags[] = {{"force", 'f', FlagType::kBool, "Do not fail if a volume does not exist"}};
+constexpr Flag kRemoveFlags[] = {
+    {"force", 'f', FlagType::kBool, "Do not fail if a volume does not exist"},
+    {"purge", 0, FlagType::kBool,
+     "Delete a cluster volume's data now instead of after seven days, also if it is already removed"},
+};
 constexpr Flag kInspectFlags[] = {
     {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"}};
 constexpr Flag kPruneFlags[] = {{"all", 'a', FlagType::kBool, "Also remove unused named volumes"}};
@@ -81,7 +86,9 @@ Result<int> create_volume(Session& session) {
 
 Result<int> remove_volumes(Session& session) {
   return for_each_argument(session, [&](const std::string& name) {
-    return session.client.volumes().remove(name, session.args.get_bool("force"));
+    const bool force = session.args.get_bool("force");
+    if (session.args.get_bool("purge")) return client::ClusterVolumeApi(session.client).purge(name, force);
+    return session.client.volumes().remove(name, force);
   });
 }
 

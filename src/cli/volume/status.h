@@ -1,0 +1,13 @@
+// Prints the tables of cluster volumes.
+#pragma once
+#include "cli/command/session.h"
+
+namespace panal::cli {
+
+// Implements `volume status`. The exit code is 1 if a listed volume is degraded, unavailable or unknown.
+Result<int> show_volume_status(Session& session);
+Result<int> list_removed_volumes(Session& session);
+// Prints the section of `system df -v` for cluster volumes. It prints nothing if the daemon lists none.
+Result<> print_cluster_volume_usage(const Session& session);
+
+}  // namespace panal::cli
