@@ -8,6 +8,8 @@
 #include "image/registry_auth.h"
 #include "model/cluster_json.h"
 #include "node/swarm_node.h"
+#include "swarm/control/context.h"
+#include "swarm/orchestrator/replica_count.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/spec/policies.h"
@@ -134,6 +136,18 @@ Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec ne
   if (may_lose_platforms || std::ranges::includes(platforms, known))
     task.placement.image_platforms = std::move(platforms);
   co_return task;
+}
+
+Task<Result<>> check_rollback_image(ApiDeps& deps, const Store& store, Service service) {
+  if (!service.previous || count_replicas(store, service).running == 0) co_return Result<>{};
+  const std::string& image = service.previous->task.container.image;
+  const auto ref = parse_tagged_reference(image);
+  if (!ref || image == service.spec.task.container.image) co_return Result<>{};
+  if (co_await deps.swarm->images().find(image, PeerScope::kAll)) co_return Result<>{};
+  if (co_await is_in_registry(deps, *ref, service.previous_auth)) co_return Result<>{};
+  co_return control::failed_precondition(
+      "cannot roll back service " + service.spec.name + ": no node has the image " + image +
+      ", and its registry did not supply it; load or push the image first");
 }
 
 }  // namespace panal

@@ -3,7 +3,7 @@
 // it. An update that starts new tasks therefore has to resolve the tag again.
 #pragma once
 #include "api/api.h"
-#include "model/cluster.h"
+#include "store/store.h"
 
 namespace panal {
 
@@ -11,5 +11,8 @@ namespace panal {
 // if the update keeps the service's image, starts new tasks, and the tag has moved since it was pinned.
 Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec next,
                                   std::string registry_auth);
+
+// Fails if a rollback would replace running tasks with an image that no node and no registry has.
+Task<Result<>> check_rollback_image(ApiDeps& deps, const Store& store, Service service);
 
 }  // namespace panal
