@@ -262,6 +262,8 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
     // This adds the image's platforms. If the update starts new tasks and keeps the image, it also follows a
     // tag that has moved since it was pinned.
     update.spec->task = co_await with_current_image(deps, before, *update.spec, auth);
+  } else {
+    CO_TRYV(co_await check_rollback_image(deps, manager->store(), before));
   }
 
   // After a rollback, only the command shows which image the service runs.
