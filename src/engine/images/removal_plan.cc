@@ -15,22 +15,25 @@ static std::unexpected<Error> removal_conflict(const std::string& text) {
   return fail(Code::kConflict, "conflict: unable to " + text);
 }
 
-// Plans to remove the tag `ref`, and to delete the image if no other name remains and no running container
-// uses it. `name` is the tag as the client wrote it.
-static Result<ImageRemovalPlan> plan_removal_by_tag(const Image& image, const ImageRef& ref,
-                                                    const std::string& name, bool force,
-                                                    const ImageUser& user) {
-  const bool is_last_tag = image.tags.size() == 1;
-  if (is_last_tag && !user.container.empty() && !force)
+static bool is_tag_in(const std::string& repository, const std::string& tag) {
+  return tag.substr(0, tag.rfind(':')) == repository;
+}
+
+// Plans to remove `tags`, which are in `repository`, and to delete the image if no other name remains and no
+// running container uses it. `name` is the reference as the client wrote it.
+static Result<ImageRemovalPlan> plan_removal_of_tags(const Image& image, const std::string& repository,
+                                                     const std::vector<std::string>& tags,
+                                                     const std::string& name, bool force,
+                                                     const ImageUser& user) {
+  const bool removes_last_tag = image.tags.size() == tags.size();
+  if (removes_last_tag && !user.container.empty() && !force)
     return removal_conflict("remove repository reference \"" + name + "\" (must force) - container " +
                             user.container + " is using its referenced image " + short_digest(image.id));
 
-  const std::string tag = ref.familiar();
-  const std::string repository = ref.familiar_name();
-  ImageRemovalPlan plan{.untag = {tag}};
+  ImageRemovalPlan plan{.untag = tags};
   // The digests of a repository are removed with its last tag.
   const bool repository_remains = std::ranges::any_of(image.tags, [&](const std::string& other) {
-    return other != tag && other.substr(0, other.rfind(':')) == repository;
+    return !lists_name(tags, other) && is_tag_in(repository, other);
   });
   bool has_other_digest = false;
   for (const auto& digest : image.repo_digests) {
@@ -40,7 +43,7 @@ static Result<ImageRemovalPlan> plan_removal_by_tag(const Image& image, const Im
       has_other_digest = true;
   }
   // A stopped container retains its layers, but not the image's name and record.
-  plan.deletes_image = is_last_tag && !has_other_digest && (user.container.empty() || !user.running);
+  plan.deletes_image = removes_last_tag && !has_other_digest && (user.container.empty() || !user.running);
   return plan;
 }
 
@@ -74,12 +77,25 @@ Result<ImageRemovalPlan> plan_image_removal(const Image& image, const std::strin
                                             const ImageUser& user) {
   const auto ref = parse_tagged_reference(name);
   if (!ref) return plan_removal_by_id(image, force, user);
-  // A tagged image only loses the digest. For an untagged one, a digest is equivalent to its ID.
-  const std::string repo_digest = ref->familiar_name() + "@" + ref->digest;
-  if (!image.tags.empty() && lists_name(image.repo_digests, repo_digest))
+  const std::string repository = ref->familiar_name();
+  if (ref->digest.empty()) {
+    if (!lists_name(image.tags, ref->familiar())) return plan_removal_by_id(image, force, user);
+    return plan_removal_of_tags(image, repository, {ref->familiar()}, name, force, user);
+  }
+
+  // A recorded digest is a name of its own. As the image's only name, it is equivalent to the ID.
+  if (const std::string repo_digest = repository + "@" + ref->digest;
+      lists_name(image.repo_digests, repo_digest)) {
+    if (image.tags.empty() && image.repo_digests.size() == 1) return plan_removal_by_id(image, force, user);
     return ImageRemovalPlan{.untag = {repo_digest}};
-  if (lists_name(image.tags, ref->familiar())) return plan_removal_by_tag(image, *ref, name, force, user);
-  return plan_removal_by_id(image, force, user);
+  }
+  // Any other digest refers to the image through the repository's tags, so it stands for those.
+  std::vector<std::string> tags;
+  for (const std::string& tag : image.tags)
+    if (ref->tag.empty() ? is_tag_in(repository, tag) : tag == repository + ":" + ref->tag)
+      tags.push_back(tag);
+  if (tags.empty()) return fail(Code::kNotFound, "No such image: " + ref->familiar());
+  return plan_removal_of_tags(image, repository, tags, name, force, user);
 }
 
 }  // namespace panal

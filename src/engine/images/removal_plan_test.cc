@@ -47,6 +47,26 @@ TEST_CASE("image removal: a digest deletes only an untagged image") {
   CHECK(plan_image_removal(image_with_names({}, {name}), name, false, {})->deletes_image);
 }
 
+TEST_CASE("image removal: a digest never removes the names of another repository") {
+  const std::string name = "b@" + kRemovalDigest;
+  const Image image = image_with_names({"a:1", "b:1", "b:2"});
+  for (const bool force : {false, true}) {
+    const auto plan = plan_image_removal(image, name, force, {"web", true});
+    REQUIRE(plan);
+    CHECK(plan->untag == RemovedNames{"b:1", "b:2"});
+    CHECK_FALSE(plan->deletes_image);
+  }
+  CHECK(plan_image_removal(image, "b:2@" + kRemovalDigest, true, {})->untag == RemovedNames{"b:2"});
+  CHECK(plan_image_removal(image, "b:3@" + kRemovalDigest, true, {}).error().code == Code::kNotFound);
+
+  const auto untagged =
+      plan_image_removal(image_with_names({}, {"a@" + kRemovalDigest, name}), name, true, {});
+  CHECK(untagged->untag == RemovedNames{name});
+  CHECK_FALSE(untagged->deletes_image);
+  CHECK(plan_image_removal(image_with_names({"b:1", "b:2"}), name, false, {})->deletes_image);
+  CHECK_FALSE(plan_image_removal(image_with_names({"b:1", "b:2"}), name, false, {"web", false}));
+}
+
 TEST_CASE(
     "image removal: by ID, force overrides several tags and a stopped container, but not a running one") {
   const Image image = image_with_names({"a:1", "b:1"});
