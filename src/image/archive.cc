@@ -4,6 +4,7 @@
 
 #include "base/fd.h"
 #include "base/json.h"
+#include "base/path.h"
 #include "image/index_entries.h"
 
 namespace panal {
@@ -46,7 +47,7 @@ class ArchiveIndex {
   }
   // Follows links inside the archive. Older versions of `docker save` link repeated layers.
   const ArchiveFile* find(std::string path) const {
-    while (path.starts_with("./")) path = path.substr(2);
+    path = clean_path(path);
     for (int hops = 0; hops < 8; ++hops) {
       auto it = by_path_.find(path);
       if (it == by_path_.end()) return nullptr;
@@ -262,8 +263,8 @@ Result<std::vector<ArchiveImage>> images_in_archive(const std::vector<ArchiveFil
     image.tags = s.tags;
     TRY(image.config, require_file(archive.find(s.config), s.config));
     for (const auto& layer : s.layers) {
-      TRY(auto found, require_file(archive.find(layer), layer));
-      image.layers.push_back(found);
+      const ArchiveFile* found = archive.find(layer);
+      image.layers.push_back(found ? *found : ArchiveFile{.path = layer});
     }
     if (auto it = manifests.find(image.config.file); it != manifests.end()) image.manifest = it->second;
     out.push_back(std::move(image));

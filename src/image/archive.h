@@ -13,7 +13,7 @@ struct ArchiveAttestation {
 // The files that make up one single-platform image, or one variant of a multi-platform image.
 struct ArchiveImage {
   ArchiveFile config;
-  std::vector<ArchiveFile> layers;
+  std::vector<ArchiveFile> layers;  // one that manifest.json lists but the archive omits has only its path
   std::vector<std::string> tags;
   std::string manifest;  // as stored in the archive; "" if it has none
   std::string index;     // the multi-platform index that lists the manifest, or ""

@@ -162,10 +162,10 @@ Result<ImageArchiveEntry> ResultExporter::archive_entry(const BuildOutput& outpu
   }
   std::vector<IndexEntry> manifests;
   for (const auto& built : images_) {
-    TRY(const Image* image, deps_.images.find(built.id));
-    TRY(const std::string manifest, manifest_with_annotations(image->manifest, image->annotations));
+    TRY(const Image* found, deps_.images.find(built.id));
+    const Image& image = entry.images.emplace_back(stored_content({found}, deps_.layers));
+    TRY(const std::string manifest, manifest_with_annotations(image.manifest, image.annotations));
     manifests.push_back(make_index_entry(manifest, deps_.layers.sha256(manifest), built.platform));
-    entry.images.push_back(*image);
   }
   if (!is_multi_platform()) return entry;
   TRY(entry.index, manifest_with_annotations(make_index(manifests), output.index_annotations));

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "engine/images/for_each_layer.h"
+#include "engine/images/layer_blobs.h"
 #include "engine/images/multi_platform_store.h"
 #include "engine/images/removal_plan.h"
 #include "image/progress.h"
@@ -148,6 +149,7 @@ Task<void> Images::recover() {
                {{"image", image.id}, {"tags", join(image.tags, ",")}});
     (void)co_await erase(image.id);
   }
+  repair_layer_blobs(*this, files_);
 }
 
 Task<void> Images::collect_garbage() {
@@ -187,12 +189,22 @@ Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<s
     co_return fail(Code::kInvalid,
                    "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
                        " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
-  const LayerWork unpack = [this, &image, &new_blobs](size_t index) {
+  std::map<size_t, Error> wrong_blobs;  // by position
+  const LayerWork unpack = [this, &image, &new_blobs, &wrong_blobs](size_t index) -> Task<Result<>> {
+    if (layer(image.chain_ids[index]) && is_checked_blob(*this, image, index)) co_return Result<>{};
     // A new blob has just been hashed. One that was in the store already is verified while it is unpacked.
     const bool is_new = new_blobs.contains(image.layer_digests[index]);
-    return layers_.unpack(image, index, is_new ? BlobVerification::kSkip : BlobVerification::kVerify);
+    const Result<> unpacked =
+        co_await layers_.unpack(image, index, is_new ? BlobVerification::kSkip : BlobVerification::kVerify);
+    if (unpacked || !unpacked.error().is(kWrongLayerBlob)) co_return unpacked;
+    wrong_blobs.emplace(index, unpacked.error());
+    co_return Result<>{};
   };
   CO_TRYV(co_await for_each_layer(image.chain_ids.size(), unpack));
+  for (const auto& [index, error] : wrong_blobs) {
+    image.layer_digests[index] = layers_.all().at(image.chain_ids[index]).blob_digest;
+    if (!files_.has_blob(image.layer_digests[index])) co_return fail(error);
+  }
   for (const auto& chain_id : image.chain_ids) image.size_bytes += layers_.all().at(chain_id).size_bytes;
 
   for (auto& tag : tags) {
@@ -239,7 +251,9 @@ Task<Result<std::string>> Images::add(Image image, std::vector<ArchiveFile> blob
     co_return co_await unpack_and_register(std::move(image), std::move(tags), std::move(new_blobs));
   };
   auto id = co_await add_pinned();
-  if (!id) co_await remove_unreferenced(chain_ids, digests);
+  // An image that has not kept all of its blobs leaves garbage, too.
+  const Image* added = id ? catalog_.get(*id) : nullptr;
+  if (!added || blob_digests(*added) != digests) co_await remove_unreferenced(chain_ids, digests);
   co_return id;
 }
 

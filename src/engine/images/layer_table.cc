@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "engine/images/layer_blobs.h"
 #include "engine/images/records.h"
 
 namespace panal {
@@ -65,7 +66,9 @@ Task<Result<>> LayerTable::unpack(const Image& image, size_t index, BlobVerifica
   const std::string diff_id = image.diff_ids[index];
   const std::string digest = image.layer_digests[index];
   while (unpacking_.contains(chain_id)) (void)co_await unpack_finished_.wait(loop_);
-  if (layers_.contains(chain_id)) co_return Result<>{};
+  // If the layer exists, another blob of it is unpacked only to check its diff ID.
+  const bool exists = layers_.contains(chain_id);
+  if (exists && (digest == diff_id || digest == layers_.at(chain_id).blob_digest)) co_return Result<>{};
 
   unpacking_.insert(chain_id);
   const int64_t number = next_number_++;
@@ -76,12 +79,15 @@ Task<Result<>> LayerTable::unpack(const Image& image, size_t index, BlobVerifica
     unpacked = fail(Code::kInvalid, "layer " + digest + " has the diff ID " + unpacked->diff_id +
                                         ", but the image config lists " + diff_id);
   Result<> result;
-  if (unpacked) {
+  if (!unpacked) {
+    const bool is_wrong = exists && unpacked.error().code == Code::kInvalid;
+    result = fail(is_wrong ? with_reason(kWrongLayerBlob, unpacked.error()) : unpacked.error());
+  } else if (!exists) {
     result = add({chain_id, diff_id, digest, number, unpacked->size_bytes, sync_.boot_id()});
-  } else {
-    result = fail(unpacked.error());
-    co_await remove_dir(number);
+  } else if (!files_.has_blob(layers_.at(chain_id).blob_digest)) {
+    set_blob(chain_id, digest);
   }
+  if (exists || !unpacked) co_await remove_dir(number);
   unpacking_.erase(chain_id);
   unpack_finished_.notify(loop_);
   co_return result;

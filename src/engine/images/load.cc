@@ -1,6 +1,7 @@
 #include "engine/images/load.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <span>
 
 #include "base/fd.h"
@@ -86,6 +87,22 @@ class ArchiveLoader {
                                      ") not found: image is for " + platform_of(image).text());
   }
 
+  // An archive may omit a layer that this node has, or hold an empty file for it. Returns the stored blob in
+  // that case, and otherwise `file`, which Images::add() checks.
+  Result<ArchiveFile> with_stored_blob(const Image& image, size_t index, const ArchiveFile& file) const {
+    if (file.size_bytes > 0) return file;
+    const Layer* layer = index < image.chain_ids.size() ? images_.layer(image.chain_ids[index]) : nullptr;
+    if (layer) {
+      std::error_code error;
+      const auto size = std::filesystem::file_size(layers_.blob_path(layer->blob_digest), error);
+      if (!error) return ArchiveFile{.digest = layer->blob_digest, .size_bytes = static_cast<int64_t>(size)};
+    }
+    if (!file.file.empty()) return file;
+    return fail(Code::kInvalid,
+                "invalid archive: " + (file.path.empty() ? "layer " + std::to_string(index + 1) : file.path) +
+                    " is missing");
+  }
+
   // Adds one single-platform image of the archive to the store, and returns its ID. The archive's manifest is
   // kept, which preserves its digest, unless it refers to other blobs.
   Task<Result<std::string>> load_image(ArchiveImage archived, std::vector<std::string> tags) {
@@ -93,7 +110,9 @@ class ArchiveLoader {
     // images_in_archive() has already selected the variants of a multi-platform image by platform.
     if (archived.index.empty()) CO_TRYV(check_requested(image));
     std::vector<LayerBlob> blobs;
-    for (const auto& file : archived.layers) {
+    for (size_t i = 0; i < archived.layers.size(); ++i) {
+      CO_TRY(archived.layers[i], with_stored_blob(image, i, archived.layers[i]));
+      const ArchiveFile& file = archived.layers[i];
       image.layer_digests.push_back(file.digest);
       // An earlier image of the archive may have moved the file into the content store.
       blobs.push_back(describe_layer_blob(exists(file.file) ? file.file : layers_.blob_path(file.digest),

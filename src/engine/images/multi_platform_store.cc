@@ -1,15 +1,36 @@
 #include "engine/images/multi_platform_store.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "engine/images/removal_plan.h"
 #include "image/index_entries.h"
 
 namespace panal {
 
+// Makes the manifest list the stored blobs, if some were replaced; see layer_blobs.h. Like a pushed manifest,
+// the original one describes the same image with other blobs.
+static Image with_matching_manifest(Image image, const LayerStore& layers) {
+  const auto listed = parse_manifest(image.manifest);
+  if (!listed || listed->layer_digests == image.layer_digests) return image;
+  std::vector<LayerBlob> blobs;
+  for (const std::string& digest : image.layer_digests) {
+    std::error_code error;
+    const auto size = static_cast<int64_t>(std::filesystem::file_size(layers.blob_path(digest), error));
+    blobs.push_back(describe_layer_blob(layers.blob_path(digest), digest, error ? 0 : size));
+  }
+  if (image.pushed_manifest.empty()) {
+    image.pushed_manifest = image.manifest;
+    image.pushed_digest = image.manifest_digest;
+  }
+  image.manifest = manifest_with_layers(image.manifest, blobs).value_or(image.manifest);
+  image.manifest_digest = layers.sha256(image.manifest);
+  return image;
+}
+
 Image stored_content(const NamedImage& named, const LayerStore& layers) {
   Image image = *named.image;
-  if (!named.multi) return image;
+  if (!named.multi) return with_matching_manifest(std::move(image), layers);
   image.index = named.multi->index;
   image.manifest = named.variant->manifest;
   image.manifest_digest = layers.sha256(image.manifest);
@@ -17,7 +38,7 @@ Image stored_content(const NamedImage& named, const LayerStore& layers) {
   image.pushed_manifest = named.variant->pushed_manifest;
   image.pushed_digest = image.pushed_manifest.empty() ? "" : layers.sha256(image.pushed_manifest);
   image.annotations.clear();  // The variant's manifest contains them.
-  return image;
+  return with_matching_manifest(std::move(image), layers);
 }
 
 static void add_names(std::vector<std::string>& names, const std::vector<std::string>& more) {

@@ -95,6 +95,10 @@ Location locate(const NamedImage& named, const std::string& reference, const Lay
   const Image image = stored_content(named, layers);
   Location location{image.manifest, image.config_json, image.index, image.pushed_manifest};
   location.from_registry = !named.repo_digests().empty();
+  // The peer needs the recorded manifest if it asks for that digest, even if it lists other blobs.
+  if (!named.multi && image.manifest != named.image->manifest &&
+      reference.ends_with("@" + named.image->manifest_digest))
+    location.pushed = named.image->manifest;
   // A push may have rewritten the index. The peer needs the form that has the digest that it asked for.
   if (named.multi && !named.multi->pushed_index.empty() &&
       reference.ends_with("@" + named.multi->pushed_digest))

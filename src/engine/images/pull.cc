@@ -130,7 +130,7 @@ Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job)
   const Image* local = images_.catalog().find_by_manifest_digest(digest);
   job.pushed_manifest.clear();
   if (local && local->manifest != job.manifest)
-    job.pushed_manifest = std::exchange(job.manifest, local->manifest);
+    job.pushed_manifest = std::exchange(job.manifest, stored_content({local}, layers_).manifest);
   CO_TRY(job.manifest_info, parse_manifest(job.manifest));
   const std::string& type = job.manifest_info.config_media_type;
   if (!is_image_config_type(type))
@@ -246,6 +246,11 @@ Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
 Task<Result<>> ImagePuller::unpack_layer(Job& job, size_t layer_index) {
   while (!job.ready[layer_index] && job.is_active()) (void)co_await job.changed.wait(loop_);
   if (!job.is_active() || job.existed[layer_index]) co_return Result<>{};
+  // Images::add_incoming() checks a new blob of a layer that is unpacked already.
+  if (images_.layer(job.image.chain_ids[layer_index])) {
+    job.report_layer_done(layer_index, "Pull complete");
+    co_return Result<>{};
+  }
 
   const std::string id = job.layer_id(layer_index);
   const int64_t size = job.manifest_info.layer_sizes[layer_index];

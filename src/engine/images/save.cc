@@ -126,6 +126,10 @@ static Result<ImageArchiveEntry> make_entry(const LayerStore& layers, const Name
     // The fallback is the variant that an engine without multi-platform images loads.
     if (variant.variant == named.variant) entry.fallback = entry.images.size();
     entry.images.push_back(stored_content(variant, layers));
+    for (const std::string& digest : entry.images.back().layer_digests)
+      if (!layers.has_blob(digest))
+        return fail(Code::kInternal,
+                    "blob " + digest + " is missing from the content store: pull or build the image again");
   }
   if (!named.multi || (!is_whole && variants.size() == 1)) return entry;
 

@@ -7,6 +7,7 @@
 #include "base/fd.h"
 #include "base/json.h"
 #include "engine/images/ingest_blob.h"
+#include "engine/images/multi_platform_store.h"
 #include "io/file_source.h"
 
 namespace panal {
@@ -78,7 +79,7 @@ Task<Result<std::string>> ClientOciLayout::write_text(std::string text) {
 Task<Result<IndexEntry>> ClientOciLayout::write_image(std::string id) {
   CO_TRY(const Image* found, images_.find(id));
   // The record is copied, because it may be removed while this coroutine is suspended.
-  const Image image = *found;
+  const Image image = stored_content({found}, layers_);
   for (const auto& digest : image.layer_digests) {
     const std::string file = layers_.blob_path(digest);
     const auto fd = std::make_shared<Fd>(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
