@@ -13,6 +13,7 @@
 #include "build/classic_progress.h"
 #include "image/registry_auth.h"
 #include "model/container_json.h"
+#include "node/image_gc/image_census.h"
 
 namespace panal {
 
@@ -247,6 +248,9 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
 }  // namespace
 
 void add_build_routes(Api& api) {
+  api.deps().buildkit.cache().find_service_images = [&deps = api.deps()] {
+    return find_service_images(*deps.swarm, deps.images, deps.layers);
+  };
   const auto buildkit = std::make_shared<BuildKitBuilds>(api.deps());
   api.route("POST", "/build", [&api, buildkit](Call& c) { return handle_build(api, *buildkit, c); });
   api.route("POST", "/build/cancel", [buildkit](Call& c) { return cancel_build(*buildkit, c); });

@@ -9,12 +9,14 @@
 #include "api/images/provenance.h"
 #include "base/text.h"
 #include "engine/containers/image_use.h"
+#include "engine/disk/disk_usage.h"
 #include "engine/images/load.h"
 #include "engine/images/multi_platform_store.h"
 #include "engine/images/save.h"
 #include "image/progress.h"
 #include "image/reference.h"
 #include "model/image_json.h"
+#include "node/image_gc/image_census.h"
 
 namespace panal {
 
@@ -365,37 +367,49 @@ static std::vector<std::string> prunable_tags(ApiDeps& deps, const NamedImage& i
   return prunable;
 }
 
+// Returns the bytes of each layer and its archive by chain ID, as `system df` counts them.
+static std::map<std::string, int64_t> layer_sizes(ApiDeps& deps) {
+  std::map<std::string, int64_t> sizes;
+  for (const auto& [chain_id, layer] : deps.images.layers().all())
+    sizes[chain_id] = layer.size_bytes + archive_bytes(deps.layers, layer);
+  return sizes;
+}
+
 static Task<Result<>> prune_images(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "label", "label!", "until"}));
   CO_TRY(const auto dangling_filter, filters.get_bool("dangling"));
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
   const bool dangling = dangling_filter.value_or(true);
-  // Each candidate is the ID of an unused image with the bytes that it frees, or a tag of an image in use.
-  std::vector<std::pair<std::string, int64_t>> candidates;
+  const std::set<std::string> service_images =
+      co_await find_service_images(*deps.swarm, deps.images, deps.layers);
+  // Each candidate is the ID of an unused image, or a tag of an image that a container uses.
+  std::vector<std::string> candidates;
   for (const NamedImage& named : deps.images.catalog().list()) {
     const Image& image = *named.image;
     const std::string& id = named.id();
     bool running = false;
     // A hidden image is the result of a build step, and belongs to the build cache.
-    if (named.is_hidden() || (dangling && !named.tags().empty())) continue;
+    if (named.is_hidden() || (dangling && !named.tags().empty()) || service_images.contains(id)) continue;
     if (!filters.matches_labels("label", image.config.labels) ||
         (filters.has("label!") && filters.matches_any_label("label!", image.config.labels)) ||
         (until && image.created_at > *until))
       continue;
     if (deps.containers.records().container_using_image(id, running).empty())
-      candidates.emplace_back(id, deps.images.size(named) - deps.images.shared_size(named));
+      candidates.push_back(id);
     else
-      for (const auto& tag : prunable_tags(deps, named)) candidates.emplace_back(tag, 0);
+      std::ranges::copy(prunable_tags(deps, named), std::back_inserter(candidates));
   }
+  // This also protects the variants and parents that would be removed together with a candidate.
+  const auto in_use = [&deps, &service_images](const std::string& image, bool& running) {
+    std::string user = deps.containers.records().container_using_image(image, running);
+    if (service_images.contains(image)) user = "of a service";
+    running |= !user.empty();  // a stopped container also prevents pruning
+    return user;
+  };
+  const std::map<std::string, int64_t> sizes = layer_sizes(deps);
   JsonArray deleted;
-  int64_t reclaimed = 0;
-  for (const auto& [name, size] : candidates) {
-    const auto in_use = [&deps](const std::string& image, bool& running) {
-      std::string user = deps.containers.records().container_using_image(image, running);
-      running |= !user.empty();  // a stopped container also prevents pruning
-      return user;
-    };
+  for (const std::string& name : candidates) {
     // Removal by ID is forced, so that it also succeeds for an image with several tags.
     const bool by_id = name.starts_with("sha256:");
     auto removed = co_await deps.images.remove(name, by_id, Images::Parents::kRemove, in_use);
@@ -403,8 +417,10 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
     if (!removed) continue;
     for (const auto& t : removed->untagged) deleted.push_back(JsonObject{{"Untagged", t}});
     for (const auto& d : removed->deleted) deleted.push_back(JsonObject{{"Deleted", d}});
-    reclaimed += size;
   }
+  int64_t reclaimed = 0;
+  for (const auto& [chain_id, size] : sizes)
+    if (!deps.images.layer(chain_id)) reclaimed += size;
   deps.events.publish("image", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
   co_await call.http.reply(200,
                            dump(JsonObject{{"ImagesDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)},

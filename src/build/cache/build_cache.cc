@@ -74,10 +74,13 @@ Task<Result<BuildCache::PruneResult>> BuildCache::prune(PruneOptions options) {
   const bool bounded = options.reserved_bytes > 0 || options.max_used_bytes > 0 || options.min_free_bytes > 0;
   const int64_t keep = bounded ? bytes_to_keep(options, total) : 0;
   if (bounded && total <= keep) co_return PruneResult{};
+  std::set<std::string> service_images;
+  if (find_service_images) service_images = co_await find_service_images();
   StepCache::PruneOptions image_options;
   image_options.all = options.all;
   image_options.can_remove = [&](const Image& image) {
-    return candidates.contains(cache_record_id(image.id)) && !has_container(image.id);
+    return candidates.contains(cache_record_id(image.id)) && !has_container(image.id) &&
+           !service_images.contains(image.id);
   };
   // Step images are pruned first, down to the budget that the directories leave.
   image_options.keep_bytes = std::max<int64_t>(keep - dir_bytes, 0);

@@ -31,6 +31,8 @@ class BuildCache {
   };
   // Removes step images first, then copies of contexts, and then, only with `all` or a filter, cache mounts.
   Task<Result<PruneResult>> prune(PruneOptions options);
+  // Set by the API. Returns the IDs of the images that the swarm's services need, which a prune keeps.
+  std::function<Task<std::set<std::string>>()> find_service_images;
 
  private:
   int64_t bytes_to_keep(const PruneOptions& options, int64_t total) const;

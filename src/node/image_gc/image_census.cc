@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json.h"
+#include "base/log.h"
 #include "image/reference.h"
 #include "node/image_references.h"
 #include "node/swarm_node.h"
@@ -53,19 +54,20 @@ ImageCensus::ImageCensus(SwarmNode& swarm, Images& images) : swarm_(swarm), imag
                            [this](Peer, std::string request) { return on_copies(std::move(request)); });
 }
 
-Task<Result<CensusResponse>> ImageCensus::query(CensusRequest request) {
-  const std::string text = encode_json(request);
+static Task<Result<CensusResponse>> ask_managers(SwarmNode& swarm, std::string request) {
   Result<std::string> response = fail(Code::kUnavailable, "this node knows no manager");
-  if (swarm_.manager()) {
-    response = co_await on_census(swarm_.node_id(), text);
-  } else {
-    for (const std::string& address : swarm_.manager_client().manager_addresses()) {
-      response = co_await swarm_.transport().call(address, kCensusMethod, text, kCensusTimeout);
-      if (response) break;
-    }
+  for (const std::string& address : swarm.manager_client().manager_addresses()) {
+    response = co_await swarm.transport().call(address, kCensusMethod, request, kCensusTimeout);
+    if (response) break;
   }
   if (!response) co_return std::unexpected(response.error());
   co_return decode_json<CensusResponse>(*response);
+}
+
+Task<Result<CensusResponse>> ImageCensus::query(CensusRequest request) {
+  if (!swarm_.manager()) co_return co_await ask_managers(swarm_, encode_json(request));
+  CO_TRY(const std::string response, co_await on_census(swarm_.node_id(), encode_json(request)));
+  co_return decode_json<CensusResponse>(response);
 }
 
 // Returns the credentials of the node's unfinished tasks, by registry domain.
@@ -150,6 +152,60 @@ Task<Result<std::string>> ImageCensus::on_copies(std::string request) {
     (found->second.pulled_for_tasks ? copies.removable : copies.permanent).push_back(id);
   }
   co_return encode_json(copies);
+}
+
+// ---- Pruning
+
+// Lists each image under its own names only, because a variant may belong to used and unused indexes.
+static std::vector<CensusImage> describe_all(const Images& images, const LayerStore& layers) {
+  std::vector<CensusImage> all;
+  const auto add = [&all](const auto& record, std::vector<std::string> digests) {
+    digests.insert(digests.end(), {record.id, record.pushed_digest});
+    for (const std::string& name : record.repo_digests) digests.push_back(name.substr(name.find('@') + 1));
+    all.push_back({record.id, {std::move(digests), record.tags}});
+  };
+  for (const auto& [id, image] : images.all())
+    add(image, {image.manifest_digest, image.index.empty() ? "" : layers.sha256(image.index)});
+  for (const auto& [id, multi] : images.catalog().multi_platform()) add(multi, {});
+  return all;
+}
+
+static Task<Result<std::set<std::string>>> select_used(SwarmNode& swarm, std::vector<CensusImage> images) {
+  std::set<std::string> used;
+  if (const ManagerPtr manager = swarm.manager()) {
+    // Without a leader, no service can change, and a full disk may be the reason for the prune.
+    if (!manager->leader_address().empty()) (void)co_await manager->catch_up();
+    const ImageReferences references = references_in_use(manager->store());
+    for (const CensusImage& image : images)
+      if (references.matches(image.names)) used.insert(image.id);
+    co_return used;
+  }
+  if (!swarm.is_connected()) co_return fail(Code::kUnavailable, "this node is not connected to a manager");
+  for (auto next = images.begin(); next != images.end();) {
+    CensusRequest request;
+    for (; next != images.end() && request.images.size() < ImageCensus::kMaxImages; ++next) {
+      used.insert(next->id);
+      request.images.push_back(*next);
+    }
+    CO_TRY(const CensusResponse response, co_await ask_managers(swarm, encode_json(request)));
+    for (const std::string& id : response.unused) used.erase(id);
+  }
+  co_return used;
+}
+
+Task<std::set<std::string>> find_service_images(SwarmNode& swarm, const Images& images,
+                                                const LayerStore& layers) {
+  std::set<std::string> kept;
+  if (!swarm.is_active() && !swarm.lock_error()) co_return kept;
+  auto used = co_await select_used(swarm, describe_all(images, layers));
+  if (used) co_return std::move(*used);
+
+  log::warn("keeping the images that no registry has, because services may use them",
+            {{"error", used.error().message}});
+  for (const NamedImage& image : images.catalog().list())
+    // A copy from another node may have a repository digest that no registry knows.
+    if (!image.is_hidden() && (image.repo_digests().empty() || image.is_from_peer())) kept.insert(image.id());
+  co_return kept;
 }
 
 }  // namespace panal

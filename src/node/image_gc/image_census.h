@@ -47,4 +47,10 @@ class ImageCensus {
   Images& images_;
 };
 
+// Returns the IDs of this node's images and multi-platform images that a prune must keep for the swarm: those
+// that a service's current or previous spec or a live task names. If no manager responds, it returns all
+// images that may exist in no registry.
+Task<std::set<std::string>> find_service_images(SwarmNode& swarm, const Images& images,
+                                                const LayerStore& layers);
+
 }  // namespace panal
