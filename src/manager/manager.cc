@@ -13,6 +13,7 @@ Manager::Manager(Deps deps)
       nodes_(raft_.store(), deps.heartbeat_scale_nodes),
       paths_(loop_, transport_, raft_),
       ingress_statuses_(transport_, raft_),
+      image_shortages_(transport_, raft_),
       volume_observations_(raft_.store()),
       dispatcher_({.loop = loop_,
                    .transport = transport_,
@@ -57,6 +58,7 @@ Result<> Manager::start(RaftStartMode mode) {
   attachments_.start();
   paths_.start();
   ingress_statuses_.start();
+  image_shortages_.start();
   key_rotator_.start();
   volume_server_.start();
   volume_leases_.start();
@@ -77,6 +79,7 @@ Task<void> Manager::join() {
   co_await attachments_.join();
   co_await paths_.join();
   co_await ingress_statuses_.join();
+  co_await image_shortages_.join();
   co_await volume_server_.join();
   co_await volume_leases_.join();
   co_await dispatcher_.join();

@@ -5,6 +5,7 @@
 // runs; a remaining ManagerPtr sees the last state, and every write fails.
 #pragma once
 #include "manager/attachment_server.h"
+#include "manager/image_shortages.h"
 #include "manager/ingress_statuses.h"
 #include "manager/key_rotator.h"
 #include "manager/leader_loop.h"
@@ -78,6 +79,7 @@ class Manager final : private RaftNode::Listener {
   // The nodes' reports about their network paths to each other.
   PathCollector& paths() { return paths_; }
   IngressStatuses& ingress_statuses() { return ingress_statuses_; }
+  ImageShortages& image_shortages() { return image_shortages_; }
   VolumeServer& volumes() { return volume_server_; }
   // See VolumeLeaseServer::extend_before_restart().
   Task<void> extend_volume_leases() { return volume_leases_.extend_before_restart(); }
@@ -105,6 +107,7 @@ class Manager final : private RaftNode::Listener {
   PolicyState policies_;
   PathCollector paths_;
   IngressStatuses ingress_statuses_;
+  ImageShortages image_shortages_;
   VolumeObservations volume_observations_;
   Event wake_leader_;
 

@@ -72,9 +72,13 @@ Task<Result<>> ImagePeers::authorize_image(Peer peer, std::string image_id) {
     co_return Result<>{};
   CO_TRY(const Image* image, images_.find(image_id));
   CO_TRYV(co_await authorize_worker(peer.node_id, image_names(images_.catalog(), *image, layers_)));
-  std::erase_if(authorized_until_, [&](const auto& entry) { return entry.second <= loop_.now(); });
-  authorized_until_[key] = loop_.now() + kAuthorizationTtl;
+  authorize(peer.node_id, image_id);
   co_return Result<>{};
+}
+
+void ImagePeers::authorize(const std::string& node_id, const std::string& image_id) {
+  std::erase_if(authorized_until_, [&](const auto& entry) { return entry.second <= loop_.now(); });
+  authorized_until_[{node_id, image_id}] = loop_.now() + kAuthorizationTtl;
 }
 
 // A worker may fetch a blob if it may fetch any image that contains it. Images with a cached authorization
@@ -179,8 +183,9 @@ std::string ImagePeers::warning_for(const std::string& reference) const {
   return it == worker_warnings_.end() ? "" : it->second;
 }
 
-Task<Result<ImagePeers::Location>> ImagePeers::ask_peer(std::string address, std::string reference) {
-  const std::string request = encode_request({reference, best_host_platform().text()});
+Task<Result<ImagePeers::Location>> ImagePeers::ask_peer(std::string address, std::string reference,
+                                                        ImagePlatform platform) {
+  const std::string request = encode_request({reference, platform.text()});
   auto response = co_await transport_.call(address, kFindVariantMethod, request, kFindTimeout);
   // The peer runs an older release, which has only the method without a platform.
   if (!response && response.error().code == Code::kUnsupported)
@@ -363,6 +368,17 @@ Task<Result<std::string>> ImagePeers::find_and_fetch(ImageRef ref, std::string r
                                                      std::shared_ptr<CancelToken> cancel) {
   CO_TRY(Location found, co_await find(std::move(reference), scope));
   co_return co_await fetch(std::move(ref), std::move(found), std::move(cancel));
+}
+
+Task<Result<>> ImagePeers::copy_from(std::string address, std::string reference, ImagePlatform platform) {
+  CO_TRY(ImageRef ref, parse_tagged_reference(reference));
+  CO_TRY(Location found, co_await ask_peer(std::move(address), std::move(reference), std::move(platform)));
+  // The copy would replace the local manifest, to whose digest another service may be pinned.
+  const Image* local = images_.catalog().get(layers_.sha256(found.config));
+  if (local && local->manifest != found.manifest)
+    co_return fail(Code::kConflict, "the node has this image under another digest");
+  CO_TRYV(co_await fetch(std::move(ref), std::move(found), std::make_shared<CancelToken>()));
+  co_return Result<>{};
 }
 
 // Returns whether the registry may have a newer image for `reference` than `local`. A tag from a registry may

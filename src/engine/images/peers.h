@@ -1,5 +1,6 @@
 // Transfers images between swarm nodes over the cluster's mutual TLS. The receiver verifies every manifest
-// and blob by digest. A manager may fetch any image, and a worker only the images of its own tasks.
+// and blob by digest. A manager may fetch any image, and a worker only the images of its own tasks
+// and those that the leader asks it to keep.
 //
 // A variant is the image for one platform of a multi-platform image. A copy is an image that a node has
 // fetched from another node.
@@ -71,8 +72,13 @@ class ImagePeers {
   // it is a local image that ends the search, such as one that a user has tagged here. With kWorkers, a match
   // also logs a warning and stores it for warning_for().
   Task<Result<Location>> find(std::string reference, PeerScope scope);
-  // Asks one node. It describes the variant for this machine, or another one if it lacks that.
-  Task<Result<Location>> ask_peer(std::string address, std::string reference);
+  // Asks one node. It describes the variant for `platform`, or another one if it lacks that.
+  Task<Result<Location>> ask_peer(std::string address, std::string reference,
+                                  ImagePlatform platform = best_host_platform());
+  // Downloads one variant from that node, whether or not this machine can run it.
+  Task<Result<>> copy_from(std::string address, std::string reference, ImagePlatform platform);
+  // Lets a worker download the image for the next few minutes.
+  void authorize(const std::string& node_id, const std::string& image_id);
   // Returns a warning if the image was found by tag on a worker only, or else "". Anyone with access to that
   // worker controls what runs under the tag.
   std::string warning_for(const std::string& reference) const;

@@ -8,6 +8,7 @@
 #include "engine/disk/disk_space.h"
 #include "engine/images/pull.h"
 #include "image/reference.h"
+#include "node/image_gc/image_keeper.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -17,9 +18,14 @@ static constexpr Duration kMaxRetryInterval = 30min;
 static constexpr int kHysteresisPercent = 5;
 
 ImageCollector::ImageCollector(Dependencies dependencies)
-    : deps_(std::move(dependencies)), census_(deps_.swarm, deps_.images) {
+    : deps_(std::move(dependencies)),
+      census_(deps_.swarm, deps_.images),
+      keeper_(
+          std::make_unique<ImageKeeper>(deps_.loop, deps_.swarm, deps_.images, deps_.pull, deps_.data_root)) {
   scope_.spawn(run());
 }
+
+ImageCollector::~ImageCollector() = default;
 
 // Returns true if the data root's file system is at least this full. It is always false while the removal is
 // turned off.

@@ -16,6 +16,7 @@
 namespace panal {
 
 class Containers;
+class ImageKeeper;
 class ImagePuller;
 
 class ImageCollector {
@@ -31,6 +32,7 @@ class ImageCollector {
     const int& watermark_percent;  // a reload changes it; 100 turns the removal off
   };
   explicit ImageCollector(Dependencies dependencies);
+  ~ImageCollector();
 
  private:
   Task<void> run();
@@ -44,6 +46,7 @@ class ImageCollector {
 
   Dependencies deps_;
   ImageCensus census_;
+  std::unique_ptr<ImageKeeper> keeper_;  // maintains the copies of the images that services still use
   Scope scope_;
 };
 

@@ -1,0 +1,40 @@
+// Holds the images of services that have too few copies, in the leader's memory. The leader's ImageKeeper
+// records them, and other managers fetch them from the leader.
+#pragma once
+#include "manager/raft_node.h"
+
+namespace panal {
+
+struct ImageShortage {
+  enum class Kind {
+    kMissing,     // No available node has the image, and its registry did not confirm it.
+    kSingleCopy,  // One node has this platform of the image, and the swarm cannot make a second copy.
+  };
+  Kind kind = Kind::kMissing;
+  std::string service, image;
+  bool is_previous = false;    // only previous specs name the image
+  std::string platform, node;  // for kSingleCopy; `node` is the hostname of the node that has it
+  std::string cause;
+  WallTime since;
+};
+
+class ImageShortages {
+ public:
+  ImageShortages(Transport& transport, const RaftNode& raft) : transport_(transport), raft_(raft) {}
+
+  void start();
+  Task<void> join();
+
+  void record(std::vector<ImageShortage> shortages) { shortages_ = std::move(shortages); }
+  // Fails if there is no leader, or if it runs a release before 0.9.0.
+  Task<Result<std::vector<ImageShortage>>> list();
+
+ private:
+  Task<Result<std::string>> on_request();
+
+  Transport& transport_;
+  const RaftNode& raft_;
+  std::vector<ImageShortage> shortages_;
+};
+
+}  // namespace panal
