@@ -1,14 +1,19 @@
 #include "manager/image_prefetcher.h"
 
+#include <algorithm>
+
 #include "base/log.h"
+#include "image/registry_message.h"
 #include "manager/prefetch_messages.h"
 #include "swarm/plan/draft.h"
+#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal {
 
 // Each call is short, so that it does not delay a manager's shutdown.
 static constexpr Duration kPrefetchCallTimeout = 5s;
+static constexpr Duration kMinPrefetchRetryDelay = 2s, kMaxPrefetchRetryDelay = 2min;
 
 bool ImagePrefetcher::poll(const ClusterTask& task) {
   const Service* service = store_.service(task.service_id);
@@ -18,16 +23,45 @@ bool ImagePrefetcher::poll(const ClusterTask& task) {
 
   const std::string& image = service->spec.task.container.image;
   Prefetch& prefetch = prefetches_[task.meta.id];
-  // This is the first poll for the task, or its next node or image has changed since the last one.
-  if (prefetch.node_id != task.next_node || prefetch.image != image) {
-    prefetch = {task.next_node, image, loop_.now()};
+  // This is the first poll for the task, or its next node or service has changed since the last one.
+  const bool is_new = prefetch.node_id != task.next_node || prefetch.image != image ||
+                      prefetch.user_version != service->meta.user_version;
+  if (is_new) prefetch = {task.next_node, image, service->meta.user_version};
+  if (is_new || (prefetch.finished && !prefetch.error.empty() && loop_.now() >= prefetch.retry_at)) {
+    prefetch.started = loop_.now();
+    prefetch.finished = false;
     // Finished prefetches stay in the map, so those of removed tasks are dropped here.
     std::erase_if(prefetches_, [this](const auto& entry) { return !store_.task(entry.first); });
     const PrefetchRequest request{image, service->registry_auth};
     scope_.spawn(run(task.meta.id, prefetch.started, peer_address(store_.cluster.transport, *node),
                      encode_json(request)));
   }
-  return prefetch.finished || loop_.now() - prefetch.started >= kPrefetchTimeout;
+  return prefetch.finished || !prefetch.error.empty() || loop_.now() - prefetch.started >= kPrefetchTimeout;
+}
+
+std::string ImagePrefetcher::error(const ClusterTask& task) const {
+  const auto it = prefetches_.find(task.meta.id);
+  return it == prefetches_.end() ? "" : it->second.error;
+}
+
+void ImagePrefetcher::record_result(Prefetch& prefetch, const ClusterTask& task,
+                                    const Result<std::string>& response) {
+  prefetch.finished = true;
+  if (response) return prefetch.error.clear();
+  log::info("failed to pre-pull the image on the task's next node",
+            {{"task", task.meta.id}, {"node", prefetch.node_id}, {"error", response.error().message}});
+
+  const Service* service = store_.service(task.service_id);
+  const Node* node = store_.node(prefetch.node_id);
+  // A manager of a release before 0.9.0 lets a worker prefetch from other nodes only for a singleton.
+  const bool is_conclusive =
+      response.error().code == Code::kNotFound && service && node &&
+      (is_singleton(*service) || check_managers_support(store_, "prefetching", kRelease9));
+  if (is_conclusive)
+    prefetch.error =
+        printable_message(display_name(*node) + " cannot get the image: " + response.error().message);
+  prefetch.retry_delay = std::clamp(prefetch.retry_delay * 2, kMinPrefetchRetryDelay, kMaxPrefetchRetryDelay);
+  prefetch.retry_at = loop_.now() + prefetch.retry_delay;
 }
 
 ImagePrefetcher::Prefetch* ImagePrefetcher::find_running(const std::string& task_id, MonoTime started) {
@@ -47,10 +81,7 @@ Task<void> ImagePrefetcher::run(std::string task_id, MonoTime started, std::stri
     // The node responds after a short wait even if it is still pulling, so the call is repeated.
     if (response && *response == kStillFetching && loop_.now() - started < kPrefetchTimeout) continue;
 
-    if (!response)
-      log::info("failed to pre-pull the image on the task's next node",
-                {{"task", task_id}, {"node", prefetch->node_id}, {"error", response.error().message}});
-    prefetch->finished = true;
+    record_result(*prefetch, *store_.task(task_id), response);
     finished_.notify(loop_);
     co_return;
   }

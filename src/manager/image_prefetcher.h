@@ -1,6 +1,6 @@
-// Makes the node for the next task of a single-replica service pull the image before the old task stops,
-// which keeps the downtime of an update short. A node that fails, is slow or does not implement the RPC never
-// blocks the update.
+// Makes the node for a slot's next task pull the image before the old task stops. That keeps the downtime of
+// an update short, and shows whether the image exists. A node that is unreachable, is slow or does not
+// implement the RPC never blocks the update.
 #pragma once
 #include "io/loop.h"
 #include "io/rpc/transport.h"
@@ -19,6 +19,9 @@ class ImagePrefetcher {
 
   // Starts the prefetch on `task.next_node` if necessary. Returns true once it has ended or timed out.
   bool poll(const ClusterTask& task);
+  // Returns the node's error if it has found the image nowhere, or else an empty string. poll() then tries
+  // again with a backoff, and the error remains until an attempt ends differently.
+  std::string error(const ClusterTask& task) const;
   // Abandons all prefetches.
   void clear() { prefetches_.clear(); }
 
@@ -26,10 +29,15 @@ class ImagePrefetcher {
   struct Prefetch {
     std::string node_id;
     std::string image;
+    uint64_t user_version = 0;  // of the service, so that a user's update tries again at once
     MonoTime started;
     bool finished = false;
+    std::string error;
+    Duration retry_delay{};
+    MonoTime retry_at;
   };
 
+  void record_result(Prefetch& prefetch, const ClusterTask& task, const Result<std::string>& response);
   Task<void> run(std::string task_id, MonoTime started, std::string address, std::string request);
   // Returns null if the prefetch has finished, or has been replaced or abandoned.
   Prefetch* find_running(const std::string& task_id, MonoTime started);

@@ -1,4 +1,4 @@
-// The RPC with which the leader makes a node pull the image for the next task of a single-replica service.
+// The RPC with which the leader makes a node pull the image for a slot's next task.
 // Include this header only in .cc files, because it pulls in the JSON codec.
 #pragma once
 #include "model/cluster_json.h"

@@ -33,15 +33,14 @@ static bool has_reference(const ImagePeers::ImageNames& image, const std::string
   return references.matches(image);
 }
 
-// Returns true if the next task of a single-replica service is planned for the node. That node pulls the
+// Returns true if the next task of one of the service's slots is planned for the node. That node pulls the
 // image while the old task still runs, before it has a task of its own.
 static bool is_next_task_on_node(const Store& store, const Service& service, const ImageNeed& need) {
   const auto moves_to_node = [&](const std::string& id) {
     const ClusterTask& task = *store.task(id);
     return task.next_node == need.node_id && !is_terminal(task.status.state);
   };
-  return is_singleton(service) &&
-         std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), moves_to_node) &&
+  return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), moves_to_node) &&
          has_reference(need.names, service.spec.task.container.image);
 }
 

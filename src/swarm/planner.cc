@@ -151,7 +151,8 @@ void Planner::on_volumes_observed(const VolumeObservations::Changes& changes) {
   if (changes.has_node_changes) enqueue_waiting_volumes(&WaitCondition::needs_node);
 }
 
-// Enqueues the subjects whose deadline has passed, or one of whose drains or image prefetches has ended.
+// Enqueues the subjects whose deadline has passed, or one of whose drains or image prefetches has ended, and
+// those whose update waits.
 void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
   const auto is_drained = [&](const std::string& id) {
     const auto* task = store_.task(id);
@@ -162,7 +163,7 @@ void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
     return !task || agents.is_image_prefetched(*task);
   };
   for (const auto& [id, condition] : wait_conditions_)
-    if ((condition.deadline && *condition.deadline <= now) ||
+    if (condition.needs_every_pass || (condition.deadline && *condition.deadline <= now) ||
         std::ranges::any_of(condition.draining, is_drained) ||
         std::ranges::any_of(condition.prefetching, is_prefetched))
       queue_.insert(id);
@@ -239,6 +240,7 @@ void Planner::record_pass(const Draft& draft, const std::set<std::string>& recon
     condition.draining.insert(latest.draining.begin(), latest.draining.end());
     condition.prefetching.insert(latest.prefetching.begin(), latest.prefetching.end());
     condition.needs_allocation |= latest.needs_allocation;
+    condition.needs_every_pass |= latest.needs_every_pass;
     condition.needs_node |= latest.needs_node;
     condition.needs_resources |= latest.needs_resources;
     if (!is_converged && (latest.needs_allocation || latest.needs_node)) queue_.insert(id);

@@ -1,6 +1,7 @@
 // Implements ConvergenceChecker, and the description of the cluster after a failed run.
 #include "sim/checkers.h"
 #include "sim/services/devices.h"
+#include "sim/services/rollout_checker.h"
 #include "sim/services/specs.h"
 #include "swarm/orchestrator/jobs.h"
 #include "swarm/orchestrator/orchestrator.h"
@@ -108,6 +109,8 @@ static std::string check_service(const Store& store, const Service& s) {
   };
   const bool unschedulable =
       s.spec.mode == ServiceMode::kReplicated && std::ranges::none_of(store.nodes, is_eligible);
+  // Only constraints and devices can block an update here.
+  if (is_waiting_for_node(s) && (unschedulable || !s.spec.task.devices.empty())) return {};
   if (updating && !unschedulable) return "service " + s.spec.name + " is still " + s.update->state.name();
   if (!runs_indefinitely(s.spec)) return {};
   if (unschedulable) {  // No node satisfies the constraints any more.

@@ -75,4 +75,11 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
   return Result<>();
 }
 
+std::string update_obstacle(const client::ServiceInfo& service) {
+  // The API reports it only as text, as in "update in progress; waiting: no suitable node".
+  constexpr std::string_view kMarker = "; waiting: ";
+  const size_t marker = service.update_message.find(kMarker);
+  return marker == std::string::npos ? "" : service.update_message.substr(marker + kMarker.size());
+}
+
 }  // namespace panal::cli

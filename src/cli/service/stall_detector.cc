@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cli/service/outcome.h"
+
 namespace panal::cli {
 
 namespace {
@@ -66,14 +68,17 @@ std::string StallDetector::observe(const client::ServiceInfo& service,
     return failure;
 
   const bool is_unschedulable = !summary.scheduling_error.empty();
+  std::string obstacle = update_obstacle(service);
   const bool is_stalled =
-      !is_complete && (is_unschedulable || (!is_rolling_out && !summary.has_starting_task));
+      !obstacle.empty() ||
+      (!is_complete && (is_unschedulable || (!is_rolling_out && !summary.has_starting_task)));
   if (!is_stalled) {
     stalled_since_.reset();
     return {};
   }
   if (!stalled_since_) stalled_since_ = now;
   if (now - *stalled_since_ < stall_timeout(service)) return {};
+  if (!obstacle.empty()) return obstacle;
   return is_unschedulable ? summary.scheduling_error : failure;
 }
 

@@ -19,6 +19,15 @@ TEST_CASE("stall detector: an unschedulable task ends the wait after the monitor
   CHECK(detector.observe(service, tasks, false, WallTime(15s)) == "no suitable node (ports)");
 }
 
+TEST_CASE("stall detector: a blocked update ends the wait although no task is pending") {
+  client::ServiceInfo service;
+  service.update_state = client::ServiceInfo::UpdateState::kUpdating;
+  service.update_message = "update in progress; waiting: no suitable node";
+  StallDetector detector;
+  CHECK(detector.observe(service, {}, true, WallTime(0s)).empty());
+  CHECK(detector.observe(service, {}, true, WallTime(10s)) == "no suitable node");
+}
+
 TEST_CASE("stall detector: only failures since the start of the wait count") {
   using State = client::TaskInfo::State;
   const client::ServiceInfo service;

@@ -92,12 +92,22 @@ static void freeze_slot(ServiceSlots& slots, Slot& slot) {
 }
 
 // Whether the node has the devices that a global service requests. A task that has them keeps its slot, even
-// if the node no longer offers them.
+// if the node no longer offers them. A new request evicts a healthy task as a constraint does, unless no node
+// can satisfy it.
 static bool has_devices_on(const ServiceSlots& slots, const Node& node) {
-  if (offers_devices(node.description.device_offer, slots.service.spec.task.devices)) return true;
+  const TaskDevices& requested = slots.service.spec.task.devices;
+  const auto offers = [&](const Node& other) {
+    return offers_devices(other.description.device_offer, requested);
+  };
+  if (offers(node)) return true;
   const auto slot = slots.all.find(node.meta.id);
   return slot != slots.all.end() && std::ranges::any_of(slot->second.tasks, [&](const ClusterTask* task) {
-           return slots.is_current(*task) && should_run(*task) && is_placed(*task);
+           if (!should_run(*task) || !is_placed(*task)) return false;
+           if (slots.is_current(*task)) return true;
+           return is_running_healthy(*task) && task->serving &&
+                  (task->spec.devices == requested ||
+                   std::ranges::none_of(slots.draft.base.nodes,
+                                        [&](const auto& entry) { return offers(entry.second); }));
          });
 }
 

@@ -16,7 +16,9 @@ static void reconcile_service(ServiceSlots& slots) {
   if (!evaluate_rollout(slots)) return;
   // This limits how many slots may update at once to the update's parallelism.
   UpdateBudget budget(slots);
-  for (Slot* slot : slots.desired) reconcile_slot(slots, budget, *slot);
+  std::vector<Replacement> replacements;
+  for (Slot* slot : slots.desired) reconcile_slot(slots, budget, *slot, replacements);
+  if (!gate_replacements(slots, budget, replacements)) return;
   complete_rollout(slots);
   prune_history(slots);
 }

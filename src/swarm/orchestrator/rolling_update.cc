@@ -36,7 +36,7 @@ UpdateBudget::UpdateBudget(ServiceSlots& slots)
   for (const Slot* slot : slots.desired) in_use_ += is_step_in_progress(slots, *slot);
 }
 bool UpdateBudget::try_acquire() {
-  if (in_use_ >= limit_) return false;
+  if (!has_room()) return false;
   ++in_use_;
   return true;
 }
@@ -78,6 +78,26 @@ static bool exceeds_failure_ratio(const ServiceSlots& slots, const UpdateStatus&
              slots.config.max_failure_ratio * static_cast<double>(std::max<uint64_t>(status.slot_count, 1));
 }
 
+// Pauses the rollout, unless it is configured to roll back and can do so. A failed rollback always pauses.
+// Returns false after a rollback.
+static bool fail_rollout(ServiceSlots& slots, UpdateStatus next, const std::string& cause) {
+  const bool is_rollback = is_rolling_back(slots.service);
+  const bool wants_rollback =
+      !is_rollback && slots.config.failure_action == FailureAction::kRollback && slots.service.previous;
+  if (!wants_rollback || is_rollback_broken(slots.draft.base, slots.service)) {
+    next.state = is_rollback ? UpdateState::kRollbackPaused : UpdateState::kPaused;
+    next.message = (is_rollback ? "rollback paused" : "update paused") + cause;
+    if (wants_rollback)
+      next.message +=
+          "; cannot roll back: a secret, config or network that the previous version needs was removed";
+    set_update(slots, std::move(next));
+    return true;
+  }
+  roll_back_service(slots.service, "update rolled back" + cause, slots.draft.now);
+  slots.draft.put(slots.service);
+  return false;
+}
+
 bool evaluate_rollout(ServiceSlots& slots) {
   if (!is_rollout_active(slots.service)) return true;
   UpdateStatus next = *slots.service.update;
@@ -106,25 +126,54 @@ bool evaluate_rollout(ServiceSlots& slots) {
       set_update(slots, std::move(next));
     return true;
   }
-  // Too many slots have failed. The rollout pauses unless it is configured to roll back and can do so. A
-  // failed rollback always pauses.
-  const std::string cause = " due to failure or early termination of task " + failed_task_id;
-  const bool is_rollback = is_rolling_back(slots.service);
-  const bool wants_rollback =
-      !is_rollback && slots.config.failure_action == FailureAction::kRollback && slots.service.previous;
-  if (!wants_rollback || is_rollback_broken(slots.draft.base, slots.service)) {
-    next.state = is_rollback ? UpdateState::kRollbackPaused : UpdateState::kPaused;
-    next.message = (is_rollback ? "rollback paused" : "update paused") + cause;
-    if (wants_rollback)
-      next.message +=
-          "; cannot roll back: a secret, config or network that the previous version needs was removed";
+  return fail_rollout(slots, std::move(next),
+                      " due to failure or early termination of task " + failed_task_id);
+}
+
+// ---- Blocked slots
+
+// Clients find the obstacle in the status message after this text.
+static constexpr const char* kWaitingMarker = "; waiting: ";
+
+bool tolerates_blocked_slots(const ServiceSlots& slots, uint64_t count) {
+  if (!has_unfinished_update(slots.service)) return true;
+  UpdateStatus status = *slots.service.update;
+  status.failures += count;
+  return !exceeds_failure_ratio(slots, status);
+}
+
+bool is_paused_by_obstacle(const ServiceSlots& slots) {
+  // Without a target version, the status is from a release that did not store the number of failures.
+  return is_rollout_paused(slots.service) && slots.service.update->target_version != 0 &&
+         tolerates_blocked_slots(slots, 0);
+}
+
+bool report_blocked_slots(ServiceSlots& slots, uint64_t count, const std::string& obstacle) {
+  if (!is_rollout_active(slots.service)) return true;
+  UpdateStatus next = *slots.service.update;
+  next.message.resize(std::min(next.message.size(), next.message.find(kWaitingMarker)));
+  if (count > 0) next.message += kWaitingMarker + obstacle;
+  if (next.message != slots.service.update->message) {
     set_update(slots, std::move(next));
     return true;
   }
-  roll_back_service(slots.service, "update rolled back" + cause, slots.draft.now);
-  slots.draft.put(slots.service);
-  return false;
+  // The service was last written when this obstacle appeared, or later.
+  if (count == 0 || tolerates_blocked_slots(slots, count) ||
+      !slots.draft.has_elapsed(slots.service.meta.id, slots.service.meta.updated,
+                               clamped_duration(slots.config.monitor)))
+    return true;
+  return fail_rollout(slots, std::move(next), ": " + obstacle);
 }
+
+void resume_rollout(ServiceSlots& slots) {
+  UpdateStatus next = *slots.service.update;
+  const bool is_rollback = is_rolling_back(slots.service);
+  next.state = is_rollback ? UpdateState::kRollbackStarted : UpdateState::kUpdating;
+  next.message = is_rollback ? "rollback in progress" : "update in progress";
+  set_update(slots, std::move(next));
+}
+
+// ---- Completion
 
 void complete_rollout(ServiceSlots& slots) {
   if (!is_rollout_active(slots.service)) return;

@@ -118,7 +118,7 @@ TEST_CASE("an update continues while an old task serves, even if the previous ve
   unschedulable.task.container.image += "+";
   c.update(id, unschedulable);
   c.settle(1min);
-  CHECK(c.update_state(id) == "updating");
+  CHECK(c.update_state(id) == "paused");
   CHECK(c.running(id).size() == 2);
   unschedulable.task.placement.constraints.clear();
   c.update(id, unschedulable);
@@ -357,7 +357,7 @@ TEST_CASE("pending replicas do not block an update") {
   }
 }
 
-TEST_CASE("an unschedulable update stops only one task") {
+TEST_CASE("an unschedulable update stops no task") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 4, {});
@@ -365,8 +365,8 @@ TEST_CASE("an unschedulable update stops only one task") {
   s.task.placement.constraints = {"node.id==nowhere"};
   c.update(id, s);
   c.settle(5min);
-  CHECK(c.running(id).size() == 3);
-  CHECK(c.update_state(id) == "updating");
+  CHECK(c.running(id).size() == 4);
+  CHECK(c.update_state(id) == "paused");
 }
 
 TEST_CASE("a failed update pauses with a reason if its rollback needs a removed secret") {

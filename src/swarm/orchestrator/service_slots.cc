@@ -1,6 +1,7 @@
 #include "swarm/orchestrator/service_slots.h"
 
 #include "swarm/orchestrator/spec_change.h"
+#include "swarm/orchestrator/stale_devices.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
@@ -103,7 +104,8 @@ bool ServiceSlots::can_stay(const ClusterTask& task) const {
   // Cluster volumes decide first: a task stays while they are copied, and stops before they are handed over.
   if (const VolumeDemand demand = volume_demand(draft, task); demand != VolumeDemand::kNone)
     return demand == VolumeDemand::kStay;
-  return node && node->spec.availability != Availability::kDrain && satisfies_constraints(task.spec, *node);
+  return node && node->spec.availability != Availability::kDrain && satisfies_constraints(task.spec, *node) &&
+         !has_stale_device(draft, service, task, *node);
 }
 
 bool ServiceSlots::is_singleton_service() const { return is_singleton(service); }
@@ -194,6 +196,19 @@ const ClusterTask* ServiceSlots::keep_serving(Slot& slot, const ClusterTask* tas
   restored.serving = true;
   update_task(slot, restored);
   return draft.task(restored.meta.id);
+}
+
+bool ServiceSlots::needs_prefetch(const ClusterTask& task) const {
+  return agents_.is_image_prefetched &&
+         (is_singleton_service() || task.spec.container.image != service.spec.task.container.image);
+}
+
+Result<bool> ServiceSlots::poll_prefetch(const ClusterTask& task) {
+  const bool is_done = agents_.is_image_prefetched(task);
+  if (std::string error = agents_.prefetch_error ? agents_.prefetch_error(task) : ""; !error.empty())
+    return fail(Code::kNotFound, std::move(error));
+  if (!is_done) draft.wait_for_prefetch(task);
+  return is_done;
 }
 
 bool ServiceSlots::waits_for_prefetch(const ClusterTask& task) {

@@ -42,7 +42,8 @@ class ServiceSlots {
   // period. The cluster volumes of a task can override this and can_stay(); see swarm/volumes/task_rules.h.
   bool is_lost(const ClusterTask& task) const;
   bool is_finished(const ClusterTask& task) const { return is_terminal(task.status.state) || is_lost(task); }
-  // Whether the task may stay on its node: the node is not drained, and still satisfies the constraints.
+  // Whether the task may stay on its node: the node is not drained, still satisfies the constraints, and has
+  // not reconnected one of the task's devices.
   bool can_stay(const ClusterTask& task) const;
   // A singleton has one replica and the stop-first order. Two of its tasks must never run at the same time.
   bool is_singleton_service() const;
@@ -65,7 +66,14 @@ class ServiceSlots {
   void stop_task(Slot& slot, const ClusterTask& task, TaskState desired_state = TaskState::kShutdown);
   // Returns a task that was being withdrawn to the endpoint tables.
   const ClusterTask* keep_serving(Slot& slot, const ClusterTask* task);
-  // Whether a singleton task should keep serving, because its successor's node does not have the image yet.
+  // Whether the successor's node should get the image before the task stops: always for a singleton, and
+  // otherwise if the image changes.
+  bool needs_prefetch(const ClusterTask& task) const;
+  // Returns whether the task's `next_node` is done with the image, and otherwise registers the wait. Fails if
+  // neither another node nor a registry has supplied the image.
+  Result<bool> poll_prefetch(const ClusterTask& task);
+  // Whether a singleton task that must leave its node should keep serving, because its successor's node does
+  // not have the image yet.
   // If so, this also registers the wait, or asks the scheduler to choose that node. Prefetching keeps the
   // downtime short.
   bool waits_for_prefetch(const ClusterTask& task);

@@ -171,18 +171,27 @@ void fill_empty_slot(ServiceSlots& slots, Slot& slot) {
 
 // The slot has a current task, so all others must go. One healthy outdated task keeps serving until the
 // current task is healthy, unless it holds resources that the current task needs.
-void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live) {
+void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live,
+                         std::vector<Replacement>& replacements) {
   const ClusterTask& current = *slots.keep_serving(slot, live.current);
   const ClusterTask* survivor = nullptr;
   const bool is_unschedulable = current.status.state <= TaskState::kPending && !current.status.error.empty();
-  // An old task can stay only while the current one is not healthy, and never in a singleton.
-  if (!is_running_healthy(current) && !slots.is_singleton_service()) {
-    // With stop-first, an unschedulable task may be waiting for the old task's resources. With start-first,
-    // the old task yields only its host ports and devices.
-    if (!is_unschedulable || slots.config.order == UpdateOrder::kStartFirst)
-      survivor = pick_survivor(live.outdated);
+  // An old task can stay only while the current one is not healthy, and in a singleton only while it has no
+  // node.
+  if (!is_running_healthy(current) && (is_unschedulable || !slots.is_singleton_service())) {
+    survivor = pick_survivor(live.outdated);
     if (survivor && !is_running_healthy(*survivor)) survivor = nullptr;
-    if (survivor && is_unschedulable && is_blocked_by(slots.draft, current, *survivor)) survivor = nullptr;
+    if (survivor && is_unschedulable) {
+      // With stop-first, an unschedulable task may be waiting for the old task's resources. With start-first,
+      // the old task yields only its host ports and devices.
+      const bool gives_way =
+          slots.config.order != UpdateOrder::kStartFirst || is_blocked_by(slots.draft, current, *survivor);
+      if (gives_way && !survivor->serving)
+        survivor = nullptr;  // it has begun to stop
+      else
+        replacements.push_back({gives_way ? Replacement::Kind::kGiveWay : Replacement::Kind::kStartFirst,
+                                &slot, survivor->meta.id});
+    }
     if (survivor) slots.keep_serving(slot, survivor);
     // Misplaced tasks keep serving while the new task starts. If it finds no node, they must leave anyway.
     if (!is_unschedulable) {
@@ -196,25 +205,28 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live)
 
 // The slot has outdated tasks, but no live current one. Keeps the best one that still serves, stops the
 // others and any misplaced tasks, and starts an update step if the rollout allows it.
-void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const LiveTasks& live) {
+void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const LiveTasks& live,
+                 std::vector<Replacement>& replacements) {
   TaskList serving;
   std::ranges::copy_if(live.outdated, std::back_inserter(serving), &ClusterTask::serving);
   const ClusterTask* survivor = pick_survivor(serving);
   stop_listed_tasks(slots, slot, live.outdated, survivor);
   stop_listed_tasks(slots, slot, live.misplaced);
-  if (!survivor || is_rollout_paused(slots.service)) return;
+  const bool is_paused = is_rollout_paused(slots.service);
+  if (!survivor || (is_paused && !is_paused_by_obstacle(slots))) return;
   // The task keeps serving while its volumes are copied to the node of its successor.
   if (volume_demand(slots.draft, *survivor) == VolumeDemand::kStay) return;
-  // With start-first, a step creates the new task. With stop-first, it stops the old one, unless a singleton
-  // must wait for the next node to pull the image.
-  if (slots.current_task(slot))  // the step was taken, but its new task failed
-    fill_empty_slot(slots, slot);
-  else if (!budget.try_acquire())
+  // With stop-first, a step stops the old task, if the gate allows it. With start-first, it creates the new
+  // one.
+  const bool has_taken_step = slots.current_task(slot) != nullptr;  // but its new task has failed
+  if (!has_taken_step && slots.config.order != UpdateOrder::kStartFirst)
+    replacements.push_back({Replacement::Kind::kStopFirst, &slot, survivor->meta.id});
+  else if (is_paused)
     return;
-  else if (slots.config.order == UpdateOrder::kStartFirst)
+  else if (has_taken_step)
+    fill_empty_slot(slots, slot);
+  else if (budget.try_acquire())
     create_next_task(slots, slot);
-  else if (!slots.waits_for_prefetch(*survivor))
-    slots.stop_task(slot, *survivor);
 }
 
 // Moves the slot off a node that is drained or no longer qualifies. The new task starts first, so that the
@@ -235,12 +247,13 @@ void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced) {
 
 }  // namespace
 
-void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot) {
+void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot,
+                    std::vector<Replacement>& replacements) {
   const LiveTasks live = classify_tasks(slots, slot);
   if (live.current)
-    retire_predecessors(slots, slot, live);
+    retire_predecessors(slots, slot, live, replacements);
   else if (!live.outdated.empty())
-    update_slot(slots, budget, slot, live);
+    update_slot(slots, budget, slot, live, replacements);
   else if (!live.misplaced.empty())
     relocate_slot(slots, slot, live.misplaced);
   else

@@ -5,14 +5,17 @@
 // A task is current if it has the service's latest spec version, and serving while it is in the endpoint
 // tables. rolling_update.h defines update steps and verdicts.
 #pragma once
-#include "swarm/orchestrator/rolling_update.h"
+#include "swarm/orchestrator/replacement_gate.h"
 
 namespace panal {
 
 // Takes the next step for the slot. `budget` limits only the replacement of outdated tasks that still serve:
 // a slot without a live task, or one that must leave its node, gets the current version regardless. A
 // singleton is a service with one replica and the stop-first order. Its tasks never overlap.
-void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot);
+// A task that would stop before its replacement runs is only added to `replacements`, for
+// gate_replacements().
+void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot,
+                    std::vector<Replacement>& replacements);
 // Creates the slot's next task. Returns false if the restart policy does not allow another one.
 bool create_next_task(ServiceSlots& slots, Slot& slot);
 

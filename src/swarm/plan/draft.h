@@ -29,9 +29,11 @@ struct AgentProgress {
   std::function<bool(const ClusterTask&)> is_image_prefetched = nullptr;
   // The nodes' volume reports and lease renewals. If this is null, cluster volumes are not reconciled.
   const VolumeObservations* volumes = nullptr;
+  // Why that `next_node` cannot get the image, or an empty string. It may be unset.
+  std::function<std::string(const ClusterTask&)> prefetch_error = nullptr;
 };
 
-// The longest time that a singleton task waits for its successor's image.
+// The longest time that a task waits for its successor's image.
 inline constexpr Duration kPrefetchTimeout = std::chrono::minutes(2);
 
 // The conditions under which a subject must be reconciled again, even though none of its objects was written.
@@ -42,6 +44,7 @@ struct WaitCondition {
   bool needs_allocation = false;      // waits for a free address or port
   bool needs_node = false;            // waits for any node to change, because none is suitable
   bool needs_resources = false;       // waits for any task to release resources
+  bool needs_every_pass = false;      // has an update step that any change of the cluster may allow
 };
 using WaitConditions = std::map<std::string, WaitCondition>;
 

@@ -153,6 +153,35 @@ class Scheduler {
     return task;
   }
 
+  Result<ClusterTask> place_successor(const ClusterTask& task) {
+    const Service& service = *draft_.service(task.service_id);
+    ClusterTask next = make_next_task(service, task.slot);
+    next.ports = service.spec.ports;  // The allocator may not have seen the new spec yet.
+    next.next_node = task.next_node;
+    if (const auto placement = find_volume_placement(draft_, next.spec)) next.node_id = placement->node_id;
+    if (task.slot == 0) next.node_id = task.node_id;
+
+    ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
+    const bool is_counted = is_placed(task) && should_run(task);
+    if (is_counted) task_counts.remove(task.node_id, task.slot);
+    spread_trees_.erase(task.service_id);
+    cache_requirements(next);
+    requirements_->no_node_message.clear();
+    const Node* node = choose_node(next);
+    // The wait for a node that is only preferred ends by itself.
+    const bool requires_volumes = volume_affinity(draft_.base, service.spec) == VolumeAffinity::kRequired;
+    if (!node && next.node_id.empty() && !requires_volumes) node = choose_by_load(next);
+    if (node) {
+      task_counts.add(node->meta.id, task.slot);
+      claim_node(next, *node);
+      return next;
+    }
+    std::string reason = requires_volumes ? explain_local_volume_wait(next) : "";
+    if (reason.empty()) reason = explain_no_node(next);
+    if (is_counted) task_counts.add(task.node_id, task.slot);
+    return fail(Code::kUnavailable, std::move(reason));
+  }
+
  private:
   // Assigns a task with cluster volumes to their primary node, or keeps it pending. If the primary fails a
   // filter, the volumes cannot move either, so the task gets the usual explanation.
@@ -385,6 +414,11 @@ class Scheduler {
     const LocalVolumePlacement volumes = local_volumes_of(task);
     if (volumes.awaited_location()) return nullptr;
     if (const Node* node = volumes.preferred_node()) return node;
+    return choose_by_load(task);
+  }
+
+  // Like choose_node(), for a task that is not tied to a node.
+  const Node* choose_by_load(const ClusterTask& task) {
     // The node that has prefetched the image wins, if it still qualifies.
     if (const Node* node = draft_.node(task.next_node); node && !failed_filter(task, *node)) return node;
     if (!task.spec.placement.spread.empty()) return choose_by_preferences(task);
@@ -539,6 +573,10 @@ bool is_blocked_by(Draft& draft, const ClusterTask& next, const ClusterTask& old
 
 std::optional<ClusterTask> try_place(Draft& draft, const Service& service, const Node& node) {
   return Scheduler(draft).try_place(make_next_task(service, /*slot=*/1), node);
+}
+
+DryRunScheduler make_dry_run_scheduler(Draft& draft) {
+  return std::bind_front(&Scheduler::place_successor, std::make_shared<Scheduler>(draft));
 }
 
 std::optional<TaskMove> find_better_node(Draft& draft, const Service& service) {

@@ -30,6 +30,12 @@ void ServiceTaskCounts::add(const std::string& node_id, uint64_t slot) {
   ++tasks_[node_id];
 }
 
+void ServiceTaskCounts::remove(const std::string& node_id, uint64_t slot) {
+  slots_[node_id].erase(slot);
+  if (const auto found = tasks_.find(node_id); found != tasks_.end() && --found->second == 0)
+    tasks_.erase(found);
+}
+
 size_t ServiceTaskCounts::tasks_on(const std::string& node_id) const {
   const auto found = tasks_.find(node_id);
   return found == tasks_.end() ? 0 : found->second;

@@ -10,6 +10,7 @@ class ServiceTaskCounts {
  public:
   ServiceTaskCounts(const Draft& draft, const std::string& service_id);
   void add(const std::string& node_id, uint64_t slot);
+  void remove(const std::string& node_id, uint64_t slot);
 
   // Counts only the tasks that should run.
   size_t tasks_on(const std::string& node_id) const;

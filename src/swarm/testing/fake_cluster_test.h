@@ -30,14 +30,15 @@ class Cluster {
   PolicyState policy_state;
   // The agents have acknowledged the endpoint tables up to this index.
   uint64_t acknowledged_index = 0;
-  // Whether the next node of a singleton task has the image. If this is unset, images are not prefetched.
+  // Whether the next node of a task has the image. If this is unset, images are not prefetched.
   std::function<bool(const ClusterTask&)> is_image_prefetched;
+  std::function<std::string(const ClusterTask&)> prefetch_error;
 
   AgentProgress agent_progress() {
     return {[this](const ClusterTask& task) {
               return task.meta.version <= acknowledged_index || now - task.meta.updated > 5s;
             },
-            is_image_prefetched};
+            is_image_prefetched, nullptr, prefetch_error};
   }
   // Plans incrementally, and fails the test if a new planner would produce a different plan.
   Plan make_plan() {

@@ -42,6 +42,10 @@ bool accepts_tasks(const Node* node, const TaskSpec& spec) {
          satisfies_placement(spec, *node);
 }
 
+bool is_waiting_for_node(const Service& service) {
+  return is_in_progress(service) && service.update->message.contains("; waiting: ");
+}
+
 // ---- Before a write
 
 RolloutChecker::View RolloutChecker::make_view(const Store& store, const Service& service) {
@@ -154,6 +158,7 @@ void RolloutChecker::check_verdicts(const Store& store, const View& view, Rollou
 }
 
 // A rollout must pause or roll back if and only if more tasks have failed than `max_failure_ratio` allows.
+// One that has said that it waits for a node may do so, too.
 void RolloutChecker::check_failure_action(const Service& current, const View& view, const Rollout& rollout) {
   if (!is_in_progress(view.service) || !current.update) return;
   const bool rolled_back = current.spec_version != view.service.spec_version;
@@ -168,7 +173,9 @@ void RolloutChecker::check_failure_action(const Service& current, const View& vi
                              view.service.update->state.name() + ", now " + current.update->state.name() +
                              ", on failure " + action.name() + ") after " + std::to_string(rollout.failures) +
                              " failures in " + std::to_string(slots) + " slots";
-  if (stops != too_many) world_.violate(prefix + (stops ? " has stopped" : " goes on"));
+  const bool is_blocked = is_waiting_for_node(view.service) && action != FailureAction::kContinue;
+  if (stops ? !too_many && !is_blocked : too_many)
+    world_.violate(prefix + (stops ? " has stopped" : " goes on"));
   if (rolled_back && (action != FailureAction::kRollback || is_rollback(view.service)))
     world_.violate(prefix + " goes back");
   if (!rolled_back && current.update->failures != rollout.failures)
@@ -227,6 +234,10 @@ void RolloutChecker::check_steps(const Store& store, const View& view, Rollout& 
       check_order(store, view, name, after_write);
     if (slot.has_current_task || (!is_stopping && !after_write.has_current_task)) continue;
     check_order(store, view, name, after_write);
+    const auto accepts = [&](const auto& entry) { return accepts_tasks(&entry.second, current.spec.task); };
+    if (is_stopping && std::ranges::none_of(store.nodes, accepts))
+      world_.violate("slot " + name + " of " + current.spec.name +
+                     " stops a healthy task, although no node can run its replacement");
     if (!is_in_progress(view.service) || !is_in_progress(current))
       world_.violate("slot " + name + " of " + current.spec.name + " has its turn while the rollout is " +
                      current.update->state.name());

@@ -10,6 +10,9 @@ namespace panal::sim {
 // Whether the node can run new tasks of this spec.
 bool accepts_tasks(const Node* node, const TaskSpec& spec);
 
+// Whether the status of the rollout says that it keeps a task because no node can run the replacement.
+bool is_waiting_for_node(const Service& service);
+
 class RolloutChecker {
  public:
   explicit RolloutChecker(SimWorld& world) : world_(world) {}

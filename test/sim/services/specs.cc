@@ -73,6 +73,8 @@ ServiceSpec random_spec(Random& random, const Store& store, std::optional<Servic
   spec.mode = mode.value_or(spec.mode);
   add_random_policies(spec, random);
   add_random_devices(spec, random);
+  if (!is_job(spec.mode) && spec.labels.empty() && random.chance(0.08))
+    spec.task.placement.constraints = {"node.labels.zone==nowhere"};
   add_random_secrets(spec, random, store);
   if (random.chance(0.25)) {
     Mount data;

@@ -42,10 +42,17 @@ Result<bool> ServiceWait::poll(Condition condition) {
   const auto service = std::ranges::find(services, name_, &ServiceInfo::name);
   if (service == services.end())
     return fail(Code::kNotFound, "service " + name_ + " was removed during the deployment");
-  TRY(const Tasks tasks, client_.tasks().list_up_to_date(name_));
+  TRY(Tasks tasks, client_.tasks().list_up_to_date(name_));
   TRY(const bool is_done, has_converged(*service, tasks, condition));
-  if (!is_done) TRYV(check_placement(tasks));
-  return is_done;
+  if (is_done) return true;
+  // A blocked update counts like the pending task that it has not created.
+  if (std::string obstacle = cli::update_obstacle(*service); !obstacle.empty())
+    tasks.push_back({.desired_state = TaskInfo::State::kRunning,
+                     .state = TaskInfo::State::kPending,
+                     .error = std::move(obstacle),
+                     .scheduling_failure = TaskInfo::SchedulingFailure::kTransient});
+  TRYV(check_placement(tasks));
+  return false;
 }
 
 // Returns true if the service meets the condition, false if it still may, and an error if it cannot.

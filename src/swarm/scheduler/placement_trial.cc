@@ -1,0 +1,87 @@
+#include "swarm/scheduler/placement_trial.h"
+
+namespace panal {
+
+PlacementTrial::Outcome PlacementTrial::try_replace(const ClusterTask& task, OldTask old) {
+  const auto node_id = replace(task, old);
+  if (node_id) return {.node_id = *node_id};
+  const LeavingTasks& leaving = leaving_tasks(task.service_id);
+  if ((!leaving.stopping.empty() || !leaving.outdated.empty()) && fits_later(task, old)) return {};
+  if (old == OldTask::kStops && !leaving.outdated.empty())
+    if (const auto swapped = swap_with_outdated(task)) return {.node_id = *swapped};
+  return {.obstacle = node_id.error().message};
+}
+
+// Returns the node of the task's successor. After a failure, the inventory is unchanged.
+Result<std::string> PlacementTrial::replace(const ClusterTask& task, OldTask old) {
+  const size_t start = changes_.size();
+  if (old == OldTask::kStops) release(task);
+  auto successor = place_(task);
+  if (!successor) {
+    undo_to(start);
+    return fail(successor.error());
+  }
+  draft_.inventory.hold(*successor);
+  changes_.push_back({std::move(*successor)});
+  return changes_.back().task.node_id;
+}
+
+// Whether the successor fits after the stopping tasks have ended and other updates have done what they can.
+bool PlacementTrial::fits_later(const ClusterTask& task, OldTask old) {
+  const size_t start = changes_.size();
+  for (const ClusterTask* other : leaving_->stopping) release(*other);
+  for (const ClusterTask* other : leaving_->outdated) reserve(*other);
+  const bool fits = replace(task, old).has_value();
+  undo_to(start);
+  return fits;
+}
+
+// Updates may need each other's ports or devices, so one task has to stop first. Returns the node of its
+// successor if all successors fit once all old tasks have stopped.
+Result<std::string> PlacementTrial::swap_with_outdated(const ClusterTask& task) {
+  const size_t start = changes_.size();
+  for (const ClusterTask* other : leaving_->outdated) release(*other);
+  auto node_id = replace(task, OldTask::kStops);
+  for (const ClusterTask* other : leaving_->outdated)
+    if (node_id)
+      if (auto placed = replace(*other, OldTask::kStops); !placed) node_id = std::move(placed);
+  if (!node_id) undo_to(start);
+  return node_id;
+}
+
+const PlacementTrial::LeavingTasks& PlacementTrial::leaving_tasks(const std::string& service_id) {
+  if (leaving_) return *leaving_;
+  LeavingTasks& leaving = leaving_.emplace();
+  for (const auto& [id, stored] : draft_.base.tasks) {
+    const ClusterTask* task = is_placed(stored) && reserves_resources(stored) ? draft_.task(id) : nullptr;
+    if (!task || !is_placed(*task)) continue;
+    const Service* service = draft_.service(task->service_id);
+    if (!service || !should_run(*task) || !task->serving)
+      leaving.stopping.push_back(task);
+    else if (task->service_id != service_id && task->spec_version != service->spec_version &&
+             is_rollout_active(*service))
+      leaving.outdated.push_back(task);
+  }
+  return leaving;
+}
+
+void PlacementTrial::release(const ClusterTask& task) {
+  if (!is_placed(task) || !released_.insert(task.meta.id).second) return;
+  draft_.inventory.release(task);
+  changes_.push_back({task, /*is_release=*/true});
+}
+
+// Reverts all but the first `count` changes.
+void PlacementTrial::undo_to(size_t count) {
+  for (; changes_.size() > count; changes_.pop_back()) {
+    const auto& [task, is_release] = changes_.back();
+    if (is_release) {
+      draft_.inventory.hold(task);
+      released_.erase(task.meta.id);
+    } else {
+      draft_.inventory.release(task);
+    }
+  }
+}
+
+}  // namespace panal
