@@ -1,0 +1,70 @@
+"""A client that may only send GET requests, as through a read-only socket proxy, obtains no secret."""
+
+import base64
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import unittest
+
+import lab
+from case import OwnHostCase
+from lab import until
+
+VALUE = b"the value of the secret"
+
+
+class BackupRoutesTest(OwnHostCase):
+    images = ()
+
+    def configure(self, settings):
+        path = os.path.join(self.host.scratch, "daemon.json")
+        with open(path, "w") as file:
+            json.dump(settings, file)
+        return path
+
+    def test_the_setting_closes_the_get_route(self):
+        self.host.engine_flags = [*self.host.engine_flags, "--config-file", self.configure({})]
+        self.host.restart()
+        self.docker("swarm", "init", "--advertise-addr", lab.HOST_ADDRESS).check()
+        self.docker("secret", "create", "password", "-", input=VALUE).check()
+        self.assertIn(b"CAKey", self.host.api("GET", "/swarm/backup").expect().body)
+
+        self.configure({"allow-backup-get": False})
+        self.host.run_in("kill", f"-{signal.SIGHUP.value}", str(self.host.engine_pid)).check()
+        until(lambda: self.host.api("GET", "/swarm/backup").status == 403, "the daemon has reloaded its settings")
+        self.assertIn("allow-backup-get", self.host.api("GET", "/v1.41/swarm/backup").message)
+        self.assertEqual([self.host.api(method, path).status for method, path in (("HEAD", "/swarm/backup"), ("GET", "/panal/swarm/backup"))], [403, 404])
+        for path in ("/info", "/swarm", "/nodes", "/secrets", "/secrets/password", "/system/df", "/panal/ingress/settings"):
+            body = self.host.api("GET", path).expect().body
+            self.assertEqual([text for text in (VALUE, base64.b64encode(VALUE), b"PRIVATE KEY") if text in body], [], path)
+
+        self.assertIn(b"CAKey", self.host.api("POST", "/panal/swarm/backup").expect().body)
+        backup = os.path.join(self.host.scratch, "backup")
+        self.host.run_in(os.path.join(lab.BIN, "panal"), "-H", "unix://" + self.host.socket, "swarm", "backup", backup).check()
+        self.assertGreater(os.path.getsize(backup), 0)
+
+
+class PackageSettingsTest(unittest.TestCase):
+    def settings_after(self, before, *arguments):
+        """Runs the package's postinst on a settings file of its own, with no programs that change the machine."""
+        with tempfile.TemporaryDirectory() as directory:
+            path = os.path.join(directory, "daemon.json")
+            with open(path, "w") as file:
+                file.write(before)
+            with open(os.path.join(lab.REPO, "packaging", "deb", "postinst")) as file:
+                script = file.read().replace("/etc/panal/daemon.json", path).replace("/run/systemd/system", directory + "/absent")
+            os.symlink("/bin/cat", os.path.join(directory, "cat"))
+            for program in ("getent", "deb-systemd-helper"):
+                os.symlink("/bin/true", os.path.join(directory, program))
+            subprocess.run(["/bin/sh", "-c", script, "postinst", *arguments], env={"PATH": directory}, check=True)
+            with open(path) as file:
+                return json.load(file)
+
+    def test_only_a_first_installation_turns_the_get_routes_off(self):
+        with open(os.path.join(lab.REPO, "packaging", "daemon.json")) as file:
+            packaged = file.read()
+        self.assertEqual(self.settings_after(packaged, "configure", ""), {"allow-backup-get": False})
+        self.assertEqual(self.settings_after(packaged, "configure", "0.8.2"), {})
+        self.assertEqual(self.settings_after('{"debug": true}', "configure", ""), {"debug": True})
