@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <array>
+
 #include "swarm/http_ingress/haproxy_backends.h"
 #include "swarm/http_ingress/route_maps.h"
 #include "swarm/http_ingress/values.h"
@@ -10,8 +12,8 @@
 // - txn.scheme is "http" or "https", as the client sees it.
 // - txn.host is the Host header in lowercase, without its port. The name in the TLS handshake selects
 //   only the certificate, and every restriction belongs to a backend, so another name gains nothing.
-// - txn.client is the client's address behind trusted proxies. It is set only if there are any, and always in
-//   the secondary proxy.
+// - txn.client is the client's address behind trusted proxies. It is set only if there are any, and in the
+//   secondary proxy. If the client is unknown, it is unset or is no address.
 // - txn.route is the name of the backend.
 // The primary proxy also sets sess.peer to the peer's address as text. It does so once for each connection,
 // because formatting an address is slow.
@@ -86,31 +88,48 @@ static std::string render_forwarding_headers() {
                      kDeleteForwardingHeaders);
 }
 
-// Keeps the forwarding headers only of peers in the trusted `ranges`, adds the missing ones, and sets
-// txn.client. The client is the last address in X-Forwarded-For that a trusted proxy has written.
-static std::string render_trusted_forwarding_headers(const std::vector<std::string>& ranges) {
+// A converter that reduces an entry of X-Forwarded-For to its address, without brackets and port, and any
+// other text to an empty string. HAProxy's own conversion would ignore whatever follows an IPv4 address.
+static constexpr std::string_view kAddressOfEntry =
+    R"re(regsub("^(?:((?:(?:0|[1-9][0-9]*)[.]){3}(?:0|[1-9][0-9]*))(?::[0-9]+)?)re"
+    R"re(|\[([0-9a-f]*:[0-9a-f:.]+)\](?::[0-9]+)?|([0-9a-f]*:[0-9a-f:.]+)|.*)$","\1\2\3",i))re";
+
+// Sets txn.client by walking X-Forwarded-For from its end, for as long as the current address is in the
+// trusted `ranges`. A rule for an entry that does not exist changes nothing. If the request was forwarded but
+// its client is unknown, the variable holds no address, so that no allowlist takes the proxy for the client.
+static std::string render_client_lookup(const std::vector<std::string>& ranges) {
   std::string out;
-  const auto add_acl = [&](const std::string& name, const std::string& address) {
-    for (const std::string& range : ranges)
-      out += fmt::format("  acl {} {} -m ip {}\n", name, address, haproxy_word(range));
-  };
-  add_acl("trusted", "src");
-  out +=
-      fmt::format("  {} unless trusted\n  http-request set-var(txn.client) src\n", kDeleteForwardingHeaders);
-  std::string conditions = "trusted";
-  // Walk X-Forwarded-For from its end. An address is accepted only if the peer and all later addresses are
-  // trusted.
-  for (int hop = 1; hop <= kMaxTrustedProxies; ++hop) {
-    const std::string address = fmt::format("req.hdr_ip(x-forwarded-for,-{})", hop);
-    out += fmt::format("  http-request set-var(txn.client) {} if {}\n", address, conditions);
-    add_acl(fmt::format("trusted{}", hop), address);
-    conditions += fmt::format(" trusted{}", hop);
-  }
+  for (const std::string& range : ranges)
+    out += fmt::format("  acl via_proxy var(txn.client) -m ip {}\n", haproxy_word(range));
+  out += fmt::format("  http-request set-var(txn.client) src\n  {} unless via_proxy\n",
+                     kDeleteForwardingHeaders);
+  for (int hop = 1; hop <= kMaxTrustedProxies; ++hop)
+    out += fmt::format("  http-request set-var(txn.client) 'req.hdr(x-forwarded-for,-{}),{}' if via_proxy\n",
+                       hop, kAddressOfEntry);
+  out += fmt::format(
+      "  http-request unset-var(txn.client) if via_proxy {{ req.hdr_cnt(x-forwarded-for) gt {} }}\n",
+      kMaxTrustedProxies);
+  for (const char* header : {"forwarded", "x-real-ip"})
+    out += fmt::format(
+        "  http-request unset-var(txn.client) if {{ req.fhdr_cnt({}) gt 0 }} "
+        "{{ req.fhdr_cnt(x-forwarded-for) eq 0 }}\n",
+        header);
+  return out;
+}
+
+// Keeps the forwarding headers only of peers in the trusted `ranges`, adds the missing ones, and sets
+// txn.client. Each proxy may have added a line of X-Forwarded-For, and those are joined.
+static std::string render_trusted_forwarding_headers(const std::vector<std::string>& ranges) {
+  std::string out = render_client_lookup(ranges) + "  http-request set-var(txn.chain) var(sess.peer)\n";
+  for (int line = 1; line <= kMaxTrustedProxies; ++line)
+    out += fmt::format(
+        "  http-request set-var-fmt(txn.chain) '%[req.fhdr(x-forwarded-for,-{0})], %[var(txn.chain)]' "
+        "if {{ req.fhdr_cnt(x-forwarded-for) ge {0} }}\n",
+        line);
   return out +
          R"(  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https }
-  http-request set-header x-forwarded-for '%[req.fhdr(x-forwarded-for)], %[var(sess.peer)]' if { req.fhdr(x-forwarded-for) -m found }
-  http-request add-header x-forwarded-for %[var(sess.peer)] unless { req.fhdr(x-forwarded-for) -m found }
-  http-request add-header x-real-ip %[var(txn.client)] unless { req.fhdr(x-real-ip) -m found }
+  http-request set-header x-forwarded-for %[var(txn.chain)]
+  http-request add-header x-real-ip %[var(txn.client)] if !{ req.fhdr(x-real-ip) -m found } { var(txn.client) -m ip 0.0.0.0/0 ::/0 }
   http-request add-header x-forwarded-proto %[var(txn.scheme)] unless { req.fhdr(x-forwarded-proto) -m found }
   http-request add-header x-forwarded-host %[req.fhdr(host)] unless { req.fhdr(x-forwarded-host) -m found }
 )";
@@ -269,6 +288,10 @@ std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> rou
   if (!maps.zones.empty()) config += render_zone_check(directory);
   config += fmt::format("  use_backend %[var(txn.route)]\n  default_backend {}\n", kUnroutedBackend);
   config += render_unrouted_backend(options);
+  if (maps.has_https_redirect) {
+    const std::array redirect = {HttpRoute{.id = kHttpsRedirectBackend, .plain_http = PlainHttp::kRedirect}};
+    config += render_haproxy_backends(redirect, {}, options);
+  }
   config += render_haproxy_backends(routes, servers, options);
 
   return {{kHaproxyConfigFile, std::move(config)}, {kHaproxyCertificateList, std::move(certificate_list)},

@@ -1,8 +1,10 @@
 #include "swarm/http_ingress/route_maps.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/text.h"
+#include "swarm/http_ingress/panal_labels.h"
 
 namespace panal {
 
@@ -14,7 +16,13 @@ struct RouteCandidate {
   bool only_redirects = false;  // It sends the request on to HTTPS.
 };
 using RouteCandidates = std::vector<RouteCandidate>;
-using WinnersByKey = std::map<std::string, const HttpRoute*>;
+
+struct Winner {
+  const HttpRoute* route = nullptr;  // null: the request is redirected to HTTPS
+  bool is_protected = false;
+  std::string backend() const { return route ? route->id : kHttpsRedirectBackend; }
+};
+using WinnersByKey = std::map<std::string, Winner>;
 
 // Returns the match's path keys without their site. RouteMaps describes the format.
 std::vector<std::string> path_keys(const RouteMatch& match) {
@@ -76,26 +84,148 @@ const HttpRoute* select_route(const RouteCandidates& matching) {
   return best_route(competing);
 }
 
-// Returns the winner for each path key. The candidates of its prefixes compete, too.
-WinnersByKey select_routes(const RouteCandidates& candidates) {
+template <class Step>
+bool has_step(const HttpRoute& route) {
+  return std::ranges::any_of(route.middlewares,
+                             [](const Middleware& step) { return std::holds_alternative<Step>(step); });
+}
+
+bool restricts_access(const Middleware& step) {
+  return std::holds_alternative<middleware::AllowList>(step) ||
+         std::holds_alternative<middleware::BasicAuth>(step);
+}
+
+// Returns true if the route passes no request on and sends none elsewhere. A router for Traefik's
+// "noop@internal" without middlewares exists only to block its requests.
+bool rejects_all(const HttpRoute& route) {
+  return !route.error.empty() || (!route.has_servers && route.middlewares.empty());
+}
+
+// Returns true if `plain` forwards a request over HTTP that `secure` would reject.
+bool bypasses(const HttpRoute& plain, const HttpRoute& secure) {
+  if (!plain.has_servers || !plain.error.empty() || plain.plain_http == PlainHttp::kRedirect ||
+      has_step<middleware::RedirectToHttps>(plain))
+    return false;
+  return rejects_all(secure) || std::ranges::any_of(secure.middlewares, [&plain](const Middleware& step) {
+           return restricts_access(step) && std::ranges::count(plain.middlewares, step) == 0;
+         });
+}
+
+// The winners over HTTPS whose protection must also hold for a Traefik router over HTTP. Either may be null.
+struct HttpsCounterparts {
+  // A rule without a host, such as one for error pages, does not count for a host that has no HTTPS.
+  const HttpRoute* of_all_sources = nullptr;
+  const HttpRoute* of_same_source = nullptr;  // It counts even if it has lost to another source.
+};
+
+HttpsCounterparts find_https_counterparts(const HttpRoute& plain, RouteCandidates matching) {
+  const bool is_http_only = plain.has_explicit_tls && plain.tls == RouteTls::kOff;
+  std::erase_if(matching, [is_http_only](const RouteCandidate& c) {
+    // A router without entry points and TLS is on all entry points. Unless `plain` is limited to HTTP, the
+    // two compete by priority on both.
+    return !c.route->serves_https || (c.route->tls == RouteTls::kOff && !is_http_only);
+  });
+  for (RouteCandidate& candidate : matching) candidate.only_redirects = false;
+
+  HttpsCounterparts found;
+  if (std::ranges::any_of(matching, [](const RouteCandidate& c) { return !c.match->host.empty(); }))
+    found.of_all_sources = select_route(matching);
+  std::erase_if(matching, [&](const RouteCandidate& c) { return c.route->source_id != plain.source_id; });
+  if (!matching.empty()) found.of_same_source = select_route(matching);
+  return found;
+}
+
+// Calls `visit` with each path key of the candidates and of `more_keys`, and with the candidates that match
+// it. Those of its prefixes match, too.
+template <class Visit>
+void for_each_path(const RouteCandidates& candidates, const std::set<std::string>& more_keys,
+                   const Visit& visit) {
   std::map<std::string, RouteCandidates, std::less<>> by_key;
   for (const RouteCandidate& candidate : candidates)
     for (std::string& key : path_keys(*candidate.match)) by_key[std::move(key)].push_back(candidate);
-  WinnersByKey winners;
+  for (const std::string& key : more_keys) by_key.try_emplace(key);
   for (const auto& [key, unused] : by_key) {
     RouteCandidates matching;
     for_each_prefix(by_key, key, [&matching](const RouteCandidates& more) {
       matching.insert(matching.end(), more.begin(), more.end());
     });
-    winners[key] = select_route(matching);
+    if (!matching.empty()) visit(key, matching);
   }
+}
+
+// Selects the winners over plain HTTP. Most installations of Traefik redirect the whole entry point for HTTP,
+// so its routers have no middlewares. They must not open what is protected over HTTPS.
+class HttpSelector {
+ public:
+  // Records the paths of a site on which a router would bypass a route of its own source. The router's other
+  // hosts lead to the same tasks, so call this for all sites before select().
+  void find_bypasses(const RouteCandidates& candidates) {
+    const auto is_guard = [](const RouteCandidate& c) {
+      return c.route->serves_https && (is_protected(*c.route) || rejects_all(*c.route));
+    };
+    if (std::ranges::none_of(candidates, is_guard)) return;
+    for_each_path(candidates, {}, [this](const std::string& key, const RouteCandidates& matching) {
+      for (const RouteCandidate& candidate : matching) {
+        const HttpRoute& plain = *candidate.route;
+        if (plain.serves_https || is_http_route_label(plain.label)) continue;
+        const HttpRoute* secure = find_https_counterparts(plain, matching).of_same_source;
+        if (secure && bypasses(plain, *secure)) bypassed_keys_[&plain].insert(key);
+      }
+    });
+  }
+
+  WinnersByKey select(const RouteCandidates& candidates) const {
+    std::set<std::string> more_keys;
+    for (const RouteCandidate& candidate : candidates)
+      if (const auto keys = bypassed_keys_.find(candidate.route); keys != bypassed_keys_.end())
+        more_keys.insert(keys->second.begin(), keys->second.end());
+    WinnersByKey winners;
+    for_each_path(candidates, more_keys, [&](const std::string& key, const RouteCandidates& matching) {
+      winners[key] = select_winner(key, matching);
+    });
+    return winners;
+  }
+
+ private:
+  Winner select_winner(const std::string& key, const RouteCandidates& matching) const {
+    const HttpRoute& plain = *select_route(matching);
+    Winner winner{&plain, is_protected(plain)};
+    if (is_http_route_label(plain.label)) return winner;
+    const HttpsCounterparts counterparts = find_https_counterparts(plain, matching);
+    for (const HttpRoute* secure : {counterparts.of_all_sources, counterparts.of_same_source}) {
+      if (!secure) continue;
+      // A router without TLS may have no certificate to redirect to, but it also serves HTTP.
+      if (bypasses(plain, *secure)) return {secure->tls == RouteTls::kOff ? secure : nullptr, true};
+      // Another spelling of a redirected path must not reach an open route either.
+      winner.is_protected |= is_protected(*secure);
+    }
+    return !counterparts.of_same_source && is_bypassed_elsewhere(plain, key) ? Winner{nullptr, true} : winner;
+  }
+
+  bool is_bypassed_elsewhere(const HttpRoute& plain, const std::string& key) const {
+    const auto keys = bypassed_keys_.find(&plain);
+    if (keys == bypassed_keys_.end()) return false;
+    for (size_t length = 1; length <= key.size(); ++length)
+      if (keys->second.contains(key.substr(0, length))) return true;
+    return false;
+  }
+
+  std::map<const HttpRoute*, std::set<std::string>> bypassed_keys_;
+};
+
+WinnersByKey select_https_routes(const RouteCandidates& candidates) {
+  WinnersByKey winners;
+  for_each_path(candidates, {}, [&winners](const std::string& key, const RouteCandidates& matching) {
+    const HttpRoute* route = select_route(matching);
+    winners[key] = {route, is_protected(*route)};
+  });
   return winners;
 }
 
 // Returns the zone of each lowercase key, or nothing if no route is protected.
 std::map<std::string, size_t> assign_zones(const WinnersByKey& winners) {
   std::map<std::string, bool, std::less<>> protects;
-  for (const auto& [key, route] : winners) protects[lower(key)] |= is_protected(*route);
+  for (const auto& [key, winner] : winners) protects[lower(key)] |= winner.is_protected;
   std::map<std::string, size_t> zones;
   size_t count = 0;
   for (const auto& [key, unused] : protects) {
@@ -109,31 +239,30 @@ std::map<std::string, size_t> assign_zones(const WinnersByKey& winners) {
 
 // Returns true if the route prepends a prefix to the path. Its site always needs the lookup by path: a dot
 // segment in a request could escape from the prefix, and the proxy checks only the paths that it looks up.
-bool adds_prefix(const HttpRoute& route) {
-  return std::ranges::any_of(route.middlewares, [](const Middleware& step) {
-    return std::holds_alternative<middleware::AddPrefix>(step);
-  });
+bool adds_prefix(const Winner& winner) {
+  return winner.route && has_step<middleware::AddPrefix>(*winner.route);
 }
 
 // Adds the site's entries to the maps, in the formats that RouteMaps describes.
-void add_site(const std::string& site, const RouteCandidates& candidates, RouteMaps& maps) {
-  const WinnersByKey winners = select_routes(candidates);
+void add_site(const std::string& site, const WinnersByKey& winners, RouteMaps& maps) {
+  for (const auto& [key, winner] : winners) maps.has_https_redirect |= !winner.route;
   // One route serves the whole site, so the proxy can skip the lookup by path.
-  if (winners.size() == 1 && winners.contains("/") && !adds_prefix(*winners.at("/"))) {
-    maps.sites[site] = winners.at("/")->id;
+  if (winners.size() == 1 && winners.contains("/") && !adds_prefix(winners.at("/"))) {
+    maps.sites[site] = winners.at("/").backend();
     return;
   }
   maps.sites[site] = "@" + site;
   const auto zones = assign_zones(winners);
-  for (const auto& [key, route] : winners)
-    maps.paths[site + key] = route->id + (zones.empty() ? "" : ":" + std::to_string(zones.at(lower(key))));
+  for (const auto& [key, winner] : winners)
+    maps.paths[site + key] =
+        winner.backend() + (zones.empty() ? "" : ":" + std::to_string(zones.at(lower(key))));
   for (const auto& [key, zone] : zones) maps.zones[site + key] = std::to_string(zone);
 }
 
-// Adds the site of each host for one scheme. A host also gets the candidates of its wildcard, and those that
-// name no host.
-void add_sites(const std::string& scheme, const std::map<std::string, RouteCandidates>& by_host,
-               RouteMaps& maps) {
+// Calls `visit` with each host as its site names it, and with its candidates. A host also gets those of its
+// wildcard, and those that name no host.
+template <class Visit>
+void for_each_host(const std::map<std::string, RouteCandidates>& by_host, const Visit& visit) {
   for (const auto& [host, own] : by_host) {
     RouteCandidates candidates = own;
     const auto inherit = [&](const std::string& pattern) {
@@ -142,24 +271,33 @@ void add_sites(const std::string& scheme, const std::map<std::string, RouteCandi
     };
     if (host.contains('.')) inherit("*" + host.substr(host.find('.')));
     inherit("");
-    add_site(scheme + ":" + (host.empty() ? "*" : host), candidates, maps);
-    maps.has_wildcard_hosts |= host.starts_with('*');
-    maps.has_any_host |= host.empty();
+    visit(host.empty() ? "*" : host, candidates);
   }
 }
 
 }  // namespace
 
 RouteMaps build_route_maps(std::span<const HttpRoute> routes) {
+  RouteMaps maps;
   std::map<std::string, RouteCandidates> http, https;  // by host
   for (const HttpRoute& route : routes)
     for (const RouteMatch& match : route.matches) {
       http[match.host].push_back({&route, &match, route.plain_http == PlainHttp::kRedirect});
       if (route.serves_https) https[match.host].push_back({.route = &route, .match = &match});
+      maps.has_wildcard_hosts |= match.host.starts_with('*');
+      maps.has_any_host |= match.host.empty();
     }
-  RouteMaps maps;
-  add_sites("http", http, maps);
-  add_sites("https", https, maps);
+
+  HttpSelector selector;
+  for_each_host(http, [&](const std::string&, const RouteCandidates& candidates) {
+    selector.find_bypasses(candidates);
+  });
+  for_each_host(http, [&](const std::string& host, const RouteCandidates& candidates) {
+    add_site("http:" + host, selector.select(candidates), maps);
+  });
+  for_each_host(https, [&](const std::string& host, const RouteCandidates& candidates) {
+    add_site("https:" + host, select_https_routes(candidates), maps);
+  });
   return maps;
 }
 

@@ -9,6 +9,10 @@
 
 namespace panal {
 
+// Stands in the place of a route's ID where a Traefik router for HTTP would bypass the protection of a route
+// for HTTPS. No route has this ID, because it lacks a double underscore.
+constexpr const char* kHttpsRedirectBackend = "to-https";
+
 // A site is "SCHEME:HOST". Its host may be a wildcard, or "*" for the rules that name no host. A path key is
 // a site followed by a prefix of "PATH?", so a key that ends with the question mark matches one path exactly.
 struct RouteMaps {
@@ -21,7 +25,7 @@ struct RouteMaps {
   // example by ignoring its case. A request is safe if even its most lenient reading is in the same zone.
   std::map<std::string, std::string> zones;
 
-  bool has_wildcard_hosts = false, has_any_host = false;
+  bool has_wildcard_hosts = false, has_any_host = false, has_https_redirect = false;
 };
 
 RouteMaps build_route_maps(std::span<const HttpRoute> routes);

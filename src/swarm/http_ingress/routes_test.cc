@@ -45,7 +45,7 @@ std::string rejection(const RouteSource& source, const std::vector<RouteSource>&
   return checked ? "" : checked.error().message;
 }
 
-// Looks a request up as the proxy does. Returns "404", "503", or the name of the source and its label.
+// Looks a request up as the proxy does. Returns "308", "404", "503", or the name of the source and its label.
 std::string served_by(const std::vector<RouteSource>& sources, const std::string& site,
                       const std::string& path) {
   const auto routes = resolve_routes(sources, with_traefik());
@@ -54,6 +54,7 @@ std::string served_by(const std::vector<RouteSource>& sources, const std::string
   std::string id = maps.sites.at(site);
   for (const auto& [key, value] : maps.paths)  // A longer prefix sorts later.
     if ((site + path + "?").starts_with(key)) id = value.substr(0, value.find(':'));
+  if (id == kHttpsRedirectBackend) return "308";
   const auto route = std::ranges::find(routes, id, &HttpRoute::id);
   if (route == routes.end()) return "404";
   return route->error.empty() ? route->source_name + " " + route->label.substr(route->label.rfind('.') + 1)
@@ -372,6 +373,128 @@ TEST_CASE("traefik labels: a protected router without entry points also applies 
   CHECK(served_by({traefik("s", labels)}, "https:a.org", "/admin") == "s admin");
   labels["routers.admin.middlewares"] = "sso@file";
   CHECK(served_by({traefik("s", labels)}, "https:a.org", "/admin") == "503");
+}
+
+namespace {
+
+// Returns the labels of a router, and of the middlewares that it may use.
+RouteLabels router_labels(const std::string& name, const std::string& rule, const RouteLabels& options) {
+  RouteLabels labels = {{"routers." + name + ".rule", rule},
+                        {"middlewares.password.basicauth.users", kBcryptEntry},
+                        {"middlewares.lan.ipallowlist.sourcerange", "10.0.0.0/8"},
+                        {"middlewares.sso.forwardauth.address", "http://sso"},
+                        {"middlewares.gzip.compress", "true"},
+                        {"middlewares.https.redirectscheme.scheme", "https"}};
+  for (const auto& [key, value] : options) labels["routers." + name + "." + key] = value;
+  return labels;
+}
+
+RouteSource with_routers(const std::string& name, RouteLabels first, RouteLabels second, uint64_t rank = 1) {
+  first.merge(second);
+  return traefik(name, first, rank);
+}
+
+RouteLabels on_web(const std::string& rule, const std::string& middlewares = "") {
+  return router_labels("web", rule,
+                       {{"entrypoints", "web"}, {"priority", "500"}, {"middlewares", middlewares}});
+}
+
+RouteLabels on_websecure(const std::string& rule, const std::string& middlewares) {
+  return router_labels("tls", rule, {{"entrypoints", "websecure"}, {"middlewares", middlewares}});
+}
+
+}  // namespace
+
+TEST_CASE("traefik labels: a router for HTTP does not open what HTTPS protects") {
+  const std::string host = "Host(`x.a.org`)", admin = host + " && PathPrefix(`/admin`)";
+  const RouteLabels guards[] = {
+      on_websecure(host, "password"),
+      on_websecure(host, "gzip,lan"),
+      on_websecure(host, "sso"),
+      on_websecure(host, "chain@file"),
+      on_websecure(admin, "password"),
+      on_websecure(host + " && Path(`/admin`)", "password"),
+      on_websecure(host + " && PathRegexp(`^/admin`)", "password"),
+      on_websecure("Host(`*.a.org`)", "password"),
+      router_labels("tls", host, {{"tls", "true"}, {"priority", "1"}, {"middlewares", "password"}}),
+      router_labels("tls", host, {{"entrypoints", "web,websecure"}, {"middlewares", "password"}}),
+      router_labels("tls", admin, {{"entrypoints", "websecure"}, {"service", "noop@internal"}})};
+  const RouteLabels openings[] = {on_web(host), on_web(admin, "gzip"), on_web("PathPrefix(`/`)"),
+                                  on_web("Host(`*.a.org`)"),
+                                  router_labels("web", admin, {{"priority", "500"}})};
+  for (const RouteLabels& guard : guards)
+    for (const RouteLabels& open : openings) {
+      const std::string& rule = guard.at("routers.tls.rule");
+      const bool are_wildcards = rule.contains('*') && !open.at("routers.web.rule").contains(host);
+      const std::string site = are_wildcards ? "http:*.a.org" : "http:x.a.org";
+      const std::string what = rule + " and " + open.at("routers.web.rule");
+      CHECK_MESSAGE(served_by({with_routers("s", guard, open)}, site, "/admin") == "308", what);
+      CHECK_MESSAGE(served_by({traefik("s", open, 1), traefik("t", guard, 2)}, site, "/admin") == "308",
+                    what);
+    }
+
+  const RouteSource web = traefik("s", on_web(host), 1);
+  CHECK(served_by({web, routed("t", "x.a.org tls=acme auth=admins", 2)}, "http:x.a.org", "/") == "308");
+  // An older service has taken the host's HTTPS, which must not leave the newer one open.
+  const std::vector conflict = {traefik("old", on_websecure(host, ""), 1),
+                                with_routers("s", on_web(host), on_websecure(host, "password"), 2)};
+  CHECK(served_by(conflict, "http:x.a.org", "/") == "308");
+  // A router without entry points may have no certificate, so it takes the request itself.
+  const RouteLabels everywhere = router_labels("all", host, {{"middlewares", "password"}});
+  CHECK(served_by({with_routers("s", on_web(host), everywhere)}, "http:x.a.org", "/") == "s all");
+}
+
+TEST_CASE("traefik labels: a router for HTTP does not open a protected path under another of its hosts") {
+  const std::string both = "Host(`a.org`) || Host(`www.a.org`)";
+  const RouteLabels guard = on_websecure("Host(`a.org`) && PathPrefix(`/admin`)", "password");
+  const RouteLabels low_priority = router_labels("web", both, {{"entrypoints", "web"}, {"priority", "1"}});
+  for (const RouteLabels& web : {on_web(both), low_priority}) {
+    CHECK(served_by({with_routers("s", web, guard)}, "http:www.a.org", "/admin/x") == "308");
+    CHECK(served_by({with_routers("s", web, guard)}, "http:www.a.org", "/") == "s web");
+  }
+  CHECK(served_by({with_routers("s", on_web("PathPrefix(`/`)"), guard)}, "http:*", "/admin") == "308");
+  CHECK(served_by({with_routers("s", on_web("Host(`a.lan`)"), guard)}, "http:a.lan", "/admin") == "s web");
+
+  RouteLabels with_open_alias = router_labels("www", "Host(`www.a.org`)", {{"entrypoints", "websecure"}});
+  with_open_alias.merge(on_web(both));
+  CHECK(served_by({with_routers("s", with_open_alias, guard)}, "http:www.a.org", "/admin") == "s web");
+}
+
+TEST_CASE("traefik labels: a router for HTTP keeps the requests that it does not expose") {
+  const std::string host = "Host(`a.org`)", admin = host + " && PathPrefix(`/admin`)";
+  const auto winner = [](const RouteLabels& a, const RouteLabels& b, const std::string& path = "/") {
+    return served_by({with_routers("s", a, b)}, "http:a.org", path);
+  };
+  CHECK(winner(on_web(host), on_websecure(host, "gzip")) == "s web");
+  CHECK(winner(on_web(host), on_websecure(admin, "password")) == "s web");
+  CHECK(winner(on_web(host, "https"), on_websecure(host, "password")) == "s web");
+  CHECK(winner(on_web(host, "lan,password"), on_websecure(host, "password")) == "s web");
+  CHECK(winner(on_web(host, "lan"), on_websecure(host, "lan,password")) == "308");
+  CHECK(winner(on_web(host, "sso"), on_websecure(host, "password")) == "503");
+
+  const std::string health = host + " && Path(`/health`)";
+  CHECK(winner(router_labels("open", health, {{"entrypoints", "web,websecure"}}),
+               on_websecure(host, "password"), "/health") == "s open");
+  CHECK(winner(router_labels("open", health, {}), router_labels("all", host, {{"middlewares", "password"}}),
+               "/health") == "s open");
+
+  const RouteLabels any_host = on_websecure("PathPrefix(`/`)", "password");
+  CHECK(winner(on_web(host), any_host) == "308");
+  CHECK(served_by({traefik("s", on_web(host), 1), traefik("errors", any_host, 2)}, "http:a.org", "/") ==
+        "s web");
+}
+
+TEST_CASE("traefik labels: a path that HTTPS protects is a protected zone over HTTP, too") {
+  const std::string host = "Host(`a.org`)", admin = host + " && PathPrefix(`/admin`)";
+  RouteLabels redirecting = on_web(host);
+  redirecting.merge(
+      router_labels("up", admin, {{"entrypoints", "web"}, {"priority", "600"}, {"middlewares", "https"}}));
+  for (const RouteLabels& web : {on_web(host), redirecting}) {
+    const std::array sources = {with_routers("s", web, on_websecure(admin, "password"))};
+    const RouteMaps maps = build_route_maps(resolve_routes(sources, with_traefik()));
+    CHECK(maps.zones.at("http:a.org/") == "0");
+    CHECK(maps.zones.at("http:a.org/admin") != "0");
+  }
 }
 
 TEST_CASE("traefik labels: a write warns about a removed middleware, and about labels without a router") {

@@ -162,6 +162,7 @@ static Result<> take_router_schemes(TraefikOptions& router, const IngressSetting
   route.tls = !route.serves_https      ? RouteTls::kOff
               : route.has_explicit_tls ? RouteTls::kAcme
                                        : default_route_tls(settings);
+  route.has_explicit_tls |= has_http && !route.serves_https;  // The entry points turn TLS off.
   // Most installations of Traefik redirect all of HTTP in a file that Panal cannot see.
   if (has_tls || (has_https && !has_http)) route.plain_http = PlainHttp::kRedirect;
   return {};
