@@ -147,7 +147,8 @@ Task<std::set<std::string>> ContainerRules::refusing_addresses(std::string ns_pa
 
 void ContainerRules::track_dns_redirect(const std::string& ns_path, DnsRedirect redirect,
                                         uint32_t generation) {
-  rules_[ns_path] = {redirect, generation};
+  // The redirect is added without the mutex, so that a container's start does not wait for other namespaces.
+  rules_[ns_path] = {redirect, generation, /*has_uncertain_generation=*/vips_.contains(ns_path)};
 }
 
 void ContainerRules::forget(const std::string& ns_path) {
@@ -166,6 +167,7 @@ Task<Result<bool>> ContainerRules::repair(std::string ns_path) {
   auto lock = co_await mutex_.lock(loop_);
   const auto known = rules_.find(ns_path);
   if (known == rules_.end()) co_return false;
+  const bool was_uncertain = std::exchange(known->second.has_uncertain_generation, false);
   const auto vips = vips_.find(ns_path);
   auto work = [ns_path, before = known->second,
                table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<uint32_t> {
@@ -186,7 +188,8 @@ Task<Result<bool>> ContainerRules::repair(std::string ns_path) {
     co_return false;
   }
   if (!generation) co_return fail(generation.error());
-  co_return std::exchange(current->second.generation, *generation) != *generation;
+  const bool has_changed = std::exchange(current->second.generation, *generation) != *generation;
+  co_return has_changed && !was_uncertain && !current->second.has_uncertain_generation;
 }
 
 }  // namespace panal

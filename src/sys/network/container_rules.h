@@ -45,6 +45,8 @@ class ContainerRules {
   struct NamespaceRules {
     DnsRedirect dns;
     uint32_t generation = 0;  // The ruleset's generation when the rules were last correct.
+    // Two of this daemon's changes may have overlapped, so another generation does not prove a foreign one.
+    bool has_uncertain_generation = false;
   };
   struct GenerationChange {
     uint32_t before = 0;
