@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "network/ipv4.h"
 #include "swarm/allocator/ipv6_pool.h"
+#include "swarm/spec/closed_ports.h"
 
 namespace panal {
 
@@ -84,10 +85,14 @@ MeshTable IngressMesh::make_table(const Assignments& assignments) const {
 }
 
 // Adds the services' virtual IPs and published ports to the table, each port with its serving endpoints. It
-// reserves the ports on the host, and skips those that a process or a container already uses.
+// reserves the ports on the host, and skips those that a process or a container already uses. A node
+// with closed ports has none, which does not affect the connections that other nodes forward to its tasks.
 void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable& table) {
-  const auto is_published = [](const PortConfig& port) {
-    return port.mode == PublishMode::kIngress && port.published != 0;
+  const bool is_closed = std::ranges::any_of(assignments.mesh_nodes, [this](const Node& node) {
+    return node.meta.id == tables_.node_id && wants_closed_ports(node);
+  });
+  const auto is_published = [is_closed](const PortConfig& port) {
+    return !is_closed && port.mode == PublishMode::kIngress && port.published != 0;
   };
   MeshPorts& host_ports = networks_.mesh_ports();
   std::set<MeshPorts::Key> published;

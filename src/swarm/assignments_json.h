@@ -3,6 +3,7 @@
 #include "model/cluster_json.h"
 #include "model/cluster_volume_json.h"
 #include "swarm/assignments.h"
+#include "swarm/spec/closed_ports.h"
 
 namespace panal {
 
@@ -24,6 +25,7 @@ struct MeshNodeInfo {
   uint64_t raft_id = 0;     // only with a key; it leads a restarted manager to the others' tunnel addresses
   std::string hostname, release;
   bool is_down = false;
+  bool has_closed_ports = false;
 
   MeshNodeInfo() = default;
   explicit MeshNodeInfo(const Node& n)
@@ -33,7 +35,8 @@ struct MeshNodeInfo {
         data_address(n.data_address),
         mesh_index(n.mesh_index),
         transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key},
-        raft_id(n.transport.public_key.empty() ? 0 : n.raft_id) {
+        raft_id(n.transport.public_key.empty() ? 0 : n.raft_id),
+        has_closed_ports(wants_closed_ports(n)) {
     if (n.mesh_index > kMaxDescribedIndex) return;
     hostname = n.description.hostname;
     release = n.description.engine_version;
@@ -51,6 +54,7 @@ struct MeshNodeInfo {
     n.description.hostname = std::move(hostname);
     n.description.engine_version = std::move(release);
     if (is_down) n.state = NodeState::kDown;
+    if (has_closed_ports) n.spec.labels[kPublishLabel] = "no";
     return n;
   }
 };
@@ -70,6 +74,7 @@ void fields(A& a, MeshNodeInfo& n) {
   a.opt("Hostname", n.hostname);
   a.opt("Release", n.release);
   a.opt("Down", n.is_down);
+  a.opt("ClosedPorts", n.has_closed_ports);
 }
 // Encodes or decodes a list of nodes with only the fields of MeshNodeInfo.
 template <class A>

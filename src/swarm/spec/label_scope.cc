@@ -5,6 +5,7 @@
 
 #include "base/suggest.h"
 #include "base/text.h"
+#include "swarm/spec/closed_ports.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -30,7 +31,7 @@ static std::vector<std::string> with_route_label(std::vector<std::string> labels
 static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
   static const std::map<LabelScope, ScopeLabels> kScopes = {
       {LabelScope::kService, {"services", with_route_label(service_labels())}},
-      {LabelScope::kNode, {"nodes", {kManagerCandidateLabel, kRouteLabel}}},
+      {LabelScope::kNode, {"nodes", {kManagerCandidateLabel, kRouteLabel, kPublishLabel}}},
       {LabelScope::kSecret, {"secrets and configs", {kVersionsLabel, kVersionOfLabel}}},
       {LabelScope::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},
   };
