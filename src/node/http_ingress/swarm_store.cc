@@ -143,6 +143,7 @@ bool SwarmCertificateStore::are_proxies_ready() const {
 // ---- Writing
 
 Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
+  CO_TRYV(check_traefik_routes_fit(store(), settings));
   ClusterSettings cluster = store().cluster;
   cluster.ingress = std::move(settings);
   Command command;

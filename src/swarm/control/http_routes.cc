@@ -7,6 +7,7 @@
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
 #include "swarm/control/networks.h"
+#include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/traefik_labels.h"
@@ -123,9 +124,25 @@ static std::string ignored_routers_warning(const Store& store, const ServiceSpec
   return {};
 }
 
+// A service that has no more routes than before passes, because an earlier release may have stored it.
+static Result<> check_route_limits(const Store& store, const ServiceSpec& spec, const Service* current) {
+  const IngressSettings& settings = store.cluster.ingress;
+  const size_t count = count_routes(spec.labels, settings);
+  const size_t before = current ? count_routes(current->spec.labels, settings) : 0;
+  if (count <= before) return {};
+  const bool is_rollback = current && current->previous && current->previous->labels == spec.labels;
+  if (!is_rollback) TRYV(check_route_limit(count));
+  size_t total = count;
+  for (const std::string& id : routed_services(store))
+    if (!current || id != current->meta.id) total += count_routes(store.service(id)->spec.labels, settings);
+  return check_swarm_route_limit(total);
+}
+
 Result<std::vector<std::string>> check_service_routes(const Store& store, const ServiceSpec& spec,
                                                       const Service* current,
                                                       std::optional<uint16_t> image_port) {
+  if (const auto checked = check_route_limits(store, spec, current); !checked)
+    return invalid_argument(checked.error().message);
   RouteReview review = review_spec_routes(store, spec, current ? current->meta.id : "", image_port);
   review_label_keys(spec, review);
   review_container_labels(spec, current, review);

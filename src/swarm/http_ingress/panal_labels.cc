@@ -57,6 +57,11 @@ static std::vector<std::string> route_label_words(std::string text) {
   return words;
 }
 
+size_t count_route_targets(const std::string& value) {
+  const std::vector<std::string> words = route_label_words(value);
+  return 1 + (words.empty() ? 0 : static_cast<size_t>(std::ranges::count(words.front(), ',')));
+}
+
 // Returns the text in the place of the first host, without validating it.
 static std::string first_route_host(const std::vector<std::string>& words) {
   return words.front().substr(0, words.front().find_first_of("/,"));

@@ -19,6 +19,9 @@ Result<> check_route_label_spelling(const std::string& key, const std::map<std::
 // hosts and paths are known, all routes of the source fail, because it may have protected any of them.
 std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const IngressSettings& settings);
 
+// Returns the number of hosts and paths in the value of such a label, without validating it.
+size_t count_route_targets(const std::string& value);
+
 // Returns the secrets that the labels name, without validating the labels.
 std::vector<std::string> password_secrets(const std::map<std::string, std::string>& labels);
 std::vector<std::string> certificate_secrets(const std::map<std::string, std::string>& labels);

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "store/rules.h"
+#include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/traefik_labels.h"
+#include "swarm/spec/closed_ports.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
@@ -87,7 +89,23 @@ std::vector<std::string> services_routing_with_secret(const Store& store, const 
   return names;
 }
 
+Result<> check_traefik_routes_fit(const Store& store, const IngressSettings& settings) {
+  if (!settings.traefik_labels || store.cluster.ingress.traefik_labels) return {};
+  size_t total = 0;
+  bool adds_routes = false;
+  for (const auto& [id, service] : store.services) {
+    const size_t count = count_routes(service.spec.labels, settings);
+    total += count;
+    if (count == count_routes(service.spec.labels, store.cluster.ingress)) continue;
+    adds_routes = true;
+    if (const auto checked = check_route_limit(count); !checked)
+      return fail(wrap("service " + service.spec.name, checked.error()));
+  }
+  return adds_routes ? check_swarm_route_limit(total) : Result<>{};
+}
+
 bool runs_http_ingress(const Node& node) {
+  if (wants_closed_ports(node)) return false;
   const auto label = node.spec.labels.find(kHttpIngressLabel);
   return (label == node.spec.labels.end() || label->second == "yes") && !is_older(node, kRelease8);
 }

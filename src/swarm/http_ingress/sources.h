@@ -20,7 +20,10 @@ bool needs_http_network(const Store& store, const ServiceSpec& spec);
 // Returns the names of the services whose routes take a certificate or passwords from the secret.
 std::vector<std::string> services_routing_with_secret(const Store& store, const std::string& secret_name);
 
-// Returns true unless the node's label turns its proxy off, or its release has none.
+// Fails if `settings` turn Traefik's labels on, and the routes in those would exceed a limit.
+Result<> check_traefik_routes_fit(const Store& store, const IngressSettings& settings);
+
+// Returns true unless a label of the node turns its proxy off, or its release has none.
 bool runs_http_ingress(const Node& node);
 // Fails unless the label is absent, "yes" or "no".
 Result<> check_http_ingress_node_label(const Labels& labels);

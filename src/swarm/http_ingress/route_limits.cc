@@ -1,0 +1,52 @@
+#include "swarm/http_ingress/route_limits.h"
+
+#include <fmt/core.h>
+
+#include <set>
+
+#include "swarm/http_ingress/panal_labels.h"
+#include "swarm/http_ingress/traefik_labels.h"
+#include "swarm/http_ingress/traefik_rule.h"
+
+namespace panal {
+
+// A rule without a host applies to each host of the other routers, too, so it counts once for each of them.
+static size_t count_traefik_routes(const TraefikLabels& labels) {
+  size_t with_host = 0, without_host = 0;
+  std::set<std::string> hosts;
+  for (const auto& [name, options] : labels.routers) {
+    const auto rule = options.find("rule");
+    for (RouteMatch& match : parse_traefik_rule(rule == options.end() ? "" : rule->second).matches) {
+      ++(match.host.empty() ? without_host : with_host);
+      if (!match.host.empty()) hosts.insert(std::move(match.host));
+    }
+  }
+  return with_host + without_host * (hosts.size() + 1);
+}
+
+size_t count_routes(const std::map<std::string, std::string>& labels, const IngressSettings& settings) {
+  size_t count = 0;
+  for (const auto& [key, value] : labels)
+    if (is_http_route_label(key)) count += count_route_targets(value);
+  if (settings.traefik_labels && is_traefik_enabled(labels))
+    count += count_traefik_routes(group_traefik_labels(labels));
+  return count;
+}
+
+Result<> check_route_limit(size_t count) {
+  if (count <= kMaxRoutesPerSource) return {};
+  return fail(Code::kInvalid,
+              fmt::format("the routing labels have {} hosts and paths, and the limit for one service or "
+                          "container is {}: use a wildcard host such as *.example.org",
+                          count, kMaxRoutesPerSource));
+}
+
+Result<> check_swarm_route_limit(size_t count) {
+  if (count <= kMaxRoutesPerSwarm) return {};
+  return fail(Code::kInvalid,
+              fmt::format("the routes of all services would have {} hosts and paths, and the limit for a "
+                          "swarm is {}: remove routes, or use a wildcard host such as *.example.org",
+                          count, kMaxRoutesPerSwarm));
+}
+
+}  // namespace panal

@@ -1,0 +1,23 @@
+// Limits the size of the routes, which every node parses and loads into its proxy. A route counts once for
+// each of its hosts and paths, as in `panal ingress ls`. Only writes are checked, so that stored routes keep
+// working. This code does no I/O.
+#pragma once
+#include <map>
+#include <string>
+
+#include "base/result.h"
+#include "model/ingress_settings.h"
+
+namespace panal {
+
+constexpr size_t kMaxRoutesPerSource = 5'000, kMaxRoutesPerSwarm = 20'000;
+
+// Counts the routes in the labels of one service or container. Unlike parsing them, this takes no more than
+// linear time and memory.
+size_t count_routes(const std::map<std::string, std::string>& labels, const IngressSettings& settings);
+
+// These take the number of routes of one source, and of all services.
+Result<> check_route_limit(size_t count);
+Result<> check_swarm_route_limit(size_t count);
+
+}  // namespace panal
