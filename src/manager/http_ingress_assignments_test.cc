@@ -4,11 +4,15 @@
 #include "swarm/assignments.h"
 #include "swarm/control/http_routes.h"
 #include "swarm/control/networks.h"
+#include "swarm/control/nodes.h"
 #include "swarm/control/secrets.h"
 #include "swarm/control/services.h"
 #include "swarm/http_ingress/report.h"
+#include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/table.h"
+#include "swarm/spec/closed_ports.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/testing/fake_cluster_test.h"
 
@@ -235,6 +239,90 @@ TEST_CASE("http ingress: the report says what is wrong with each route") {
     c.put(Kind::kNode, node);
   }
   CHECK(report_service_routes(c.store, statuses, c.now).routes.at(1).error.contains("before 0.8.0"));
+}
+
+TEST_CASE("http ingress: the report counts a node only for the routes that its proxy has applied") {
+  RoutedCluster c;
+  REQUIRE(c.create("shop", {{"panal.ingress.a", "a.org"}, {"panal.ingress.b", "b.org"}}) == "");
+  const std::vector<RouteSource> sources = c.table()->sources;
+  const IngressStatus status{.is_serving = true,
+                             .applied_routes = route_digests(sources, resolve_routes(sources, {}))};
+  Service service = c.service_named("shop");
+  service.spec.labels["panal.ingress.b"] = "b.org allow=::1";
+  service.spec.labels["panal.ingress.c"] = "c.org";
+  c.put(Kind::kService, service);
+
+  std::vector<uint64_t> counts;
+  const IngressReport report = report_service_routes(c.store, {{"a", status}}, c.now);
+  counts.reserve(report.routes.size());
+  for (const RouteReport& route : report.routes) counts.push_back(route.serving_nodes);
+  CHECK(counts == std::vector<uint64_t>{1, 0, 0});
+}
+
+// Returns labels with this many hosts, at most 1,000 in each.
+static Labels labels_with_hosts(const std::string& domain, int count) {
+  Labels labels;
+  for (int number = 0; number < count; ++number) {
+    std::string& value = labels["panal.ingress.r" + std::to_string(number / 1000)];
+    value += (value.empty() ? "h" : ",h") + std::to_string(number) + "." + domain;
+  }
+  return labels;
+}
+
+TEST_CASE("http ingress: the hosts of a service and of the swarm are limited, unless they are stored") {
+  RoutedCluster c;
+  CHECK(c.create("big", labels_with_hosts("big", 5001)).contains("limit for one service"));
+  c.put_unchecked("old", labels_with_hosts("old", 19'999));
+  REQUIRE(c.create("last", {{"panal.ingress", "last.org"}}) == "");
+  CHECK(c.create("more", {{"panal.ingress", "more.org"}}).contains("limit for a swarm"));
+  CHECK(c.check_update("last", {{"panal.ingress", "last.org,last.org/api"}}).contains("limit for a swarm"));
+  CHECK(c.check_update("last", {{"panal.ingress", "other.org"}}) == "");
+  CHECK(c.check_update("old", labels_with_hosts("old", 5001)) == "");
+  CHECK(c.check_update("old", labels_with_hosts("old", 20'000)).contains("limit for one service"));
+}
+
+TEST_CASE("http ingress: Traefik's labels cannot be turned on if their routes exceed a limit") {
+  RoutedCluster c;
+  Labels labels = {{"traefik.enable", "true"}};
+  // Each of the paths applies to each of the hosts.
+  for (int number = 0; number < 80; ++number) {
+    const std::string name = std::to_string(number);
+    labels["traefik.http.routers.host" + name + ".rule"] = "Host(`h" + name + ".org`)";
+    labels["traefik.http.routers.path" + name + ".rule"] = "Path(`/" + name + "`)";
+  }
+  CHECK(check_traefik_routes_fit(c.store, {.traefik_labels = true}));
+  REQUIRE(c.create("big", labels) == "");
+  CHECK(check_traefik_routes_fit(c.store, {}));
+  CHECK(!check_traefik_routes_fit(c.store, {.traefik_labels = true}));
+}
+
+TEST_CASE("closed ports: the label reaches the node and its saved tables, and needs releases that know it") {
+  RoutedCluster c;
+  REQUIRE(c.create("shop", {{"panal.ingress", "shop.org"}}) == "");
+  const auto label_node = [&c](const std::string& value) {
+    NodeSpec spec = c.store.nodes.at("a").spec;
+    spec.labels[kPublishLabel] = value;
+    const auto command = control::update_node(c.context(), "a", c.store.nodes.at("a").meta.version, spec);
+    if (command) c.apply(*command);
+    return command ? "" : command.error().message;
+  };
+  CHECK(label_node("off").contains("must be yes or no"));
+  c.change_node([](Node& node) { node.description.engine_version = "0.8.2"; });
+  CHECK(label_node("no").contains("upgrade it first"));
+  c.change_node([](Node& node) { node.description.engine_version = "0.9.0"; });
+  CHECK(c.table() != nullptr);
+  CHECK(!wants_closed_ports(c.view.current().mesh_nodes.at(0)));
+
+  REQUIRE(label_node("no") == "");
+  CHECK(c.table() == nullptr);
+  CHECK(wants_closed_ports(decode_assignments(encode(c.view.current())).value().mesh_nodes.at(0)));
+
+  c.add_node("m");
+  Node manager = c.store.nodes.at("m");
+  manager.spec.role = NodeRole::kManager;
+  manager.description.engine_version = "0.8.2";
+  c.put(Kind::kNode, manager);
+  CHECK(!check_ports_can_close(c.store, c.store.nodes.at("a")));
 }
 
 }  // namespace panal

@@ -8,7 +8,7 @@ namespace panal {
 
 static constexpr const char* kListMethod = "/panal.Manager/IngressStatuses";
 static constexpr const char* kProblemsRequest = "problems";  // Any other request selects all nodes.
-// `docker info` waits for this call, and must stay usable while the leader hangs.
+// `ingress ls` and `doctor` wait for this call, and must stay usable while the leader hangs.
 static constexpr Duration kListTimeout = 1s;
 static constexpr size_t kMaxProblems = 32;
 static constexpr size_t kMaxTextBytes = 512;
@@ -31,6 +31,8 @@ void IngressStatuses::record(const std::string& node_id, IngressStatus status) {
   // An empty status has nothing to report, so it removes the entry.
   if (status == IngressStatus{}) return forget(node_id);
   if (status.problems.size() > kMaxProblems) status.problems.resize(kMaxProblems);
+  if (status.applied_routes && status.applied_routes->size() > kMaxAppliedRoutes)
+    status.applied_routes->resize(kMaxAppliedRoutes);
   sanitize(status.error);
   for (RouteProblem& problem : status.problems)
     for (std::string* text : {&problem.route_id, &problem.route, &problem.error}) sanitize(*text);

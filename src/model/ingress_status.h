@@ -1,7 +1,9 @@
 // The state of one node's HTTP ingress proxy. Agents send it to the leader when it changes, and it is never
 // stored. The JSON keys are part of the protocol between nodes.
 #pragma once
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,6 +11,9 @@ namespace panal {
 
 // The name of the proxy's container, and of its attachments to overlay networks.
 constexpr const char* kIngressProxyName = "panal-ingress";
+
+// Bounds IngressStatus::applied_routes on the leader. It exceeds the number of routes that a swarm accepts.
+constexpr size_t kMaxAppliedRoutes = 1 << 16;
 
 // A route that one node cannot serve, while it serves the others.
 struct RouteProblem {
@@ -23,6 +28,8 @@ struct IngressStatus {
   bool is_serving = false;  // The proxy listens on ports 80 and 443.
   std::string error;        // Why the proxy does not run or is outdated, and the remedy.
   std::vector<RouteProblem> problems;
+  // The route_digests() of the services' routes that the proxy has loaded. Releases before 0.9.0 omit it.
+  std::optional<std::vector<uint32_t>> applied_routes = {};
 
   bool has_problems() const { return !error.empty() || !problems.empty(); }
   bool operator==(const IngressStatus&) const = default;
@@ -42,6 +49,7 @@ void fields(A& a, IngressStatus& status) {
   a.opt("Serving", status.is_serving);
   a.opt("Error", status.error);
   a.opt("Problems", status.problems);
+  a.opt("Applied", status.applied_routes);
 }
 
 }  // namespace panal

@@ -47,7 +47,8 @@ ProxyInstance::Callbacks NodeIngress::proxy_callbacks() {
                 ++report_version_;
                 notify_agent();
               },
-          .on_configured = [this] { needs_pass_ = true; }};
+          .on_configured = [this] { needs_pass_ = true; },
+          .is_pass_due = [this] { return needs_pass_; }};
 }
 
 std::vector<const ProxyInstance*> NodeIngress::running_proxies() const {
@@ -169,6 +170,7 @@ Task<Result<>> NodeIngress::reconcile() {
   // If the servers could not be changed through the socket, a reload replaces them.
   if (!updated) proxy_.request_repair();
   CO_TRYV(co_await configure_proxy());
+  if (proxy_.config().has_current_routes() && secondary_.is_ready()) applied_routes_ = routes_.digests();
   co_return updated;
 }
 
@@ -236,6 +238,7 @@ void NodeIngress::reset_proxy_state() {
   saved_routes_.reset();
   proxy_.reset();
   filter_.reset();
+  applied_routes_.clear();
   started_at_ = deps_.loop.now();
 }
 
@@ -262,6 +265,7 @@ std::optional<Duration> NodeIngress::time_to_next_pass() const {
 // Rebuilds status() from the result of a pass and the problems of the routes, and logs each new error.
 void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
+  if (status.is_serving) status.applied_routes = applied_routes_;
   if (!result) status.error = result.error().message;
   for (const ProxyInstance* proxy : running_proxies())
     for (RouteProblem& problem : proxy->config().problems())

@@ -106,6 +106,7 @@ class NodeIngress {
   uint64_t served_index_ = 0;  // Of the newest tables that the proxy's servers follow completely.
   bool lacks_routes_ = false;  // The proxy is that of an earlier daemon, whose routes could not be restored.
   RouteTargets targets_;
+  std::vector<uint32_t> applied_routes_;  // See IngressStatus.
   MonoTime started_at_, next_start_at_, next_secret_check_at_;
 
   IngressStatus status_;

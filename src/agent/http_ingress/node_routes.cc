@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "swarm/assignments.h"
+#include "swarm/http_ingress/route_digests.h"
+#include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
 
 namespace panal {
@@ -56,6 +58,7 @@ void NodeRoutes::update() {
     sources_ = std::move(sources);
     settings_ = std::move(settings);
     routes_ = resolve_routes(sources_, settings_);
+    update_digests();
   }
 
   endpoints_ = swarm_.endpoints;
@@ -63,6 +66,14 @@ void NodeRoutes::update() {
   std::ranges::move(local.endpoints.up_to_date_networks, std::back_inserter(endpoints_.up_to_date_networks));
   update_networks();
   update_certificates();
+}
+
+void NodeRoutes::update_digests() {
+  const std::vector<uint32_t> all = route_digests(sources_, routes_);
+  digests_.clear();
+  for (size_t i = 0; i < routes_.size(); ++i)
+    if (!is_local(routes_[i])) digests_.push_back(all[i]);
+  std::ranges::sort(digests_);
 }
 
 // Recomputes networks(). The proxy leaves the network of stopped containers, so that the user can remove it.
@@ -116,6 +127,7 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
   const Container container = preview_container(name, config, host, endpoints);
   if (!has_container_routes(container, settings)) return {};
   RouteSource source = container_route_source(containers_, networks_, container, settings);
+  TRYV(check_route_limit(count_routes(source.labels, settings)));
   source.rank = UINT64_MAX;  // The new container loses every conflict.
 
   std::vector<RouteSource> others = swarm_.table ? swarm_.table->sources : std::vector<RouteSource>{};

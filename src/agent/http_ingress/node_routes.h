@@ -33,6 +33,8 @@ class NodeRoutes {
   // the tables.
   const SwarmRoutes& swarm() const { return swarm_; }
   const std::vector<HttpRoute>& routes() const { return routes_; }
+  // The route_digests() of the services' routes, sorted.
+  const std::vector<uint32_t>& digests() const { return digests_; }
   const RouteEndpoints& endpoints() const { return endpoints_; }
   const std::vector<ServedCertificate>& certificates() const { return certificates_; }
   // The names of the networks that the proxy must be on, by ID.
@@ -50,6 +52,7 @@ class NodeRoutes {
 
  private:
   IngressSettings label_settings() const;
+  void update_digests();
   void update_networks();
   void update_certificates();
 
@@ -66,6 +69,7 @@ class NodeRoutes {
   std::vector<RouteSource> sources_;
   IngressSettings settings_;
   std::vector<HttpRoute> routes_;
+  std::vector<uint32_t> digests_;
   std::set<std::string> local_source_ids_, running_source_ids_;  // Of standalone containers.
   RouteEndpoints endpoints_;
   std::vector<ServedCertificate> certificates_;

@@ -13,6 +13,11 @@ static constexpr size_t kMaxLoadedFileBytes = 256 << 20;
 static constexpr const char* kCheckDirectory = "check";
 // OpenSSL 3.0 loads this many in about 0.2 seconds. With fewer, a reload is as fast as a secondary proxy.
 static constexpr size_t kMinCertificatesToDivert = 100;
+// Each map change is a command of its own. More than these take longer than a reload, which costs about as
+// much as one more command for every few certificates.
+static constexpr size_t kMaxMapChanges = 128, kCertificatesPerMapChange = 4;
+// The worker gets this many changes before other work may interrupt them, so that they always progress.
+static constexpr size_t kMinChangesPerUpdate = 16;
 
 static std::string path_in_proxy(const std::string& name) { return kProxyConfigMount + ("/" + name); }
 
@@ -86,11 +91,13 @@ void ProxyConfig::plan_map_changes() {
   const WorkerConfig desired(render_haproxy(routes, {}, certificates_, options("")));
   map_changes_ = worker_.plan_changes(desired);
   diverts_sites_ = false;
-  if (map_changes_ || pem_files_.size() < kMinCertificatesToDivert) return;
-  if (const auto partial = worker_.divert_sites(desired)) {
-    map_changes_ = worker_.plan_changes(*partial);
-    diverts_sites_ = partial->has_diverted_sites();
-  }
+  if (!map_changes_ && pem_files_.size() >= kMinCertificatesToDivert)
+    if (const auto partial = worker_.divert_sites(desired)) {
+      map_changes_ = worker_.plan_changes(*partial);
+      diverts_sites_ = partial->has_diverted_sites();
+    }
+  if (map_changes_ && map_changes_->size() > kMaxMapChanges + pem_files_.size() / kCertificatesPerMapChange)
+    map_changes_.reset();
 }
 
 // The backend of a removed route keeps its servers for as long as a map may lead to it. Only when the maps
@@ -141,10 +148,13 @@ Result<> ProxyConfig::write_files(const std::string& dir, std::map<std::string, 
 // ---- Changing the running worker
 
 // The maps come first, so that a new host never has a certificate but no route.
-Task<void> ProxyConfig::update_worker() {
+Task<void> ProxyConfig::update_worker(std::function<bool()> has_other_work) {
   if (needs_reload() || is_current()) co_return;
-  auto applied = co_await apply_map_changes();
-  if (applied && !proxy_.is_secondary()) applied = co_await apply_certificates();
+  size_t count = 0;
+  const MayChange may_change = [&] { return ++count <= kMinChangesPerUpdate || !has_other_work(); };
+  auto applied = co_await apply_map_changes(may_change);
+  if (applied && has_current_routes() && !proxy_.is_secondary())
+    applied = co_await apply_certificates(may_change);
   if (applied) co_return;
   log::debug("failed to update the ingress proxy without a reload", {{"error", applied.error().message}});
   request_reload();
@@ -152,7 +162,7 @@ Task<void> ProxyConfig::update_worker() {
 
 // Sends the planned map changes to the running worker. The files of the maps stay as they are, because only a
 // reload reads them, and it writes them first.
-Task<Result<>> ProxyConfig::apply_map_changes() {
+Task<Result<>> ProxyConfig::apply_map_changes(const MayChange& may_change) {
   const std::vector<MapChange> changes = map_changes_.value_or(std::vector<MapChange>{});
   if (changes.empty()) co_return Result<>{};
   // If the daemon crashes during the changes, the empty file makes the next one reload HAProxy.
@@ -162,28 +172,30 @@ Task<Result<>> ProxyConfig::apply_map_changes() {
     CO_TRYV(co_await haproxy_.enable_server(fmt::format("{}/{}", kUnroutedBackend, kSecondaryServer)));
     worker_.record_use_of_secondary();
   }
-  for (const MapChange& change : changes) {
-    CO_TRYV(co_await haproxy_.change_map(path_in_proxy(change.map), change));
-    worker_.record(change);
+  auto change = changes.begin();
+  for (; change != changes.end() && may_change(); ++change) {
+    CO_TRYV(co_await haproxy_.change_map(path_in_proxy(change->map), *change));
+    worker_.record(*change);
   }
-  map_changes_.emplace();
+  map_changes_.emplace(change, changes.end());
+  if (change != changes.end()) co_return Result<>{};
   co_return proxy_.write_file(kLoadedFile, worker_.encode());
 }
 
 // Adds, replaces and deletes certificates in the running worker until it has `certificates_`. Each file
 // changes after HAProxy has, so a daemon that crashes in between repeats the step.
-Task<Result<>> ProxyConfig::apply_certificates() {
+Task<Result<>> ProxyConfig::apply_certificates(const MayChange& may_change) {
   const std::string list = path_in_proxy(kHaproxyCertificateList);
   for (const ServedCertificate& certificate : certificates_) {
     const std::string name = certificate_file_name(certificate.host);
     const auto loaded = loaded_certificates_.find(name);
+    if (loaded != loaded_certificates_.end() && loaded->second == certificate.pem) continue;
+    if (!may_change()) co_return Result<>{};
     if (loaded == loaded_certificates_.end()) {
       const std::string entry = certificate_list_entry(certificate.host, options(""));
       CO_TRYV(co_await haproxy_.add_certificate(list, entry, path_in_proxy(name), certificate.pem));
-    } else if (loaded->second != certificate.pem) {
-      CO_TRYV(co_await haproxy_.replace_certificate(path_in_proxy(name), certificate.pem));
     } else {
-      continue;
+      CO_TRYV(co_await haproxy_.replace_certificate(path_in_proxy(name), certificate.pem));
     }
     loaded_certificates_[name] = certificate.pem;
     CO_TRYV(proxy_.write_file(name, certificate.pem));
@@ -195,6 +207,7 @@ Task<Result<>> ProxyConfig::apply_certificates() {
       ++loaded;
       continue;
     }
+    if (!may_change()) break;
     CO_TRYV(co_await haproxy_.delete_certificate(list, path_in_proxy(name)));
     loaded = loaded_certificates_.erase(loaded);
     CO_TRYV(proxy_.files().remove_file(proxy_.config_dir() + "/" + name));

@@ -48,8 +48,9 @@ class ProxyConfig {
   std::vector<RouteProblem> problems() const;
 
   // Changes the maps and the certificates of the running worker, and requests a reload if that fails. It does
-  // nothing if a reload is already needed.
-  Task<void> update_worker();
+  // nothing if a reload is already needed. It returns early once `has_other_work` is true, and the next
+  // call continues.
+  Task<void> update_worker(std::function<bool()> has_other_work);
   // Writes all files and reloads HAProxy. Fails with kProxyConfigRejected if it has excluded something, so
   // that another attempt can succeed.
   Task<Result<>> reload(RouteServers servers);
@@ -61,14 +62,15 @@ class ProxyConfig {
     std::string error;
   };
   using PemFiles = std::map<std::string, std::string>;  // By file name.
+  using MayChange = std::function<bool()>;              // Is asked before each change of the worker.
 
   void apply_exclusions();
   void plan_map_changes();
   HaproxyOptions options(const std::string& dir) const;
   Result<> write_files(const std::string& dir, std::map<std::string, std::string> contents,
                        std::span<const ServedCertificate> certificates);
-  Task<Result<>> apply_map_changes();
-  Task<Result<>> apply_certificates();
+  Task<Result<>> apply_map_changes(const MayChange& may_change);
+  Task<Result<>> apply_certificates(const MayChange& may_change);
   Task<Result<>> exclude_offenders();
   Task<Result<>> find_offenders(std::span<const HttpRoute> routes,
                                 std::span<const ServedCertificate> certificates);

@@ -54,7 +54,7 @@ Task<Result<>> ProxyInstance::configure(const ServersByBackend& by_route, bool m
     if (container_.is_outdated()) config_.request_reload();
   }
   const bool had_current_routes = config_.has_current_routes();
-  co_await config_.update_worker();
+  co_await config_.update_worker(callbacks_.is_pass_due);
   // update_worker() may have changed the routes without a reload. The callback requests another update of the
   // servers, which disables those of the backends that are no longer routed to.
   if (!had_current_routes && config_.has_current_routes()) callbacks_.on_configured();

@@ -21,6 +21,7 @@ class ProxyInstance {
   struct Callbacks {
     std::function<void()> on_drain_hold;  // An old worker has begun to drain.
     std::function<void()> on_configured;  // The worker has other routes, so its servers need another pass.
+    std::function<bool()> is_pass_due;    // Tasks may have changed, which is more urgent than routes.
   };
   ProxyInstance(Loop& loop, const ProxyContainer::Deps& deps, Callbacks callbacks);
 

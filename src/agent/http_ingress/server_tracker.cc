@@ -10,6 +10,7 @@ namespace panal {
 
 // HAProxy 2.6 can crash if a server is deleted while a finished request still refers to it.
 static constexpr Duration kServerDeleteDelay = 60s;
+static constexpr size_t kMaxUnusedBackendChanges = 32;
 static constexpr std::string_view kH2cSuffix = "_h2c";
 
 std::string server_name(const ProxyServer& server) {
@@ -92,6 +93,14 @@ std::vector<ServerChange> ServerTracker::reconcile(const ServersByBackend& desir
         changes.push_back({Kind::kDelete, backend, server});
     }
   }
+
+  // Thousands of removed routes must not delay the others, so their servers go last, and a few at a time.
+  // Until then, they count as in use.
+  const auto unused = std::ranges::stable_partition(changes, [&desired](const ServerChange& change) {
+    const auto wanted = desired.find(change.backend);
+    return wanted != desired.end() && !wanted->second.empty();
+  });
+  changes.resize(changes.size() - unused.size() + std::min(unused.size(), kMaxUnusedBackendChanges));
   return changes;
 }
 

@@ -41,6 +41,27 @@ TEST_CASE("server tracker: a name holds the whole server, and other names are ig
     CHECK(!parse_server_name(name));
 }
 
+TEST_CASE("server tracker: the servers of many removed routes do not delay a route that remains") {
+  TrackedProxy proxy;
+  ServersByBackend desired = {{"shop", {proxy.old_task}}};
+  for (int number = 0; number < 1000; ++number)
+    desired["removed" + std::to_string(number)] = {proxy.old_task};
+  std::set<std::string> backends;
+  for (const auto& [backend, servers] : desired) backends.insert(backend);
+  proxy.tracker.reset_worker(backends);
+  proxy.follow(desired, 11);
+
+  const std::vector<ServerChange> changes = proxy.tracker.reconcile(proxy.replaced, proxy.now);
+  CHECK(changes.size() < 100);
+  CHECK(changes.front().backend == "shop");
+  size_t count = 0;
+  while (const size_t more = proxy.follow(proxy.replaced, 12).size()) {
+    count += more;
+    CHECK(proxy.tracker.drained_index() == 11);
+  }
+  CHECK(count == 1003);
+}
+
 TEST_CASE("server tracker: tables are acknowledged once their removed servers have drained") {
   using enum ServerChange::Kind;
   TrackedProxy proxy;

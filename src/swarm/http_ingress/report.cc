@@ -1,9 +1,11 @@
 #include "swarm/http_ingress/report.h"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include "base/time.h"
 #include "model/cluster_state.h"
+#include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/values.h"
@@ -78,7 +80,10 @@ struct ProxySummary {
     uint64_t node_count = 0;
     std::string first_error;
   };
-  uint64_t serving_nodes = 0, expected_nodes = 0, older_nodes = 0;
+  uint64_t expected_nodes = 0, older_nodes = 0;
+  // The number of serving nodes that have applied each route, and of those that do not report their routes.
+  std::unordered_map<uint32_t, uint64_t> nodes_by_digest;
+  uint64_t unreporting_nodes = 0;
   std::map<std::string, Failures> by_route;
 };
 
@@ -99,7 +104,11 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
     if (!status.error.empty() && report.proxy_errors.size() < kMaxProxyErrors)
       report.proxy_errors.push_back({name, status.error});
     if (!status.is_serving || !runs_http_ingress(node)) continue;
-    ++summary.serving_nodes;
+    if (status.applied_routes)
+      for (const uint32_t digest : std::set(status.applied_routes->begin(), status.applied_routes->end()))
+        ++summary.nodes_by_digest[digest];
+    else
+      ++summary.unreporting_nodes;
     for (const RouteProblem& problem : status.problems)
       if (auto& failures = summary.by_route[problem.route_id]; ++failures.node_count == 1)
         failures.first_error = "on " + name + ": " + problem.error;
@@ -110,15 +119,19 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
 IngressReport report_service_routes(const Store& store, const IngressStatusMap& statuses, WallTime now) {
   IngressReport report;
   ProxySummary proxies = summarize_proxies(store, statuses, report);
-  for (const HttpRoute& route : resolve_routes(route_sources(store), store.cluster.ingress)) {
+  const std::vector<RouteSource> sources = route_sources(store);
+  const std::vector<HttpRoute> routes = resolve_routes(sources, store.cluster.ingress);
+  const std::vector<uint32_t> digests = route_digests(sources, routes);
+  for (size_t i = 0; i < routes.size(); ++i) {
+    const HttpRoute& route = routes[i];
+    const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]] + proxies.unreporting_nodes;
     const auto& failures = proxies.by_route[route.id];
-    RouteReport common{
-        .service_id = route.source_id,
-        .serving_nodes = proxies.serving_nodes - std::min(proxies.serving_nodes, failures.node_count),
-        .expected_nodes = proxies.expected_nodes,
-        .error = failures.first_error};
+    RouteReport common{.service_id = route.source_id,
+                       .serving_nodes = applied_nodes - std::min(applied_nodes, failures.node_count),
+                       .expected_nodes = proxies.expected_nodes,
+                       .error = failures.first_error};
     if (proxies.expected_nodes == 0)
-      common.error = "no node runs the proxy: check the node label panal.ingress";
+      common.error = "no node runs the proxy: check the node labels panal.ingress and panal.publish";
     count_route_tasks(store, route, common);
     add_route_reports(route, std::move(common), store.certificates, now, report);
   }
