@@ -20,8 +20,7 @@ struct Destination;
 
 class TunnelPaths {
  public:
-  // Outer addresses with a port, such as "192.0.2.1:7946", by node ID.
-  using Endpoints = std::map<std::string, std::string>;
+  using Endpoints = wireguard::WorkingEndpoints;
 
   TunnelPaths(Loop& loop, Tunnel& tunnel, uint64_t random_seed);
   ~TunnelPaths();

@@ -34,7 +34,8 @@ struct Membership {
   // How each address was chosen, so that the node can find it again after the host's addresses change.
   AddressSources sources = {};
   bool has_moved = false;  // `address` has changed, so a node that was off may know only an earlier one.
-  // The host names and ports through which the node joined. They may lead to a manager that has moved.
+  // The hosts and ports through which the node joined, and those from `swarm update --manager-addr`. They may
+  // lead to a manager that has moved or is behind NAT.
   std::vector<std::string> join_hosts = {};
 
   std::string manager_address() const;

@@ -83,6 +83,8 @@ struct Node {
   // orchestrator does not replace a singleton task on the node.
   WallTime restart_grace_until;
   NodeTransport transport;
+  // The public IP addresses at which other nodes have reached this manager behind NAT, the newest first.
+  std::vector<std::string> public_addresses;
   std::vector<LocalVolumeUse> local_volumes;  // the `local` volumes that were last used on this node
   // Set for a few minutes if the node is still down after an outage from which other nodes have returned.
   // Meanwhile, the tasks that need its local volumes wait for it.

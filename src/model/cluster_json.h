@@ -416,6 +416,7 @@ void fields(A& a, Node& n) {
   a("MeshAddress", n.mesh_address);
   a.opt("DataAddress", n.data_address);
   a.opt("Transport", n.transport);
+  a.opt("PublicAddresses", n.public_addresses);
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
   a.opt("LocalVolumes", n.local_volumes);
   a.opt("Expected", n.is_in_boot_grace);

@@ -128,15 +128,6 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
   co_return response;
 }
 
-// Returns the remotes that are host names. The node resolves them again later to find a manager that has
-// moved.
-static std::vector<std::string> join_hosts(std::vector<std::string> remotes) {
-  std::erase_if(remotes, [](const std::string& remote) {
-    return is_ip(parse_host_port(remote, kManagementPort).value_or(HostPort{}).host);
-  });
-  return remotes;
-}
-
 // Builds the membership from the manager's response, chooses this node's addresses, and passes the result to
 // `on_admitted`.
 Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
@@ -146,7 +137,7 @@ Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
                         .role = response.role,
                         .data_port = response.data_port,
                         .managers = response.managers,
-                        .join_hosts = join_hosts(options.remotes)};
+                        .join_hosts = options.remotes};
   auto chosen = choose_addresses(address_options(options), attempt->network, response.address, membership);
   // The options have been validated, so only the detection of an address to advertise can still fail. The
   // docker CLI appends this hint to a failed init, but not to a join.

@@ -43,11 +43,12 @@ std::vector<std::string> ManagerClient::manager_addresses() const {
 }
 
 // A node whose certificate has expired may be unable to enter the tunnel, so the addresses outside it come
-// first.
+// first. On either transport, it cannot ask a join host whether a manager is there.
 std::vector<std::string> ManagerClient::recovery_addresses() const {
-  if (!directory_.settings().uses_tunnel()) return manager_addresses();
-  std::vector<std::string> addresses = outer_addresses_();
-  std::ranges::copy(manager_addresses(), std::back_inserter(addresses));
+  const bool uses_tunnel = directory_.settings().uses_tunnel();
+  std::vector<std::string> addresses = uses_tunnel ? outer_addresses_() : manager_addresses();
+  for (const std::string& address : uses_tunnel ? manager_addresses() : identity_.membership().join_hosts)
+    if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
   return addresses;
 }
 

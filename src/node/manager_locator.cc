@@ -180,8 +180,8 @@ Task<void> ManagerLocator::ask_managers() {
     if (asked.insert(address).second) calls.spawn(ask_manager(address));
   co_await calls.join();
 
-  // A node whose certificate has expired gets no response, but it can renew the certificate there.
-  if (responsive_.empty() && should_search()) deps_.client.set_preferred_addresses(join_addresses);
+  // An address that has stopped responding must not delay the agent any longer.
+  if (responsive_.empty() && should_search()) deps_.client.set_preferred_addresses({});
   asking_managers_ = false;
 }
 

@@ -22,6 +22,7 @@ struct MeshNodeInfo {
   uint32_t mesh_index = 0;
   NodeTransport transport;  // only the keys
   uint64_t raft_id = 0;     // only with a key; it leads a restarted manager to the others' tunnel addresses
+  std::vector<std::string> public_addresses;  // only for a manager
   std::string hostname, release;
   bool is_down = false;
 
@@ -34,6 +35,7 @@ struct MeshNodeInfo {
         mesh_index(n.mesh_index),
         transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key},
         raft_id(n.transport.public_key.empty() ? 0 : n.raft_id) {
+    if (raft_id != 0) public_addresses = n.public_addresses;
     if (n.mesh_index > kMaxDescribedIndex) return;
     hostname = n.description.hostname;
     release = n.description.engine_version;
@@ -48,6 +50,7 @@ struct MeshNodeInfo {
     n.mesh_index = mesh_index;
     n.transport = std::move(transport);
     n.raft_id = raft_id;
+    n.public_addresses = std::move(public_addresses);
     n.description.hostname = std::move(hostname);
     n.description.engine_version = std::move(release);
     if (is_down) n.state = NodeState::kDown;
@@ -67,6 +70,7 @@ void fields(A& a, MeshNodeInfo& n) {
   a.opt("DataAddress", n.data_address);
   a.opt("Transport", n.transport);
   a.opt("RaftID", n.raft_id);
+  a.opt("PublicAddresses", n.public_addresses);
   a.opt("Hostname", n.hostname);
   a.opt("Release", n.release);
   a.opt("Down", n.is_down);

@@ -58,6 +58,19 @@ void EndpointSearch::set_observed(NodeIndex manager, const Endpoint& endpoint) {
   speed_up();
 }
 
+void EndpointSearch::set_public_addresses(const std::vector<std::string>& addresses) {
+  std::vector<Endpoint> endpoints;
+  for (const std::string& address : addresses)
+    if (const auto endpoint = parse_endpoint(address)) endpoints.push_back(*endpoint);
+  if (std::exchange(public_, endpoints) != endpoints) speed_up();
+}
+
+void EndpointSearch::add_working(const Endpoint& endpoint, size_t limit) {
+  std::erase_if(working_, [&](const Endpoint& known) { return known.address == endpoint.address; });
+  working_.insert(working_.begin(), endpoint);
+  if (working_.size() > limit) working_.resize(limit);
+}
+
 std::vector<Endpoint> EndpointSearch::candidates(const std::vector<IpSubnet>& local) const {
   std::vector<Endpoint> result;
   const auto add = [&](const std::optional<Endpoint>& endpoint) {
@@ -68,7 +81,7 @@ std::vector<Endpoint> EndpointSearch::candidates(const std::vector<IpSubnet>& lo
     result.push_back(*endpoint);
   };
 
-  add(last_working_);
+  add(last_working());
   for (const Endpoint& hint : hints_) add(hint);
   // The peer's own addresses are tried only if no NAT is in between: on a shared subnet or, further below, if
   // both hosts have a global IPv6 address.
@@ -80,6 +93,8 @@ std::vector<Endpoint> EndpointSearch::candidates(const std::vector<IpSubnet>& lo
   if (std::ranges::any_of(local, is_global_ipv6, &IpSubnet::base))
     for (const IpAddress& address : peer_addresses_)
       if (is_global_ipv6(address)) add(Endpoint{address, kTunnelPort});
+  for (const Endpoint& endpoint : public_) add(endpoint);
+  for (const Endpoint& endpoint : working_) add(endpoint);
   return result;
 }
 

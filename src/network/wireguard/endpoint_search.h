@@ -22,8 +22,14 @@ class EndpointSearch {
   void set_advertised(std::optional<Endpoint> endpoint);
   void set_peer_addresses(const std::vector<IpAddress>& addresses);
   void set_observed(NodeIndex manager, const Endpoint& endpoint);
-  void set_last_working(const Endpoint& endpoint) { last_working_ = endpoint; }
-  const std::optional<Endpoint>& last_working() const { return last_working_; }
+  void set_public_addresses(const std::vector<std::string>& addresses);
+  // Records an endpoint that works. It keeps the last `limit` of them, with one for each address.
+  void add_working(const Endpoint& endpoint, size_t limit);
+  // The newest comes first.
+  const std::vector<Endpoint>& working() const { return working_; }
+  std::optional<Endpoint> last_working() const {
+    return working_.empty() ? std::nullopt : std::optional(working_.front());
+  }
 
   // Returns the endpoints in the order in which they are tried. `local` holds this host's addresses.
   std::vector<Endpoint> candidates(const std::vector<IpSubnet>& local) const;
@@ -41,7 +47,8 @@ class EndpointSearch {
   void speed_up();
 
   std::vector<Endpoint> hints_;  // The newest first.
-  std::optional<Endpoint> last_working_;
+  std::vector<Endpoint> working_;
+  std::vector<Endpoint> public_;
   std::optional<Endpoint> advertised_;
   std::vector<IpAddress> peer_addresses_;
   std::map<NodeIndex, Endpoint> observed_;  // By the manager that has reported it.

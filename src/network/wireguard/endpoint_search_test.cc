@@ -16,10 +16,20 @@ TEST_CASE("endpoint search: the order of the candidates") {
   search.set_advertised(parse_endpoint("192.0.2.3"));
   search.set_peer_addresses({*parse_ip("2001:db8:2::1"), *parse_ip("10.9.9.9"), *parse_ip("192.168.1.7")});
   search.add_hint(*parse_endpoint("192.0.2.2"));
-  search.set_last_working(*parse_endpoint("192.0.2.1:7946"));
+  search.add_working(*parse_endpoint("192.0.2.1:7946"), 1);
   const std::string ipv4 = "192.0.2.1:7946 192.0.2.2:7946 192.168.1.7:7946 192.0.2.3:7946 192.0.2.4:20000 ";
   CHECK(candidates_of(search, {"192.168.1.2/24", "fe80::1/64"}) == ipv4);
   CHECK(candidates_of(search, {"192.168.1.2/24", "2001:db8:1::1/64"}) == ipv4 + "[2001:db8:2::1]:7946 ");
+}
+
+TEST_CASE("endpoint search: public addresses and earlier endpoints are tried last") {
+  EndpointSearch search;
+  search.set_advertised(parse_endpoint("192.168.1.1"));
+  search.set_public_addresses({"192.0.2.9", "not an address"});
+  for (const char* endpoint : {"192.0.2.1", "192.0.2.2:20000", "192.0.2.3", "192.0.2.2:20001", "192.0.2.4"})
+    search.add_working(*parse_endpoint(endpoint), 3);
+  CHECK(candidates_of(search, {}) ==
+        "192.0.2.4:7946 192.168.1.1:7946 192.0.2.9:7946 192.0.2.2:20001 192.0.2.3:7946 ");
 }
 
 TEST_CASE("endpoint search: a node does not try its own address, which a peer at another site may have") {

@@ -17,18 +17,24 @@ static constexpr Duration kLargeSwarmMaxBackoff = 30s;
 static constexpr size_t kMaxForwardedMessages = 1024;
 // How long the device is watched closely after a peer has announced its next key.
 static constexpr Duration kKeyWatchDuration = 30s;
+static constexpr size_t kMaxManagerEndpoints = 4;
+
+// A manager behind NAT has one endpoint for its own site and another for all other networks, and nobody can
+// tell an isolated node about them. The managers report the current endpoint of a worker.
+static size_t endpoint_limit(const Member& member) { return member.is_manager ? kMaxManagerEndpoints : 1; }
 
 PathSelector::PathSelector(const Topology& topology, const std::vector<TunnelPeerStatus>& device,
-                           const std::map<std::string, std::string>& saved_endpoints, uint64_t random_seed,
-                           MonoTime now)
+                           const WorkingEndpoints& saved_endpoints, uint64_t random_seed, MonoTime now)
     : membership_(topology), jitter_(random_seed), reads_(now) {
   adopt(device, now);
   reconcile_peers(now);
   for (auto& [index, peer] : peers_) {
-    const auto saved = saved_endpoints.find(membership_.find(index)->id);
+    const Member& member = *membership_.find(index);
+    const auto saved = saved_endpoints.find(member.id);
     if (saved == saved_endpoints.end()) continue;
-    if (const auto endpoint = parse_endpoint(saved->second))
-      peer.session.search().set_last_working(*endpoint);
+    for (auto text = saved->second.rbegin(); text != saved->second.rend(); ++text)
+      if (const auto endpoint = parse_endpoint(*text))
+        peer.session.search().add_working(*endpoint, endpoint_limit(member));
   }
   on_device_read(device, now);
 }
@@ -56,6 +62,7 @@ PathSelector::Peer& PathSelector::add_peer(const Member& member, NodeIndex carri
                .public_key = member.public_key};
   Peer& peer = peers_.emplace(member.index, std::move(created)).first->second;
   peer.session.search().set_advertised(parse_endpoint(member.address));
+  peer.session.search().set_public_addresses(member.public_addresses);
   configure_peer(member);
   return peer;
 }
@@ -102,7 +109,7 @@ void PathSelector::set_topology(const Topology& topology, MonoTime now) {
   actions_.has_status_changed = true;
 }
 
-// Applies a change of a member's keys or advertised address to its session.
+// Applies a change of a member's keys or addresses to its session.
 void PathSelector::update_member(const Member& before, const Member& member, MonoTime now) {
   Peer& peer = peers_.at(member.index);
   // The member has switched to a key that this node has not seen in use, so the WireGuard session is lost.
@@ -114,6 +121,7 @@ void PathSelector::update_member(const Member& before, const Member& member, Mon
   if (!member.next_public_key.empty() && member.next_public_key != before.next_public_key)
     reads_.request_until(now + kKeyWatchDuration);
   peer.session.search().set_advertised(parse_endpoint(member.address));
+  peer.session.search().set_public_addresses(member.public_addresses);
   wake(member.index, now);
 }
 
@@ -337,7 +345,7 @@ void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, M
     if (peer.session.is_searching() && !senders.contains(index) &&
         std::ranges::count(search.candidates(local_addresses_), *endpoint) > 0)
       continue;
-    search.set_last_working(*endpoint);
+    search.add_working(*endpoint, endpoint_limit(*membership_.find(index)));
     actions_.has_status_changed = true;
   }
 
@@ -437,7 +445,7 @@ PeerPath PathSelector::path_to(const Member& member) const {
   path.rtt = session->path().rtt();
   if (path.state != PathState::kDirect)
     path.reason = session->explain(local_addresses_);
-  else if (const auto& endpoint = session->search().last_working())
+  else if (const auto endpoint = session->search().last_working())
     path.endpoint = endpoint->text();
   return path;
 }
@@ -449,11 +457,11 @@ std::vector<PeerPath> PathSelector::active_paths() const {
   return paths;
 }
 
-std::map<std::string, std::string> PathSelector::endpoints() const {
-  std::map<std::string, std::string> result;
+WorkingEndpoints PathSelector::endpoints() const {
+  WorkingEndpoints result;
   for (const auto& [index, peer] : peers_)
-    if (const auto& endpoint = peer.session.search().last_working())
-      result[membership_.find(index)->id] = endpoint->text();
+    for (const Endpoint& endpoint : peer.session.search().working())
+      result[membership_.find(index)->id].push_back(endpoint.text());
   return result;
 }
 

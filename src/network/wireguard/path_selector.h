@@ -44,7 +44,7 @@ class PathSelector {
   // `device` holds the peers that an earlier daemon process has left, and `saved_endpoints` is an earlier
   // result of endpoints().
   PathSelector(const Topology& topology, const std::vector<TunnelPeerStatus>& device,
-               const std::map<std::string, std::string>& saved_endpoints, uint64_t random_seed, MonoTime now);
+               const WorkingEndpoints& saved_endpoints, uint64_t random_seed, MonoTime now);
 
   // Adds, updates and removes sessions to match the topology, which must have the same `self`.
   void set_topology(const Topology& topology, MonoTime now);
@@ -71,8 +71,9 @@ class PathSelector {
   const std::vector<NodeIndex>& direct_managers() const { return direct_managers_; }
   PeerPath path_to(const Member& member) const;
   std::vector<PeerPath> active_paths() const;
-  // Returns the last endpoint that worked, by node ID. The node saves them for the next daemon process.
-  std::map<std::string, std::string> endpoints() const;
+  // Returns the last endpoint of each worker, and the last few of each manager. The node saves them for the
+  // next daemon process.
+  WorkingEndpoints endpoints() const;
 
  private:
   struct Peer {

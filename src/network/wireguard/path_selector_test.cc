@@ -145,7 +145,7 @@ TEST_CASE("path selector: an attempt after a key change does not replace the las
     selector.on_probe_response(probe, kStart, 1ms);
   const auto read_endpoint = [&](const std::string& endpoint, MonoTime now) {
     selector.on_device_read({{.public_key = "key2", .endpoint = endpoint}}, now);
-    return selector.endpoints().at("n2");
+    return selector.endpoints().at("n2").front();
   };
   REQUIRE(read_endpoint("198.51.100.1:20001", kStart) == "198.51.100.1:20001");
 

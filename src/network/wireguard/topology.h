@@ -2,6 +2,7 @@
 // identified by the index from which their tunnel address is derived.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@ struct Member {
   bool is_manager = false;
   // The key to which the node is about to switch, or empty. Peers accept it from its first handshake on.
   std::string next_public_key;
+  // The public IP addresses at which other nodes have reached a manager behind NAT.
+  std::vector<std::string> public_addresses = {};
   bool operator==(const Member&) const = default;
 };
 
@@ -41,6 +44,9 @@ struct Topology {
   std::vector<EncryptedNetwork> encrypted_networks;
   bool operator==(const Topology&) const = default;
 };
+
+// The outer addresses and ports that have worked, such as "192.0.2.1:7946", by node ID and the newest first.
+using WorkingEndpoints = std::map<std::string, std::vector<std::string>>;
 
 enum class PathState {
   kIdle,        // The nodes exchange no traffic, so the path is not probed. See PeerPath::relay_id.

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// NodeTransport to SyncResponse. Managers also serve it outside the tunnel, so that a node whose keys are
+// SyncRequest to SyncResponse. Managers also serve it outside the tunnel, so that a node whose keys are
 // outdated can get in.
 constexpr const char* kTransportSyncMethod = "/panal.Join/Transport";
 // Removes the caller from the swarm, if it has never had a session.
@@ -23,6 +23,7 @@ void fields(A& a, TunnelMember& m) {
   a.opt("Address", m.advertised_address);
   a.opt("DataAddress", m.data_address);
   a.opt("RaftID", m.raft_id);
+  a.opt("PublicAddresses", m.public_addresses);
 }
 template <class A>
 void fields(A& a, DirectorySummary& s) {
@@ -31,6 +32,11 @@ void fields(A& a, DirectorySummary& s) {
   a.opt("Managers", s.managers);
 }
 
+template <class A>
+void fields(A& a, SyncRequest& r) {
+  fields(a, r.transport);
+  a.opt("ManagerAddresses", r.manager_addresses);
+}
 template <class A>
 void fields(A& a, SyncResponse& r) {
   a("Manager", r.manager_id);

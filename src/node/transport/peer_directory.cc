@@ -15,7 +15,8 @@ TunnelMember tunnel_member(const Node& node) {
           .next_public_key = node.transport.next_public_key,
           .advertised_address = node.address,
           .data_address = node.data_address,
-          .raft_id = node.raft_id};
+          .raft_id = node.raft_id,
+          .public_addresses = node.public_addresses};
 }
 
 const std::string& outer_data_address(const TunnelMember& member) {
@@ -159,7 +160,8 @@ wireguard::Topology PeerDirectory::topology(const std::string& own_public_key) c
                                 .public_key = member.public_key,
                                 .address = outer_data_address(member),
                                 .is_manager = manager_ids_.contains(id),
-                                .next_public_key = member.next_public_key});
+                                .next_public_key = member.next_public_key,
+                                .public_addresses = member.public_addresses});
   }
   return topology;
 }

@@ -16,6 +16,7 @@ struct TunnelMember {
   std::string public_key, next_public_key;
   std::string advertised_address, data_address;  // Outer IP addresses. The second is empty if it is the same.
   uint64_t raft_id = 0;                          // 0 on a worker.
+  std::vector<std::string> public_addresses = {};  // See Node::public_addresses.
   bool operator==(const TunnelMember&) const = default;
 };
 TunnelMember tunnel_member(const Node& node);
@@ -29,6 +30,14 @@ struct DirectorySummary {
   uint32_t own_index = 0;  // Of the node that the summary is for; 0 if it has none yet.
   std::vector<TunnelMember> managers;
   bool operator==(const DirectorySummary&) const = default;
+};
+
+// What a node reports to the managers.
+struct SyncRequest {
+  NodeTransport transport;
+  // The public IP addresses at which the node reaches managers that advertise another one, by node ID.
+  std::map<std::string, std::string> manager_addresses = {};
+  bool operator==(const SyncRequest&) const = default;
 };
 
 // A manager's response to a node that has reported its NodeTransport.

@@ -7,6 +7,7 @@
 #include "base/host_port.h"
 #include "base/log.h"
 #include "manager/leader_errors.h"
+#include "network/public_address.h"
 #include "network/tunnel_address.h"
 #include "node/transport/messages.h"
 #include "swarm/transport.h"
@@ -29,6 +30,10 @@ static constexpr Duration kResyncDelay = 2s;
 // longer before they leave the tunnel to ask for keys, so that an election does not make them all ask.
 static constexpr Duration kDelayPerNode = 4ms;
 static constexpr Duration kReportRepeatInterval = 20s;
+
+static std::string without_port(const std::string& address) {
+  return parse_host_port(address, 0).value_or(HostPort{}).host;
+}
 
 TransportReconciler::TransportReconciler(Deps deps)
     : deps_(std::move(deps)),
@@ -116,7 +121,7 @@ Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
   PeerDirectory& directory = deps_.directory;
   CO_TRYV(device_.reconcile_keys(certificate_issued_));
   holds_port_ = true;  // Until the key is removed again.
-  client_.set_report({.public_key = device_.keyring().current().public_key});
+  client_.set_report({.transport = {.public_key = device_.keyring().current().public_key}});
 
   const MonoTime deadline = deps_.loop.now() + kIndexTimeout;
   Result<SyncResponse> response = co_await client_.exchange(remote);
@@ -141,18 +146,17 @@ Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
   if (!paths()) co_return Result<>{};  // The swarm has just given up its tunnel.
 
   if (co_await paths()->wait_for_peer(response->manager_id, kJoinHandshakeTimeout)) co_return Result<>{};
-  const std::string host = parse_host_port(remote, 0).value_or(HostPort{}).host;
   co_return fail(
       Code::kUnavailable,
       fmt::format("no response from {} on {}/udp: this swarm uses the WireGuard transport, so that "
                   "port must be open on the manager and on the way to it",
-                  host, kTunnelPort));
+                  without_port(remote), kTunnelPort));
 }
 
 // Makes the tunnel look for the manager at the host of `address`, which may be a name. A manager that
 // responds over TCP at an address probably does so over UDP too, even if it advertises another.
 Task<void> TransportReconciler::add_hint(std::string manager_id, std::string address) {
-  const std::string host = parse_host_port(address, 0).value_or(HostPort{}).host;
+  const std::string host = without_port(address);
   if (is_ip(host)) co_return device_.add_hint(manager_id, host);
 
   const auto ips = (co_await deps_.network.resolve(host)).value_or(std::vector<std::string>{});
@@ -392,8 +396,22 @@ Result<> TransportReconciler::renew_key() {
   return {};
 }
 
-// Gives the sync client this node's current NodeTransport: its keys, its progress in a switch and its paths
-// to the managers.
+// Returns the public address at which this node reaches each manager that advertises another one. A node at
+// the site of such a manager has no other way to learn it before it moves away.
+static std::map<std::string, std::string> reached_public_addresses(const PeerDirectory& directory,
+                                                                   const TunnelPaths* paths) {
+  std::map<std::string, std::string> addresses;
+  if (!paths) return addresses;
+  for (const std::string& id : directory.manager_ids()) {
+    const auto path = paths->path_to(id);
+    const std::string host = without_port(path ? path->endpoint : "");
+    if (is_public_address(host) && host != outer_data_address(*directory.find(id))) addresses[id] = host;
+  }
+  return addresses;
+}
+
+// Gives the sync client this node's current report: its keys, its progress in a switch and its paths to the
+// managers.
 void TransportReconciler::update_report() {
   const PeerDirectory& directory = deps_.directory;
   if (!directory.settings().has_tunnel()) return client_.set_report({});
@@ -407,12 +425,13 @@ void TransportReconciler::update_report() {
             relay_feedback_.update(std::move(indirect), directory.settings().relay, deps_.loop.now()))
       wake_after(*delay);
   }
-  client_.set_report({.public_key = device_.keyring().current().public_key,
-                      .next_public_key = device_.keyring().next().public_key,
-                      .generation = switch_.completed_generation(),
-                      .error = to_utf8(device_error_),
-                      .unreachable_nodes = switch_.unreachable_nodes(),
-                      .indirect_managers = relay_feedback_.indirect_managers()});
+  NodeTransport transport{.public_key = device_.keyring().current().public_key,
+                          .next_public_key = device_.keyring().next().public_key,
+                          .generation = switch_.completed_generation(),
+                          .error = to_utf8(device_error_),
+                          .unreachable_nodes = switch_.unreachable_nodes(),
+                          .indirect_managers = relay_feedback_.indirect_managers()};
+  client_.set_report({std::move(transport), reached_public_addresses(directory, paths())});
 }
 
 // Sends the report again periodically while the swarm switches. A call that has timed out can still take
@@ -432,8 +451,8 @@ void TransportReconciler::repeat_report_during_switch() {
 // ---- Queries
 
 // Returns the managers' addresses outside the tunnel. A manager behind NAT advertises an address that only
-// its own site reaches, so this adds the hosts at which its tunnel has responded, and those through which
-// this node joined.
+// its own site reaches, so this adds the hosts at which its tunnel has responded to this or another node, and
+// the join hosts.
 std::vector<std::string> TransportReconciler::outer_manager_addresses() const {
   const Membership& membership = deps_.identity.membership();
   std::set<std::string> addresses(membership.join_hosts.begin(), membership.join_hosts.end());
@@ -443,17 +462,19 @@ std::vector<std::string> TransportReconciler::outer_manager_addresses() const {
     if (id != membership.node_id) addresses.insert(address);
   }
 
-  // Add the advertised address of each manager that the membership does not list, and the host of each
-  // manager's WireGuard endpoint.
+  // Add the advertised address of each manager that the membership does not list, and the other hosts
+  // of each manager.
   const TunnelPaths::Endpoints endpoints = paths() ? paths()->endpoints() : TunnelPaths::Endpoints{};
   for (const std::string& id : deps_.directory.manager_ids()) {
     if (id == membership.node_id) continue;
     const uint16_t port = ports.contains(id) ? ports[id] : kManagementPort;
-    const std::string& advertised = deps_.directory.find(id)->advertised_address;
+    const TunnelMember& manager = *deps_.directory.find(id);
+    const std::string& advertised = manager.advertised_address;
     if (!ports.contains(id) && !advertised.empty()) addresses.insert(HostPort{advertised, port}.text());
-    if (const auto endpoint = endpoints.find(id); endpoint != endpoints.end())
-      if (const auto at = parse_host_port(endpoint->second, 0))
-        addresses.insert(HostPort{at->host, port}.text());
+    for (const std::string& host : manager.public_addresses) addresses.insert(HostPort{host, port}.text());
+    if (const auto working = endpoints.find(id); working != endpoints.end())
+      for (const std::string& endpoint : working->second)
+        addresses.insert(HostPort{without_port(endpoint), port}.text());
   }
 
   // A manager that stops right after another one has joined may know that one only from its Raft log, and

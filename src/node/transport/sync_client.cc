@@ -12,7 +12,7 @@ static constexpr Duration kMinResyncInterval = 2s;
 void TransportSyncClient::start() {
   is_running_ = true;
   // Assume that the store has an empty report, so that a node of a plain swarm has nothing to send.
-  recorded_ = NodeTransport{};
+  recorded_ = SyncRequest{};
   scope_.spawn(report_loop());
 }
 
@@ -28,7 +28,7 @@ Task<void> TransportSyncClient::join() {
   refusal_.clear();
 }
 
-void TransportSyncClient::set_report(NodeTransport report) {
+void TransportSyncClient::set_report(SyncRequest report) {
   if (report == report_) return;
   report_ = std::move(report);
   wake_.notify(deps_.loop);
@@ -62,7 +62,7 @@ Task<void> TransportSyncClient::report_loop() {
     bool is_recorded = false;
     recorded_.reset();  // A call that fails may still take effect.
     for (const std::string& address : deps_.manager_addresses()) {
-      const NodeTransport sent = report_;
+      const SyncRequest sent = report_;
       const auto response = co_await exchange(address);
       is_recorded = response && response->is_recorded;
       if (is_recorded) recorded_ = sent;
@@ -89,7 +89,7 @@ Task<void> TransportSyncClient::resync() {
 // Sends the report to one manager outside the tunnel. Unless the node has a session by then, it passes the
 // response on, or records a refusal.
 Task<void> TransportSyncClient::resync_with(std::string address) {
-  const NodeTransport sent = report_;
+  const SyncRequest sent = report_;
   auto response = co_await exchange(address);
   if (sent != report_ || recorded_ != report_) invalidate();  // This call may have overtaken a later report.
   if (!is_running_ || deps_.has_session()) co_return;

@@ -3,7 +3,7 @@
 // new keys, new managers or a switch of the transport. A node of a plain swarm sends nothing.
 //
 // The transport is how traffic travels between nodes: plain, or in the WireGuard tunnel. The report is this
-// node's NodeTransport, which includes its public keys. The session is the agent's connection to the
+// node's SyncRequest, which includes its public keys. The session is the agent's connection to the
 // managers.
 #pragma once
 #include "io/loop.h"
@@ -30,7 +30,7 @@ class TransportSyncClient {
   void stop();
   Task<void> join();
 
-  void set_report(NodeTransport report);
+  void set_report(SyncRequest report);
   // Sends the report again, because the store may have a different one.
   void invalidate();
   // Sends a report that was waiting for a session.
@@ -49,8 +49,8 @@ class TransportSyncClient {
   Task<void> resync_with(std::string address);
 
   Deps deps_;
-  NodeTransport report_;
-  std::optional<NodeTransport> recorded_;  // What the store has, if that is known.
+  SyncRequest report_;
+  std::optional<SyncRequest> recorded_;  // What the store has, if that is known.
   std::string refusal_;
   bool is_running_ = false;
   bool is_resyncing_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "network/public_address.h"
 #include "network/tunnel_address.h"
 #include "node/transport/messages.h"
 #include "store/rules.h"
@@ -12,6 +13,7 @@ namespace panal {
 static constexpr size_t kMaxTransportReportBytes = 16 << 10;
 static constexpr size_t kWireGuardKeyBytes = 32;
 static constexpr int kMaxRecordAttempts = 5;
+static constexpr size_t kMaxPublicAddresses = 3;
 
 // Accepts an empty text, or a WireGuard key in canonical base64. A second spelling of a key would escape the
 // check for duplicates.
@@ -30,6 +32,22 @@ Result<> validate_transport_report(const NodeTransport& report) {
       report.indirect_managers.end())
     return fail(Code::kInvalid, "invalid transport report: the managers must be sorted and distinct");
   return {};
+}
+
+Command record_public_addresses(const Store& store, const std::map<std::string, std::string>& by_manager) {
+  Command command;
+  for (const auto& [id, address] : by_manager) {
+    const Node* stored = store.node(id);
+    if (!stored || stored->raft_id == 0 || !is_public_address(address) ||
+        std::ranges::count(stored->public_addresses, address) > 0)
+      continue;
+    Node manager = *stored;
+    std::vector<std::string>& addresses = manager.public_addresses;
+    addresses.insert(addresses.begin(), address);
+    if (addresses.size() > kMaxPublicAddresses) addresses.resize(kMaxPublicAddresses);
+    command.put(Kind::kNode, std::move(manager), stored->meta.version);
+  }
+  return command;
 }
 
 static std::unexpected<Error> key_conflict() {
@@ -55,10 +73,12 @@ Task<Result<std::string>> TransportSyncServer::on_sync(Peer peer, std::string by
   CO_TRY(const ManagerPtr manager, deps_.require_manager());
   if (bytes.size() > kMaxTransportReportBytes)
     co_return fail(Code::kTooLarge, "the transport report exceeds the size limit");
-  CO_TRY(const auto report, decode_json<NodeTransport>(bytes));
+  CO_TRY(auto request, decode_json<SyncRequest>(bytes));
+  request.manager_addresses.erase(peer.node_id);  // A command may write the caller's object only once.
+  const NodeTransport& report = request.transport;
   CO_TRYV(validate_transport_report(report));
 
-  const auto recorded = co_await record(manager, peer.node_id, report);
+  const auto recorded = co_await record(manager, peer.node_id, request);
   if (!recorded) log::debug("failed to record a transport report", {{"error", recorded.error().message}});
   // Only a conflict, such as another node's key, fails the call. Without a quorum, the caller still needs the
   // managers' keys.
@@ -83,9 +103,10 @@ static Result<> check_keys_are_unique(const Store& store, const Node& node, cons
   return {};
 }
 
-// Writes the report to the node's object in the store. Fails with kConflict if another node has one of its
-// keys.
-Task<Result<>> TransportSyncServer::record(ManagerPtr manager, std::string node_id, NodeTransport report) {
+// Writes the report to the node's object in the store, and the managers' addresses to theirs. Fails with
+// kConflict if another node has one of its keys.
+Task<Result<>> TransportSyncServer::record(ManagerPtr manager, std::string node_id, SyncRequest request) {
+  const NodeTransport& report = request.transport;
   const Store& store = manager->store();
   for (int attempt = 1;; ++attempt) {
     // The response must not wait for an election.
@@ -94,14 +115,16 @@ Task<Result<>> TransportSyncServer::record(ManagerPtr manager, std::string node_
     if (!manager->is_leader() || attempt > 1) CO_TRYV(co_await manager->catch_up());
     const Node* stored = store.node(node_id);
     if (!stored) co_return fail(Code::kForbidden, "node " + node_id + " is not part of this swarm");
-    if (stored->transport == report) co_return Result<>{};
     CO_TRYV(check_keys_are_unique(store, *stored, report));
 
-    Node node = *stored;
-    node.transport = report;
-    Command command;
+    Command command = record_public_addresses(store, request.manager_addresses);
     command.time = deps_.loop.wall_now();
-    command.put(Kind::kNode, std::move(node), stored->meta.version);
+    if (stored->transport != report) {
+      Node node = *stored;
+      node.transport = report;
+      command.put(Kind::kNode, std::move(node), stored->meta.version);
+    }
+    if (command.empty()) co_return Result<>{};
     const auto proposed = co_await manager->propose(std::move(command));
     if (proposed || !proposed.error().is(kOutOfSequence) || attempt == kMaxRecordAttempts) co_return proposed;
   }
@@ -143,7 +166,10 @@ SyncResponse TransportSyncServer::make_response(const Manager& manager, const st
   // The directory's entry for this manager may have outdated keys, so the manager describes itself.
   std::vector<TunnelMember>& managers = response.summary.managers;
   std::erase_if(managers, [&](const TunnelMember& member) { return member.id == directory.own_id(); });
-  if (directory.own_index() != 0) managers.push_back(deps_.describe_self());
+  if (directory.own_index() == 0) return response;
+  managers.push_back(deps_.describe_self());
+  if (const TunnelMember* self = directory.find(directory.own_id()))
+    managers.back().public_addresses = self->public_addresses;
   return response;
 }
 

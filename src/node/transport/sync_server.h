@@ -16,6 +16,10 @@ namespace panal {
 // rejects a next key that equals the current one, and a list of managers that is not sorted and distinct.
 Result<> validate_transport_report(const NodeTransport& report);
 
+// Returns the command that adds the reported addresses to the managers' Node::public_addresses, or an empty
+// one. It ignores other nodes, known addresses and those that are not public.
+Command record_public_addresses(const Store& store, const std::map<std::string, std::string>& by_manager);
+
 class TransportSyncServer {
  public:
   struct Deps {
@@ -33,7 +37,7 @@ class TransportSyncServer {
  private:
   Task<Result<std::string>> on_sync(Peer peer, std::string bytes);
   Task<Result<std::string>> on_abandon_join(Peer peer);
-  Task<Result<>> record(ManagerPtr manager, std::string node_id, NodeTransport report);
+  Task<Result<>> record(ManagerPtr manager, std::string node_id, SyncRequest request);
   Result<> admit_to_tunnel(const Store& store, const std::string& node_id, const NodeTransport& report);
   SyncResponse make_response(const Manager& manager, const std::string& node_id) const;
 

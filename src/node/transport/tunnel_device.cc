@@ -9,6 +9,16 @@ namespace panal {
 static constexpr size_t kMaxEndpointsFileBytes = 16 << 20;
 static constexpr Duration kSaveEndpointsDelay = 1s;
 
+// Releases before 0.9.0 saved a single endpoint for each node instead of a list. Without the file's content,
+// the node tries the advertised addresses.
+static TunnelPaths::Endpoints decode_endpoints(const std::string& text) {
+  if (auto lists = decode_json<TunnelPaths::Endpoints>(text)) return std::move(*lists);
+  TunnelPaths::Endpoints endpoints;
+  if (const auto single = decode_json<std::map<std::string, std::string>>(text))
+    for (const auto& [node_id, endpoint] : *single) endpoints[node_id] = {endpoint};
+  return endpoints;
+}
+
 Result<> TunnelDevice::reconcile_keys(WallTime certificate_issued) {
   if (!deps_.tunnel) return fail(Code::kUnsupported, "this node does not support WireGuard");
   return keyring_.reconcile(*deps_.tunnel, certificate_issued);
@@ -32,9 +42,8 @@ Task<Result<>> TunnelDevice::open(const PeerDirectory& directory) {
 
 // Starts TunnelPaths, which finds the peers, with the saved endpoints and the hints that arrived earlier.
 Task<Result<>> TunnelDevice::start_paths(wireguard::Topology topology) {
-  // Without the file, the node tries the advertised addresses.
   const std::string text = deps_.files->read(endpoints_path(), kMaxEndpointsFileBytes).value_or("{}");
-  saved_endpoints_ = decode_json<TunnelPaths::Endpoints>(text).value_or(TunnelPaths::Endpoints{});
+  saved_endpoints_ = decode_endpoints(text);
   if (!paths_) paths_ = std::make_unique<TunnelPaths>(deps_.loop, *deps_.tunnel, deps_.entropy.number());
   paths_->set_local_addresses(local_addresses_);
   CO_TRYV(co_await paths_->start(std::move(topology), saved_endpoints_));

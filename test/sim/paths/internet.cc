@@ -85,6 +85,7 @@ std::optional<int> Internet::route_inbound(SocketAddress source, SocketAddress d
       flow.expires_at = loop_.now() + kFlowTimeout;
       return find_host(index, {it->first.second, kTunnelPort});
     }
+    if (site.forwarded_ip != 0) return find_host(index, {site.forwarded_ip, destination.port});
   }
   return find_host(kPublicSite, destination);
 }

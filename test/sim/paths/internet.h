@@ -38,6 +38,10 @@ class Internet {
   int site_of(int host) const { return hosts_.at(host).site; }
   Ip4 address_of(int host) const { return hosts_.at(host).ip; }
 
+  Ip4 public_address(int site) const { return sites_[site].public_ip; }
+  // The router of the host's site sends unsolicited packets for the WireGuard port to it. allows_link()
+  // ignores this.
+  void forward_port(int host) { sites_[site_of(host)].forwarded_ip = address_of(host); }
   void change_public_address(int site);
   // The router forgets its flows and assigns other ports.
   void restart_router(int site);
@@ -60,6 +64,7 @@ class Internet {
   struct Site {
     Nat nat = Nat::kNone;
     Ip4 public_ip = 0;
+    Ip4 forwarded_ip = 0;
     Duration latency{};  // To the backbone.
     std::map<Ip4, uint16_t> stable_ports;
     std::map<std::pair<SocketAddress, Ip4>, Flow> flows;  // By remote and inner address.

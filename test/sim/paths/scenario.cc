@@ -289,8 +289,43 @@ void Scenario::choose_relay() {
   swarm_.relay = index;
 }
 
+// The only manager is at home, behind a router that forwards its port. A laptop that has been home must find
+// it from outside: it has either joined through the public address, or been told that address at home.
+std::string roam_from_home(sim::Random random, bool verbose) {
+  Swarm swarm(random.fork(1), verbose);
+  Checker checker(swarm);
+  const int home = swarm.internet().add_site(Nat::kStablePorts);
+  const int cafe = swarm.internet().add_site(random.chance(0.5) ? Nat::kRandomPorts : Nat::kStablePorts);
+  const std::string router = format_ip4(swarm.internet().public_address(home));
+  const bool joins_at_home = random.chance(0.5);
+  const int manager = swarm.relay = swarm.add_node(home);
+  const int laptop = swarm.add_node(joins_at_home ? home : cafe);
+  swarm.internet().forward_port(manager);
+  swarm.nodes.at(manager).member.is_manager = true;
+  if (joins_at_home) swarm.nodes.at(manager).member.public_addresses = {router};
+  swarm.start_daemon(manager);
+  swarm.start_daemon(laptop);
+  if (!joins_at_home) swarm.nodes.at(laptop).daemon->paths().add_address_hint("n1", router);
+
+  const std::set<Pair> pair{{manager, laptop}};
+  std::string violation = checker.await_paths(pair, kConvergenceLimit);
+  for (const int site : {home, cafe}) {
+    if (!violation.empty()) break;
+    swarm.run_for(kEndpointSaveDelay);
+    swarm.power_off(laptop);
+    swarm.run_for(1min);  // The NAT mappings expire.
+    swarm.move(laptop, site);
+    swarm.start_daemon(laptop);
+    violation = checker.await_paths(pair, kConvergenceLimit);
+  }
+  return violation.empty() ? "" : "a laptop does not find the manager at home: " + violation;
+}
+
 }  // namespace
 
-std::string run_seed(uint64_t seed, bool verbose) { return Scenario(seed, verbose).run(); }
+std::string run_seed(uint64_t seed, bool verbose) {
+  const std::string violation = Scenario(seed, verbose).run();
+  return violation.empty() ? roam_from_home(sim::Random(seed), verbose) : violation;
+}
 
 }  // namespace panal::path_sim
