@@ -7,6 +7,10 @@ namespace panal {
 
 inline constexpr ErrorReason kDialFailed{"dial failed"};
 inline constexpr ErrorReason kNoRouteToHost{"no route to host"};
+// The server claims to be a manager of this node's swarm, but this node does not trust its CA. The reason
+// says how that CA's age compares with that of the one that issued this node's certificate.
+inline constexpr ErrorReason kOlderSwarmCa{"older swarm CA"};
+inline constexpr ErrorReason kNewerSwarmCa{"newer swarm CA"};
 
 inline bool is_dial_failure(const Error& error) { return error.is(kDialFailed) || error.is(kNoRouteToHost); }
 

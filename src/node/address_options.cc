@@ -2,11 +2,16 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+#include "network/tunnel_address.h"
 #include "node/addresses.h"
 
 namespace panal {
 
 using Kind = AddressSource::Kind;
+
+static constexpr size_t kMaxJoinHosts = 8;
+static constexpr size_t kMaxHostNameBytes = 253;
 
 // Returns the host's addresses as pairs of an interface name and an IP address.
 static HostAddresses by_interface(const NetworkFacts& facts) {
@@ -138,6 +143,27 @@ Result<> change_addresses(const AddressOptions& options, const NetworkFacts& fac
     membership.sources.listen = source;
   }
   return {};
+}
+
+static bool is_manager_host(std::string host) {
+  if (is_ip(host)) return !is_unspecified_ip(host) && !is_tunnel_address(host);
+  if (host.ends_with('.')) host.pop_back();
+  const auto is_valid = [](const auto& label) { return is_valid_dns_component(label); };
+  return host.size() <= kMaxHostNameBytes && is_host_name(host) &&
+         std::ranges::all_of(split(host, '.'), is_valid);
+}
+
+Result<std::string> add_join_host(const std::string& option, Membership& membership) {
+  const auto parsed = parse_host_port(option, kManagementPort);
+  if (!parsed || !is_manager_host(parsed->host))
+    return fail(Code::kInvalid, "invalid manager address \"" + option +
+                                    "\": it must be an IP address or a host name, with an optional :PORT");
+  const std::string address = parsed->text();
+  std::vector<std::string>& hosts = membership.join_hosts;
+  std::erase(hosts, address);
+  hosts.insert(hosts.begin(), address);
+  if (hosts.size() > kMaxJoinHosts) hosts.resize(kMaxJoinHosts);
+  return address;
 }
 
 }  // namespace panal

@@ -27,4 +27,8 @@ Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& fac
 // After an error, `membership` may be partly changed.
 Result<> change_addresses(const AddressOptions& options, const NetworkFacts& facts, Membership& membership);
 
+// Puts the value of --manager-addr first among the join hosts, of which it keeps the newest few. Returns it
+// with a port.
+Result<std::string> add_join_host(const std::string& option, Membership& membership);
+
 }  // namespace panal

@@ -155,4 +155,22 @@ TEST_CASE("an update keeps the ports, and moves the addresses that equaled the a
   CHECK(!change_addresses(advertise_option("eth9", ""), moved, membership).has_value());
 }
 
+TEST_CASE("a manager address is validated, and the newest join hosts are kept") {
+  Membership membership;
+  for (const char* invalid :
+       {"", ":2377", "0.0.0.0", "240.80.0.1", "10.77.0", "a b", "a..b", "host:0", "a\x1b"})
+    CHECK_MESSAGE(!add_join_host(invalid, membership).has_value(), invalid);
+  CHECK(!add_join_host(std::string(300, 'a'), membership).has_value());
+  CHECK(membership.join_hosts.empty());
+
+  for (const char* valid : {"192.0.2.1", "2001:db8::1", "vps.example.org.:99", "192.0.2.1:2377"})
+    CHECK_MESSAGE(add_join_host(valid, membership).has_value(), valid);
+  CHECK(membership.join_hosts ==
+        std::vector<std::string>{"192.0.2.1:2377", "vps.example.org.:99", "[2001:db8::1]:2377"});
+
+  for (int i = 0; i < 20; ++i) CHECK(add_join_host("host" + std::to_string(i), membership).has_value());
+  CHECK(membership.join_hosts.size() == 8);
+  CHECK(membership.join_hosts.front() == "host19:2377");
+}
+
 }  // namespace panal

@@ -185,19 +185,25 @@ Task<void> ManagerLocator::ask_managers() {
   asking_managers_ = false;
 }
 
-// Asks one address for its manager's location. If it responds, the agent tries that address first.
 Task<void> ManagerLocator::ask_manager(std::string address) {
+  if (const auto located = co_await locate(std::move(address)); !located)
+    deps_.on_call_failed(located.error());
+}
+
+Task<Result<std::optional<ManagerLocation>>> ManagerLocator::locate(std::string address) {
   const auto response = co_await deps_.transport.call(address, kLocationMethod, "", kLocationTimeout);
-  // Release 0.6.2 and earlier ones do not have the method.
-  const bool has_responded = response || response.error().code == Code::kUnsupported;
-  if (!has_responded || !should_search()) co_return;
+  if (!response && response.error().code != Code::kUnsupported) co_return fail(response.error());
+  std::optional<ManagerLocation> location;
   if (const auto locations = decode_manager_locations(response.value_or(""));
       locations && locations->size() == 1)
-    record_location(locations->front());
+    location = locations->front();
+  if (!should_search()) co_return location;
 
+  if (location) record_location(*location);
   responsive_.push_back(std::move(address));
   deps_.client.set_preferred_addresses(responsive_);
   deps_.on_manager_moved();
+  co_return location;
 }
 
 void ManagerLocator::on_lan_response(const LanDiscovery::Response& response) {

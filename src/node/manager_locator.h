@@ -1,5 +1,5 @@
 // Finds the managers again after their addresses have changed. While the node has no session, it asks the
-// known managers, the hosts through which the node joined, and the LAN. It also accepts the announcements of
+// known managers, the membership's join hosts, and the LAN. It also accepts the announcements of
 // ManagerAnnouncer at any time. It records what it learns in the membership's list of managers and in the
 // Raft address book.
 //
@@ -31,6 +31,7 @@ class ManagerLocator {
     std::function<void()> on_searching;
     // Makes the agent reconnect at once. Called when a manager has a new address or responds to the search.
     std::function<void()> on_manager_moved;
+    std::function<void(const Error&)> on_call_failed;
   };
   explicit ManagerLocator(Deps deps);
 
@@ -47,6 +48,9 @@ class ManagerLocator {
   // Large swarms search less often, to limit the load on their managers.
   void set_node_count(size_t count) { node_count_ = count; }
 
+  // Asks the manager at `address` for its location, on either transport, and records it. During a search, the
+  // agent then tries that address first. Releases up to 0.6.2 respond without a location.
+  Task<Result<std::optional<ManagerLocation>>> locate(std::string address);
   // Returns nullopt unless a manager is running on this node.
   std::optional<ManagerLocation> own_location() const;
   // Records a third party's report. The address of a manager that is in contact takes precedence. It does

@@ -62,7 +62,9 @@ static std::string swarm_error(const SwarmNode& swarm) {
   std::string reason = transport_error.empty() ? swarm.agent_error() : transport_error;
   const ManagerPtr& manager = swarm.manager();
   if (reason.empty() || !manager || !manager->leader_address().empty()) return reason;
-  return manager->no_quorum_reason() + (transport_error.empty() ? "" : " (" + transport_error + ")");
+  if (!transport_error.empty()) return manager->no_quorum_reason() + " (" + transport_error + ")";
+  const bool has_peers = swarm.remote_managers().size() > 1;
+  return manager->no_quorum_reason() + (has_peers ? std::string(" ") + kManagerMovedRemedy + "." : "");
 }
 
 static Json rotation_json(const RotationStatus& rotation) {

@@ -145,7 +145,8 @@ SwarmNode::SwarmNode(Deps deps)
                 .on_manager_moved =
                     [this] {
                       if (agent_) agent_->retry_now();
-                    }}),
+                    },
+                .on_call_failed = std::bind_front(&TransportReconciler::on_call_failed, &transport_)}),
       announcer_({deps_.loop, deps_.transport, identity_, host_, locator_, background_,
                   [this] { return saved_tables_.load().value_or(Assignments{}).mesh_nodes; }}),
       lan_search_(
@@ -367,11 +368,29 @@ Task<Result<>> SwarmNode::finish_entering(Result<> result) {
 
 // ---- Addresses
 
+Result<> SwarmNode::check_can_change_addresses() {
+  if (!is_active()) return fail(Code::kUnavailable, "This node is not part of a swarm");
+  if (identity_.is_locked()) return fail(swarm_locked_error());
+  if (identity_.lock().changing_membership) return operation_in_progress();
+  return {};
+}
+
 Task<Result<>> SwarmNode::update_addresses(AddressOptions options) {
-  if (!is_active()) co_return fail(Code::kUnavailable, "This node is not part of a swarm");
-  if (identity_.is_locked()) co_return fail(swarm_locked_error());
-  if (identity_.lock().changing_membership) co_return operation_in_progress();
+  CO_TRYV(check_can_change_addresses());
   co_return co_await addresses_.update(std::move(options));
+}
+
+Task<Result<std::string>> SwarmNode::add_manager_address(std::string option) {
+  CO_TRYV(check_can_change_addresses());
+  CO_TRY(const std::string address, add_join_host(option, identity_.membership()));
+  CO_TRYV(identity_.save());
+
+  const auto location = co_await locator_.locate(address);
+  if (!location)
+    co_return "WARNING: No manager of this swarm has responded at " + address + " (" +
+        location.error().message + "). The node tries that address again whenever it is disconnected.";
+  if (*location && transport_.paths()) co_await transport_.add_hint((*location)->node_id, address);
+  co_return std::string();
 }
 
 // Passes the node's current addresses on to the executor and the agent. It also starts or stops the

@@ -64,6 +64,10 @@ class SwarmNode {
   Task<Result<>> unlock(std::string key);
   // Changes this node's own addresses. Empty options keep their values.
   Task<Result<>> update_addresses(AddressOptions options);
+  // Saves another address at which this node looks for a manager, and tries it. Returns a warning if no
+  // manager responds there, or else an empty string. That is no error, because a router may forward its
+  // public address only for other networks.
+  Task<Result<std::string>> add_manager_address(std::string option);
   // Extends the leases of cluster volumes, so that no task is paused while the daemon restarts. Call it
   // before shutdown(). It returns within a few seconds.
   Task<void> prepare_restart();
@@ -139,6 +143,7 @@ class SwarmNode {
   Task<Result<>> finish_entering(Result<> result);
   Task<void> remove_task_containers();
 
+  Result<> check_can_change_addresses();
   void start_agent();
   void on_addresses_changed();
   void on_transport_changed();

@@ -53,6 +53,8 @@ constexpr Flag kAddressFlags[] = {
     {"data-path-addr", 0, FlagType::kString, "New IP address or interface for this node's overlay traffic"},
     {"listen-addr", 0, FlagType::kString,
      "New address on which this node listens for swarm traffic (IP or INTERFACE, with an optional :PORT)"},
+    {"manager-addr", 0, FlagType::kString,
+     "Another address at which this node looks for a manager (IP or HOSTNAME, with an optional :PORT)"},
 };
 constexpr Flag kInitFlags[] = {
     {"data-path-port", 0, FlagType::kUint, "UDP port for overlay network traffic (default 4789)"},
@@ -272,11 +274,19 @@ Result<int> update_swarm(Session& session) {
                                         .advertise = std::string(session.args.get("advertise-addr")),
                                         .data_path = std::string(session.args.get("data-path-addr"))};
   // The addresses belong to the local node, so a worker may change them too.
-  if (!addresses.listen.empty() || !addresses.advertise.empty() || !addresses.data_path.empty()) {
+  const bool has_own_address =
+      !addresses.listen.empty() || !addresses.advertise.empty() || !addresses.data_path.empty();
+  if (has_own_address) {
     TRYV(session.client.swarm().update_addresses(addresses));
     std::puts("Node addresses updated.");
-    if (!has_spec_flag) return 0;
   }
+  const std::string manager(session.args.get("manager-addr"));
+  if (!manager.empty()) {
+    TRY(const auto warnings, session.client.swarm().add_manager_address(manager));
+    std::puts("Manager address saved.");
+    for (const std::string& warning : warnings) print_error(escape_control_characters(warning));
+  }
+  if (!has_spec_flag && (has_own_address || !manager.empty())) return 0;
   if (!has_spec_flag)
     return fail(Code::kInvalid, "no settings to update: specify at least one flag; see '" +
                                     session.command_path + " --help'");

@@ -62,7 +62,8 @@ TransportReconciler::TransportReconciler(Deps deps)
                .manager_addresses = deps_.manager_addresses,
                .outer_manager_addresses = [this] { return outer_manager_addresses(); },
                .has_session = deps_.has_session,
-               .on_response = std::bind_front(&TransportReconciler::on_resync_response, this)}),
+               .on_response = std::bind_front(&TransportReconciler::on_resync_response, this),
+               .on_failure = std::bind_front(&TransportReconciler::on_call_failed, this)}),
       server_({.loop = deps_.loop,
                .transport = deps_.transport,
                .directory = deps_.directory,
@@ -153,8 +154,8 @@ Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
                   without_port(remote), kTunnelPort));
 }
 
-// Makes the tunnel look for the manager at the host of `address`, which may be a name. A manager that
-// responds over TCP at an address probably does so over UDP too, even if it advertises another.
+// A manager that responds over TCP at an address probably does so over UDP too, even if it advertises
+// another.
 Task<void> TransportReconciler::add_hint(std::string manager_id, std::string address) {
   const std::string host = without_port(address);
   if (is_ip(host)) co_return device_.add_hint(manager_id, host);
@@ -220,6 +221,7 @@ Task<void> TransportReconciler::leave() {
   relay_feedback_ = {};
   next_key_known_since_.reset();
   session_failing_since_.reset();
+  failures_ = {};
   deps_.on_changed();
 }
 
@@ -243,6 +245,7 @@ void TransportReconciler::on_host_addresses(const std::vector<InterfaceAddress>&
 
 void TransportReconciler::on_assignments(const Assignments& assignments) {
   session_failing_since_.reset();
+  failures_ = {};
   client_.on_session();
   const Node* self = find_mesh_node(assignments, deps_.directory.own_id());
   const TunnelKeyring& keyring = device_.keyring();
@@ -267,6 +270,7 @@ void TransportReconciler::on_tables_applied(const Assignments& assignments) {
 
 void TransportReconciler::on_session_failed(const Error& error, MonoTime attempt_start) {
   const MonoTime now = deps_.loop.now();
+  failures_.record_session(error, now);
   if (!session_failing_since_) session_failing_since_ = attempt_start;
   const bool has_waited =
       now - *session_failing_since_ >= kResyncDelay + kDelayPerNode * deps_.directory.node_count();
@@ -278,6 +282,7 @@ void TransportReconciler::on_session_failed(const Error& error, MonoTime attempt
 // Adopts the response that the manager at `address` has sent outside the tunnel while this node had no
 // session.
 Task<void> TransportReconciler::on_resync_response(std::string address, SyncResponse response) {
+  failures_ = {};
   const DirectorySummary before = deps_.directory.summary();
   deps_.directory.merge(response.summary, response.manager_id, freshness_of(response));
   if (deps_.directory.summary() != before) {
@@ -494,15 +499,18 @@ std::string TransportReconciler::vpn_device() const {
 }
 
 std::string TransportReconciler::error() const {
-  if (!deps_.directory.settings().uses_tunnel()) return "";
-  if (!device_error_.empty()) return "this swarm uses the WireGuard transport: " + device_error_;
-  // Without a session, the cause is a manager's refusal of this node, or a tunnel that reaches no manager.
+  const bool uses_tunnel = deps_.directory.settings().uses_tunnel();
+  if (uses_tunnel && !device_error_.empty())
+    return "this swarm uses the WireGuard transport: " + device_error_;
   if (deps_.has_session()) return "";
+  if (std::string mismatch = failures_.ca_mismatch(deps_.loop.now()); !mismatch.empty()) return mismatch;
+  if (!uses_tunnel) return failures_.dial_failure();
+  // The other causes are a manager's refusal of this node, and a tunnel that reaches no manager.
   if (!client_.refusal().empty()) return client_.refusal();
   if (!paths() || !paths()->is_isolated()) return "";
   return fmt::format(
-      "no response from any manager on {}/udp: check that they are running and that the port is open. {}",
-      kTunnelPort, kManagersBehindNatRemedy);
+      "no response from any manager on {}/udp: check that they are running and that the port is open. {}. {}",
+      kTunnelPort, kManagersBehindNatRemedy, kManagerMovedRemedy);
 }
 
 }  // namespace panal

@@ -12,6 +12,7 @@
 #pragma once
 #include "ca/identity.h"
 #include "io/host_network.h"
+#include "node/transport/connection_failures.h"
 #include "node/transport/relay_feedback.h"
 #include "node/transport/switch_participant.h"
 #include "node/transport/sync_client.h"
@@ -70,6 +71,10 @@ class TransportReconciler {
   void on_tables_applied(const Assignments& assignments);
   // Starts a resync if the node may have missed a switch to WireGuard or a change of keys.
   void on_session_failed(const Error& error, MonoTime attempt_start);
+  // Any other call to a manager has failed.
+  void on_call_failed(const Error& error) { failures_.record_call(error, deps_.loop.now()); }
+  // Makes the tunnel look for the manager at the host of `address`, which may be a name.
+  Task<void> add_hint(std::string manager_id, std::string address);
 
   const TransportSettings& settings() const { return deps_.directory.settings(); }
   // Returns 0 while the swarm has no tunnel.
@@ -81,7 +86,8 @@ class TransportReconciler {
   TunnelPaths* paths() const { return device_.paths(); }
   // Returns the addresses and ports at which the other managers may respond outside the tunnel.
   std::vector<std::string> outer_manager_addresses() const;
-  // Returns what keeps this node out of the tunnel and what the user can do, or an empty string.
+  // Returns what keeps this node from its managers or out of the tunnel, and what the user can do. If it is
+  // empty, the agent may still have an error.
   std::string error() const;
   // Returns the name of the user's VPN device if the node's address is on one, or an empty string. `docker
   // info` then notes that traffic is encrypted twice.
@@ -89,7 +95,6 @@ class TransportReconciler {
 
  private:
   Task<Result<>> enter_tunnel(std::string remote);
-  Task<void> add_hint(std::string manager_id, std::string address);
   Task<void> on_resync_response(std::string address, SyncResponse response);
   void on_directory_changed();
   void start();
@@ -108,6 +113,7 @@ class TransportReconciler {
   TransportSyncClient client_;
   TransportSyncServer server_;
   RelayFeedback relay_feedback_;
+  ConnectionFailures failures_;  // Since the last session.
 
   WallTime certificate_issued_;
   std::set<std::string> host_addresses_;

@@ -99,6 +99,7 @@ Task<void> TransportSyncClient::resync_with(std::string address) {
     co_return co_await deps_.on_response(std::move(address), std::move(*response));
   }
   const Error& error = response.error();
+  deps_.on_failure(error);
   if (error.code == Code::kForbidden || error.code == Code::kConflict) refusal_ = error.message;
   log::debug("failed to reach a manager outside the tunnel",
              {{"address", address}, {"error", error.message}});

@@ -22,6 +22,7 @@ class TransportSyncClient {
     std::function<bool()> has_session;
     // Receives each response from outside the tunnel, with the address that gave it.
     std::function<Task<void>(std::string, SyncResponse)> on_response;
+    std::function<void(const Error&)> on_failure;  // Of a call outside the tunnel.
   };
   explicit TransportSyncClient(Deps deps) : deps_(std::move(deps)) {}
 

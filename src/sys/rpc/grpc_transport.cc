@@ -118,6 +118,13 @@ Task<Result<Fd>> dial(AsioLoop& loop, std::string address, std::string tunnel_na
   co_return fd;
 }
 
+Error describe_handshake_error(const std::string& address, Error error) {
+  if (error.is(kOlderSwarmCa))
+    error.message = "the manager at " + address + " has an older CA than this node";
+  if (error.is(kNewerSwarmCa)) error.message = "the manager at " + address + " has a newer CA than this node";
+  return error;
+}
+
 // A request for managers must not be sent to a peer that presents a worker certificate.
 Result<> check_server_role(const H2Connection& connection, const std::string& address,
                            const std::string& method) {
@@ -335,7 +342,8 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string a
   CO_TRY(Fd fd, std::move(dialed));
   enable_keepalive(fd.get());
   auto stream = std::make_shared<TlsStream>(loop_, std::move(fd), context, TlsStream::Side::kClient);
-  CO_TRYV(co_await stream->handshake(5s));
+  if (auto handshake = co_await stream->handshake(5s); !handshake)
+    co_return fail(describe_handshake_error(address, std::move(handshake.error())));
   if (!pin.empty() && stream->chain_root_fingerprint() != pin)
     co_return fail(Code::kForbidden, "remote CA does not match fingerprint. Expected: " + pin);
   if (!pin.empty() && stream->unverified_role() != "manager")

@@ -10,6 +10,7 @@
 
 #include "base/fd.h"
 #include "base/text.h"
+#include "io/dial_error.h"
 
 namespace panal {
 
@@ -222,6 +223,34 @@ static std::string verification_error(long verify_result, const std::string& hos
   return "tls: failed to verify certificate: x509: " + reason;
 }
 
+static std::string name_part(X509* certificate, int nid) {
+  char text[256] = "";
+  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), nid, text, sizeof text);
+  return text;
+}
+
+// Returns kOlderSwarmCa or kNewerSwarmCa if they apply to a client's failed handshake, or else null. Each
+// node sends its CA after its own certificate. Nothing in the server's chain is verified, so the result only
+// serves for a message.
+static const ErrorReason* find_swarm_ca_mismatch(SSL* ssl) {
+  const long result = SSL_get_verify_result(ssl);
+  STACK_OF(X509)* presented = SSL_get_peer_cert_chain(ssl);
+  STACK_OF(X509)* own_roots = nullptr;
+  SSL_get0_chain_certs(ssl, &own_roots);
+  X509* own = SSL_get_certificate(ssl);
+  if (result == X509_V_OK || result == X509_V_ERR_CERT_HAS_EXPIRED || !own || sk_X509_num(presented) < 2 ||
+      sk_X509_num(own_roots) < 1)
+    return nullptr;
+
+  X509* server = sk_X509_value(presented, 0);
+  if (name_part(server, NID_organizationalUnitName) != "swarm-manager" ||
+      name_part(server, NID_organizationName) != name_part(own, NID_organizationName))
+    return nullptr;
+  const int order = ASN1_TIME_compare(X509_get0_notBefore(sk_X509_value(presented, 1)),
+                                      X509_get0_notBefore(sk_X509_value(own_roots, 0)));
+  return order > 0 ? &kNewerSwarmCa : &kOlderSwarmCa;
+}
+
 // Reads and discards pending input, and returns false if the connection has ended. As a plain function, it
 // keeps its buffer out of the coroutine frames that live as long as a connection.
 static bool discard_input(int fd) {
@@ -270,6 +299,7 @@ Task<Result<>> TlsStream::handshake(Duration timeout) {
       if (!host_.empty() && verify_result != X509_V_OK)
         co_return fail(Code::kUnavailable, verification_error(verify_result, host_));
       Error error = tls_error("tls handshake");
+      if (side_ == Side::kClient) error.reason = find_swarm_ca_mismatch(ssl_);
       if (side_ == Side::kWebServer) co_await wait_for_peer_to_close(loop_, fd_);
       co_return std::unexpected(std::move(error));
     }
@@ -323,12 +353,6 @@ void TlsStream::close_write() {
   ERR_clear_error();
   (void)SSL_shutdown(ssl_);  // Without close_notify, the peer would report a truncated stream.
   ERR_clear_error();
-}
-
-static std::string name_part(X509* certificate, int nid) {
-  char text[256] = "";
-  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), nid, text, sizeof text);
-  return text;
 }
 
 std::string TlsStream::unverified_role() const {
