@@ -30,6 +30,14 @@ static Node as_worker(Node node) {
   return node;
 }
 
+// Returns true if `self` takes the place of a manager of the backup, whose entry holds nothing that a user
+// could need. That entry would make the hostname ambiguous, and block every CA rotation.
+static bool is_replaced_by(const Store& store, const Node& manager, const Node& self) {
+  return manager.description.hostname == self.description.hostname && manager.address == self.address &&
+         manager.spec.labels.empty() && manager.local_volumes.empty() &&
+         store.indexes.volumes_by_node(manager.meta.id).empty();
+}
+
 // Returns a mesh index for the node that restores a backup. A node's mesh index determines its tunnel
 // address, and 0 means that it has none. The restored leader gives the lowest free indices to such nodes, so
 // this skips those.
@@ -136,6 +144,10 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
   for (const auto& [id, node] : manager->store().nodes) {
     // This node is the only member of the new Raft group, so the backup's managers become workers.
     if (node.raft_id == 0 && node.spec.role == NodeRole::kWorker) continue;
+    if (is_replaced_by(manager->store(), node, self)) {
+      command.remove(Kind::kNode, id);
+      continue;
+    }
     Node former_manager = as_worker(node);
     former_manager.state = NodeState::kDown;
     former_manager.message = "restored from a backup";

@@ -8,6 +8,7 @@
 #include <cstdio>
 
 #include "base/fd.h"
+#include "base/terminal_text.h"
 #include "base/text.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
@@ -100,6 +101,19 @@ Result<std::string> decode_backup(const std::string& text) {
   return out;
 }
 
+// Names the nodes that are down right after a restore: the backup's managers, and the workers that were down.
+// The swarm is already restored, so a failure to list them does not fail the command.
+void print_down_nodes(const Session& session) {
+  std::string rows;
+  for (const client::NodeInfo& node : session.client.nodes().list().value_or(std::vector<client::NodeInfo>{}))
+    if (node.state == "down") rows += "  " + node.id + "  " + escape_control_characters(node.hostname) + "\n";
+  if (rows.empty()) return;
+  std::printf(
+      "\nThese entries are the former managers and the nodes that were down. Each blocks CA rotations until\n"
+      "it reconnects or you remove it with \"panal node rm ID\". Check its labels and volumes first.\n%s",
+      rows.c_str());
+}
+
 Result<int> restore_swarm(Session& session) {
   const std::string& file = session.args.positional[0];
   TRY(const std::string text, file == "-" ? read_all(0, kMaxBackupBytes) : read_file(file, kMaxBackupBytes));
@@ -113,8 +127,12 @@ Result<int> restore_swarm(Session& session) {
                                         .data_path = session.args.get("data-path-addr")};
   TRYV(session.client.swarm().restore(backup, addresses));
   std::puts(
-      "The swarm is restored, with this node as its only manager. Other nodes reconnect automatically\n"
-      "if this node has its old address. Otherwise, they must leave the swarm and join it again.");
+      "The swarm is restored, with this node as its only manager. Check with \"panal node ls\" that the\n"
+      "other nodes reconnect. On one that does not, \"panal info\" shows the reason:\n"
+      "- If this manager has a new address, run \"panal swarm update --manager-addr HOST\" on the node.\n"
+      "- If the node has joined or the CA has been rotated since the backup, the node must leave the swarm\n"
+      "  and join it again.");
+  print_down_nodes(session);
   return 0;
 }
 
