@@ -186,6 +186,13 @@ Result<> SwarmApi::unlock(std::string_view key) const {
   return {};
 }
 
+Result<std::vector<std::string>> SwarmApi::add_manager_address(const std::string& address) const {
+  TRY(const Json response, client_.post("/swarm/addresses", JsonObject{{"ManagerAddr", address}}));
+  std::vector<std::string> warnings;
+  for (const Json& warning : array_at(response, {"Warnings"})) warnings.push_back(str(warning));
+  return warnings;
+}
+
 Result<> SwarmApi::update_addresses(const NodeAddresses& addresses) const {
   TRYV(client_.post("/swarm/addresses", JsonObject{{"ListenAddr", addresses.listen},
                                                    {"AdvertiseAddr", addresses.advertise},

@@ -108,6 +108,8 @@ class SwarmApi {
   Result<> leave(bool force) const;
   // Changes the addresses of the local node that are not empty.
   Result<> update_addresses(const NodeAddresses& addresses) const;
+  // Gives the local node another address at which to look for a manager. Returns the daemon's warnings.
+  Result<std::vector<std::string>> add_manager_address(const std::string& address) const;
   Result<> update(const SwarmObject& swarm, const JsonObject& spec,
                   SwarmRotation rotation = SwarmRotation::kNothing) const;
   // Returns an empty string if autolock is off.
