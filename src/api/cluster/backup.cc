@@ -35,8 +35,11 @@ static Task<Result<>> handle_backup(Api& api, Call& call) {
   SwarmNode* node = api.deps().swarm;
   const ManagerPtr manager = node->manager();
   if (!manager) co_return std::unexpected(node->not_manager_error());
-  // The error is ignored: without a quorum, this manager's store is the best copy available.
-  (void)co_await manager->catch_up();
+  // Errors are ignored: without a quorum, this manager's store is the best copy available.
+  const auto record = [](const control::Context& context) -> Result<Command> {
+    return record_swarm_backup(context.store, context.now);
+  };
+  if (co_await manager->catch_up()) (void)co_await propose_with_retry(api.deps(), *manager, record);
   const std::string snapshot = manager->store().snapshot();
   BackupHeader header{.version = kVersion,
                       .time = rfc3339(api.deps().loop.wall_now()),
