@@ -351,7 +351,7 @@ static Result<> fill_route(Rtnl& rtnl, Message& message, const Route& route) {
   // This field has only 8 bits, so the attribute RTA_TABLE carries the table's number.
   body->rtm_table = RT_TABLE_UNSPEC;
   body->rtm_protocol = RTPROT_STATIC;
-  body->rtm_type = route.unreachable ? RTN_UNREACHABLE : RTN_UNICAST;
+  body->rtm_type = route.blackhole ? RTN_BLACKHOLE : RTN_UNICAST;
   body->rtm_scope = route.link_scope ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
   if (route.onlink) body->rtm_flags = RTNH_F_ONLINK;
   mnl_attr_put_u32(message.header, RTA_TABLE, route.table);

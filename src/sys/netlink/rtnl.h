@@ -25,7 +25,7 @@ struct Route {
   std::string via, device;
   // 254 is the main routing table.
   uint32_t table = 254, metric = 0;
-  bool onlink = false, unreachable = false, link_scope = false;
+  bool onlink = false, blackhole = false, link_scope = false;
   std::string source = {};  // The source address of local packets; empty to let the kernel choose.
   uint32_t mtu = 0;         // 0 for the MTU of the device.
 };

@@ -58,9 +58,9 @@ Result<> configure_sandbox(Rtnl& rtnl, const MeshTable& table, const std::string
   TRYV(rtnl.add_rule({.source = "::/0", .mark = kSteeringMark, .table = kSteeringTable}));
   TRYV(rtnl.add_route({.via = ipv6_of(hop), .device = "mesh0", .table = kSteeringTable, .onlink = true}));
   // These fallbacks keep marked replies and unrouted mesh addresses off the default route to the host.
-  TRYV(rtnl.add_route({.destination = "::/0", .table = kSteeringTable, .metric = 4000, .unreachable = true}));
+  TRYV(rtnl.add_route({.destination = "::/0", .table = kSteeringTable, .metric = 4000, .blackhole = true}));
   return rtnl.add_route(
-      {.destination = std::string(nft::kMeshPrefix) + "/96", .metric = 4000, .unreachable = true});
+      {.destination = std::string(nft::kMeshPrefix) + "/96", .metric = 4000, .blackhole = true});
 }
 
 bool has_neighbor(const NeighborTable& neighbors, const std::string& address, const std::string& mac) {

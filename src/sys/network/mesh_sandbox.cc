@@ -114,9 +114,11 @@ static Result<> configure_sandbox(const MeshTable& table) {
   TRYV(rtnl.add_rule({.mark = kMarkBase, .table = 100}));
   TRYV(rtnl.add_route({.via = hop, .device = "mesh0", .table = 100, .onlink = true}));
   // While the device is being replaced, replies must not follow the default route to the host.
-  TRYV(rtnl.add_route({.table = 100, .metric = 4000, .unreachable = true}));
-  // Addresses in the subnet without a route of their own must not follow the default route to the host.
-  TRYV(rtnl.add_route({.destination = table.subnet, .metric = 4000, .unreachable = true}));
+  TRYV(rtnl.add_route({.table = 100, .metric = 4000, .blackhole = true}));
+  // Addresses in the subnet without a route of their own must not follow the default route to the host. The
+  // packets are dropped silently, so that a new connection waits for the device instead of failing. Those
+  // for a task that no longer exists are rejected before they are routed.
+  TRYV(rtnl.add_route({.destination = table.subnet, .metric = 4000, .blackhole = true}));
   return mesh6::configure_sandbox(rtnl, table, hop, kDummyHopMac);
 }
 
