@@ -64,6 +64,10 @@ class SwarmNode {
   Task<Result<>> unlock(std::string key);
   // Changes this node's own addresses. Empty options keep their values.
   Task<Result<>> update_addresses(AddressOptions options);
+  // Saves another address at which this node looks for a manager, and tries it. Returns a warning if no
+  // manager responds there, or else an empty string. That is no error, because a router may forward its
+  // public address only for other networks.
+  Task<Result<std::string>> add_manager_address(std::string option);
   // Extends the leases of cluster volumes, so that no task is paused while the daemon restarts. Call it
   // before shutdown(). It returns within a few seconds.
   Task<void> prepare_restart();
@@ -77,6 +81,7 @@ class SwarmNode {
   const std::string& node_id() const { return identity_.membership().node_id; }
   const std::string& cluster_id() const { return identity_.membership().cluster_id; }
   const std::string& address() const { return identity_.membership().address; }
+  const AddressSources& address_sources() const { return identity_.membership().sources; }
   uint16_t data_port() const { return identity_.membership().data_port; }
   uint64_t raft_id() const { return identity_.membership().raft_id; }
   NodeRole role() const { return identity_.membership().role; }
@@ -102,8 +107,9 @@ class SwarmNode {
   Error not_manager_error() const { return host_.not_manager_error(); }
   // Returns an empty string unless this node is a manager.
   std::string join_token(NodeRole role) const;
-  // The node must be a manager for these three. issuer() returns the subject and public key of the swarm's CA
-  // certificate. CaServer describes the other two.
+  // The node must be a manager for these four. issuer() returns the subject and public key of the swarm's CA
+  // certificate. CaServer describes the last two.
+  RotationStatus rotation_status() const { return panal::rotation_status(manager()->store(), deps_.crypto); }
   Result<Crypto::IssuerInfo> issuer() const;
   Task<Result<CaConfig>> validate_ca_config(CaConfig config, ClusterSettings settings) {
     return ca_.validate_config(std::move(config), std::move(settings));
@@ -137,6 +143,7 @@ class SwarmNode {
   Task<Result<>> finish_entering(Result<> result);
   Task<void> remove_task_containers();
 
+  Result<> check_can_change_addresses();
   void start_agent();
   void on_addresses_changed();
   void on_transport_changed();
