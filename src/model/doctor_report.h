@@ -1,34 +1,72 @@
-// The result of `panal doctor`, as GET /panal/doctor returns it. Nodes also send problems to each other.
+// The list of problems, as GET /panal/doctor and GET /panal/problems return it. Nodes also send problems to
+// each other. docs/reference/api.md describes the fields.
 #pragma once
+#include <array>
 #include <string>
 #include <vector>
 
+#include "base/time.h"
+#include "model/enum_names.h"
+
 namespace panal {
 
+// How a problem ends. Only with kRun may a program run the commands without asking a person.
+enum class Remedy {
+  kManual,     // A person must decide or edit something. The commands help with that.
+  kRun,        // The commands fix it as they stand, and destroy no data.
+  kStartNode,  // A person must start the problem's node. The commands are for a node that will not return.
+  kUnlock,     // The commands fix it, but read the unlock key from their input.
+  kWait,       // It ends by itself, at the latest when the other problems are fixed.
+};
+
+inline constexpr std::array<std::string_view, 5> kRemedyNames = {"manual", "run", "start-node", "unlock",
+                                                                 "wait"};
+inline std::string_view name_of(Remedy remedy) { return kRemedyNames[static_cast<size_t>(remedy)]; }
+// The remedy of a later release is left to a person.
+inline bool from_name(std::string_view name, Remedy& remedy) {
+  if (!find_enum(kRemedyNames, name, remedy)) remedy = Remedy::kManual;
+  return true;
+}
+
+// `kind` and `object` identify a problem for as long as it lasts. All other fields may change meanwhile.
 struct Problem {
-  std::string check;                  // a stable name, such as "disk"
-  std::string message;                // what is wrong and what it breaks, in complete sentences
+  std::string check;                  // a stable name of a group of kinds, such as "disk"
+  std::string message;                // what is wrong, why, and what it breaks, in complete sentences
   std::string fix;                    // what to do and where, in complete sentences
   std::vector<std::string> commands;  // shell commands that carry out the fix
   std::string node = {};              // the affected node's name; empty: the whole swarm, or the client
+  std::string kind = {};              // a stable name, such as "disk-full"
+  std::string object = {};            // "swarm", or "TYPE/NAME" with an optional "/PART", as in "volume/db"
+  Remedy remedy = Remedy::kManual;
+  std::string run_on = {};  // the name of the node on which to run the commands; empty: any manager
+  WallTime since = {};      // a check leaves it unset if it does not know; see ProblemHistory
 };
 
 struct DoctorReport {
   std::vector<Problem> problems;
-  std::vector<std::string> notes;  // what could not be checked
+  std::vector<std::string> notes;   // what could not be checked
+  std::vector<Problem> hints = {};  // risks of a setup that works as configured
 };
 
 template <class A>
 void fields(A& a, Problem& problem) {
   a("Check", problem.check);
+  a("Kind", problem.kind);
+  a("Object", problem.object);
   a("Node", problem.node);
+  std::string since = rfc3339(problem.since);
+  a("Since", since);
+  if (A::kReading) problem.since = parse_rfc3339(since).value_or(WallTime{});
   a("Message", problem.message);
   a("Fix", problem.fix);
+  a("Remedy", problem.remedy);
+  a("RunOn", problem.run_on);
   a("Commands", problem.commands);
 }
 template <class A>
 void fields(A& a, DoctorReport& report) {
   a("Problems", report.problems);
+  a("Hints", report.hints);
   a("Notes", report.notes);
 }
 
