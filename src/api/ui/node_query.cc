@@ -22,6 +22,7 @@ void fields(A& a, NodeQuery& query) {
   a.opt("images", query.images);
   a.opt("volumes", query.volumes);
   a.opt("volume", query.volume);
+  a.opt("volumeSize", query.volume_size);
 }
 template <class A>
 void fields(A& a, TaskStats& stats) {
@@ -45,6 +46,8 @@ void fields(A& a, NodeVolume& volume) {
   a("driver", volume.driver);
   a.opt("labels", volume.labels);
   a.opt("standalone", volume.has_standalone_container);
+  a.opt("created", volume.created);
+  a.opt("size", volume.size_bytes);
 }
 template <class A>
 void fields(A& a, NodeQueryResponse& response) {
@@ -88,10 +91,11 @@ static NodeVolume describe_volume(ApiDeps& deps, const Volume& volume) {
     return live && !(*live)->record.managed_by_swarm;
   };
   return {volume.name, volume.driver, volume.labels,
-          std::ranges::any_of(deps.containers.records().containers_using_volume(volume.name), is_standalone)};
+          std::ranges::any_of(deps.containers.records().containers_using_volume(volume.name), is_standalone),
+          volume.created.time_since_epoch() / 1s};
 }
 
-static NodeQueryResponse query_local_node(ApiDeps& deps, const NodeQuery& query) {
+static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) {
   NodeQueryResponse out{.at_ns = deps.loop.now().time_since_epoch().count(),
                         .usage = collect_task_stats(deps, query)};
   if (query.images)
@@ -100,15 +104,20 @@ static NodeQueryResponse query_local_node(ApiDeps& deps, const NodeQuery& query)
   if (query.volumes)
     for (const auto& [name, volume] : deps.volumes.all())
       if (!volume.anonymous) out.volumes.push_back({name, volume.driver});
-  if (const auto volume = deps.volumes.all().find(query.volume); volume != deps.volumes.all().end())
-    out.volumes.push_back(describe_volume(deps, volume->second));
-  return out;
+  if (const auto found = deps.volumes.all().find(query.volume); found != deps.volumes.all().end()) {
+    const Volume volume = found->second;
+    out.volumes.push_back(describe_volume(deps, volume));
+    // The data of a plugin or a device may be on a server that does not respond.
+    if (query.volume_size && !deps.volumes.is_plugin(volume.driver) && !volume.options.contains("device"))
+      out.volumes.back().size_bytes = co_await deps.layers.disk_usage(volume.mountpoint);
+  }
+  co_return out;
 }
 
 void serve_node_queries(ApiDeps& deps) {
   const auto handler = [&deps](Peer, std::string text) -> Task<Result<std::string>> {
     CO_TRY(const auto query, decode_json<NodeQuery>(text));
-    co_return encode_json(query_local_node(deps, query));
+    co_return encode_json(co_await query_local_node(deps, query));
   };
   deps.swarm->transport().serve(kQueryMethod, {"manager"}, handler);
 }
@@ -141,7 +150,7 @@ class QueryRound {
   }
 
   Task<Result<NodeQueryResponse>> query_node(const std::string& node_id, const NodeQuery& query) {
-    if (node_id == deps_.swarm->node_id()) co_return query_local_node(deps_, query);
+    if (node_id == deps_.swarm->node_id()) co_return co_await query_local_node(deps_, query);
     const ManagerPtr manager = deps_.swarm->manager();
     const Node* node = manager ? manager->store().node(node_id) : nullptr;
     if (!node) co_return fail(Code::kNotFound, "no such node");

@@ -14,6 +14,7 @@ struct NodeQuery {
   // The name of one volume to describe in detail, for the cluster volume routes rather than the web UI. Nodes
   // before 0.8.0 ignore it.
   std::string volume = {};
+  bool volume_size = false;  // Also measure that volume, which may take longer than a query is allowed to.
 };
 
 struct TaskStats {
@@ -28,9 +29,11 @@ struct NodeImage {
 };
 struct NodeVolume {
   std::string name, driver;
-  // Only the response to NodeQuery::volume has these two.
+  // Only the response to NodeQuery::volume has the remaining fields.
   std::map<std::string, std::string> labels = {};
   bool has_standalone_container = false;  // blocks the removal of a cluster volume
+  int64_t created = 0;                    // in Unix seconds; 0 from nodes before 0.9.0
+  std::optional<int64_t> size_bytes = {};
 };
 struct NodeQueryResponse {
   int64_t at_ns = 0;  // on the node's monotonic clock; used to turn the counters into rates
