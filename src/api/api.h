@@ -24,6 +24,7 @@ namespace panal {
 
 class DiskUsage;
 class BuildKitServer;
+class ProblemMonitor;
 class SwarmNode;
 class VolumeOperations;
 
@@ -75,6 +76,7 @@ struct ApiDeps {
   ServeHttp serve_http;  // only for the task requests that managers forward over RPC
   DiskUsage* disk = nullptr;
   VolumeOperations* volume_operations = nullptr;
+  ProblemMonitor* problems = nullptr;  // set by the daemon before it serves requests
 };
 
 // Returns the minor version in the request's path (41 for "/v1.41/..."), or that of kDefaultApiVersion.
