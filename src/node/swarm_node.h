@@ -77,6 +77,7 @@ class SwarmNode {
   const std::string& node_id() const { return identity_.membership().node_id; }
   const std::string& cluster_id() const { return identity_.membership().cluster_id; }
   const std::string& address() const { return identity_.membership().address; }
+  const AddressSources& address_sources() const { return identity_.membership().sources; }
   uint16_t data_port() const { return identity_.membership().data_port; }
   uint64_t raft_id() const { return identity_.membership().raft_id; }
   NodeRole role() const { return identity_.membership().role; }
