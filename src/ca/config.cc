@@ -129,6 +129,7 @@ void promote_next_root(ClusterSettings& settings) {
   settings.previous_ca_certificate = std::move(previous);
   settings.ca_certificate = std::exchange(settings.next_ca_certificate, {});
   settings.ca_key = std::exchange(settings.next_ca_key, {});
+  if (std::exchange(settings.has_current_backup, false)) settings.has_outdated_backup = true;
 }
 
 }  // namespace panal

@@ -11,27 +11,12 @@ static constexpr Duration kRotationPollInterval = 200ms;
 static constexpr Duration kRotationBackoffStep = 500ms;
 static constexpr Duration kMaxRotationBackoff = 30s;
 
-Result<std::optional<ClusterSettings>> next_rotation_phase(const Store& store, Crypto& crypto) {
-  const ClusterSettings& current = store.cluster;
-  // A next root exists during phase 1, and a previous root during phase 2.
-  const bool is_distributing = !current.next_ca_certificate.empty();
-  if (!is_distributing && current.previous_ca_certificate.empty()) return std::nullopt;
-  TRY(const std::string target,
-      crypto.fingerprint(is_distributing ? current.next_ca_certificate : current.ca_certificate));
-  TRY(const std::string signer, crypto.fingerprint(current.ca_certificate));
+std::optional<ClusterSettings> next_rotation_phase(const Store& store, Crypto& crypto) {
+  const RotationStatus status = rotation_status(store, crypto);
+  if (!status.is_in_progress || !status.blocking_nodes.empty()) return std::nullopt;
 
-  // A node lists the root that it believes to be the signer first. A report from the time of another signer
-  // does not count: if the swarm rotates back to that signer, the old report would look current although the
-  // node may have renewed since.
-  const auto is_ready = [&](const auto& entry) {
-    const NodeDescription& node = entry.second.description;
-    if (!node.trusted_fingerprints.starts_with(signer)) return false;
-    return is_distributing ? node.trusted_fingerprints.contains(target) : node.issuer_fingerprint == target;
-  };
-  if (!std::ranges::all_of(store.nodes, is_ready)) return std::nullopt;
-
-  ClusterSettings next = current;
-  if (is_distributing)
+  ClusterSettings next = store.cluster;
+  if (!next.next_ca_certificate.empty())
     promote_next_root(next);
   else
     next.previous_ca_certificate.clear();
@@ -113,7 +98,7 @@ bool RootRotation::needs_new_certificate() const {
 
 // Commits the next phase of the rotation if all nodes are ready for it. This node must be the leader.
 Task<Result<>> RootRotation::advance() {
-  CO_TRY(auto next, next_rotation_phase(*deps_.cluster.local_store(), deps_.crypto));
+  auto next = next_rotation_phase(*deps_.cluster.local_store(), deps_.crypto);
   if (!next) co_return Result<>{};
   const bool promotes_root = next->ca_certificate != deps_.cluster.local_store()->cluster.ca_certificate;
 

@@ -9,11 +9,12 @@
 // rotation.
 #pragma once
 #include "ca/renewer.h"
+#include "ca/rotation_status.h"
 
 namespace panal {
 
 // Returns the settings for the next phase, or nullopt if there is no rotation or a node is not ready for it.
-Result<std::optional<ClusterSettings>> next_rotation_phase(const Store& store, Crypto& crypto);
+std::optional<ClusterSettings> next_rotation_phase(const Store& store, Crypto& crypto);
 
 class RootRotation {
  public:

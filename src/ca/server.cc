@@ -81,7 +81,11 @@ Result<> CaServer::apply_config(const Store& store, const CaConfig& config, Clus
   if (!config.external.empty()) TRYV(check_managers_support(store, "external CAs", kRelease5));
   if (has_custom_root) TRYV(check_nodes_support(store, "custom root CAs", kRelease5));
   if (has_custom_root || config.generate_root) TRYV(check_nodes_report_trust(store));
-  return update_ca_settings(crypto_, config, entropy_.swarm_id(), settings);
+  TRYV(update_ca_settings(crypto_, config, entropy_.swarm_id(), settings));
+  if (!settings.next_ca_certificate.empty() &&
+      settings.next_ca_certificate != store.cluster.next_ca_certificate)
+    settings.rotation_started = loop_.wall_now();
+  return {};
 }
 
 }  // namespace panal

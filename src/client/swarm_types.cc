@@ -166,6 +166,9 @@ SwarmInfo SwarmInfo::decode(const Json& json) {
   out.manager_token = string_at(json, {"JoinTokens", "Manager"});
   out.trust_root = string_at(json, {"TLSInfo", "TrustRoot"});
   out.is_rotating_root = bool_at(json, {"RootRotationInProgress"});
+  for (const Json& node : array_at(json, {"RootRotationStatus", "WaitingFor"}))
+    out.rotation_blockers.push_back(
+        {string_at(node, {"ID"}), string_at(node, {"Hostname"}), string_at(node, {"State"})});
   return out;
 }
 

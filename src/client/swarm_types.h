@@ -161,10 +161,16 @@ struct SecretInfo : SwarmObject {
 };
 
 struct SwarmInfo : SwarmObject {
+  struct BlockingNode {
+    std::string id, hostname, state;
+    bool operator==(const BlockingNode&) const = default;
+  };
+
   std::string worker_token;
   std::string manager_token;
   std::string trust_root;  // PEM
   bool is_rotating_root = false;
+  std::vector<BlockingNode> rotation_blockers;  // Daemons before 0.9.0 report none.
 
   static SwarmInfo decode(const Json& json);
 };

@@ -461,6 +461,9 @@ struct ClusterSettings {
   // Set during a root rotation. The next CA is kept until every node trusts it, and then the previous CA is
   // kept until no node has a certificate from it.
   std::string next_ca_certificate, next_ca_key, previous_ca_certificate;
+  WallTime rotation_started;  // of the current or last root rotation; zero: unknown
+  // Whether the last known backup has the CA that signs now, or an earlier one. At most one is set.
+  bool has_current_backup = false, has_outdated_backup = false;
   uint64_t force_rotate = 0;  // users increment it to request a root rotation
   std::string unlock_key;     // decrypts a manager's files after a restart; empty: autolock is off
   // If any of these match the root CA, they sign the node certificates, even if the swarm has the root's key.

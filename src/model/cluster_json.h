@@ -557,6 +557,9 @@ void fields(A& a, ClusterSettings& c) {
   a.opt("NextCACertificate", c.next_ca_certificate);
   a.opt("NextCAKey", c.next_ca_key);
   a.opt("LastCACertificate", c.previous_ca_certificate);
+  optional_time_field(a, "RotationStarted", c.rotation_started);
+  a.opt("CurrentBackup", c.has_current_backup);
+  a.opt("OutdatedBackup", c.has_outdated_backup);
   a.opt("ForceRotate", c.force_rotate);
   a.opt("UnlockKey", c.unlock_key);
   a.opt("TaskLogDriver", c.log_driver);

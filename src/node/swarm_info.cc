@@ -65,6 +65,16 @@ static std::string swarm_error(const SwarmNode& swarm) {
   return manager->no_quorum_reason() + (transport_error.empty() ? "" : " (" + transport_error + ")");
 }
 
+static Json rotation_json(const RotationStatus& rotation) {
+  JsonArray nodes;
+  for (const Node* node : rotation.blocking_nodes)
+    nodes.push_back(JsonObject{
+        {"ID", node->meta.id}, {"Hostname", node->description.hostname}, {"State", name_of(node->state)}});
+  JsonObject out{{"WaitingFor", std::move(nodes)}};
+  if (rotation.started != WallTime{}) out["StartedAt"] = rfc3339(rotation.started);
+  return out;
+}
+
 // Counts the members of the Raft group, which are the nodes with a Raft ID.
 static size_t count_managers(const Store& store) {
   size_t managers = 0;
@@ -123,6 +133,7 @@ Json swarm_info(const SwarmNode* swarm) {
   // Only a manager has the store, from which the remaining fields come.
   if (const ManagerPtr& m = swarm->manager()) {
     const Store& s = m->store();
+    const RotationStatus rotation = swarm->rotation_status();
     JsonObject ca{{"NodeCertExpiry", s.cluster.cert_expiry_ns}, {"ForceRotate", s.cluster.force_rotate}};
     if (!s.cluster.external_cas.empty()) ca["ExternalCAs"] = to_json(s.cluster.external_cas);
     out["Nodes"] = s.nodes.size();
@@ -143,13 +154,11 @@ Json swarm_info(const SwarmNode* swarm) {
                     {"TaskDefaults", task_defaults(s.cluster)},
                     {"EncryptionConfig", JsonObject{{"AutoLockManagers", !s.cluster.unlock_key.empty()}}}}},
         {"TLSInfo", tls_info(*swarm)},
-        // A rotation stores the next CA until all nodes trust it, and then the previous CA until no
-        // certificate depends on it.
-        {"RootRotationInProgress",
-         !s.cluster.next_ca_certificate.empty() || !s.cluster.previous_ca_certificate.empty()},
+        {"RootRotationInProgress", rotation.is_in_progress},
         {"DefaultAddrPool", to_json(s.cluster.default_pool)},
         {"SubnetSize", s.cluster.subnet_size},
         {"DataPathPort", swarm->data_port()}};
+    if (rotation.is_in_progress) out["Cluster"].get_object()["RootRotationStatus"] = rotation_json(rotation);
   }
   add_transport_info(*swarm, out);
   return out;

@@ -103,8 +103,9 @@ class SwarmNode {
   Error not_manager_error() const { return host_.not_manager_error(); }
   // Returns an empty string unless this node is a manager.
   std::string join_token(NodeRole role) const;
-  // The node must be a manager for these three. issuer() returns the subject and public key of the swarm's CA
-  // certificate. CaServer describes the other two.
+  // The node must be a manager for these four. issuer() returns the subject and public key of the swarm's CA
+  // certificate. CaServer describes the last two.
+  RotationStatus rotation_status() const { return panal::rotation_status(manager()->store(), deps_.crypto); }
   Result<Crypto::IssuerInfo> issuer() const;
   Task<Result<CaConfig>> validate_ca_config(CaConfig config, ClusterSettings settings) {
     return ca_.validate_config(std::move(config), std::move(settings));

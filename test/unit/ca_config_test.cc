@@ -105,7 +105,7 @@ TEST_CASE("a root rotation advances only when every node has reported the curren
   node.trusted_fingerprints = old_root;
   node.issuer_fingerprint = old_root;
   const auto advance = [&] {
-    const auto next = next_rotation_phase(store, *kCrypto).value();
+    const auto next = next_rotation_phase(store, *kCrypto);
     if (next) store.cluster = *next;
     return next.has_value();
   };
@@ -137,6 +137,47 @@ TEST_CASE("a CA rotation can start during another one") {
   REQUIRE(update_ca_settings(*kCrypto, {{}, {}, true}, "4", c).has_value());  // After it signs.
   promote_next_root(c);
   CHECK(c.previous_ca_certificate == second + first);
+}
+
+TEST_CASE("a root rotation names the nodes that it waits for") {
+  Store store;
+  store.cluster = make_settings();
+  const KeyPair custom = make_root();
+  const std::string old_root = kCrypto->fingerprint(store.cluster.ca_certificate).value();
+  store.nodes["off"].description.trusted_fingerprints = old_root;
+  store.nodes["on"].description.trusted_fingerprints =
+      old_root + " " + kCrypto->fingerprint(custom.certificate).value();
+  CHECK(rotation_status(store, *kCrypto).blocking_nodes.empty());
+
+  REQUIRE(update_ca_settings(*kCrypto, {custom, {}, false}, "2", store.cluster).has_value());
+  const RotationStatus status = rotation_status(store, *kCrypto);
+  CHECK(status.is_in_progress);
+  CHECK((status.blocking_nodes == std::vector<const Node*>{&store.nodes["off"]}));
+}
+
+TEST_CASE("a backup is outdated once a new root signs, until the next backup") {
+  Store store;
+  store.cluster = make_settings();
+  store.cluster.meta.id = "swarm";
+  const auto rotate = [&] {
+    REQUIRE(update_ca_settings(*kCrypto, {make_root(), {}, false}, "2", store.cluster).has_value());
+    promote_next_root(store.cluster);
+  };
+  const auto back_up = [&] {
+    REQUIRE(store.apply(store.index + 1, record_swarm_backup(store, kNow)).has_value());
+  };
+  const auto is_outdated = [&] { return rotation_status(store, *kCrypto).has_outdated_backup; };
+  rotate();
+  CHECK(!is_outdated());  // The swarm has no backup.
+
+  back_up();
+  CHECK(record_swarm_backup(store, kNow).empty());
+  rotate();
+  CHECK(is_outdated());
+  rotate();
+  CHECK(is_outdated());
+  back_up();
+  CHECK(!is_outdated());
 }
 
 TEST_CASE("a root rotation can be reverted") {

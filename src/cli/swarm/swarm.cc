@@ -5,6 +5,7 @@
 
 #include "base/fd.h"
 #include "base/host_port.h"
+#include "base/terminal_text.h"
 #include "cli/command/tables.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
@@ -309,6 +310,36 @@ Result<int> unlock_swarm(Session& session) {
   return 0;
 }
 
+void print_rotation_blockers(const std::vector<client::SwarmInfo::BlockingNode>& nodes) {
+  constexpr size_t kMaxListedNodes = 20;
+  std::string text = "The rotation is waiting for these nodes, and the old CA stays trusted meanwhile:\n";
+  for (size_t i = 0; i < std::min(nodes.size(), kMaxListedNodes); ++i)
+    text += "  " + nodes[i].id + "  " + nodes[i].hostname + " (" + nodes[i].state + ")\n";
+  if (nodes.size() > kMaxListedNodes)
+    text += "  and " + std::to_string(nodes.size() - kMaxListedNodes) + " more\n";
+  print_error(escape_control_characters(text) +
+              "Start a node that is down. If it will not return, run \"panal node rm ID\", after \"panal "
+              "node demote ID\" for a manager.");
+}
+
+// Polls until the rotation has finished. It names the nodes that block it whenever they have stayed the same
+// for a few seconds, even with --quiet, because the command may never end otherwise.
+Result<> wait_for_rotation(const Session& session) {
+  constexpr int kPollsBeforeNaming = 15;
+  std::vector<client::SwarmInfo::BlockingNode> blockers;
+  int unchanged_polls = 0;
+  for (bool is_notice_printed = session.args.get_bool("quiet");; ::usleep(200'000)) {
+    TRY(client::SwarmInfo swarm, session.client.swarm().inspect());
+    if (!swarm.is_rotating_root) return {};
+    if (!std::exchange(is_notice_printed, true))
+      print_error("Waiting for all nodes to receive new certificates...");
+
+    if (swarm.rotation_blockers != blockers) unchanged_polls = 0;
+    blockers = std::move(swarm.rotation_blockers);
+    if (++unchanged_polls == kPollsBeforeNaming && !blockers.empty()) print_rotation_blockers(blockers);
+  }
+}
+
 // Implements `swarm ca`, which prints the root CA certificate. With --rotate, it replaces the root CA first.
 Result<int> show_or_rotate_ca(Session& session) {
   const Args& args = session.args;
@@ -326,6 +357,9 @@ Result<int> show_or_rotate_ca(Session& session) {
       return {};
     };
     TRYV(update_swarm_spec(session, edit));
+    print_error(
+        "Earlier swarm backups have the old CA, which the nodes will no longer accept. Run \"panal swarm "
+        "backup\" when the rotation has finished.");
     if (args.get_bool("detach")) return 0;
   } else {
     for (const char* flag : {"ca-cert", "ca-key", "cert-expiry", "external-ca"})
@@ -333,18 +367,12 @@ Result<int> show_or_rotate_ca(Session& session) {
         return fail(Code::kInvalid,
                     "`--" + std::string(flag) + "` flag requires the `--rotate` flag to update the CA");
   }
-  // With --rotate, the client polls until the rotation has finished, and then prints the new root.
-  for (bool is_notice_printed = args.get_bool("quiet");; ::usleep(200'000)) {
-    TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
-    if (!args.get_bool("rotate") || !swarm.is_rotating_root) {
-      const std::string& root = swarm.trust_root;
-      if (root.empty()) return fail(Code::kNotFound, "No CA information available");
-      std::printf("%s%s", root.c_str(), root.ends_with('\n') ? "" : "\n");
-      return 0;
-    }
-    if (!is_notice_printed) print_error("Waiting for all nodes to receive new certificates...");
-    is_notice_printed = true;
-  }
+  if (args.get_bool("rotate")) TRYV(wait_for_rotation(session));
+  TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
+  const std::string& root = swarm.trust_root;
+  if (root.empty()) return fail(Code::kNotFound, "No CA information available");
+  std::printf("%s%s", root.c_str(), root.ends_with('\n') ? "" : "\n");
+  return 0;
 }
 
 }  // namespace
