@@ -19,8 +19,10 @@ Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
       metrics_(deps_, *crypto_),
       metrics_server_(loop, [this](HttpExchange& http) { return metrics_.handle(http); }),
       inspector_(deps_, *crypto_, *probes_,
-                 {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}) {
-  add_doctor_route(api, inspector_, *crypto_);
+                 {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}),
+      problems_(deps_, inspector_, *crypto_) {
+  deps_.problems = &problems_;
+  add_doctor_routes(api, problems_);
 }
 
 Task<HostFacts> Monitoring::collect_facts() {
@@ -86,6 +88,7 @@ void Monitoring::start() {
 void Monitoring::stop() {
   stopping_ = true;
   metrics_server_.stop();
+  problems_.stop();
 }
 
 }  // namespace panal

@@ -1,6 +1,6 @@
-// Connects the metrics endpoint and the checks of `panal doctor` to the daemon.
+// Connects the metrics endpoint and the list of problems to the daemon.
 #pragma once
-#include "api/doctor/node_inspector.h"
+#include "api/doctor/problem_monitor.h"
 #include "api/metrics/metrics_endpoint.h"
 #include "daemon/config/options.h"
 #include "sys/http/server.h"
@@ -31,6 +31,7 @@ class Monitoring {
   MetricsEndpoint metrics_;
   HttpServer metrics_server_;
   NodeInspector inspector_;
+  ProblemMonitor problems_;
   std::string metrics_error_;
   bool stopping_ = false;
   Scope scope_;

@@ -17,6 +17,15 @@ using Problems = std::vector<Problem>;
 
 constexpr const char* kRestart = "systemctl restart panal";
 
+// Completes a problem that needs more than its check to identify it, or that its commands fix as they stand.
+// `part` is the part of the host that it concerns; see attribute_to_node().
+Problem typed(std::string kind, std::string part, Remedy remedy, Problem problem) {
+  problem.kind = std::move(kind);
+  problem.object = std::move(part);
+  problem.remedy = remedy;
+  return problem;
+}
+
 void check_kernel_modules(const HostFacts& facts, Problems& out) {
   const KernelFacts& kernel = facts.kernel;
   for (const auto& module : kernel.missing_modules) {
@@ -29,6 +38,7 @@ void check_kernel_modules(const HostFacts& facts, Problems& out) {
         "Load it. If that fails, remove it from the blacklists in /etc/modprobe.d, or install a "
         "kernel that has it.",
         {"modprobe " + module}};
+    problem.object = module;
     if (!kernel.has_module_directory) {
       problem.fix = "The running kernel's modules are not installed, as after a kernel upgrade. Reboot.";
       problem.commands = {"reboot"};
@@ -43,6 +53,7 @@ Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
   Problem problem{"cgroup", fmt::format("The cgroup controller {} is not available, so the container limits "
                                         "and statistics that need it do not work.",
                                         name)};
+  problem.object = name;
   if (kernel.disabled_controllers.contains(name) && kernel.is_raspberry_pi) {
     problem.fix = "Enable it on the kernel command line, and reboot.";
     problem.commands = {fmt::format("sed -i '1s/$/ cgroup_enable={}/' /boot/firmware/cmdline.txt", name),
@@ -70,24 +81,26 @@ void check_kernel(const HostFacts& facts, Problems& out) {
   // The table is reported once it is 90% full. A maximum of 0 means that it could not be read.
   if (kernel.conntrack_max > 0 && kernel.conntrack_count >= kernel.conntrack_max / 10 * 9)
     out.push_back(
-        {"conntrack",
-         fmt::format("The connection tracking table holds {} of at most {} entries. When it is full, "
-                     "the kernel drops new connections.",
-                     kernel.conntrack_count, kernel.conntrack_max),
-         "Raise the limit, and add it to /etc/sysctl.d to keep it.",
-         {fmt::format("sysctl -w net.netfilter.nf_conntrack_max={}", kernel.conntrack_max * 4)}});
+        typed("conntrack", "", Remedy::kRun,
+              {"conntrack",
+               fmt::format("The connection tracking table holds {} of at most {} entries. When it is full, "
+                           "the kernel drops new connections.",
+                           kernel.conntrack_count, kernel.conntrack_max),
+               "Raise the limit, and add it to /etc/sysctl.d to keep it.",
+               {fmt::format("sysctl -w net.netfilter.nf_conntrack_max={}", kernel.conntrack_max * 4)}}));
 }
 
 void check_installation(const HostFacts& facts, Problems& out) {
   for (const auto& program : facts.missing_programs) {
     const bool is_panal_program = program.starts_with("panal");
-    out.push_back(
+    out.push_back(typed(
+        "programs", program, Remedy::kManual,
         {"programs",
          fmt::format("The program {} is missing or not executable, so {}.", program,
                      is_panal_program ? "images cannot be pulled or unpacked" : "containers cannot start"),
          is_panal_program ? "Install Panal's package file again." : "Install its package.",
          {is_panal_program ? "apt-get install --reinstall ./panal_*.deb"
-                           : "apt-get install --reinstall " + (program == "nft" ? "nftables" : program)}});
+                           : "apt-get install --reinstall " + (program == "nft" ? "nftables" : program)}}));
   }
   if (facts.daemon.lacks_apparmor_parser)
     out.push_back(
@@ -96,42 +109,50 @@ void check_installation(const HostFacts& facts, Problems& out) {
          "Install it, and restart the daemon.",
          {"apt-get install apparmor", kRestart}});
   if (facts.daemon.executable_replaced)
-    out.push_back({"upgrade",
-                   "The daemon's executable was replaced, but the old version is still running.",
-                   "Restart the daemon.",
-                   {kRestart}});
+    out.push_back(typed("upgrade", "", Remedy::kRun,
+                        {"upgrade",
+                         "The daemon's executable was replaced, but the old version is still running.",
+                         "Restart the daemon.",
+                         {kRestart}}));
   if (!facts.daemon.starts_at_boot)
-    out.push_back({"boot",
-                   "The daemon will not start after a reboot, because panal.service is not enabled.",
-                   "Enable it.",
-                   {"systemctl enable panal"}});
+    out.push_back(typed("boot", "", Remedy::kRun,
+                        {"boot",
+                         "The daemon will not start after a reboot, because panal.service is not enabled.",
+                         "Enable it.",
+                         {"systemctl enable panal"}}));
 }
 
 void check_settings(const HostFacts& facts, Problems& out) {
   const DaemonFacts& daemon = facts.daemon;
   const std::string file = shell_quote(facts.config_file);
   if (!facts.config_error.empty())
-    out.push_back({"config",
-                   "The daemon cannot start with its current configuration: " + facts.config_error + ".",
-                   "Correct the file, and validate it.",
-                   {"editor " + file, "panal daemon --validate --config-file " + file}});
+    out.push_back(
+        typed("config-invalid", "", Remedy::kManual,
+              {"config",
+               "The daemon cannot start with its current configuration: " + facts.config_error + ".",
+               "Correct the file, and validate it.",
+               {"editor " + file, "panal daemon --validate --config-file " + file}}));
   if (daemon.docker_config_ignored)
-    out.push_back({"config",
-                   "/etc/docker/daemon.json contains settings, but Panal does not read that file.",
-                   "Merge its settings into " + facts.config_file + " and remove it.",
-                   {"editor " + file + " /etc/docker/daemon.json", "rm /etc/docker/daemon.json", kRestart}});
+    out.push_back(
+        typed("config-ignored", "", Remedy::kManual,
+              {"config",
+               "/etc/docker/daemon.json contains settings, but Panal does not read that file.",
+               "Merge its settings into " + facts.config_file + " and remove it.",
+               {"editor " + file + " /etc/docker/daemon.json", "rm /etc/docker/daemon.json", kRestart}}));
   for (const auto& host : daemon.unauthenticated_hosts)
     out.push_back(
-        {"api",
-         "The API at " + host + " does not verify clients, so anyone who reaches it has root access.",
-         "Set tlsverify, or remove the address from hosts and connect with ssh:// instead.",
-         {"editor " + file, kRestart}});
+        typed("api-open", host, Remedy::kManual,
+              {"api",
+               "The API at " + host + " does not verify clients, so anyone who reaches it has root access.",
+               "Set tlsverify, or remove the address from hosts and connect with ssh:// instead.",
+               {"editor " + file, kRestart}}));
   if (daemon.api_certificate && daemon.api_certificate->expires - facts.now < 14 * 24h)
-    out.push_back({"api",
-                   fmt::format("The API's TLS certificate {} is valid only until {}.",
-                               daemon.api_certificate_path, rfc3339(daemon.api_certificate->expires)),
-                   "Replace the file with a new certificate from your CA, and restart the daemon.",
-                   {kRestart}});
+    out.push_back(typed("api-certificate", "", Remedy::kManual,
+                        {"api",
+                         fmt::format("The API's TLS certificate {} is valid only until {}.",
+                                     daemon.api_certificate_path, rfc3339(daemon.api_certificate->expires)),
+                         "Replace the file with a new certificate from your CA, and restart the daemon.",
+                         {kRestart}}));
   if (!daemon.metrics_error.empty())
     out.push_back({"metrics",
                    "The daemon does not serve metrics: " + daemon.metrics_error + ".",
@@ -143,20 +164,22 @@ void check_storage(const HostFacts& facts, Problems& out) {
   const StorageFacts& storage = facts.storage;
   const std::string& root = storage.data_root;
   if (storage.read_only)
-    out.push_back({"disk",
-                   "The file system of the data root " + root + " is mounted read-only.",
-                   "Look for disk errors in the kernel's log. If there are none, remount it.",
-                   {"dmesg --level=err",
-                    "mount -o remount,rw \"$(findmnt -n -o TARGET -T " + shell_quote(root) + ")\""}});
+    out.push_back(typed("disk-read-only", "", Remedy::kManual,
+                        {"disk",
+                         "The file system of the data root " + root + " is mounted read-only.",
+                         "Look for disk errors in the kernel's log. If there are none, remount it.",
+                         {"dmesg --level=err",
+                          "mount -o remount,rw \"$(findmnt -n -o TARGET -T " + shell_quote(root) + ")\""}}));
   if (std::set<std::string>{"overlayfs", "nfs", "cifs", "vfat", "exfat", "ecryptfs"}.contains(
           storage.file_system))
     out.push_back(
-        {"disk",
-         fmt::format("The data root {} is on {}, where overlayfs cannot write, so containers cannot "
-                     "start.",
-                     root, storage.file_system),
-         "Set data-root to a directory on ext4, XFS or Btrfs.",
-         {"editor " + shell_quote(facts.config_file), kRestart}});
+        typed("disk-file-system", "", Remedy::kManual,
+              {"disk",
+               fmt::format("The data root {} is on {}, where overlayfs cannot write, so containers cannot "
+                           "start.",
+                           root, storage.file_system),
+               "Set data-root to a directory on ext4, XFS or Btrfs.",
+               {"editor " + shell_quote(facts.config_file), kRestart}}));
   if (!storage.space || !is_almost_full(*storage.space)) return;
 
   const DiskSpace& space = *storage.space;
@@ -167,10 +190,11 @@ void check_storage(const HostFacts& facts, Problems& out) {
                   : fmt::format("The disk of the data root {} has used {}% of its inodes.", root,
                                 space.inodes_percent());
   out.push_back(
-      {"disk",
-       message + " When it is full, pulls and container starts fail.",
-       "See what uses the space, and remove what you no longer need. The second command asks first.",
-       {"panal system df -v", "panal system prune -a"}});
+      typed("disk-full", "", Remedy::kManual,
+            {"disk",
+             message + " When it is full, pulls and container starts fail.",
+             "See what uses the space, and remove what you no longer need. The second command asks first.",
+             {"panal system df -v", "panal system prune -a"}}));
 }
 
 // Reports a missing DNS server, and each server that does not respond and precedes the first one that does.
@@ -188,10 +212,11 @@ void check_dns(const HostFacts& facts, Problems& out) {
   const bool has_fallback = std::ranges::any_of(dns.servers, &DnsServerFacts::responds);
   for (const auto& server : dns.servers) {
     if (server.responds) break;  // resolvers do not query the servers after it
-    out.push_back({"dns",
-                   fmt::format("The DNS server {} from {} does not respond, so name lookups {}.",
-                               server.address, file, has_fallback ? "are slow" : "fail"),
-                   "Allow port 53 to that server, or replace it.", commands});
+    out.push_back(typed("dns", server.address, Remedy::kManual,
+                        {"dns",
+                         fmt::format("The DNS server {} from {} does not respond, so name lookups {}.",
+                                     server.address, file, has_fallback ? "are slow" : "fail"),
+                         "Allow port 53 to that server, or replace it.", commands}));
   }
 }
 
@@ -207,6 +232,7 @@ Problem overlap_problem(const HostFacts& facts, const NetworkSubnet& network, co
                   fmt::format("The subnet {} of the network {} overlaps the host's route to {} on {}, "
                               "so containers cannot reach hosts with those addresses.",
                               network.subnet, network.network, route.subnet, route.interface)};
+  problem.object = network.network;
   const std::string name = shell_quote(network.network);
   // The default bridge cannot be removed, and gets its subnet from the setting `bip`.
   if (network.network == "bridge") {
@@ -225,15 +251,17 @@ void check_network(const HostFacts& facts, Problems& out) {
   const DaemonFacts& daemon = facts.daemon;
   if (!daemon.ip_forward && !daemon.subnets.empty())
     out.push_back(
-        {"forwarding",
-         "IP forwarding is disabled, so containers cannot reach other hosts and published ports do not "
-         "work.",
-         "Enable it, and remove any line in /etc/sysctl.conf or /etc/sysctl.d that disables it.",
-         {"sysctl -w net.ipv4.ip_forward=1"}});
+        typed("forwarding", "", Remedy::kRun,
+              {"forwarding",
+               "IP forwarding is disabled, so containers cannot reach other hosts and published ports do not "
+               "work.",
+               "Enable it, and remove any line in /etc/sysctl.conf or /etc/sysctl.d that disables it.",
+               {"sysctl -w net.ipv4.ip_forward=1"}}));
   for (const auto& [description, commands] : daemon.firewall_problems)
-    out.push_back({"firewall", "The firewall blocks container traffic: " + description + ".",
-                   "Allow the traffic, and add the rules to the firewall's configuration to keep them.",
-                   commands.empty() ? std::vector<std::string>() : split(commands, '\n')});
+    out.push_back(typed("firewall", "", commands.empty() ? Remedy::kManual : Remedy::kRun,
+                        {"firewall", "The firewall blocks container traffic: " + description + ".",
+                         "Allow the traffic, and add the rules to the firewall's configuration to keep them.",
+                         commands.empty() ? std::vector<std::string>() : split(commands, '\n')}));
   for (const auto& conflict : daemon.port_conflicts)
     out.push_back({"published-ports",
                    "A service's " + conflict + ".",
@@ -280,10 +308,11 @@ void check_membership(const HostFacts& facts, Problems& out) {
                    {"panal swarm leave --force"}});
   if (swarm.node_id.empty()) return;
   if (swarm.is_locked) {
-    out.push_back({"locked",
-                   "This manager is locked, so it takes no part in the swarm.",
-                   "Unlock it with the key that `panal swarm unlock-key` prints on another manager.",
-                   {"panal swarm unlock"}});
+    out.push_back(typed("locked", "", Remedy::kUnlock,
+                        {"locked",
+                         "This manager is locked, so it takes no part in the swarm.",
+                         "Unlock it with the key that `panal swarm unlock-key` prints on another manager.",
+                         {"panal swarm unlock"}}));
     return;
   }
   // On a manager, the checks of the whole swarm report a missing leader.
@@ -291,10 +320,9 @@ void check_membership(const HostFacts& facts, Problems& out) {
     out.push_back({"connection",
                    fmt::format("This node has no connection to the leader and receives no tasks{}.",
                                swarm.connection_error.empty() ? "" : ": " + swarm.connection_error),
-                   "Fix the other problems first. Then run this on a manager.",
+                   "Fix that cause and the other problems. If none is known, run this on a manager.",
                    {"panal doctor"}});
-  // In a swarm of one node, no peer uses the advertised address.
-  if (!swarm.has_address && !swarm.is_alone) out.push_back(changed_address(swarm));
+  if (swarm.needs_address && !swarm.has_address) out.push_back(changed_address(swarm));
 
   const auto& certificate = swarm.certificate;
   // Nodes renew their certificate before four fifths of its lifetime have passed, so with less than a tenth

@@ -80,7 +80,8 @@ struct MembershipFacts {
   bool is_manager = false;
   bool is_connected = true;  // to the leader
   std::string connection_error;
-  bool is_alone = false;  // the only node of its swarm, so losing its address is not a problem
+  // Other nodes use the advertised address, and it is meant to be the host's own instead of a router's.
+  bool needs_address = true;
   std::string address;
   bool has_address = true;  // on one of the host's interfaces
   std::optional<Validity> certificate;

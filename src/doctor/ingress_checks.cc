@@ -17,47 +17,88 @@ static std::string route_name(const RouteReport& route) {
   return route.host.empty() ? route.label : route.host + (route.path == "/" ? "" : route.path);
 }
 
-static Problem route_problem(const RouteReport& route) {
+static Problem route_problem(const RouteReport& route, std::string_view error) {
   Problem problem{
       .check = kIngressCheck,
-      .message = fmt::format("The route {} of {} fails: {}.", route_name(route), route.service, route.error),
+      .message = fmt::format("The route {} of {} fails: {}.", route_name(route), route.service, error),
       .fix = fmt::format("Check the label {} and the state of {}, and then the result.", route.label,
                          route.service),
-      .commands = {"panal ingress ls"}};
+      .commands = {"panal ingress ls"},
+      .kind = "route",
+      .object = "route/" + route.service + "/" + route.label};
   // The route of a standalone container has no service whose tasks could be listed.
   if (!route.service_id.empty())
-    problem.commands.insert(problem.commands.begin(), "docker service ps " + shell_quote(route.service));
+    problem.commands.insert(problem.commands.begin(), "panal service ps " + shell_quote(route.service));
   return problem;
 }
 
 static Problem certificate_problem(const RouteReport& route) {
-  return {.check = kIngressCheck,
-          .message = fmt::format(
-              "The host {} lacks a current certificate from the source that its route requests: {}.",
-              route.host, route.certificate_error),
-          .fix =
-              "For tls=secret:NAME, put a valid chain and its key in the secret. For ACME, make sure that "
-              "the host name leads to port 80 of the nodes, and then order the certificate again.",
-          .commands = {"panal ingress renew " + shell_quote(route.host)}};
+  Problem problem{
+      .check = kIngressCheck,
+      .message = fmt::format("The host {} has no certificate yet, so HTTPS requests fail.", route.host),
+      .fix = "Wait a few seconds. The routes of services get certificates only while the swarm has a leader.",
+      .kind = "route-certificate",
+      .object = "certificate/" + route.host,
+      .remedy = Remedy::kWait};
+  if (route.certificate_error.empty()) return problem;
+  problem.message =
+      fmt::format("The host {} lacks a current certificate from the source that its route requests: {}.",
+                  route.host, route.certificate_error);
+  problem.fix =
+      "For tls=secret:NAME, put a valid chain and its key in the secret. For ACME, make sure that "
+      "the host name leads to port 80 of the nodes, and then order the certificate again.";
+  problem.commands = {"panal ingress renew " + shell_quote(route.host)};
+  problem.remedy = Remedy::kManual;
+  return problem;
 }
 
-void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
+static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
   for (const ProxyReport& proxy : ingress.proxy_errors)
     report.problems.push_back(
         {.check = kIngressCheck,
-         .message = "The proxy of the HTTP ingress has a problem: " + proxy.error + ".",
+         .message = fmt::format("HTTP ingress on node {}: {}.", proxy.node, proxy.error),
          .fix = "Remove the cause on that node. If it should serve no routes of services, "
                 "label it on a manager.",
-         .commands = {"docker node update --label-add panal.ingress=no " + shell_quote(proxy.node)},
-         .node = proxy.node});
+         .commands = {"panal node update --label-add panal.ingress=no " + shell_quote(proxy.node)},
+         .node = proxy.node,
+         .kind = "proxy",
+         .object = "proxy/" + proxy.node});
+  for (const RejectedRoute& rejected : ingress.rejected_routes)
+    report.problems.push_back(
+        {.check = kIngressCheck,
+         .message = fmt::format("HTTP ingress on node {}: route {}: {}.", rejected.node, rejected.route,
+                                rejected.error),
+         .fix = "Remove the cause on that node, or change the route's label, and check the result.",
+         .commands = {"panal ingress ls"},
+         .node = rejected.node,
+         .kind = "route-rejected",
+         .object = "proxy/" + rejected.node + "/" + rejected.route,
+         .run_on = rejected.node});
+}
+
+void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
+  std::set<std::string> failing_services;
+  for (const Problem& problem : report.problems)
+    if (problem.check == "service") failing_services.insert(problem.object);
+  check_proxies(ingress, report);
 
   // A label or a certificate may apply to many entries, but is reported once.
   std::set<std::pair<std::string, std::string>> failed_labels;
   std::set<std::string> failed_hosts;
   for (const RouteReport& route : ingress.routes) {
-    if (!route.error.empty() && failed_labels.emplace(route.service, route.label).second)
-      report.problems.push_back(route_problem(route));
-    if (!route.certificate_error.empty() && failed_hosts.insert(route.host).second)
+    // The error of a proxy already explains why it does not serve.
+    const bool is_unserved = route.error.empty() && route.serving_nodes == 0 && ingress.knows_proxies &&
+                             ingress.proxy_errors.empty();
+    const bool has_failed = is_unserved || (!route.error.empty() && !route.is_rejected);
+    if (has_failed && failed_labels.emplace(route.service, route.label).second) {
+      Problem problem = route_problem(route, is_unserved ? "no node serves it yet" : route.error);
+      if (is_unserved || (route.tasks == 0 && failing_services.contains("service/" + route.service)))
+        problem.remedy = Remedy::kWait;
+      report.problems.push_back(std::move(problem));
+    }
+    const bool lacks_certificate =
+        !route.certificate_error.empty() || (route.certificate == "pending" && route.error.empty());
+    if (lacks_certificate && failed_hosts.insert(route.host).second)
       report.problems.push_back(certificate_problem(route));
     if (route.error.empty() && ingress.routes.size() <= kMaxRouteNotes)
       report.notes.push_back(fmt::format("The route {} leads to {} on {} of {} nodes.", route_name(route),

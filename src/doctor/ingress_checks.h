@@ -6,6 +6,7 @@
 
 namespace panal {
 
+// `report` must already have the problems of services, which can explain those of their routes.
 // Also adds a note for each route that works, or a single note if there are more than ten routes.
 void check_http_ingress(const IngressReport& ingress, DoctorReport& report);
 

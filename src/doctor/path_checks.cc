@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "swarm/path_summary.h"
+
 namespace panal {
 
 // Returns whether other checks already cover this pair of nodes: the survey has probed the pair, or one of
@@ -19,18 +21,28 @@ static bool is_covered(const PathProblem& problem, const std::map<std::string, N
 
 void check_paths(const SwarmPaths& paths, const std::map<std::string, NodeSurvey>& surveys,
                  DoctorReport& report) {
-  for (const PathProblem& problem : paths.problems) {
-    if (is_covered(problem, surveys)) continue;
+  std::map<std::string, std::vector<const PathProblem*>> by_receiver;
+  for (const PathProblem& problem : paths.problems)
+    if (!is_covered(problem, surveys)) by_receiver[problem.receiver_id].push_back(&problem);
+  for (const auto& [id, blocked] : by_receiver)
     report.problems.push_back(
         {.check = "ports",
-         .message = problem.message + ", so they send each other no connections.",
+         .message = describe_problems(blocked) + ", so they send each other no connections.",
          .fix = fmt::format(
              "Open {}/udp on that node and in any firewall between the nodes, and check the result.",
-             problem.port),
+             blocked.front()->port),
          .commands = {"panal node paths"},
-         .node = problem.receiver});
-  }
-  report.notes.insert(report.notes.end(), paths.warnings.begin(), paths.warnings.end());
+         .node = blocked.front()->receiver,
+         .kind = "path-blocked",
+         .object = "node/" + id});
+  for (const std::string& warning : paths.warnings)
+    report.hints.push_back({.check = "transport",
+                            .message = warning,
+                            .fix = "Switch to the WireGuard transport.",
+                            .commands = {"panal swarm update --transport wireguard"},
+                            .kind = "plain-transport",
+                            .object = "swarm",
+                            .remedy = Remedy::kRun});
 }
 
 }  // namespace panal

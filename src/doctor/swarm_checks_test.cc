@@ -74,6 +74,83 @@ TEST_CASE("doctor: a node with an older release is a note, not a problem") {
   CHECK(swarm.summary() == "ports@b");
 }
 
+TEST_CASE("doctor: a node cannot make its problem that of another object, or have commands run elsewhere") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kWorker).problems = {{.check = "disk", .object = "swarm", .run_on = "a"}};
+  const Problem problem = check_swarm(swarm.store, swarm.facts).problems.at(0);
+  CHECK(problem.object == "node/b/swarm");
+  CHECK(problem.run_on == "b");
+}
+
+TEST_CASE(
+    "doctor: a reinstalled node's old entry is to be removed, unless a namesake may be another machine") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  Node node;
+  node.description.hostname = "pi";
+  node.address = "192.0.2.1";
+  node.meta.id = "old";
+  node.state = NodeState::kDown;
+  swarm.put(Kind::kNode, node);
+  const auto problem = [&swarm] { return check_swarm(swarm.store, swarm.facts).problems.at(0); };
+  CHECK(problem().remedy == Remedy::kStartNode);
+
+  node.meta.id = "new";
+  node.state = NodeState::kReady;
+  swarm.put(Kind::kNode, node);
+  CHECK(problem().kind == "node-replaced");
+  CHECK(problem().remedy == Remedy::kRun);
+  CHECK(swarm.last_command() == "panal node rm old");
+
+  node.address = "192.0.2.2";
+  swarm.put(Kind::kNode, node);
+  CHECK(problem().remedy == Remedy::kManual);
+}
+
+TEST_CASE("doctor: a CA rotation is a problem when a node that is down or slow blocks it") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kWorker);
+  swarm.facts.ca_rotation = {.blocking_nodes = {"a", "b"}};
+  CHECK(swarm.summary() == "");
+  swarm.facts.now += 2min;
+  CHECK(check_swarm(swarm.store, swarm.facts).problems.at(0).message.ends_with("It waits for a, b."));
+  swarm.facts.now = {};
+  swarm.add("b", NodeRole::kWorker, NodeState::kDown);
+  CHECK(swarm.summary() == "node-down@b certificate@");
+  CHECK(check_swarm(swarm.store, swarm.facts).problems.at(1).message.ends_with("It waits for b."));
+}
+
+TEST_CASE(
+    "doctor: a laptop that offers published ports through the tunnel gets a hint until it has the label") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  Node laptop = swarm.store.nodes.at("a");
+  laptop.description.has_battery = true;
+  swarm.put(Kind::kNode, laptop);
+  const auto hints = [&swarm] { return check_swarm(swarm.store, swarm.facts).hints.size(); };
+  swarm.store.cluster.transport.phase = TransportPhase::kWireGuard;
+  CHECK(hints() == 0);
+
+  Service service;
+  service.meta.id = "s";
+  service.ports = {{.target = 5432, .published = 5432}};
+  swarm.put(Kind::kService, service);
+  CHECK(hints() == 1);
+  CHECK(swarm.summary() == "");
+  laptop.spec.labels["panal.publish"] = "no";
+  swarm.put(Kind::kNode, laptop);
+  CHECK(hints() == 0);
+}
+
+TEST_CASE("doctor: each of 10,000 nodes can have a problem") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  for (int i = 0; i < 10'000; ++i) swarm.add("n" + std::to_string(i), NodeRole::kWorker, NodeState::kDown);
+  CHECK(check_swarm(swarm.store, swarm.facts).problems.size() == 10'000);
+}
+
 TEST_CASE("doctor: a service is a problem when its tasks fail or its update pauses, not while it starts") {
   SurveyedSwarm swarm;
   swarm.add("a", NodeRole::kManager);

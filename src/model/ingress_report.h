@@ -22,6 +22,7 @@ struct RouteReport {
   std::string expires = {};      // the end of the certificate's validity, in RFC 3339
   std::string error = {};        // why requests fail, on some nodes or on all
   std::string certificate_error = {};
+  bool is_rejected = false;  // IngressReport::rejected_routes has the error. Not in the JSON.
 };
 
 // A node whose proxy does not run or is outdated.
@@ -29,10 +30,18 @@ struct ProxyReport {
   std::string node, error;
 };
 
+// A route that the reporting node's own proxy cannot serve, while it serves the others.
+struct RejectedRoute {
+  std::string node, route, error;
+};
+
 struct IngressReport {
   std::vector<RouteReport> routes;  // sorted by host and path
   std::vector<ProxyReport> proxy_errors;
   std::vector<std::string> notes;  // what the report leaves out
+  // These two are for the list of problems, and not in the JSON.
+  std::vector<RejectedRoute> rejected_routes;
+  bool knows_proxies = true;  // false if the leader has not said which nodes serve the routes
 };
 
 template <class A>

@@ -12,7 +12,7 @@
 namespace panal {
 namespace {
 
-constexpr size_t kMaxNamedNodes = 5, kMaxDescribedProblems = 2, kMaxWarnedProblems = 8;
+constexpr size_t kMaxNamedNodes = 5, kMaxDescribedProblems = 2;
 constexpr size_t kMaxTextBytes = 256;
 constexpr const char* kUseWireGuard = "`panal swarm update --transport wireguard`";
 
@@ -202,17 +202,6 @@ std::string describe_problems(const std::vector<const PathProblem*>& problems) {
   if (problems.size() > parts.size())
     parts.push_back(fmt::format("and {} more", problems.size() - parts.size()));
   return join(parts, "; ");
-}
-
-std::vector<std::string> path_warnings(const SwarmPaths& paths) {
-  std::vector<std::string> lines;
-  for (size_t i = 0; i < std::min(paths.problems.size(), kMaxWarnedProblems); ++i)
-    lines.push_back("WARNING: " + paths.problems[i].message +
-                    ", so they send each other no connections. Open that port between them.");
-  if (paths.problems.size() > lines.size())
-    lines.emplace_back("WARNING: More pairs of nodes cannot talk. Run `panal node paths` to list them.");
-  for (const auto& warning : paths.warnings) lines.push_back("WARNING: " + warning);
-  return lines;
 }
 
 PathReport sanitize_report(PathReport report) {

@@ -34,8 +34,6 @@ SwarmPaths summarize_paths(const std::vector<const Node*>& nodes, const Transpor
 
 // Returns the messages of the first few problems in one line, with the number of the others.
 std::string describe_problems(const std::vector<const PathProblem*>& problems);
-// Returns the lines for `docker info`.
-std::vector<std::string> path_warnings(const SwarmPaths& paths);
 
 // Limits the size of a report from another node, and replaces the control characters in its text.
 PathReport sanitize_report(PathReport report);

@@ -95,9 +95,9 @@ TEST_CASE("path summary: a hostname cannot put control characters into a warning
   SummaryFixture fixture;
   fixture.nodes[0].description.hostname = "a\x1b[2J\nb";
   fixture.reports["2"].paths.push_back({.node_id = "1", .is_down = true});
-  const auto warnings = path_warnings(fixture.summarize());
-  REQUIRE(warnings.size() == 1);
-  CHECK(warnings[0].contains("from a\\x1b[2J b,"));
+  const auto problems = fixture.summarize().problems;
+  REQUIRE(problems.size() == 1);
+  CHECK(problems[0].message.ends_with("from a\\x1b[2J b"));
 }
 
 TEST_CASE("the documentation ranges count as public addresses") {

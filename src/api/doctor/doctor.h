@@ -1,9 +1,10 @@
-// Handles GET /panal/doctor, which reports the problems of this host and, on a manager, of the whole swarm.
+// Handles GET /panal/doctor and GET /panal/problems, which report the problems of this host and, on a
+// manager, of the whole swarm.
 #pragma once
-#include "api/doctor/node_inspector.h"
+#include "api/api.h"
 
 namespace panal {
 
-void add_doctor_route(Api& api, NodeInspector& inspector, Crypto& crypto);
+void add_doctor_routes(Api& api, ProblemMonitor& monitor);
 
 }  // namespace panal

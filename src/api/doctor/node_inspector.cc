@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "doctor/certificate_file.h"
+#include "doctor/problem_list.h"
 #include "model/swarm_ports.h"
 #include "node/swarm_node.h"
 
@@ -96,15 +97,30 @@ bool NodeInspector::has_address(const std::string& address) const {
          std::ranges::any_of(*addresses, [&](const auto& entry) { return entry.second == address; });
 }
 
+// The agent only knows that a tunnel address does not respond, so the transport's explanation comes first.
+static std::string connection_error(const SwarmNode& swarm) {
+  const TransportReconciler& transport = swarm.transport_reconciler();
+  if (std::string error = transport.error(); !error.empty()) return error;
+  const std::string error = swarm.agent_error();
+  return transport.settings().uses_tunnel() && !error.empty() ? "inside the WireGuard tunnel: " + error
+                                                              : error;
+}
+
 MembershipFacts NodeInspector::membership() const {
   const SwarmNode& swarm = *deps_.swarm;
   if (!swarm.is_active()) return {.join_error = swarm.joining_error()};
+  const bool uses_tunnel = swarm.transport_reconciler().settings().uses_tunnel();
+  const bool is_alone = swarm.manager() && swarm.manager()->store().nodes.size() == 1;
+  const AddressSource::Kind source = swarm.address_sources().advertise.kind;
+  // A host name may lead to a router, too. In the tunnel, the advertised address is only a hint.
+  const bool may_be_forwarded =
+      source == AddressSource::Kind::kExternal || source == AddressSource::Kind::kHostName;
   MembershipFacts facts{.node_id = swarm.node_id(),
                         .is_locked = swarm.lock_error().has_value(),
                         .is_manager = swarm.manager() != nullptr,
                         .is_connected = swarm.is_connected(),
-                        .connection_error = swarm.agent_error(),
-                        .is_alone = swarm.manager() && swarm.manager()->store().nodes.size() == 1,
+                        .connection_error = connection_error(swarm),
+                        .needs_address = !is_alone && !uses_tunnel && !may_be_forwarded,
                         .address = swarm.address(),
                         .has_address = has_address(swarm.address())};
   if (const auto certificate = read_node_certificate(crypto_, deps_.system_info.data_root))
@@ -117,6 +133,28 @@ Task<std::vector<Problem>> NodeInspector::check_this_host() {
   add_network_facts(facts.daemon);
   facts.swarm = membership();
   co_return check_host(facts);
+}
+
+Task<std::vector<Problem>> NodeInspector::check_this_node() {
+  std::vector<Problem> problems = co_await check_this_host();
+  const SwarmNode& swarm = *deps_.swarm;
+  std::vector<std::string> managers;
+  // The tunnel needs no TCP port, and a manager behind NAT advertises an address that only its own site
+  // reaches.
+  if (swarm.is_active() && !swarm.lock_error() && !swarm.transport_reconciler().settings().uses_tunnel())
+    for (const auto& [id, address] : swarm.remote_managers())
+      if (id != swarm.node_id()) managers.push_back(address);
+  const std::vector<std::string> closed = co_await probe_tcp(std::move(managers));
+  for (const auto& address : closed)
+    problems.push_back(
+        {.check = "ports",
+         .message = "The manager at " + address + " is not reachable from this node.",
+         .fix = "Start its daemon, or open the port. On that manager, this prints the command.",
+         .commands = {"panal doctor"},
+         .kind = "manager-port",
+         .object = address});
+  for (Problem& problem : problems) attribute_to_node(problem, swarm.node_id(), deps_.system_info.node_name);
+  co_return problems;
 }
 
 // ---- Probes

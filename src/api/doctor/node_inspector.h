@@ -46,13 +46,15 @@ class NodeInspector {
  public:
   NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
 
-  Task<std::vector<Problem>> check_this_host();
-  // Returns the targets that accept no connection. It skips those whose host is not an IP address.
-  Task<std::vector<std::string>> probe_tcp(std::vector<std::string> targets);
+  // Checks this host and its connections to the managers, which is all that a worker can probe.
+  Task<std::vector<Problem>> check_this_node();
   // Runs a step on the node with this address, or on this node if the address is empty.
   Task<Result<DiagnoseResponse>> request(std::string address, DiagnoseRequest request);
 
  private:
+  Task<std::vector<Problem>> check_this_host();
+  // Returns the targets that accept no connection. It skips those whose host is not an IP address.
+  Task<std::vector<std::string>> probe_tcp(std::vector<std::string> targets);
   Task<Result<DiagnoseResponse>> run_step(DiagnoseRequest request);
   DiagnoseResponse listen(const DiagnoseRequest& request);
   Task<DiagnoseResponse> probe(DiagnoseRequest request);

@@ -17,7 +17,7 @@ constexpr size_t kMaxManagers = 16;
 struct Member {
   std::string id, address, data_address, manager_address;
   bool is_self = false;
-  bool is_down = false;
+  NodeState state = NodeState::kUnknown;
   bool is_listening = false;
   std::vector<std::string> senders;  // the nodes that have sent it probes
   NodeSurvey result;
@@ -37,14 +37,14 @@ class Survey {
         // Only a manager has a Raft ID. The other members get no manager address.
         members_.push_back({id, rpc_host(store.cluster.transport, node), data_address(node),
                             node.raft_id ? node.manager_address : "", id == deps.swarm->node_id(),
-                            node.state == NodeState::kDown});
+                            node.state});
   }
 
   Task<std::map<std::string, NodeSurvey>> run() {
     co_await for_each_member(&Survey::listen);
     for (Member& member : members_) {
       // A node that is marked down and has not responded either is not probed by the others.
-      if (member.is_down && member.result.status == Status::kUnreachable) continue;
+      if (member.state == NodeState::kDown && member.result.status == Status::kUnreachable) continue;
       targets_.push_back(&member);
       if (!member.manager_address.empty() && managers_.size() < kMaxManagers) managers_.push_back(&member);
     }
@@ -52,7 +52,10 @@ class Survey {
     co_await for_each_member(&Survey::collect);
 
     std::map<std::string, NodeSurvey> results;
-    for (Member& member : members_) results[member.id] = std::move(member.result);
+    for (Member& member : members_) {
+      member.result.node_state = member.state;
+      results[member.id] = std::move(member.result);
+    }
     co_return results;
   }
 
@@ -100,7 +103,7 @@ class Survey {
 
   // Returns the members that follow `member` in the list of targets, which wraps around.
   std::vector<Member*> peers_of(const Member& member) const {
-    const auto position = static_cast<size_t>(std::ranges::find(targets_, &member) - targets_.begin());
+    const auto position = static_cast<size_t>(std::ranges::lower_bound(targets_, &member) - targets_.begin());
     std::vector<Member*> peers;
     for (size_t i = 1; i <= kPeersPerNode && i < targets_.size(); ++i)
       peers.push_back(targets_[(position + i) % targets_.size()]);
@@ -151,7 +154,7 @@ class Survey {
   const std::string run_id_;
   const bool uses_tunnel_;
   std::vector<Member> members_;
-  std::vector<Member*> targets_;  // without nodes that are known to be gone
+  std::vector<Member*> targets_;  // in the order of `members_`, without nodes that are known to be gone
   std::vector<Member*> managers_;
 };
 

@@ -15,6 +15,7 @@ static Task<IngressReport> report_swarm_routes(ApiDeps& deps, ManagerPtr manager
   const auto statuses = co_await manager->ingress_statuses().list(IngressStatuses::Select::kAll);
   IngressReport report =
       report_service_routes(manager->store(), statuses.value_or(IngressStatusMap{}), deps.loop.wall_now());
+  report.knows_proxies = statuses.has_value();
   if (!statuses)
     report.notes.push_back("The state of the proxies is unknown: " + statuses.error().message + ".");
   co_return report;
@@ -31,17 +32,21 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
   bool has_service_routes = false;
   for (const HttpRoute& route : ingress.routes().routes()) {
     // A local route belongs to a standalone container. Managers report the others.
-    if (!ingress.routes().is_local(route)) {
+    const bool is_local = ingress.routes().is_local(route);
+    const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
+    const bool has_problem = problem != status.problems.end();
+    if (has_problem && (is_local || !deps.swarm->manager()))
+      report.rejected_routes.push_back({node, problem->route, problem->error});
+    if (!is_local) {
       has_service_routes = true;
       continue;
     }
-    const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
-    const bool has_problem = problem != status.problems.end();
     // Only this node serves the route of a standalone container.
     RouteReport common{.tasks = ingress.server_count(route.id),
                        .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
                        .expected_nodes = 1,
-                       .error = has_problem ? problem->error : ""};
+                       .error = has_problem ? problem->error : "",
+                       .is_rejected = has_problem};
     add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), deps.loop.wall_now(),
                       report);
   }

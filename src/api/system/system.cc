@@ -2,9 +2,8 @@
 #include <filesystem>
 
 #include "api/api.h"
-#include "api/cluster/paths.h"
+#include "api/doctor/problem_monitor.h"
 #include "api/plugins.h"
-#include "api/system/ingress_warnings.h"
 #include "base/fd.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -160,9 +159,8 @@ static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
   std::vector<std::string> warnings = deps.networks.kernel().warnings();
   for (const auto& warning : deps.networks.mesh_ports().warnings()) warnings.push_back(warning);
   for (const auto& warning : swarm_warnings(deps.swarm)) warnings.push_back(warning);
-  const SwarmPaths paths = co_await collect_paths(deps);
-  for (const auto& warning : path_warnings(paths)) warnings.push_back(warning);
-  for (auto& warning : co_await ingress_warnings(deps)) warnings.push_back(std::move(warning));
+  const std::vector<std::string> problems = co_await deps.problems->warnings();
+  warnings.insert(warnings.end(), problems.begin(), problems.end());
   if (deps.disk)
     if (auto warning = co_await deps.disk->warning()) warnings.push_back(std::move(*warning));
   co_return warnings;

@@ -1,0 +1,225 @@
+#include "api/doctor/problem_monitor.h"
+
+#include "api/cluster/paths.h"
+#include "api/doctor/swarm_survey.h"
+#include "api/http_ingress/report.h"
+#include "api/volumes/view.h"
+#include "doctor/ingress_checks.h"
+#include "doctor/path_checks.h"
+#include "doctor/volume_checks.h"
+#include "node/swarm_node.h"
+
+namespace panal {
+
+// Both intervals grow with the swarm, so that the work per second stays bounded.
+static constexpr Duration kReportInterval = 3s, kReportIntervalPerObject = 5ms;
+static constexpr Duration kHostProbeInterval = 1min, kHostProbeIntervalPerNode = 100ms;
+// Computing the list takes time in proportion to the nodes, tasks, volumes and routes, and any number of
+// clients may ask.
+static constexpr Duration kListCacheTimePerObject = 100us;
+// A smaller swarm has no cache, so that a change shows in the very next request.
+static constexpr size_t kMinObjectsToCacheList = 1000;
+
+ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto)
+    : deps_(deps), inspector_(inspector), crypto_(crypto) {
+  SwarmNode& swarm = *deps_.swarm;
+  swarm.on_applied = [this, next = swarm.on_applied](const Store& store) {
+    if (next) next(store);
+    follow_leader();
+  };
+}
+
+bool ProblemMonitor::is_follower() const {
+  const ManagerPtr& manager = deps_.swarm->manager();
+  return manager && !manager->is_leader();
+}
+
+ProblemMonitor::Membership ProblemMonitor::membership() const {
+  const SwarmNode& swarm = *deps_.swarm;
+  return {.node_id = swarm.node_id(),
+          .is_manager = swarm.manager() != nullptr,
+          .is_connected = swarm.is_connected(),
+          .is_locked = swarm.lock_error().has_value(),
+          .uses_tunnel = swarm.transport_reconciler().settings().uses_tunnel()};
+}
+
+Duration ProblemMonitor::scaled(Duration minimum, Duration per_node) const {
+  const ManagerPtr& manager = deps_.swarm->manager();
+  return std::max(minimum, per_node * static_cast<int64_t>(manager ? manager->store().nodes.size() : 0));
+}
+
+MonoTime ProblemMonitor::cache_expiry(const Reports& reports) const {
+  const ManagerPtr& manager = deps_.swarm->manager();
+  const size_t objects =
+      reports.size() + (manager ? manager->store().nodes.size() + manager->store().tasks.size() : 0);
+  if (objects < kMinObjectsToCacheList) return {};
+  return deps_.loop.now() + kListCacheTimePerObject * static_cast<int64_t>(objects);
+}
+
+// ---- The nodes' reports
+
+// Only a follower sends requests for this. Any other node reads its own memory.
+Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
+  Reports reports;
+  reports.paths = co_await collect_paths(deps_);
+  reports.volumes = co_await summarize_volumes(deps_);
+  reports.ingress = co_await collect_ingress_report(deps_);
+  co_return reports;
+}
+
+Task<ProblemMonitor::Reports> ProblemMonitor::known_reports() {
+  if (!is_follower()) co_return co_await fetch_reports();
+  follow_leader();
+  co_return leader_reports_;
+}
+
+Task<void> ProblemMonitor::refresh_reports() {
+  if (is_follower()) leader_reports_ = co_await fetch_reports();
+}
+
+void ProblemMonitor::follow_leader() {
+  if (is_follower() && !std::exchange(is_polling_, true)) scope_.spawn(poll_reports());
+}
+
+Task<void> ProblemMonitor::poll_reports() {
+  // The caller may be in the middle of applying a command.
+  co_await deps_.loop.sleep(0s);
+  while (is_follower() && !stopping_) {
+    co_await refresh_reports();
+    const Duration for_reports = kReportIntervalPerObject * static_cast<int64_t>(leader_reports_.size());
+    co_await deps_.loop.sleep(std::max(for_reports, scaled(kReportInterval, kReportIntervalPerObject)));
+  }
+  leader_reports_ = {};
+  is_polling_ = false;
+}
+
+// ---- Probes
+
+Task<ProblemMonitor::Probes> ProblemMonitor::probe() {
+  Probes probes{.membership = membership()};
+  if (const ManagerPtr manager = deps_.swarm->manager())
+    probes.nodes = co_await survey_nodes(deps_, inspector_, manager->store());
+  // A worker may not send diagnostic requests to other nodes. A manager that restarts without a quorum may
+  // have no nodes in its store yet.
+  if (!probes.nodes.contains(probes.membership.node_id))
+    probes.own_problems = co_await inspector_.check_this_node();
+  probes.finished_at = deps_.loop.now();
+  co_return probes;
+}
+
+void ProblemMonitor::probe_if_due() {
+  drop_outdated_probes();
+  if (deps_.loop.now() >= next_probe_at_ && !std::exchange(is_probing_, true))
+    scope_.spawn(probe_in_background());
+}
+
+Task<void> ProblemMonitor::probe_in_background() {
+  Probes probes = co_await probe();
+  keep_probes(std::move(probes));
+  is_probing_ = false;
+}
+
+void ProblemMonitor::keep_probes(Probes probes) {
+  // The nodes' own reports on the data port are newer than these results will be.
+  for (auto& [id, survey] : probes.nodes) {
+    survey.probed_by.clear();
+    survey.lost_datagrams.clear();
+  }
+  probes_ = std::move(probes);
+  next_probe_at_ = deps_.loop.now() + scaled(kHostProbeInterval, kHostProbeIntervalPerNode);
+  list_.expires_at = {};
+}
+
+void ProblemMonitor::drop_outdated_probes() {
+  if (!probes_) return;
+  // A watcher that asks less often than the probes are due still gets the results that it has started.
+  const Duration max_age = 5 * scaled(kHostProbeInterval, kHostProbeIntervalPerNode);
+  if (probes_->membership != membership() || deps_.loop.now() - probes_->finished_at > max_age) {
+    probes_.reset();
+    next_probe_at_ = {};
+  } else if (const ManagerPtr& manager = deps_.swarm->manager()) {
+    std::erase_if(probes_->nodes, [&](const auto& entry) {
+      const Node* node = manager->store().node(entry.first);
+      return !node || node->state != entry.second.node_state;
+    });
+  }
+}
+
+// ---- The list
+
+SwarmFacts ProblemMonitor::swarm_facts(const Manager& manager, const Probes& probes, bool has_leader) const {
+  const SwarmNode& swarm = *deps_.swarm;
+  const Store& store = manager.store();
+  SwarmFacts facts{.now = deps_.loop.wall_now(),
+                   .self_id = swarm.node_id(),
+                   .has_leader = has_leader,
+                   .data_port = swarm.data_port(),
+                   .transport_error = swarm.transport_reconciler().error(),
+                   .nodes = probes.nodes};
+  if (const auto ca = crypto_.subject(store.cluster.ca_certificate)) facts.ca_expiry = ca->expires;
+  const RotationStatus rotation = swarm.rotation_status();
+  facts.has_outdated_backup = rotation.has_outdated_backup;
+  if (rotation.is_in_progress) {
+    CaRotationFacts& ca_rotation = facts.ca_rotation.emplace(CaRotationFacts{rotation.started});
+    for (const Node* node : rotation.blocking_nodes) ca_rotation.blocking_nodes.insert(node->meta.id);
+  }
+  for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())
+    for (const std::string& id : node_ids)
+      if (std::string error = manager.log_error(store.node(id)->raft_id); !error.empty())
+        facts.log_errors[id] = std::move(error);
+  return facts;
+}
+
+// Without `has_leader`, a manager goes by whether it knows a leader.
+DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& probes,
+                                      std::optional<bool> has_leader) const {
+  DoctorReport report;
+  const ManagerPtr& manager = deps_.swarm->manager();
+  if (manager) {
+    const bool knows_leader = manager->replica().leader_id() != 0;
+    report = check_swarm(manager->store(), swarm_facts(*manager, probes, has_leader.value_or(knows_leader)));
+  } else if (deps_.swarm->is_active() && !deps_.swarm->lock_error()) {
+    report.notes.emplace_back(
+        "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
+  }
+  report.problems.insert(report.problems.begin(), probes.own_problems.begin(), probes.own_problems.end());
+  // A worker without a connection does not know which of its peers are merely down, so its probes say more.
+  if (manager || deps_.swarm->is_connected() || probes.own_problems.empty())
+    check_paths(reports.paths, probes.nodes, report);
+  if (manager) check_volumes(manager->store(), reports.volumes, report);
+  check_http_ingress(reports.ingress, report);
+  return report;
+}
+
+Task<DoctorReport> ProblemMonitor::diagnose() {
+  bool has_leader = true;
+  if (const ManagerPtr manager = deps_.swarm->manager())
+    has_leader = (co_await manager->catch_up()).has_value();
+  Probes probes = co_await probe();
+  const Reports reports = co_await fetch_reports();
+  DoctorReport report = evaluate(reports, probes, has_leader);
+  history_.record(report, deps_.loop.wall_now());
+  keep_probes(std::move(probes));
+  co_return report;
+}
+
+Task<DoctorReport> ProblemMonitor::list() {
+  if (deps_.loop.now() < list_.expires_at) co_return list_.value;
+  const Reports reports = co_await known_reports();
+  drop_outdated_probes();
+  DoctorReport report = evaluate(reports, probes_.value_or(Probes{}));
+  history_.record(report, deps_.loop.wall_now());
+  if (!probes_)
+    report.notes.emplace_back("The hosts and ports have not been checked recently. Run `panal doctor`.");
+  list_ = {report, cache_expiry(reports)};
+  co_return report;
+}
+
+Task<std::vector<std::string>> ProblemMonitor::warnings() {
+  if (deps_.loop.now() < warnings_.expires_at) co_return warnings_.value;
+  const Reports reports = co_await known_reports();
+  warnings_ = {problem_warnings(evaluate(reports, Probes{})), cache_expiry(reports)};
+  co_return warnings_.value;
+}
+
+}  // namespace panal

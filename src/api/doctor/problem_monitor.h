@@ -1,0 +1,100 @@
+// The ProblemMonitor computes the one list of problems that `doctor`, `info`, `top`, `ingress ls`, the
+// metrics and the web UI show. It lives as long as the daemon.
+//
+// The list has three sources, which differ in cost:
+// - The store and this node's own state are read whenever the list is computed.
+// - Only the leader has the nodes' reports on paths, volumes and proxies. The other managers fetch them in
+// the
+//   background, so that no reader has to wait for the leader.
+// - Probes make every node check its host and its ports. They run for `panal doctor`, and otherwise only
+// while
+//   something watches the list.
+#pragma once
+#include "api/doctor/node_inspector.h"
+#include "doctor/problem_list.h"
+#include "doctor/swarm_checks.h"
+#include "model/ingress_report.h"
+#include "model/swarm_paths.h"
+#include "swarm/volumes/summary.h"
+
+namespace panal {
+
+class Manager;
+
+class ProblemMonitor {
+ public:
+  // Must be created after the Api, whose store observer it chains to, and before the swarm resumes.
+  ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto);
+
+  // Returns the list from new probes and reports. It takes seconds if a node or the leader does not respond.
+  Task<DoctorReport> diagnose();
+  // Returns the list with the results of recent probes, if there are any. It waits for no other node.
+  Task<DoctorReport> list();
+  // Returns the Warnings of GET /info, which come from the list without any probes. It waits for no other
+  // node.
+  Task<std::vector<std::string>> warnings();
+
+  // Starts probes in the background if they are due. A watcher calls this before each list().
+  void probe_if_due();
+  // Makes a manager fetch the leader's reports now, instead of within the next few seconds.
+  Task<void> refresh_reports();
+  void stop() { stopping_ = true; }
+
+ private:
+  struct Reports {
+    SwarmPaths paths;
+    std::vector<VolumeSummary> volumes;
+    IngressReport ingress;
+    size_t size() const { return volumes.size() + ingress.routes.size(); }
+  };
+  // The results of probes apply only while this stays the same.
+  struct Membership {
+    std::string node_id;
+    bool is_manager = false, is_connected = false, is_locked = false, uses_tunnel = false;
+    bool operator==(const Membership&) const = default;
+  };
+  struct Probes {
+    Membership membership;
+    MonoTime finished_at;
+    std::map<std::string, NodeSurvey> nodes;  // on a manager, by node ID
+    std::vector<Problem> own_problems;        // of a node that is not among `nodes`
+  };
+  template <class T>
+  struct Cached {
+    T value;
+    MonoTime expires_at;
+  };
+
+  bool is_follower() const;
+  Membership membership() const;
+  Duration scaled(Duration minimum, Duration per_node) const;
+  MonoTime cache_expiry(const Reports& reports) const;
+
+  Task<Reports> fetch_reports();
+  Task<Reports> known_reports();
+  void follow_leader();
+  Task<void> poll_reports();
+
+  Task<Probes> probe();
+  Task<void> probe_in_background();
+  void keep_probes(Probes probes);
+  void drop_outdated_probes();
+
+  SwarmFacts swarm_facts(const Manager& manager, const Probes& probes, bool has_leader) const;
+  DoctorReport evaluate(const Reports& reports, const Probes& probes,
+                        std::optional<bool> has_leader = {}) const;
+
+  ApiDeps& deps_;
+  NodeInspector& inspector_;
+  Crypto& crypto_;
+  ProblemHistory history_;
+  Reports leader_reports_;  // only on a follower
+  std::optional<Probes> probes_;
+  MonoTime next_probe_at_;
+  Cached<DoctorReport> list_;
+  Cached<std::vector<std::string>> warnings_;
+  bool is_polling_ = false, is_probing_ = false, stopping_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal

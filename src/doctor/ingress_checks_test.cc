@@ -1,0 +1,42 @@
+#include "doctor/ingress_checks.h"
+
+#include <doctest/doctest.h>
+
+namespace panal {
+
+TEST_CASE("doctor: a route is a problem without a task, a proxy or a certificate") {
+  IngressReport ingress{{{.host = "shop.test",
+                          .path = "/",
+                          .label = "panal.ingress",
+                          .service = "shop",
+                          .tasks = 1,
+                          .serving_nodes = 1,
+                          .expected_nodes = 2,
+                          .certificate = "internal"}}};
+  RouteReport& route = ingress.routes[0];
+  const auto objects = [&ingress] {
+    DoctorReport report;
+    check_http_ingress(ingress, report);
+    std::string out;
+    for (const Problem& problem : report.problems) out += problem.object + ";";
+    return out;
+  };
+  CHECK(objects() == "");
+
+  SUBCASE("no task") {
+    route.error = "no task is ready";
+    CHECK(objects() == "route/shop/panal.ingress;");
+  }
+  SUBCASE("no proxy") {
+    route.serving_nodes = 0;
+    CHECK(objects() == "route/shop/panal.ingress;");
+    ingress.proxy_errors = {{"a", "port 80 is in use"}};
+    CHECK(objects() == "proxy/a;");
+  }
+  SUBCASE("no certificate") {
+    route.certificate = "pending";
+    CHECK(objects() == "certificate/shop.test;");
+  }
+}
+
+}  // namespace panal

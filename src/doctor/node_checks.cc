@@ -1,0 +1,130 @@
+#include "doctor/node_checks.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <unordered_map>
+
+#include "base/text.h"
+#include "model/cluster_state.h"
+#include "swarm/http_ingress/sources.h"
+
+namespace panal {
+
+static Problem problem_of_node(const Node& node, std::string check, std::string kind) {
+  return {.check = std::move(check),
+          .node = display_name(node),
+          .kind = std::move(kind),
+          .object = "node/" + node.meta.id};
+}
+
+// The commands name the node by its ID, because hostnames can repeat.
+static std::vector<std::string> commands_to_remove_node(const Node& node) {
+  std::vector<std::string> commands;
+  if (node.spec.role == NodeRole::kManager) commands.push_back("panal node demote " + node.meta.id);
+  commands.push_back("panal node rm " + node.meta.id);
+  return commands;
+}
+
+static bool is_primary_of_any_volume(const Store& store, const Node& node) {
+  return std::ranges::any_of(store.indexes.volumes_by_node(node.meta.id), [&](const std::string& id) {
+    return store.volume(id)->primary == node.meta.id;
+  });
+}
+
+// Describes the entry of a node that was reinstalled or restored, and has joined again as `successor`.
+static Problem replaced_node(const Store& store, const Node& node, const Node& successor) {
+  Problem problem = problem_of_node(node, "node-down", "node-replaced");
+  problem.message = fmt::format("The node {} ({}) is down, and a newer node has its name ({}).", problem.node,
+                                node.meta.id, successor.meta.id);
+  problem.fix = "If the machine was reinstalled or restored, remove its old entry.";
+  problem.commands = commands_to_remove_node(node);
+  problem.since = node.meta.updated;
+  if (is_primary_of_any_volume(store, node))
+    problem.fix += " Before that, fail over the cluster volumes of which it is the primary.";
+  else if (node.address == successor.address)  // Otherwise, two machines may merely share a name.
+    problem.remedy = Remedy::kRun;
+  return problem;
+}
+
+static Problem down_node(const Store& store, const Node& node) {
+  Problem problem = problem_of_node(node, "node-down", "node-down");
+  // The leader's message names the cause. With WireGuard, it also has the remedy for managers behind NAT.
+  const std::string_view cause =
+      std::string_view(node.message).substr(0, node.message.find_last_not_of('.') + 1);
+  problem.message = fmt::format("The node {} is down{}{}.", problem.node, cause.empty() ? "" : ": ", cause);
+  problem.fix = "Switch it on and start its daemon with `systemctl start panal`.";
+  if (node.spec.role == NodeRole::kManager && !store.cluster.unlock_key.empty())
+    problem.fix += " Then unlock it with `panal swarm unlock`.";
+  problem.fix +=
+      " If it runs already, `panal doctor` there says why it cannot connect. Only if it has left the "
+      "swarm or will not return, remove it.";
+  problem.commands = commands_to_remove_node(node);
+  problem.remedy = Remedy::kStartNode;
+  problem.since = node.meta.updated;
+  return problem;
+}
+
+static Problem node_without_tunnel(const Node& node) {
+  Problem problem = problem_of_node(node, "connection", "node-transport");
+  problem.message = fmt::format("The node {} cannot use WireGuard: {}.", problem.node, node.transport.error);
+  problem.fix = "Remove the cause on that node, and restart its daemon.";
+  problem.commands = {"systemctl restart panal"};
+  problem.run_on = problem.node;
+  return problem;
+}
+
+static bool has_mesh_ports_or_routes(const Store& store) {
+  for (const auto& [id, service] : store.services)
+    for (const PortConfig& port : service.ports)
+      if (port.mode == PublishMode::kIngress) return true;
+  return !routed_services(store).empty();
+}
+
+// A node with a battery is probably a laptop. The tunnel carries the swarm's ports to wherever it is.
+static Problem exposed_laptop(const Node& node) {
+  Problem hint = problem_of_node(node, "published-ports", "roaming-ports");
+  hint.message = fmt::format(
+      "The node {} has a battery, so it may roam, and it offers the swarm's published ports and routes to "
+      "every "
+      "network that it joins.",
+      hint.node);
+  hint.fix = "Close them on that node. If it stays in one place, set the label to yes instead.";
+  hint.commands = {"panal node update --label-add panal.publish=no " + node.meta.id};
+  hint.remedy = Remedy::kRun;
+  return hint;
+}
+
+void check_nodes(const Store& store, DoctorReport& report) {
+  std::unordered_map<std::string_view, const Node*> newest_by_name;
+  for (const auto& [id, node] : store.nodes)
+    if (const Node*& newest = newest_by_name[display_name(node)];
+        !newest || newest->meta.create_index < node.meta.create_index)
+      newest = &node;
+
+  const bool uses_tunnel = store.cluster.transport.uses_tunnel();
+  const bool exposes_laptops = uses_tunnel && has_mesh_ports_or_routes(store);
+  for (const auto& [id, node] : store.nodes) {
+    if (exposes_laptops && node.description.has_battery && !node.spec.labels.contains("panal.publish"))
+      report.hints.push_back(exposed_laptop(node));
+    const Node& newest = *newest_by_name.at(display_name(node));
+    if (uses_tunnel && !node.transport.error.empty() && &newest == &node)
+      report.problems.push_back(node_without_tunnel(node));
+    if (node.state == NodeState::kDown)
+      report.problems.push_back(&newest == &node ? down_node(store, node)
+                                                 : replaced_node(store, node, newest));
+  }
+}
+
+std::string list_node_names(const Store& store, const std::set<std::string>& ids) {
+  constexpr size_t kMaxNames = 5;
+  std::vector<std::string> names;
+  for (const auto& id : ids)
+    if (const Node* node = store.node(id)) names.push_back(display_name(*node));
+  std::ranges::sort(names);
+  if (names.size() <= kMaxNames) return join(names, ", ");
+  return fmt::format("{} and {} more", join(std::span(names).first(kMaxNames), ", "),
+                     names.size() - kMaxNames);
+}
+
+}  // namespace panal

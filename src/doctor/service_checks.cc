@@ -1,0 +1,316 @@
+#include "doctor/service_checks.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/shell_words.h"
+#include "model/cluster_state.h"
+#include "store/references.h"
+#include "swarm/scheduler/pending_diagnosis.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/policies.h"
+#include "swarm/spec/restart_policy.h"
+
+namespace panal {
+namespace {
+
+// How long a slot may be without a running task, and without an error that explains it.
+constexpr Duration kStartPatience = 1min;
+// How long an update may make no progress, in addition to its own delay and monitor period.
+constexpr Duration kUpdatePatience = 10min;
+// How long a new task may wait for the host ports and devices of the task that it replaces.
+constexpr Duration kHandoverPatience = 15s;
+// A task that follows this many failures in a row counts as failing until it has run for kStartPatience.
+constexpr uint64_t kCrashLoopFailures = 3;
+
+// The last two tasks of a slot, and the one that runs, which during an update may be older than both.
+struct SlotTasks {
+  const ClusterTask* newest = nullptr;
+  const ClusterTask* previous = nullptr;
+  const ClusterTask* running = nullptr;
+};
+
+// Why a slot does not serve. A service's problem describes the slot whose reason comes last here.
+struct SlotFault {
+  enum class Reason { kNone, kSlow, kNodeDown, kPending, kFailing };
+  Reason reason = Reason::kNone;
+  const ClusterTask* task = nullptr;  // the one that shows the reason
+};
+
+bool has_task_failed(const ClusterTask* task) {
+  return task && (task->status.state == TaskState::kFailed || task->status.state == TaskState::kRejected);
+}
+
+bool is_task_blocked(const ClusterTask& task) {
+  return task.status.state <= TaskState::kPending && should_run(task) && !task.status.error.empty();
+}
+
+WallTime last_task_change(const ClusterTask& task) {
+  return std::max({task.meta.created, task.meta.updated, task.status.time});
+}
+
+class ServiceCheck {
+ public:
+  ServiceCheck(const Store& store, WallTime now, PendingDiagnoser& diagnoser, const Service& service)
+      : store_(store),
+        now_(now),
+        diagnoser_(diagnoser),
+        service_(service),
+        name_(shell_quote(service.spec.name)) {
+    for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) add_task(*store.task(id));
+  }
+
+  std::optional<Problem> check_tasks() {
+    uint64_t running = 0;
+    uint64_t desired = 0;
+    SlotFault worst;
+    for (const auto& [key, slot] : slots_) {
+      if (!is_wanted(slot)) continue;
+      ++desired;
+      running += slot.running != nullptr;
+      if (const SlotFault fault = find_fault(slot); fault.reason > worst.reason) worst = fault;
+    }
+    if (service_.spec.mode == ServiceMode::kReplicated) desired = desired_replicas(service_);
+    if (worst.reason == SlotFault::Reason::kNone || desired == 0) return std::nullopt;
+    // A rolling update takes slots out of service on purpose, and check_update() notices if it stalls.
+    if (worst.reason == SlotFault::Reason::kSlow && is_rollout_active(service_) && running > 0)
+      return std::nullopt;
+
+    Problem problem = describe_fault(
+        worst, fmt::format("The service {} runs {} of {} tasks", service_.spec.name, running, desired));
+    problem.kind = "service-tasks";
+    // The fix of the update replaces the failing tasks.
+    if (worst.reason == SlotFault::Reason::kFailing && is_rollout_paused(service_) && can_roll_back())
+      problem.remedy = Remedy::kWait;
+    return problem;
+  }
+
+  // A scheduled job stays failed until a run completes, so that its problem does not end with each new start.
+  std::optional<Problem> check_job() {
+    for (const auto& [key, slot] : slots_) {
+      const ClusterTask& task = *slot.newest;
+      if (!is_current(task) || task.status.state == TaskState::kComplete) continue;
+      if (service_.spec.mode == ServiceMode::kGlobalJob && !is_node_usable(task)) continue;
+      const bool follows_failure =
+          has_task_failed(slot.previous) && (is_current(*slot.previous) || has_schedule(service_.spec));
+      SlotFault fault;
+      if (is_task_blocked(task))
+        fault = {SlotFault::Reason::kPending, &task};
+      else if (has_task_failed(&task) || follows_failure)
+        fault = {SlotFault::Reason::kFailing, has_task_failed(&task) ? &task : slot.previous};
+      else
+        continue;
+
+      const bool has_failed = fault.reason == SlotFault::Reason::kFailing;
+      Problem problem = describe_fault(
+          fault, fmt::format("The job {} {}", service_.spec.name, has_failed ? "has failed" : "cannot run"));
+      problem.kind = "job";
+      if (has_failed) {
+        problem.fix = "Find the cause in its tasks and their output, and run the job again or remove it.";
+        problem.commands.push_back("panal service update --detach --force " + name_);
+      }
+      return problem;
+    }
+    return std::nullopt;
+  }
+
+  std::optional<Problem> check_update() {
+    const bool is_paused = is_rollout_paused(service_);
+    if (!is_paused && !is_rollout_active(service_)) return std::nullopt;
+    Problem problem{.check = "update", .object = "service/" + service_.spec.name};
+    const bool is_rollback = is_rolling_back(service_);
+    const std::string subject =
+        fmt::format("The {} of the service {}", is_rollback ? "rollback" : "update", service_.spec.name);
+    problem.fix = is_rollback ? "Fix the cause, and update the service again."
+                              : "Fix the cause and update the service again, or roll it back.";
+    problem.commands = {(is_rollback ? "panal service update --force " : "panal service rollback ") + name_};
+    problem.remedy = can_roll_back() ? Remedy::kRun : Remedy::kManual;
+    if (is_paused) {
+      problem.kind = "update-paused";
+      problem.message = fmt::format("{} is paused: {}.", subject, service_.update->message);
+      problem.since = service_.meta.updated;
+      return problem;
+    }
+
+    problem.kind = "update-stuck";
+    problem.since = std::max(service_.update->started, last_change_);
+    // With the order stop-first, the leader creates no task that it cannot place, and says so in the message.
+    constexpr std::string_view kWaiting = "; waiting: ";
+    if (const size_t at = service_.update->message.find(kWaiting); at != std::string::npos) {
+      problem.message = fmt::format("{} cannot continue: {}.", subject,
+                                    service_.update->message.substr(at + kWaiting.size()));
+      return problem;
+    }
+    if (const ClusterTask* task = find_blocked_replacement()) {
+      problem.message = fmt::format("{} cannot continue: {}.", subject, task->status.error);
+      return problem;
+    }
+    const UpdateConfig config = effective_update_config(service_);
+    const Duration planned = clamped_duration(config.delay) + clamped_duration(config.monitor);
+    if (now_ - problem.since - kUpdatePatience < planned) return std::nullopt;
+    problem.message = fmt::format("{} has made no progress since {}.", subject,
+                                  rfc3339(std::chrono::floor<std::chrono::seconds>(problem.since)));
+    // It may only be slow, as while a large volume is copied.
+    problem.remedy = Remedy::kManual;
+    problem.commands.insert(problem.commands.begin(), "panal service ps --no-trunc " + name_);
+    return problem;
+  }
+
+ private:
+  void add_task(const ClusterTask& task) {
+    SlotTasks& slot =
+        slots_[{task.slot, task.slot == 0 ? std::string_view(task.node_id) : std::string_view()}];
+    const auto is_newer_than = [&task](const ClusterTask* other) {
+      return !other || other->meta.create_index < task.meta.create_index;
+    };
+    if (is_newer_than(slot.newest))
+      slot.previous = std::exchange(slot.newest, &task);
+    else if (is_newer_than(slot.previous))
+      slot.previous = &task;
+    last_change_ = std::max(last_change_, last_task_change(task));
+
+    if (task.desired_state != TaskState::kRunning || task.status.state != TaskState::kRunning) return;
+    if (const Node* node = store_.node(task.node_id); node && is_node_serving(*node)) slot.running = &task;
+  }
+
+  bool is_current(const ClusterTask& task) const { return task.spec_version == service_.spec_version; }
+
+  bool is_node_usable(const ClusterTask& task) const {
+    const Node* node = store_.node(task.node_id);
+    return node && is_schedulable(*node) && satisfies_placement(service_.spec.task, *node);
+  }
+
+  bool can_roll_back() const {
+    return service_.previous && !is_rolling_back(service_) && !is_rollback_broken(store_, service_);
+  }
+
+  // The history keeps slots that were scaled away, and those of a global service on nodes that it has left.
+  bool is_wanted(const SlotTasks& slot) const {
+    if (slot.running) return true;
+    if (slot.newest->desired_state == TaskState::kRemove) return false;
+    return service_.spec.mode != ServiceMode::kGlobal || is_node_usable(*slot.newest);
+  }
+
+  SlotFault find_fault(const SlotTasks& slot) const {
+    using enum SlotFault::Reason;
+    const ClusterTask& task = *slot.newest;
+    // The errors of an earlier spec no longer apply.
+    const bool follows_failure = has_task_failed(slot.previous) && is_current(*slot.previous);
+    if (slot.running) {
+      const bool is_crash_loop = slot.running == &task && follows_failure &&
+                                 task.failures >= kCrashLoopFailures &&
+                                 !has_elapsed(now_, task.started_at, kStartPatience);
+      // With the failure action "continue", an update ends although an old task still serves in the slot.
+      const bool is_left_outdated =
+          !is_current(*slot.running) && !has_unfinished_update(service_) && follows_failure;
+      return is_crash_loop || is_left_outdated ? SlotFault{kFailing, slot.previous} : SlotFault{};
+    }
+    // A task that is not restarted after a success, such as a migration, has done its work.
+    const bool must_keep_running = service_.spec.task.restart.condition == RestartCondition::kAny;
+    if (task.status.state == TaskState::kComplete && !must_keep_running) return {};
+
+    if (is_current(task) && is_task_blocked(task)) return {kPending, &task};
+    if (is_current(task) && has_self_terminated(task)) return {kFailing, &task};
+    const bool follows_exit =
+        slot.previous && has_self_terminated(*slot.previous) && is_current(*slot.previous);
+    // After a single failure, the replacement is only starting.
+    if (follows_exit && task.status.state < (task.failures > 1 ? TaskState::kRunning : TaskState::kStarting))
+      return {kFailing, slot.previous};
+    if (const Node* node = store_.node(task.node_id); node && !is_node_serving(*node))
+      return {kNodeDown, &task};
+    return now_ - last_task_change(task) > kStartPatience ? SlotFault{kSlow, &task} : SlotFault{};
+  }
+
+  // Returns a task of the new spec for which there is no node, while an older task runs in its place.
+  const ClusterTask* find_blocked_replacement() {
+    for (const auto& [key, slot] : slots_) {
+      if (!slot.running || !is_current(*slot.newest) || !is_task_blocked(*slot.newest)) continue;
+      if (now_ - slot.newest->meta.created < kHandoverPatience) continue;
+      const auto pending = diagnoser_.explain(*slot.newest);
+      if (pending && pending->code == PendingCode::kNoNode) return slot.newest;
+    }
+    return nullptr;
+  }
+
+  // `summary` is the start of the message.
+  Problem describe_fault(const SlotFault& fault, const std::string& summary) {
+    const ClusterTask& task = *fault.task;
+    Problem problem{
+        .check = "service",
+        .fix = "Find the cause in its tasks and their output, and update the service.",
+        .commands = {"panal service ps --no-trunc " + name_, "panal service logs --tail 20 " + name_},
+        .object = "service/" + service_.spec.name,
+        .since = task.status.time};
+    std::string cause = task.status.error.empty() ? "a task has exited" : task.status.error;
+    if (fault.reason == SlotFault::Reason::kPending) {
+      add_scheduling_fix(task, problem);
+    } else if (fault.reason == SlotFault::Reason::kNodeDown) {
+      cause = "its node is not ready";
+      wait_for_node(*store_.node(task.node_id), problem);
+    } else if (fault.reason == SlotFault::Reason::kSlow) {
+      cause = fmt::format("a task has been in the state {} for over a minute", name_of(task.status.state));
+      problem.fix =
+          "A large image or a slow start may only need more time. Otherwise, find the cause in its tasks.";
+    } else if (task.failures + 1 >= kCrashLoopFailures) {
+      cause = "its tasks keep failing: " + cause;
+    }
+    problem.message = fmt::format("{}: {}.", summary, cause);
+    return problem;
+  }
+
+  void wait_for_node(const Node& node, Problem& problem) const {
+    problem.node = display_name(node);
+    problem.fix = fmt::format("Start the node {}, or let the service run on another.", problem.node);
+    problem.commands = {"panal service ps --no-trunc " + name_};
+    problem.remedy = Remedy::kStartNode;
+  }
+
+  void add_scheduling_fix(const ClusterTask& task, Problem& problem) {
+    const auto pending = diagnoser_.explain(task);
+    if (!pending) return;
+    // A task that is pinned to a node that is down needs that node, not a label on one that lacks its data.
+    for (const auto& rejected : pending->nodes)
+      if (const Node& node = *store_.node(rejected.node_id);
+          rejected.obstacle.code == ObstacleCode::kNodeDown && satisfies_placement(task.spec, node))
+        return wait_for_node(node, problem);
+    // If a node fits, the task waits for its predecessor or for its volumes, which a node that is down may
+    // hold.
+    const auto is_down = [](const auto& entry) { return entry.second.state == NodeState::kDown; };
+    if (pending->code != PendingCode::kNoNode &&
+        (pending->code != PendingCode::kOther || std::ranges::any_of(store_.nodes, is_down))) {
+      problem.fix =
+          "Fix the other problems first. If the task still does not start, find the cause in its tasks.";
+      problem.remedy = Remedy::kWait;
+    }
+    if (pending->commands.empty()) return;
+    const std::string& command = pending->commands.front();  // it starts with "docker"
+    problem.fix = "Change the service's requirements, or make a node meet them.";
+    problem.commands = {"panal" + command.substr(command.find(' '))};
+    problem.remedy = Remedy::kRun;
+  }
+
+  const Store& store_;
+  const WallTime now_;
+  PendingDiagnoser& diagnoser_;
+  const Service& service_;
+  const std::string name_;  // quoted for a shell
+  // By number, or for a global service by node ID.
+  std::map<std::pair<uint64_t, std::string_view>, SlotTasks> slots_;
+  WallTime last_change_;  // of any task
+};
+
+}  // namespace
+
+void check_services(const Store& store, WallTime now, DoctorReport& report) {
+  PendingDiagnoser diagnoser(store, now);
+  for (const auto& [id, service] : store.services) {
+    if (!service.update && store.indexes.tasks_by_service(id).empty()) continue;
+    ServiceCheck check(store, now, diagnoser, service);
+    if (auto problem = is_job(service.spec.mode) ? check.check_job() : check.check_tasks())
+      report.problems.push_back(std::move(*problem));
+    if (auto problem = check.check_update()) report.problems.push_back(std::move(*problem));
+  }
+}
+
+}  // namespace panal

@@ -1,0 +1,176 @@
+#include "doctor/service_checks.h"
+
+#include "swarm/spec/policies.h"
+#include "swarm/testing/fake_cluster_test.h"
+
+namespace panal {
+namespace {
+
+// The real orchestrator and scheduler produce the states that the checks see.
+struct CheckedCluster : test::Cluster {
+  CheckedCluster() {
+    add_node("a");
+    add_node("b");
+  }
+
+  std::vector<Problem> problems() const {
+    DoctorReport report;
+    check_services(store, now, report);
+    return report.problems;
+  }
+
+  // Returns the only problem, which must be of this kind.
+  Problem only(const std::string& kind) const {
+    const std::vector<Problem> found = problems();
+    REQUIRE(found.size() == 1);
+    CHECK(found[0].kind == kind);
+    return found[0];
+  }
+
+  void fail_image(const std::string& image) {
+    should_fail = [image](const ClusterTask& task) { return task.spec.container.image == image; };
+  }
+};
+
+}  // namespace
+
+TEST_CASE("doctor: no step of a deployment, an update, a drain or a scale-down is a problem") {
+  for (const UpdateOrder order : {UpdateOrder::kStopFirst, UpdateOrder::kStartFirst}) {
+    CheckedCluster c;
+    size_t writes = 0;
+    c.on_write = [&](const Store&) {
+      ++writes;
+      for (const Problem& problem : c.problems()) FAIL_CHECK(problem.message);
+    };
+    ServiceSpec web = c.make_spec("web", 3);
+    web.update = UpdateConfig{.delay = Duration(20min).count(), .order = order};
+    ServiceSpec agent = c.make_spec("agent", 1);
+    agent.mode = ServiceMode::kGlobal;
+    const std::string id = c.add_service(web);
+    c.add_service(agent);
+    c.advance(1h);
+    web.task.container.image = "image:2";
+    c.update(id, web);
+    c.advance(15min);
+    CHECK(c.problems().empty());
+    c.advance(1h);
+    c.set_availability("a", Availability::kDrain);
+    c.advance(1h);
+    c.scale(id, 1);
+    c.advance(1h);
+    CHECK(c.problems().empty());
+    CHECK(writes > 20);
+  }
+}
+
+TEST_CASE("doctor: a task that never starts is a problem after a minute, although it has no error") {
+  CheckedCluster c;
+  c.add_service(c.make_spec("web", 1));
+  while (c.reconcile_once()) continue;
+  CHECK(c.problems().empty());
+  c.now += 2min;
+  CHECK(c.only("service-tasks").message.starts_with("The service web runs 0 of 1 tasks: a task has been in"));
+}
+
+TEST_CASE("doctor: a global service whose tasks keep failing is a problem, also between their restarts") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("agent", 1);
+  spec.mode = ServiceMode::kGlobal;
+  c.fail_image("image:1");
+  c.add_service(spec);
+  c.advance(1min);
+  CHECK(c.only("service-tasks").message.contains("runs 0 of 2 tasks: its tasks keep failing"));
+
+  c.fail_image("");
+  c.advance(3min);
+  CHECK(c.problems().empty());
+}
+
+TEST_CASE("doctor: a task that completes is a problem only if it must keep running") {
+  CheckedCluster c;
+  c.should_complete = [](const ClusterTask&) { return true; };
+  ServiceSpec migration = c.make_spec("migration", 1);
+  migration.task.restart.condition = RestartCondition::kOnFailure;
+  c.add_service(migration);
+  c.add_service(c.make_spec("web", 1));
+  c.advance(5min);
+  CHECK(c.only("service-tasks").object == "service/web");
+}
+
+TEST_CASE("doctor: a service that is pinned to a node that is down needs that node") {
+  CheckedCluster c;
+  Node labeled = c.store.nodes.at("b");
+  labeled.spec.labels["disk"] = "ssd";
+  c.put(Kind::kNode, labeled);
+  ServiceSpec spec = c.make_spec("db", 1);
+  spec.task.placement.constraints = {"node.labels.disk==ssd"};
+  c.add_service(spec);
+  c.advance(1min);
+  c.set_state("b", NodeState::kDown);
+  c.advance(1min);
+  const Problem problem = c.only("service-tasks");
+  CHECK(problem.remedy == Remedy::kStartNode);
+  CHECK(problem.node == "b");
+
+  c.set_state("b", NodeState::kReady);
+  c.set_availability("b", Availability::kDrain);
+  c.advance(1min);
+  CHECK(c.only("service-tasks").remedy == Remedy::kRun);
+}
+
+TEST_CASE("doctor: an update that pauses, finds no node or makes no progress is a problem") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("web", 2);
+  spec.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
+  const std::string id = c.add_service(spec);
+  c.advance(1min);
+  spec.task.container.image = "image:2";
+
+  SUBCASE("its task fails") {
+    c.fail_image("image:2");
+    c.update(id, spec);
+    c.advance(1min);
+    const Problem problem = c.problems().at(c.problems().size() - 1);
+    CHECK(problem.kind == "update-paused");
+    CHECK(problem.remedy == Remedy::kRun);
+  }
+  SUBCASE("no node has the memory") {
+    spec.task.reservations.memory_bytes = 1LL << 40;
+    c.update(id, spec);
+    c.advance(1min);
+    REQUIRE(c.problems().size() == 1);
+    CHECK(c.problems()[0].check == "update");
+    CHECK(c.problems()[0].commands == std::vector<std::string>{"panal service rollback web"});
+  }
+  SUBCASE("its task never starts") {
+    c.update(id, spec);
+    while (c.reconcile_once()) continue;
+    c.now += 5min;
+    CHECK(c.problems().empty());
+    c.now += 10min;
+    CHECK(c.only("update-stuck").remedy == Remedy::kManual);
+  }
+}
+
+TEST_CASE("doctor: a scheduled job is a problem from a failed run until one completes") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("backup", 1);
+  spec.mode = ServiceMode::kReplicatedJob;
+  spec.labels[kScheduleLabel] = "10 * * * *";  // The clock starts at 08:00.
+  spec.task.restart.condition = RestartCondition::kNone;
+  c.add_service(spec);
+  c.fail_image("image:1");
+  c.advance(5min);
+  CHECK(c.problems().empty());
+  c.advance(10min);
+  CHECK(c.only("job").message.starts_with("The job backup has failed"));
+
+  c.fail_image("");
+  c.advance(1h);
+  CHECK(c.only("job").object == "service/backup");
+  c.should_complete = [](const ClusterTask&) { return true; };
+  c.advance(1min);
+  CHECK(c.problems().empty());
+}
+
+}  // namespace panal
