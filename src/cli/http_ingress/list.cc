@@ -1,38 +1,51 @@
 // Implements `panal ingress ls`, which lists the HTTP routes. settings.cc has the other `ingress` commands.
-#include <algorithm>
-
-#include "base/terminal_text.h"
-#include "cli/command/tables.h"
 #include "cli/format/list.h"
+#include "cli/command/tables.h"
+#include "cli/format/problems.h"
 #include "client/ingress.h"
+#include "client/problems.h"
 
 namespace panal::cli {
 
 namespace {
-
-// Makes text safe to print in one table cell. Errors quote labels, other nodes and CAs, whose text must not
-// be able to fake a row.
-std::string ingress_cell(std::string text) {
-  std::ranges::replace_if(text, [](char c) { return c == '\n' || c == '\t'; }, ' ');
-  return escape_control_characters(text);
-}
 
 JsonObject route_row(const RouteReport& route) {
   std::string error = route.error;
   if (!route.certificate_error.empty())
     error += (error.empty() ? "" : "; ") + ("certificate: " + route.certificate_error);
   return {{"Certificate", route.certificate},
-          {"Error", ingress_cell(error)},
+          {"Error", problem_line(error)},
           {"Expires", route.expires.substr(0, route.expires.find('T'))},
           {"Host", route.host},
-          {"Label", ingress_cell(route.label)},
+          {"Label", problem_line(route.label)},
           {"Nodes", std::to_string(route.serving_nodes) + "/" + std::to_string(route.expected_nodes)},
           {"Path", route.path},
           // A route without a host is identified by the label that defines it.
-          {"Route", route.host.empty() ? ingress_cell(route.label)
+          {"Route", route.host.empty() ? problem_line(route.label)
                                        : route.host + (route.path == "/" ? "" : route.path)},
-          {"Service", ingress_cell(route.service)},
+          {"Service", problem_line(route.service)},
           {"Tasks", std::to_string(route.tasks)}};
+}
+
+// Prints the first of the daemon's problems that concern the ingress, with their fixes. A daemon before
+// release 0.9.0 has only the errors of the proxies.
+void print_ingress_problems(const Session& session, const IngressReport& report) {
+  constexpr size_t kMaxProblems = 10;
+  const auto list = client::fetch_problems(session.client, client::Probing::kNone);
+  if (!list) {
+    for (const ProxyReport& proxy : report.proxy_errors)
+      print_error(problem_line("WARNING: HTTP ingress on node " + proxy.node + ": " + proxy.error));
+    return;
+  }
+  size_t count = 0;
+  for (const Problem& problem : list->problems) {
+    if (problem.check != "ingress" || ++count > kMaxProblems) continue;
+    // The table has the errors of the routes, but not those of the proxies.
+    print_error(problem_line((problem.kind == "proxy" ? "WARNING: " : "") + problem.message));
+    print_error(format_fix(problem));
+  }
+  if (count > kMaxProblems)
+    print_error("`panal doctor` lists " + std::to_string(count - kMaxProblems) + " more.");
 }
 
 Result<int> list_routes(Session& session) {
@@ -52,9 +65,8 @@ Result<int> list_routes(Session& session) {
                            .quiet_field = "Route"};
   TRY(const int status, print_list(session, list_spec, rows));
   std::fflush(stdout);
-  for (const ProxyReport& proxy : report.proxy_errors)
-    print_error(ingress_cell("WARNING: HTTP ingress on node " + proxy.node + ": " + proxy.error));
-  for (const std::string& note : report.notes) print_error(ingress_cell(note));
+  print_ingress_problems(session, report);
+  for (const std::string& note : report.notes) print_error(problem_line(note));
   return status;
 }
 

@@ -5,6 +5,7 @@
 
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
+#include "cli/format/problems.h"
 #include "cli/format/values.h"
 #include "client/process.h"
 #include "client/system.h"
@@ -119,23 +120,28 @@ Result<DoctorReport> diagnose(Session& session) {
   return report;
 }
 
-// Replaces newlines and escapes control characters, so that text from other nodes and from tasks cannot fake
-// a line, such as a command.
-std::string single_line(std::string text) {
-  std::ranges::replace(text, '\n', ' ');
-  return escape_control_characters(text);
+// Fills in what a daemon of this release would have, for the problems that the client or an older daemon
+// found.
+void complete_problems(DoctorReport& report) {
+  for (Problem& problem : report.problems) {
+    if (problem.since != WallTime{}) continue;
+    problem.since = std::chrono::floor<std::chrono::seconds>(wall_time_now());
+    if (problem.kind.empty()) problem.kind = problem.check;
+    problem.object = problem.object.empty() ? "host" : "host/" + problem.object;
+  }
+}
+
+void print_problem(const Problem& problem, const std::string& tag) {
+  const std::string node = problem.node.empty() ? "" : problem.node + ": ";
+  std::puts(problem_line("[" + tag + "] " + node + problem.message).c_str());
+  std::puts((format_fix(problem) + "\n").c_str());
 }
 
 void print_report(const DoctorReport& report) {
-  for (const Problem& problem : report.problems) {
-    const std::string node = problem.node.empty() ? "" : problem.node + ": ";
-    std::puts(single_line("[" + problem.check + "] " + node + problem.message).c_str());
-    std::puts(single_line("  Fix: " + problem.fix).c_str());
-    for (const auto& command : problem.commands) std::puts(single_line("    " + command).c_str());
-    std::puts("");
-  }
+  for (const Problem& problem : report.problems) print_problem(problem, problem.check);
+  for (const Problem& hint : report.hints) print_problem(hint, "hint");
   std::fflush(stdout);
-  for (const auto& note : report.notes) std::fprintf(stderr, "%s\n", single_line(note).c_str());
+  for (const auto& note : report.notes) std::fprintf(stderr, "%s\n", problem_line(note).c_str());
   const size_t count = report.problems.size();
   if (count == 0)
     std::fputs("No problems found.\n", stderr);
@@ -147,7 +153,8 @@ Result<int> run_doctor(Session& session) {
   const std::string format = session.args.get("format");
   if (format != "text" && format != "json")
     return fail(Code::kInvalid, "invalid format \"" + format + "\": use text or json");
-  TRY(const DoctorReport report, diagnose(session));
+  TRY(DoctorReport report, diagnose(session));
+  complete_problems(report);
   if (format == "json")
     std::puts(encode_json(report).c_str());
   else

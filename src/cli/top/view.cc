@@ -5,15 +5,17 @@
 #include <algorithm>
 
 #include "cli/format/list.h"
+#include "cli/format/problems.h"
 #include "cli/format/values.h"
 #include "client/paths.h"
+#include "client/problems.h"
 #include "client/swarm.h"
 
 namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMaxProblemTasks = 10;
+constexpr size_t kMaxWaitingTasks = 10;
 
 std::string format_count(size_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
@@ -37,7 +39,7 @@ class SwarmViewBuilder {
   TopView build() {
     for (const TaskInfo& task : swarm_.tasks) add_task(task);
     TopView out{.summary = summary(), .sections = {node_section(), service_section()}};
-    if (!problems_.rows.empty()) out.sections.push_back(std::move(problems_));
+    if (!not_running_.rows.empty()) out.sections.push_back(std::move(not_running_));
     return out;
   }
 
@@ -51,7 +53,7 @@ class SwarmViewBuilder {
   // section, until that section is full.
   void add_task(const TaskInfo& task) {
     if (task.state != TaskInfo::State::kRunning) {
-      if (problems_.rows.size() < kMaxProblemTasks) add_problem(task);
+      if (not_running_.rows.size() < kMaxWaitingTasks) add_not_running(task);
       return;
     }
     for (Totals* totals : {&by_node_[task.node_id], &by_service_[task.service_id]}) {
@@ -60,14 +62,15 @@ class SwarmViewBuilder {
     }
   }
 
-  void add_problem(const TaskInfo& task) {
+  void add_not_running(const TaskInfo& task) {
     const auto service = std::ranges::find(swarm_.services, task.service_id, &ServiceInfo::id);
     const auto node = std::ranges::find(swarm_.nodes, task.node_id, &NodeInfo::id);
     std::string name = service == swarm_.services.end() ? short_id(task.service_id) : service->name;
     if (task.slot != 0) name += "." + std::to_string(task.slot);
-    problems_.rows.push_back({name,
-                              {node == swarm_.nodes.end() ? short_id(task.node_id) : node->hostname,
-                               std::string(client::task_state_name(task.state)), ellipsize(task.error, 60)}});
+    not_running_.rows.push_back(
+        {name,
+         {node == swarm_.nodes.end() ? short_id(task.node_id) : node->hostname,
+          std::string(client::task_state_name(task.state)), ellipsize(task.error, 60)}});
   }
 
   std::string summary() const {
@@ -110,17 +113,23 @@ class SwarmViewBuilder {
   const UsageSampler& sampler_;
   std::map<std::string, Totals> by_node_;
   std::map<std::string, Totals> by_service_;
-  TopSection problems_{"NOT RUNNING", {"NODE", "STATE", "REASON"}, {}, false};
+  TopSection not_running_{"NOT RUNNING", {"NODE", "STATE", "REASON"}, {}, false};
 };
 
-// Adds a section that lists the problems of the network paths between nodes. It adds nothing if there are
-// none or the daemon does not report them.
-void add_path_problems(const client::Client& daemon, TopView& view) {
-  const auto paths = client::PathApi(daemon).summary();
-  if (!paths || paths->problems.empty()) return;
-  TopSection section{.title = "NO PATH", .has_usage = false};
-  for (const PathProblem& problem : paths->problems) section.rows.push_back({.name = problem.message});
-  view.sections.push_back(std::move(section));
+// Adds a section with the daemon's list of problems, unless it is empty. A daemon before release 0.9.0 lists
+// only the problems of the paths between nodes.
+void add_problems(const client::Client& daemon, TopView& view) {
+  TopSection section{.title = "PROBLEM", .headings = {"NODE", "SINCE", "MESSAGE"}, .has_usage = false};
+  if (const auto report = client::fetch_problems(daemon, client::Probing::kKeepCurrent)) {
+    for (const Problem& problem : report->problems)
+      section.rows.push_back(
+          {problem_line(problem.check),
+           {problem_line(problem.node), format_time_since(problem.since), problem_line(problem.message)}});
+  } else if (const auto paths = client::PathApi(daemon).summary()) {
+    for (const PathProblem& problem : paths->problems)
+      section.rows.push_back({"ports", {problem.receiver, "", problem.message}});
+  }
+  if (!section.rows.empty()) view.sections.push_back(std::move(section));
 }
 
 Result<TopView> collect_swarm_view(const client::Client& daemon, UsageSampler& sampler) {
@@ -133,7 +142,7 @@ Result<TopView> collect_swarm_view(const client::Client& daemon, UsageSampler& s
     if (task.state == TaskInfo::State::kRunning) containers.push_back(task.container_id);
   sampler.sample(containers);
   TopView view = SwarmViewBuilder(swarm, sampler).build();
-  add_path_problems(daemon, view);
+  add_problems(daemon, view);
   return view;
 }
 
@@ -202,7 +211,7 @@ Result<TopView> collect_view(const client::Client& daemon, UsageSampler& sampler
           ? " is a worker; run this command on a manager to see the whole swarm"
           : ": " + format_count(containers.rows.size(), "container") + " (this node is not part of a swarm)";
   TopView view{.summary = node.hostname + summary, .sections = {containers}};
-  if (node.state == "active") add_path_problems(daemon, view);
+  add_problems(daemon, view);
   return view;
 }
 
