@@ -1,4 +1,21 @@
 groups:
+  # panal_problem is the list that `panal doctor` prints. That command has each problem's cause and fix.
+  - name: problems
+    rules:
+      - alert: VolumeAtRisk
+        # This includes failing backups and snapshots, and replicas that are missing or behind.
+        expr: panal_problem{check="volumes"}
+        for: 15m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.object }} has the problem {{ $labels.kind }}. Run panal doctor."}
+
+      - alert: Problem
+        # The excluded problems have rules of their own.
+        expr: panal_problem{check!="volumes", kind!~"node-down|quorum|ca-expiry|update-paused"}
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.object }} has the problem {{ $labels.kind }}. Run panal doctor."}
+
   - name: nodes
     rules:
       - alert: NodeDown
@@ -68,12 +85,6 @@ groups:
         expr: panal_service_update_state{state=~"paused|rollback_paused"}
         labels: {severity: warning}
         annotations: {summary: "The update of {{ $labels.service }} is paused."}
-
-      - alert: VolumeAtRisk
-        expr: panal_volume_info{state=~"degraded|unavailable|unknown"}
-        for: 15m
-        labels: {severity: critical}
-        annotations: {summary: "Cluster volume {{ $labels.volume }} is {{ $labels.state }}."}
 
       - alert: NightlyJobOverdue
         # Match the names of your jobs, and allow a little more than their interval.

@@ -1,9 +1,11 @@
 #include "api/metrics/metrics_endpoint.h"
 
 #include "agent/http_ingress/node_ingress.h"
+#include "api/doctor/problem_monitor.h"
 #include "api/metrics/cluster_metrics.h"
 #include "api/metrics/ingress_metrics.h"
 #include "api/metrics/path_metrics.h"
+#include "api/metrics/problem_metrics.h"
 #include "api/metrics/volume_metrics.h"
 #include "api/volumes/view.h"
 #include "base/version.h"
@@ -121,6 +123,8 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   const NodeSamples samples = co_await sampler_.collect();
   const std::vector<VolumeSummary> volumes = co_await summarize_volumes(deps_);
   const auto routes = co_await deps_.swarm->executor().ingress->metrics();
+  deps_.problems->probe_if_due();
+  const DoctorReport problems = co_await deps_.problems->list();
 
   Exposition out;
   write_engine(out);
@@ -137,6 +141,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   write_route_metrics(out, routes);
   write_certificate_metrics(out, known_certificates(*deps_.swarm));
   write_volume_metrics(out, volumes);
+  write_problem_metrics(out, problems);
   co_await http.reply(200, out.take(), kExpositionContentType);
 }
 
