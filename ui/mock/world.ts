@@ -1,7 +1,7 @@
 // A simulated swarm that schedules, replaces and moves tasks much faster than a real one.
 import { satisfiesConstraint } from '../src/actions/constraints';
 import { type ServiceSpec, hasSameTasks } from '../src/actions/spec';
-import { type Change, type NodeRow, type PathState, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
+import { type Change, type NodeRow, type PathState, type Problem, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
 import { Images } from './images';
 import { rowOfSpec, specOfRow } from './specs';
 import { MockResources } from './resources';
@@ -34,6 +34,7 @@ export class World {
   readonly images = new Images(this);
   readonly resources = new MockResources((line) => this.emit(line));
   paths: PathState = {};
+  private problems: Problem[] = [];
   private readonly listeners = new Set<(line: Change) => void>();
   private readonly dirty = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
   private readonly gone = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
@@ -65,6 +66,11 @@ export class World {
     this.emit({ paths });
   }
 
+  setProblems(problems: Problem[]): void {
+    this.problems = problems;
+    this.emit({ problems });
+  }
+
   private emit(line: Change): void {
     for (const listener of this.listeners) listener(line);
   }
@@ -76,6 +82,7 @@ export class World {
       me: [...this.nodes.keys()][0] ?? '',
       cluster: { id: 'mock', name: this.name },
       paths: this.paths,
+      problems: this.problems,
       nodes: [...this.nodes.values()],
       services: [...this.services.values()],
       tasks: [...this.tasks.values()],

@@ -4,6 +4,7 @@
 #include "api/ui/engine_feed.h"
 #include "api/ui/line_stream.h"
 #include "api/ui/path_feed.h"
+#include "api/ui/problem_feed.h"
 #include "api/ui/routes.h"
 
 namespace panal {
@@ -14,11 +15,16 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   ClusterFeed::Subscription subscription(feed, *manager);
   const std::string snapshot = feed.snapshot(*manager);
   CO_TRYV(co_await stream.send(snapshot));
-  // Problems of the network paths between nodes are not in the store, so they are polled separately.
+  // The paths between nodes and the list of problems are not in the store, so they are polled separately.
   PathFeed paths(deps, stream);
+  ProblemFeed problems(deps, stream);
   while (!stream.is_disconnected() && deps.swarm->manager() == manager) {
     if (paths.time_until_poll() == 0s) {
       CO_TRYV(co_await paths.poll());
+      continue;
+    }
+    if (problems.time_until_poll() == 0s) {
+      CO_TRYV(co_await problems.poll());
       continue;
     }
     CO_TRY(const ClusterFeed::Line line, subscription.next());
@@ -31,7 +37,8 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
       if (*delay > Duration{}) co_await deps.loop.sleep(*delay);
       continue;
     }
-    const Duration timeout = std::min(stream.time_until_heartbeat(), paths.time_until_poll());
+    const Duration timeout =
+        std::min({stream.time_until_heartbeat(), paths.time_until_poll(), problems.time_until_poll()});
     const bool changed = co_await manager->changed().wait(deps.loop, timeout);
     if (!changed && stream.time_until_heartbeat() <= 0s) CO_TRYV(co_await stream.send_heartbeat());
   }
@@ -45,16 +52,22 @@ static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
   EngineFeed feed(deps);
   const std::string snapshot = feed.snapshot();
   CO_TRYV(co_await stream.send(snapshot));
+  ProblemFeed problems(deps, stream);
   while (!stream.is_disconnected() && !deps.swarm->manager() && deps.swarm->is_active() == in_swarm) {
+    if (problems.time_until_poll() == 0s) {
+      CO_TRYV(co_await problems.poll());
+      continue;
+    }
     if (const auto line = feed.changes()) {
       CO_TRYV(co_await stream.send(*line));
       continue;
     }
-    const bool changed = co_await deps.events.changed().wait(deps.loop, stream.time_until_heartbeat());
+    const Duration timeout = std::min(stream.time_until_heartbeat(), problems.time_until_poll());
+    const bool changed = co_await deps.events.changed().wait(deps.loop, timeout);
     // The delay lets a burst of events become one line.
     if (changed)
       co_await deps.loop.sleep(ClusterFeed::kBatchDelay);
-    else
+    else if (stream.time_until_heartbeat() <= 0s)
       CO_TRYV(co_await stream.send_heartbeat());
   }
   co_return Result<>{};

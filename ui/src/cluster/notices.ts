@@ -1,4 +1,5 @@
-// Derives notices about problems and ongoing changes in the cluster, most severe first.
+// Lists the notices about the cluster, most severe first. Live notices follow the nodes and tasks as they change, and the
+// daemon's list of problems adds all others.
 import type { Shape } from '../state/cards';
 import { type Card, isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
@@ -8,6 +9,7 @@ import { type NodeRow, type PathProblem, type ServiceRow, isJob } from '../state
 import { defineMessages } from '../text/messages';
 import { describePendingReason } from './pending_reasons';
 import { describePathProblem } from './node_paths';
+import { problemNotices } from './problems';
 import { failureLong } from './format';
 
 const msg = defineMessages({
@@ -47,6 +49,8 @@ export interface Notice {
   since?: number;
   detail: (age: string) => string;
   selection: SelectedItem;
+  /** It stands for an entry of the daemon's list of problems. */
+  isListed?: boolean;
 }
 
 interface TaskCounts {
@@ -162,7 +166,10 @@ export function noticesOf(cluster: Cluster): Notice[] {
   const nodes = cluster.nodes.value;
   const managers = nodes.filter((node) => node.role === 'manager');
   const managersUp = managers.filter(isResponding).length;
-  const forNodes = nodes.filter((node) => !isResponding(node)).map((node) => nodeNotice(cluster, node, managersUp, managers.length));
+  // The list of problems explains a node that is down because it was reinstalled.
+  const replaced = new Set(cluster.problems.value.map(({ kind, object }) => kind === 'node-replaced' && object));
+  const forNodes = nodes.filter((node) => !isResponding(node) && !replaced.has(`node/${node.id}`)).map((node) => nodeNotice(cluster, node, managersUp, managers.length));
   const forServices = cluster.services.value.flatMap((service) => serviceNotices(cluster, service, counts.get(service.id)));
-  return [...forNodes, ...forServices, ...pathNotices(cluster)].sort((a, b) => order[a.level] - order[b.level]);
+  const live = [...forNodes, ...forServices, ...pathNotices(cluster)];
+  return [...live, ...problemNotices(cluster, live)].sort((a, b) => order[a.level] - order[b.level]);
 }

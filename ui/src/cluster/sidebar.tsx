@@ -11,6 +11,7 @@ import { JoinPanel } from './join_panel';
 import { NetworkPanel } from './network_panel';
 import { NodePanel } from './node_panel';
 import { noticesOf } from './notices';
+import { ProblemList } from './problems';
 import { Services } from './services';
 import { NoticeButton } from './health_summary';
 
@@ -22,11 +23,12 @@ const msg = defineMessages({
 
 function AllNotices() {
   const { cluster } = useViewState();
-  const notices = useComputed(() => noticesOf(cluster)).value;
+  const notices = useComputed(() => noticesOf(cluster).filter((notice) => !notice.isListed)).value;
   return (
     <div class="detail">
       <h2 tabIndex={-1}><span>{msg('all')}</span></h2>
       <section>{notices.map((notice) => <NoticeButton key={notice.key} notice={notice} />)}</section>
+      <ProblemList cluster={cluster} />
     </div>
   );
 }

@@ -167,6 +167,22 @@ export interface PathState {
   warnings?: string[];
 }
 
+/** An entry of the list that `panal doctor` prints. A read-only view gets no object, text or commands. */
+export interface Problem {
+  check: string;
+  kind: string;
+  object?: string;
+  since: number;
+  /** Names, not IDs. */
+  node?: string;
+  service?: string;
+  run_on?: string;
+  message?: string;
+  fix?: string;
+  commands?: string[];
+  hint?: boolean;
+}
+
 /** One line of the feed: a full snapshot if `all` is set, and otherwise the changes since the previous line. */
 export type Change = { [name in keyof Tables]?: Tables[name][] } & {
   all?: boolean;
@@ -176,5 +192,6 @@ export type Change = { [name in keyof Tables]?: Tables[name][] } & {
   swarm?: 'none' | 'worker';
   managers?: string[];
   paths?: PathState;
+  problems?: Problem[];
   gone?: { [name in keyof Tables]?: string[] };
 };

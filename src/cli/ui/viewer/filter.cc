@@ -34,6 +34,7 @@ constexpr AllowedField kRemoved[] = {{"nodes"}, {"services"}, {"tasks"}, {"netwo
 constexpr AllowedField kCluster[] = {{"id"}, {"name"}};
 constexpr AllowedField kPathProblem[] = {{"receiver"}, {"sender"}, {"port"}};
 constexpr AllowedField kPaths[] = {{"problems", kPathProblem}};
+constexpr AllowedField kListedProblem[] = {{"check"}, {"kind"}, {"node"}, {"service"}, {"since"}, {"hint"}};
 constexpr AllowedField kLine[] = {{"all"},
                                   {"now"},
                                   {"me"},
@@ -45,6 +46,7 @@ constexpr AllowedField kLine[] = {{"all"},
                                   {"tasks", kTask},
                                   {"networks", kNetwork},
                                   {"paths", kPaths},
+                                  {"problems", kListedProblem},
                                   {"gone", kRemoved}};
 
 bool is_scalar(const Json& value) { return !value.is_object() && !value.is_array(); }

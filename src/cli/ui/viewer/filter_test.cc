@@ -33,6 +33,13 @@ TEST_CASE("viewers: free text and unknown fields are removed") {
   CHECK(filter_viewer_line(R"(["HIDDEN"])").empty());
 }
 
+TEST_CASE("viewers: a problem keeps its kind, but not its object or its texts") {
+  CHECK(filter_viewer_line(R"({"problems":[{"kind":"route","object":"route/HIDDEN","message":"HIDDEN",)"
+                           R"("fix":"HIDDEN","commands":["HIDDEN"],"since":5}]})") ==
+        R"({"problems":[{"kind":"route","since":5}]})"
+        "\n");
+}
+
 TEST_CASE("viewers: the reason why a task is pending does not quote its constraints") {
   const auto visible = [](const std::string& obstacle) {
     return filter_viewer_line(R"({"tasks":[{"why":{"nodes":[)" + obstacle + "]}}]}");

@@ -1,0 +1,53 @@
+#include "api/ui/problem_feed.h"
+
+#include "api/doctor/problem_monitor.h"
+#include "base/json.h"
+
+namespace panal {
+
+static constexpr Duration kProblemPollInterval = 3s;
+// The limit is for each kind, so that a thousand nodes that are down do not hide a failing backup.
+static constexpr size_t kMaxFeedProblemsPerKind = 20;
+
+static JsonObject problem_row(const Problem& problem) {
+  JsonObject row{{"check", problem.check},     {"kind", problem.kind},
+                 {"object", problem.object},   {"since", problem.since.time_since_epoch() / 1s},
+                 {"message", problem.message}, {"fix", problem.fix}};
+  if (!problem.node.empty()) row["node"] = problem.node;
+  if (!problem.run_on.empty()) row["run_on"] = problem.run_on;
+  if (!problem.commands.empty()) row["commands"] = to_json(problem.commands);
+  // A read-only view may have this name, but not `object`, which can name a volume or a label.
+  if (constexpr std::string_view kPrefix = "service/"; problem.object.starts_with(kPrefix))
+    row["service"] = problem.object.substr(kPrefix.size());
+  return row;
+}
+
+static std::string problems_json(const DoctorReport& report) {
+  JsonArray rows;
+  std::map<std::string_view, size_t> counts;
+  for (const Problem& problem : report.problems)
+    if (++counts[problem.kind] <= kMaxFeedProblemsPerKind) rows.push_back(problem_row(problem));
+  for (const Problem& hint : report.hints) {
+    if (++counts[hint.kind] > kMaxFeedProblemsPerKind) continue;
+    JsonObject row = problem_row(hint);
+    row["hint"] = true;
+    rows.push_back(std::move(row));
+  }
+  return dump(rows);
+}
+
+Duration ProblemFeed::time_until_poll() const {
+  return std::max<Duration>(next_poll_at_ - deps_.loop.now(), 0s);
+}
+
+Task<Result<>> ProblemFeed::poll() {
+  deps_.problems->probe_if_due();
+  const DoctorReport report = co_await deps_.problems->list();
+  next_poll_at_ = deps_.loop.now() + kProblemPollInterval;
+  const std::string json = problems_json(report);
+  if (std::exchange(sent_, json) == json) co_return Result<>{};
+  const std::string line = "{\"problems\":" + json + "}\n";
+  co_return co_await stream_.send(line);
+}
+
+}  // namespace panal

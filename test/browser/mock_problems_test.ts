@@ -1,0 +1,38 @@
+// Tests how the web UI shows the daemon's list of problems, against the mock.
+import assert from 'node:assert/strict';
+import { homeCluster } from '../../ui/mock/fixtures';
+import { waitUntil } from './browser';
+import { clusterTest } from './mock';
+
+const since = Date.now() / 1000 - 7200;
+const backup = {
+  check: 'volumes', kind: 'volume-backup', object: 'volume/db', node: 'nas', since, run_on: 'nas',
+  message: 'Volume db has no backup: <b>/mnt/nas</b> does not exist.', fix: 'Create the directory.', commands: ['mkdir -p /mnt/nas'],
+};
+const roaming = {
+  check: 'published-ports', kind: 'roaming-ports', object: 'node/x', node: 'laptop-ana', since, hint: true,
+  message: 'The node laptop-ana may roam.', fix: 'Close its ports.', commands: ['panal node update --label-add panal.publish=no x'],
+};
+
+clusterTest('a problem that only the daemon knows is shown with its fix, and a hint is not counted', {}, async (page, world) => {
+  const headline = () => page.locator('.health-summary h1').innerText();
+  world.setProblems([backup, roaming]);
+  await page.locator('.notice', { hasText: backup.message }).click();
+  assert.equal(await headline(), '1 problem');
+  const [first = '', second = ''] = await page.locator('.problems .reason').allInnerTexts();
+  assert.match(first, /^Volume db for 2 h\s+.*does not exist\.\s+Create the directory\.\s+Run on nas:\s+mkdir -p \/mnt\/nas/);
+  assert.match(second, /^Node laptop-ana hint\s.*Run on a manager:/s);
+
+  world.setProblems([roaming]);
+  await waitUntil('all is well again', headline, (text) => text === 'Healthy');
+});
+
+clusterTest('a problem that has a live notice is counted once', { world: () => homeCluster(false, true) }, async (page, world) => {
+  world.setProblems([
+    { check: 'node-down', kind: 'node-down', object: 'node/x', node: 'pi-cocina', since },
+    { check: 'service', kind: 'service-tasks', object: 'service/informes', service: 'informes', since },
+    backup,
+  ]);
+  await page.locator('.notice', { hasText: 'Volume db' }).waitFor();
+  assert.equal(await page.locator('.health-summary h1').innerText(), '3 problems');
+});
