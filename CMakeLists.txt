@@ -9,8 +9,7 @@ project(panal VERSION ${panal_version} LANGUAGES C CXX)
 
 set(PANAL_SANITIZE "" CACHE STRING "address (AddressSanitizer and UndefinedBehaviorSanitizer) or thread (ThreadSanitizer)")
 option(PANAL_COVERAGE "Count the executed lines, for test/coverage" OFF)
-option(PANAL_FUZZ "Build the libFuzzer targets in test/fuzz" OFF)
-option(PANAL_SANITIZE_PARSERS "Sanitize only the parsers in the unit tests, and build the fuzzers with them" OFF)
+option(PANAL_FUZZ "Add the coverage counters that guide the fuzzers in test/fuzz" OFF)
 option(PANAL_BATCHES "Use unity builds, which halve the time of a full build but slow down incremental builds" OFF)
 option(PANAL_WERROR "Treat compiler warnings as errors" OFF)
 

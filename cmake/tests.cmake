@@ -1,10 +1,6 @@
 # Test and benchmark programs.
 
 set(tested_libraries panal_compose panal_filesync panal_unit_tested panal_sys panal_unpack)
-if(PANAL_SANITIZE_PARSERS)
-  include(cmake/sanitized_parsers.cmake)
-  list(PREPEND tested_libraries panal_parsers)
-endif()
 
 # One program holds all unit tests.
 file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*_test.cc)
@@ -35,25 +31,19 @@ if(PANAL_FUZZ)
   endforeach()
 endif()
 
-# Each line of test/fuzz/targets.txt becomes bin/fuzz-NAME. Use PANAL_FUZZ together with PANAL_SANITIZE.
-if(PANAL_FUZZ OR PANAL_SANITIZE_PARSERS)
-  add_custom_target(fuzzers)
-  file(STRINGS ${CMAKE_SOURCE_DIR}/test/fuzz/targets.txt fuzz_targets REGEX "^[a-z]")
-  foreach(line ${fuzz_targets})
-    string(REGEX MATCH "^([^ ]+) ([^ ]+)" line ${line})
-    set(name fuzz-${CMAKE_MATCH_1})
-    add_executable(${name} EXCLUDE_FROM_ALL test/fuzz/${CMAKE_MATCH_2})
-    if(PANAL_SANITIZE_PARSERS)
-      target_precompile_headers(${name} REUSE_FROM pch_parsers)
-      target_link_libraries(${name} PRIVATE parser_options)
-    else()
-      target_precompile_headers(${name} REUSE_FROM pch)
-    endif()
-    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${name} PRIVATE ${tested_libraries})
-    add_dependencies(fuzzers ${name})
-  endforeach()
-endif()
+# Each line of test/fuzz/targets.txt becomes bin/fuzz-NAME. Without PANAL_FUZZ, a target can only replay its corpus.
+add_custom_target(fuzzers)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS test/fuzz/targets.txt)
+file(STRINGS ${CMAKE_SOURCE_DIR}/test/fuzz/targets.txt fuzz_targets REGEX "^[a-z]")
+foreach(line ${fuzz_targets})
+  string(REGEX MATCH "^([^ ]+) ([^ ]+)" line ${line})
+  set(name fuzz-${CMAKE_MATCH_1})
+  add_executable(${name} EXCLUDE_FROM_ALL test/fuzz/${CMAKE_MATCH_2})
+  target_precompile_headers(${name} REUSE_FROM pch)
+  target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+  target_link_libraries(${name} PRIVATE ${tested_libraries})
+  add_dependencies(fuzzers ${name})
+endforeach()
 
 # Simulated workers for bench/swarm.
 file(GLOB agent_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/bench/agents/*.cc)
