@@ -47,7 +47,7 @@ class Tidy(unittest.TestCase):
     def tidy(self, summary: str, *arguments: str) -> str:
         result = subprocess.run(["test/lint/tidy", "build", *arguments], cwd=self.root, capture_output=True, text=True, check=False)
         self.assertTrue(result.stdout.endswith(summary + "\n"), result.stdout + result.stderr)
-        self.assertEqual(result.returncode, 0 if summary.endswith(" 0 failed") else 1)
+        self.assertEqual(result.returncode, 0 if " 0 failed" in summary else 1)
         return result.stdout
 
     def test_finding_in_a_batched_source_fails_only_that_source(self) -> None:
@@ -61,6 +61,16 @@ class Tidy(unittest.TestCase):
         self.tidy("4 passed, 0 failed", "--all")
         self.write({"src/base/a.h": INTEGER_DIVISION})
         self.assertRegex(self.tidy("1 passed, 1 failed", "src/base/a.h"), r"src/base/a\.h:1:.*bugprone-integer-division")
+
+    def test_limit_skips_only_further_includers(self) -> None:
+        self.write({"src/base/b.cc": '#include "base/a.h"\n', "src/base/c.cc": '#include "base/a.h"\n'})
+        self.tidy("2 passed, 0 failed, 2 skipped", "src/base/a.h", "--limit", "0")
+        self.tidy("3 passed, 0 failed, 1 skipped", "src/base/a.h", "--limit", "2")
+        self.write({"src/base/c.cc": '#include "base/a.h"\n' + INTEGER_DIVISION})
+        self.assertIn("src/base/c.cc:2:", self.tidy("1 passed, 1 failed, 2 skipped", "src/base/a.h", "src/base/c.cc", "--limit", "0"))
+
+    def test_unknown_base_checks_every_file(self) -> None:
+        self.tidy("4 passed, 0 failed", "--since", "0123abcd")
 
     def test_template_instantiations_are_checked(self) -> None:
         self.write({"src/base/b.cc": "template <class T> double half(T n) { return 1.0 + n / 2; }\ndouble b() { return half(3); }\n"})
