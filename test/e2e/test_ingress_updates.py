@@ -166,15 +166,18 @@ class IngressLoadTest(_LoadCase):
 
 
 class IngressLongLoadTest(_LoadCase):
+    """PANAL_E2E_SCALE, such as 0.1, reduces the requests. Every step still runs at least once."""
     long = True
     deadline = 1200
     pause = 0.002
 
     def test_none_of_100000_requests_fails(self):
         with PostLoad(self.clients, "shop.test", self.pause) as load:
-            while len(load.containers) < 100_000:
+            while True:
                 self.run_steps(load, self.scale, self.drain, self.update_stop_first, self.renew, self.restart_daemons, self.update_start_first,
                                self.change_leader, self.rename_route, self.move_to_another_network, self.update_with_a_reload)
+                if len(load.containers) >= 100_000 * float(os.environ.get("PANAL_E2E_SCALE", "1")):
+                    break
         self.assertEqual(load.failures, [])
         print(f"{len(load.containers)} requests to {len(set(load.containers))} tasks", flush=True)
 
