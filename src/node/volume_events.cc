@@ -22,7 +22,12 @@ static Attributes primary_change_attributes(const Store& store, const ClusterVol
 void append_volume_events(const Store& store, const Replaced& change, std::vector<EngineEvent>& out) {
   const ClusterVolume* after = store.volume(change.id);
   const ClusterVolume* before = change.before ? std::get_if<ClusterVolume>(&*change.before) : nullptr;
-  const ClusterVolume* known = after ? after : before;
+  // The record of a removed volume stays, under another name, until its nodes have deleted their copies.
+  const auto is_live = [](const ClusterVolume* volume) {
+    return volume && !volume->is_removed && !volume->removal;
+  };
+  const bool existed = is_live(before), exists = is_live(after);
+  const ClusterVolume* known = exists ? after : before;
   const auto emit = [&](std::string action, Attributes attributes) {
     attributes["driver"] = kClusterVolumeDriver;
     out.push_back({.type = "volume",
@@ -32,8 +37,6 @@ void append_volume_events(const Store& store, const Replaced& change, std::vecto
                    .attributes = std::move(attributes),
                    .time = change.time});
   };
-  // The record of a removed volume stays until its nodes have deleted their copies.
-  const bool existed = before && !before->is_removed, exists = after && !after->is_removed;
   if (existed != exists) emit(exists ? "create" : "destroy", {});
   if (!existed || !exists) return;
 

@@ -11,6 +11,7 @@
 #include "cli/service/spec_from_flags.h"
 #include "cli/service/tasks.h"
 #include "cli/swarm/paths.h"
+#include "cli/volume/failover_loss.h"
 #include "model/battery_warning.h"
 
 namespace panal::cli {
@@ -176,8 +177,12 @@ Result<int> promote_nodes(Session& session) { return set_role(session, "manager"
 Result<int> demote_nodes(Session& session) { return set_role(session, "worker"); }
 
 Result<int> remove_nodes(Session& session) {
-  return for_each_argument(session, [&](const std::string& name) {
-    return session.client.nodes().remove(name, session.args.get_bool("force"));
+  return for_each_argument(session, [&](const std::string& name) -> Result<> {
+    const bool force = session.args.get_bool("force");
+    const auto warnings = force ? describe_node_removal(session.client, name) : std::vector<std::string>{};
+    TRYV(session.client.nodes().remove(name, force));
+    for (const std::string& warning : warnings) print_error(warning);
+    return {};
   });
 }
 
