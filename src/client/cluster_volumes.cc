@@ -48,16 +48,6 @@ ClusterVolumeInfo ClusterVolumeInfo::decode(const Json& json) {
   return out;
 }
 
-VolumeSnapshot VolumeSnapshot::decode(const Json& json) {
-  return {.name = string_at(json, {"Name"}), .created = parse_rfc3339(string_at(json, {"CreatedAt"}))};
-}
-
-ReplicaVerification ReplicaVerification::decode(const Json& json) {
-  return {.node = string_at(json, {"Node"}),
-          .repaired_files = int_at(json, {"RepairedFiles"}),
-          .error = string_at(json, {"Error"})};
-}
-
 static Query volume_query(const std::string& volume, std::string_view action) {
   return Query(object_path("volumes", volume, action));
 }
@@ -118,58 +108,6 @@ Result<> ClusterVolumeApi::adopt(const std::string& volume, const std::string& n
   TRYV(client_.post(volume_query(volume, "adopt").add_if_set("node", node).target(),
                     JsonObject{{"DriverOpts", options}}));
   return {};
-}
-
-Result<VolumeSnapshot> ClusterVolumeApi::create_snapshot(const std::string& volume,
-                                                         const std::string& name) const {
-  TRY(const Json response, client_.post(volume_query(volume, "snapshots").add_if_set("name", name).target()));
-  return VolumeSnapshot::decode(response);
-}
-
-Result<std::vector<VolumeSnapshot>> ClusterVolumeApi::list_snapshots(const std::string& volume) const {
-  TRY(const Json response, client_.get(object_path("volumes", volume, "snapshots")));
-  return decode_list<VolumeSnapshot>(response);
-}
-
-Result<> ClusterVolumeApi::remove_snapshot(const std::string& volume, const std::string& name) const {
-  return client_.remove(object_path("volumes", volume) + object_path("snapshots", name));
-}
-
-Result<> ClusterVolumeApi::back_up(const std::string& volume, const std::string& snapshot,
-                                   const BodySink& sink) const {
-  return client_.stream("GET", volume_query(volume, "backup").add_if_set("snapshot", snapshot).target(),
-                        sink);
-}
-
-Result<std::vector<ReplicaVerification>> ClusterVolumeApi::verify(const std::string& volume) const {
-  TRY(const Json response, client_.post(object_path("volumes", volume, "verify")));
-  return decode_list<ReplicaVerification>(response);
-}
-
-Result<std::string> ClusterVolumeApi::restore_snapshot(const std::string& volume,
-                                                       const std::string& snapshot) const {
-  TRY(const Json response, client_.post(volume_query(volume, "restore").add("snapshot", snapshot).target()));
-  return string_at(response, {"Previous"});
-}
-
-Result<std::string> ClusterVolumeApi::restore_local_volume(const std::string& volume,
-                                                           const std::string& source,
-                                                           const std::string& node) const {
-  TRY(const Json response,
-      client_.post(volume_query(volume, "restore").add("from", source).add_if_set("node", node).target()));
-  return string_at(response, {"Previous"});
-}
-
-Result<std::string> ClusterVolumeApi::restore_backup(const std::string& volume, int backup_fd) const {
-  std::string body;
-  const auto collect = [&](std::string_view data) {
-    body += data;
-    return true;
-  };
-  TRYV(client_.upload("POST", object_path("volumes", volume, "restore"), backup_fd, collect,
-                      {{"Content-Type", "application/octet-stream"}}));
-  TRY(const Json response, parse_json(body));
-  return string_at(response, {"Previous"});
 }
 
 }  // namespace panal::client

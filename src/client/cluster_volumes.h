@@ -53,23 +53,7 @@ struct RemovedVolume {
   static RemovedVolume decode(const Json& json);
 };
 
-struct VolumeSnapshot {
-  std::string name;
-  std::optional<WallTime> created;
-
-  static VolumeSnapshot decode(const Json& json);
-};
-
-struct ReplicaVerification {
-  std::string node;
-  int64_t repaired_files = 0;
-  std::string error;
-
-  static ReplicaVerification decode(const Json& json);
-};
-
-// An empty node lets the daemon choose one, as does an empty snapshot name in create_snapshot() and
-// back_up().
+// An empty node lets the daemon choose one.
 class ClusterVolumeApi {
  public:
   enum class Wait { kUntilDone, kNo };
@@ -94,19 +78,6 @@ class ClusterVolumeApi {
   Result<ClusterVolumeInfo> fail_over(const std::string& volume, const std::string& node) const;
   // Converts the local volume of this name on `node` to a cluster volume with these driver options.
   Result<> adopt(const std::string& volume, const std::string& node, const Json& options) const;
-
-  Result<VolumeSnapshot> create_snapshot(const std::string& volume, const std::string& name) const;
-  Result<std::vector<VolumeSnapshot>> list_snapshots(const std::string& volume) const;
-  Result<> remove_snapshot(const std::string& volume, const std::string& name) const;
-  Result<> back_up(const std::string& volume, const std::string& snapshot, const BodySink& sink) const;
-  // Compares each replica with the primary, which sends the differing files again.
-  Result<std::vector<ReplicaVerification>> verify(const std::string& volume) const;
-
-  // These return the name of the snapshot or local volume that keeps the replaced data.
-  Result<std::string> restore_snapshot(const std::string& volume, const std::string& snapshot) const;
-  Result<std::string> restore_local_volume(const std::string& volume, const std::string& source,
-                                           const std::string& node) const;
-  Result<std::string> restore_backup(const std::string& volume, int backup_fd) const;
 
  private:
   const Client& client_;

@@ -93,7 +93,8 @@ std::optional<UnlistedCopy> report_unlisted(const VolumeCopy& copy) {
       copy.has_directory && (copy.record.primary_epoch != 0 || copy.version().is_promotable);
   if (copy.ownership == Ownership::kAssigned || copy.volume.is_removed || !is_complete) return std::nullopt;
   return UnlistedCopy{copy.id(), copy.volume.name, copy.size_bytes(),
-                      std::max(copy.version().time, copy.volume.meta.created)};
+                      std::max(copy.version().time, copy.volume.meta.created),
+                      copy.record.primary_epoch != 0};
 }
 
 std::string snapshot_error(const PoolStatus& status) {

@@ -19,6 +19,8 @@ inline std::string second_argument(const Session& session) {
   return session.args.positional.size() > 1 ? session.args.positional[1] : "";
 }
 
-inline void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
+inline void print_escaped_line(const std::string& text) {
+  std::puts(escape_control_characters(text).c_str());
+}
 
 }  // namespace panal::cli

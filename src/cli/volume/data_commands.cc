@@ -53,13 +53,13 @@ Result<int> snapshot_volume(Session& session) {
   if (args.get_bool("rm")) {
     if (choice.name.empty()) return fail(Code::kInvalid, "--rm needs the name of a snapshot");
     TRYV(data_api(session).remove_snapshot(choice));
-    print_line(choice.name);
+    print_escaped_line(choice.name);
     return 0;
   }
   TRY(const auto snapshot, data_api(session).create_snapshot(choice));
   if (!choice.is_for_group)
     warn_about_group(session, snapshot.group, "Use --group to keep all of them at one instant.");
-  print_line(snapshot.name);
+  print_escaped_line(snapshot.name);
   return 0;
 }
 
@@ -126,12 +126,12 @@ Result<int> check_backup(Session& session) {
   const std::string& file = session.args.positional[0];
   TRY(const Fd input, open_input(file == "-" ? "" : file));
   TRY(const auto backup, client::check_volume_backup(session.client, input.get()));
-  print_line(fmt::format(
+  print_escaped_line(fmt::format(
       "The archive {}: {}, {}.", backup.has_checksums ? "is intact" : "can be read, but has no checksums",
       count_files(backup.file_count), format_size(static_cast<double>(backup.size_bytes), /*digits=*/3)));
   if (backup.created)
-    print_line(fmt::format("It has the data of volume {} ({}) as of {}.", backup.volume, backup.volume_id,
-                           format_local_rfc3339(*backup.created)));
+    print_escaped_line(fmt::format("It has the data of volume {} ({}) as of {}.", backup.volume,
+                                   backup.volume_id, format_local_rfc3339(*backup.created)));
   return 0;
 }
 
@@ -166,9 +166,9 @@ Result<int> restore_volume(Session& session) {
     warn_about_group(session, restored.group, "Their data is now from different times.");
   for (const std::string& volume : volumes) {
     if (restored.is_created)
-      print_line("Volume " + volume + " is created and restored.");
+      print_escaped_line("Volume " + volume + " is created and restored.");
     else
-      print_line(
+      print_escaped_line(
           "Volume " + volume + " is restored." +
           (restored.previous.empty() ? "" : " Its previous data is kept as " + restored.previous + "."));
   }
@@ -178,18 +178,18 @@ Result<int> restore_volume(Session& session) {
 // The exit code is 1 if a replica could not be compared, or if a difference could not be repaired.
 Result<int> verify_volume(Session& session) {
   TRY(const auto results, data_api(session).verify(session.args.get_bool("trust-primary")));
-  if (results.empty()) print_line("Volume " + volume_argument(session) + " has no replicas.");
+  if (results.empty()) print_escaped_line("Volume " + volume_argument(session) + " has no replicas.");
   std::vector<std::string> errors;
   for (const client::ReplicaVerification& result : results) {
     if (result.repaired_files > 0)
-      print_line(result.node + ": repaired " + count_files(result.repaired_files));
+      print_escaped_line(result.node + ": repaired " + count_files(result.repaired_files));
     if (result.repaired_primary_files > 0)
-      print_line(result.node + ": repaired " + count_files(result.repaired_primary_files) +
-                 " of the primary");
+      print_escaped_line(result.node + ": repaired " + count_files(result.repaired_primary_files) +
+                         " of the primary");
     if (!result.error.empty())
       errors.push_back(result.node + ": " + result.error);
     else if (result.repaired_files + result.repaired_primary_files == 0)
-      print_line(result.node + ": identical");
+      print_escaped_line(result.node + ": identical");
   }
   return print_errors(errors);
 }
