@@ -407,13 +407,18 @@ class VolumeFaultTest(ReplicationCase):
         self.move_by_drain(1, 2)
         self.assertEqual(self.shell(2, "cat /data/cache"), "flushed\n")
 
-    def test_a_failing_hook_skips_the_snapshot(self):
+    def test_a_failing_hook_rejects_a_named_snapshot_but_not_replication(self):
         self.create_writer("--label", "panal.snapshot.pre=[ ! -e /tmp/broken ] || { echo no space; exit 3; }", node=1)
         self.wait_replicated(2)
         self.shell(1, "touch /tmp/broken")
         self.assertFails(self.volume("snapshot", "db"), "panal.snapshot.pre: the command exited with code 3: no space")
         until(lambda: any("no space" in warning for warning in self.status()["Warnings"]), "the status warns", PATIENCE)
+        self.assertEqual(self.status()["State"], "degraded")
+        self.wait_replicated(2)
+        self.volume("snapshot", "--skip-hooks", "db").check()
+        self.cluster.cut(2)
         until(lambda: "replica-late" in self.docker("events", "--since", "1h", "--until", "0s", "-f", "type=volume").check().out, "an event reports the lag", PATIENCE)
+        self.cluster.heal(2)
         self.shell(1, "rm /tmp/broken")
         self.wait_replicated(2)
         until(lambda: not self.status()["Warnings"], "the warning is gone", PATIENCE)
@@ -448,9 +453,10 @@ class StandaloneScheduleTest(OwnHostCase):
 
     def test_schedules_run_and_the_data_survives_a_reboot(self):
         backups = self.host.scratch
-        for day in (1, 2):
-            open(os.path.join(backups, f"db-daily-2020010{day}-0000.tar.zst"), "w").close()
         self.docker("volume", "create", "-d", "panal", "-o", "interval=1s", "-o", "keep=hourly:2", "-o", f"backup={backups},daily:2", "db").check()
+        # A volume expires only the archives that it has written.
+        for day in (1, 2):
+            panal(self.host, "volume", "backup", "-o", os.path.join(backups, f"db-daily-2020010{day}-0000.tar.zst"), "db").check()
         self.docker("run", "-d", "--name", "writer", "--restart", "always", "-v", "db:/data", "alpine", "sh", "-c", WRITER).check()
         until(lambda: "hourly-" in panal(self.host, "volume", "snapshots", "db").check().out, "a scheduled snapshot exists", PATIENCE)
         until(lambda: "db-daily-20200101-0000.tar.zst" not in os.listdir(backups), "the oldest backup is removed", PATIENCE)
