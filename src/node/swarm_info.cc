@@ -77,16 +77,6 @@ static Json rotation_json(const RotationStatus& rotation) {
   return out;
 }
 
-static Json rotation_json(const RotationStatus& rotation) {
-  JsonArray nodes;
-  for (const Node* node : rotation.blocking_nodes)
-    nodes.push_back(JsonObject{
-        {"ID", node->meta.id}, {"Hostname", node->description.hostname}, {"State", name_of(node->state)}});
-  JsonObject out{{"WaitingFor", std::move(nodes)}};
-  if (rotation.started != WallTime{}) out["StartedAt"] = rfc3339(rotation.started);
-  return out;
-}
-
 // Counts the members of the Raft group, which are the nodes with a Raft ID.
 static size_t count_managers(const Store& store) {
   size_t managers = 0;

@@ -143,9 +143,8 @@ Task<Result<>> VolumeCommands::back_up(CopyPtr copy, VolumeCommand command, Sink
     const DataVersion version = earlier_version(copy->version(), kept.id, kept.time);
     CO_TRY(const BackupResult result,
            co_await write_archive(copy, tree_name(kept), backups_.label(*copy, version, kept.time), output));
-    if (result.damaged.count > 0 && copy->is_primary())
-      (void)co_await check_backup_source(context_, copy, result);
-    co_return Result<>{};
+    if (result.damaged.count == 0) co_return Result<>{};
+    co_return co_await check_backup_source(context_, copy, result);
   }
   if (copy->role() == VolumeRole::kReplica) co_return co_await back_up_replica(copy, std::move(output));
   if (!snapshots_.check_supported()) co_return co_await back_up_directory(copy, std::move(output));
@@ -154,9 +153,7 @@ Task<Result<>> VolumeCommands::back_up(CopyPtr copy, VolumeCommand command, Sink
   CO_TRY(const BackupResult result,
          co_await write_archive(copy, copy->snapshots.find(copy->version().snapshot),
                                 backups_.label(*copy, copy->version(), copy->synced_at()), output));
-  // A user may have no better copy than this one, so damage shows only in the volume's status.
-  (void)co_await check_backup_source(context_, copy, result);
-  co_return Result<>{};
+  co_return co_await check_backup_source(context_, copy, result);
 }
 
 Task<Result<BackupResult>> VolumeCommands::write_archive(CopyPtr copy, std::string tree, BackupLabel label,
@@ -199,7 +196,7 @@ Task<Result<>> VolumeCommands::back_up_replica(CopyPtr copy, Sink output) {
   const auto prune_lock = co_await copy->mutex.lock(context_.loop);
   if (copy->role() == VolumeRole::kReplica) co_await snapshots_.prune(copy);
   CO_TRYV(written);
-  co_return Result<>{};
+  co_return co_await check_backup_source(context_, copy, *written);
 }
 
 Task<Result<std::vector<BackupInfo>>> VolumeCommands::list_backups(CopyPtr copy) {

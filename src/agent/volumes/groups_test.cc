@@ -26,7 +26,7 @@ struct ReplicaPair {
     return {common_version(copies, *db).snapshot.number, common_version(copies, *wal).snapshot.number};
   }
 
-  ImmediateLoop loop;
+  test::ImmediateLoop loop;
   VolumeCopies copies{loop, nullptr, ""};
   CopyPtr db = add("db"), wal = add("wal");
 };

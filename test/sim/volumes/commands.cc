@@ -42,7 +42,8 @@ void DataCommands::make_request() {
   using enum VolumeCommand::Kind;
   if (!world_.leader()) return;
   const std::string volume = sim::pick_object(world_.leader()->manager()->store().volumes, random_).name;
-  const auto kind = random_.pick(std::vector{kSnapshot, kSnapshotGroup, kBackup, kBackup, kVerify});
+  static const std::vector kKinds = {kSnapshot, kSnapshotGroup, kBackup, kBackup, kVerify};
+  const auto kind = random_.pick(kKinds);
   const bool needs_name = kind == kSnapshot || kind == kSnapshotGroup;
   start({kind, volume, needs_name ? "s" + std::to_string(++snapshot_count_) : ""});
 }
