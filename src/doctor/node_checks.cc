@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "swarm/http_ingress/sources.h"
+#include "swarm/spec/closed_ports.h"
 
 namespace panal {
 
@@ -95,6 +96,14 @@ static Problem exposed_laptop(const Node& node) {
   return hint;
 }
 
+static Problem ignored_publish_label(const Node& node, const Error& error) {
+  Problem problem = problem_of_node(node, "published-ports", "ports-not-closed");
+  problem.message = fmt::format("The node {} offers the swarm's published ports despite its label: {}.",
+                                problem.node, error.message);
+  problem.fix = "Upgrade Panal on the node that the message names.";
+  return problem;
+}
+
 void check_nodes(const Store& store, DoctorReport& report) {
   std::unordered_map<std::string_view, const Node*> newest_by_name;
   for (const auto& [id, node] : store.nodes)
@@ -105,8 +114,11 @@ void check_nodes(const Store& store, DoctorReport& report) {
   const bool uses_tunnel = store.cluster.transport.uses_tunnel();
   const bool exposes_laptops = uses_tunnel && has_mesh_ports_or_routes(store);
   for (const auto& [id, node] : store.nodes) {
-    if (exposes_laptops && node.description.has_battery && !node.spec.labels.contains("panal.publish"))
+    if (exposes_laptops && node.description.has_battery && !node.spec.labels.contains(kPublishLabel))
       report.hints.push_back(exposed_laptop(node));
+    if (wants_closed_ports(node))
+      if (const auto can_close = check_ports_can_close(store, node); !can_close)
+        report.problems.push_back(ignored_publish_label(node, can_close.error()));
     const Node& newest = *newest_by_name.at(display_name(node));
     if (uses_tunnel && !node.transport.error.empty() && &newest == &node)
       report.problems.push_back(node_without_tunnel(node));

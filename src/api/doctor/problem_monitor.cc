@@ -64,6 +64,9 @@ Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
   reports.paths = co_await collect_paths(deps_);
   reports.volumes = co_await summarize_volumes(deps_);
   reports.ingress = co_await collect_ingress_report(deps_);
+  // A leader before release 0.9.0 fails the request, and knows of no shortages.
+  if (const ManagerPtr manager = deps_.swarm->manager())
+    if (auto shortages = co_await manager->image_shortages().list()) reports.images = std::move(*shortages);
   co_return reports;
 }
 
@@ -187,6 +190,7 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
   if (manager || deps_.swarm->is_connected() || probes.own_problems.empty())
     check_paths(reports.paths, probes.nodes, report);
   if (manager) check_volumes(manager->store(), reports.volumes, report);
+  check_images(reports.images, report);
   check_http_ingress(reports.ingress, report);
   return report;
 }

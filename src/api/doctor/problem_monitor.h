@@ -3,14 +3,15 @@
 //
 // The list has three sources, which differ in cost:
 // - The store and this node's own state are read whenever the list is computed.
-// - Only the leader has the nodes' reports on paths, volumes and proxies. The other managers fetch them in
-// the
+// - Only the leader has the nodes' reports on paths, volumes, proxies and images. The other managers fetch
+// them in the
 //   background, so that no reader has to wait for the leader.
 // - Probes make every node check its host and its ports. They run for `panal doctor`, and otherwise only
 // while
 //   something watches the list.
 #pragma once
 #include "api/doctor/node_inspector.h"
+#include "doctor/image_checks.h"
 #include "doctor/problem_list.h"
 #include "doctor/swarm_checks.h"
 #include "model/ingress_report.h"
@@ -45,6 +46,7 @@ class ProblemMonitor {
     SwarmPaths paths;
     std::vector<VolumeSummary> volumes;
     IngressReport ingress;
+    std::vector<ImageShortage> images;
     size_t size() const { return volumes.size() + ingress.routes.size(); }
   };
   // The results of probes apply only while this stays the same.
