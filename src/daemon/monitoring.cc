@@ -1,6 +1,7 @@
 #include "daemon/monitoring.h"
 
 #include "api/doctor/doctor.h"
+#include "api/volumes/view.h"
 #include "base/log.h"
 #include "daemon/host_facts.h"
 #include "sys/diagnostics/socket_probes.h"
@@ -20,7 +21,7 @@ Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
       metrics_server_(loop, [this](HttpExchange& http) { return metrics_.handle(http); }),
       inspector_(deps_, *crypto_, *probes_,
                  {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}),
-      problems_(deps_, inspector_, *crypto_) {
+      problems_(deps_, inspector_, *crypto_, [this] { return summarize_volumes(deps_); }) {
   deps_.problems = &problems_;
   add_doctor_routes(api, problems_);
 }

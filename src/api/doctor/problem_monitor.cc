@@ -3,7 +3,6 @@
 #include "api/cluster/paths.h"
 #include "api/doctor/swarm_survey.h"
 #include "api/http_ingress/report.h"
-#include "api/volumes/view.h"
 #include "doctor/ingress_checks.h"
 #include "doctor/path_checks.h"
 #include "doctor/volume_checks.h"
@@ -20,8 +19,9 @@ static constexpr Duration kListCacheTimePerObject = 100us;
 // A smaller swarm has no cache, so that a change shows in the very next request.
 static constexpr size_t kMinObjectsToCacheList = 1000;
 
-ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto)
-    : deps_(deps), inspector_(inspector), crypto_(crypto) {
+ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto,
+                               SummarizeVolumes summarize_volumes)
+    : deps_(deps), inspector_(inspector), crypto_(crypto), summarize_volumes_(std::move(summarize_volumes)) {
   SwarmNode& swarm = *deps_.swarm;
   swarm.on_applied = [this, next = swarm.on_applied](const Store& store) {
     if (next) next(store);
@@ -62,7 +62,7 @@ MonoTime ProblemMonitor::cache_expiry(const Reports& reports) const {
 Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
   Reports reports;
   reports.paths = co_await collect_paths(deps_);
-  reports.volumes = co_await summarize_volumes(deps_);
+  reports.volumes = co_await summarize_volumes_();
   reports.ingress = co_await collect_ingress_report(deps_);
   // A leader before release 0.9.0 fails the request, and knows of no shortages.
   if (const ManagerPtr manager = deps_.swarm->manager())

@@ -24,8 +24,10 @@ class Manager;
 
 class ProblemMonitor {
  public:
+  using SummarizeVolumes = std::function<Task<std::vector<VolumeSummary>>()>;
+
   // Must be created after the Api, whose store observer it chains to, and before the swarm resumes.
-  ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto);
+  ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto, SummarizeVolumes summarize_volumes);
 
   // Returns the list from new probes and reports. It takes seconds if a node or the leader does not respond.
   Task<DoctorReport> diagnose();
@@ -89,6 +91,7 @@ class ProblemMonitor {
   ApiDeps& deps_;
   NodeInspector& inspector_;
   Crypto& crypto_;
+  const SummarizeVolumes summarize_volumes_;
   ProblemHistory history_;
   Reports leader_reports_;  // only on a follower
   std::optional<Probes> probes_;
