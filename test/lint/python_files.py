@@ -29,8 +29,8 @@ def is_python(root: str, path: str) -> bool:
 
 
 def is_typed(path: str) -> bool:
-    """Tests say what they expect by failing; the tools of this folder are no tests."""
-    return not path.startswith("test/") or path.startswith("test/lint/")
+    """Tests say what they expect by failing; the tools of this folder and the trial are no tests."""
+    return not path.startswith("test/") or path.startswith(("test/lint/", "test/trial/"))
 
 
 def complaints(root: str, command: list[str], files: list[str]) -> list[str]:

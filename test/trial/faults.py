@@ -1,0 +1,124 @@
+"""Failures of machines, disks and networks. Most steps leave the repair to the doctor's fixes."""
+
+from random import Random
+
+from checks import Trial
+from data import photo_content
+from household import VOLUMES
+from lab import LabError
+from machines import LAPTOP, MANAGER, SERVERS
+
+
+def power_cut(trial: Trial, random: Random) -> None:
+    node = random.choice([trial.household.primary(), *trial.machines.numbers])
+    print(f"    node{node}", flush=True)
+    trial.machines.power_off(node)
+    if node == MANAGER:
+        trial.machines.power_on(node)  # No doctor could ask for this.
+
+
+def blackout(trial: Trial, random: Random) -> None:
+    nodes = list(trial.machines.numbers)
+    for node in nodes:
+        trial.machines.power_off(node)
+    random.shuffle(nodes)
+    for node in nodes:
+        trial.machines.power_on(node)
+
+
+def failover(trial: Trial, _: Random) -> None:
+    """The operator does not wait for the primary. Its last writes must turn up in a diverged copy."""
+    household, node = trial.household, trial.household.primary()
+    trial.machines.power_off(node)
+    household.wait_down(node)
+    for volume in VOLUMES:
+        if household.volume_status(volume)["Primary"] == f"node{node}":
+            household.run("panal volume failover " + volume)
+    trial.data.write()
+
+
+def restore_old_disk(trial: Trial, _: Random) -> None:
+    """The primary returns with an older copy of its disk, while the replica has every write."""
+    node = trial.household.primary()
+    trial.machines.power_off(node)
+    trial.machines.disks[node].save_copy()
+    trial.machines.power_on(node)
+    trial.settle()
+    trial.data.write()
+    trial.settle()
+    trial.machines.power_off(node)
+    trial.machines.disks[node].restore_copy()
+    trial.machines.power_on(node)
+
+
+def damage_primary(trial: Trial, _: Random) -> None:
+    damage_and_verify(trial, trial.household.primary())
+
+
+def damage_replica(trial: Trial, _: Random) -> None:
+    damage_and_verify(trial, sum(SERVERS) - trial.household.primary())
+
+
+def damage_and_verify(trial: Trial, node: int) -> None:
+    """Afterwards, the damaged node must serve the intact photo."""
+    photo = trial.data.write()
+    trial.settle()
+    trial.machines.power_off(node)  # Its page cache would hide the damage.
+    if not trial.machines.disks[node].damage(photo_content(photo)):
+        raise LabError(f"the disk of node{node} does not have {photo}, which the status called replicated")
+    trial.machines.power_on(node)
+    trial.settle()
+    result = trial.machines.shell(MANAGER, "panal volume verify " + VOLUMES[0])
+    print(f"    verify exited with {result.code}: {(result.out + result.err).strip()}", flush=True)
+    if node != trial.household.primary():
+        trial.household.run(f"panal volume move {VOLUMES[0]} node{node}")
+
+
+def fill_disk(trial: Trial, random: Random) -> None:
+    node = random.choice(trial.machines.numbers)
+    trial.machines.disks[node].fill()
+    trial.household.chores[f"the disk of node{node} is full"] = trial.machines.disks[node].remove_filler
+
+
+def destroy_disk(trial: Trial, node: int) -> None:
+    trial.machines.power_off(node)
+    trial.machines.disks[node].erase()
+
+
+def rejoin(trial: Trial, node: int) -> None:
+    trial.household.wait_down(node)
+    trial.household.run(f"panal node rm --force node{node}")
+    trial.machines.power_on(node)
+    trial.household.join(node)
+
+
+def reinstall(trial: Trial, random: Random) -> None:
+    node = random.choice([*SERVERS, LAPTOP])
+    print(f"    node{node}", flush=True)
+    if node == trial.household.primary():
+        print(f"    {trial.ledger.release_writes_after(trial.data.replicated_until())} writes were not replicated yet", flush=True)
+    destroy_disk(trial, node)
+    rejoin(trial, node)
+
+
+def new_lease(trial: Trial, random: Random) -> None:
+    node = random.choice([*SERVERS, LAPTOP])
+    print(f"    node{node} gets {trial.machines.move(node)}", flush=True)
+
+
+def move_laptop(trial: Trial, _: Random) -> None:
+    trial.household.set_transport("wireguard")
+    trial.settle()
+    trial.machines.move(LAPTOP, "cafe" if trial.machines.places[LAPTOP] == "home" else "home")
+
+
+def stay_offline(trial: Trial, _: Random) -> None:
+    """The laptop misses a new image and the start of a CA rotation."""
+    trial.machines.power_off(LAPTOP)
+    trial.household.wait_down(LAPTOP)
+    trial.household.build()
+    trial.household.deploy()
+    trial.household.run("panal swarm ca --rotate --detach")
+
+
+STEPS = (power_cut, blackout, failover, restore_old_disk, damage_primary, damage_replica, fill_disk, reinstall, new_lease, move_laptop, stay_offline)

@@ -1,0 +1,156 @@
+"""The household's swarm and stack, and the commands with which its operator manages them."""
+
+import dataclasses
+import json
+import os
+import time
+from collections.abc import Callable
+from typing import Any
+
+from machines import LAPTOP, MANAGER, SERVERS, Machines, number_of
+from talk import Result, until
+
+SITE = "home.test"
+USER, PASSWORD = "ana", "a long password"
+VOLUMES = ("home_data", "home_wal")
+DATA_DIR = "/var/lib/postgresql/data"
+PATIENCE_SECONDS = 120
+DOCKERFILE = """FROM --platform=$BUILDPLATFORM echo AS base
+FROM scratch
+COPY --from=base / /
+LABEL trial.version={version}
+CMD ["/usr/local/bin/echo-web"]
+"""
+
+
+@dataclasses.dataclass(frozen=True)
+class Stack:
+    """The parts of the stack file that the operator edits, or mistypes."""
+    backup_dir: str
+    name: str = "home"
+    site_image: str = "home-site"
+    protection: str = "auth=admins"
+    db_replicas: int = 1
+    db_constraints: tuple[str, ...] = (f"node.hostname != node{MANAGER}", f"node.hostname != node{LAPTOP}")
+
+    def text(self) -> str:
+        volume = {"driver": "panal", "driver_opts": {"replicas": "1", "interval": "2s", "max-pause": "10s", "backup": f"{self.backup_dir},daily:1"}}
+        start = "chown postgres /wal && exec docker-entrypoint.sh -c shared_buffers=8MB -c min_wal_size=2MB -c recovery_init_sync_method=syncfs"
+        db = {
+            "image": "postgres:15",
+            "entrypoint": ["sh", "-c", start],
+            "environment": {"PGDATA": DATA_DIR + "/pg", "POSTGRES_HOST_AUTH_METHOD": "trust",
+                            "POSTGRES_INITDB_ARGS": "--data-checksums --wal-segsize=1 --waldir=/wal/pg"},
+            "volumes": ["data:" + DATA_DIR, "wal:/wal"],
+            "ports": [{"target": 5432, "published": 5432, "mode": "host"}],
+            "deploy": {"replicas": self.db_replicas, "placement": {"constraints": self.db_constraints}, "restart_policy": {"delay": "1s"}},
+        }
+        route = "port=3000 tls=internal"
+        labels = {"panal.ingress": f"{SITE} {route}", "panal.ingress.admin": f"{SITE}/admin {route} {self.protection}"}
+        site = {"image": self.site_image, "deploy": {"mode": "global", "labels": labels, "update_config": {"parallelism": 2, "monitor": "1s"}}}
+        job = {"image": "alpine", "command": "true", "deploy": {"mode": "replicated-job", "labels": {"panal.schedule": "* * * * *"}}}
+        return json.dumps({"services": {"db": db, "site": site, "job": job}, "volumes": {"data": volume, "wal": volume}})
+
+
+class Household:
+    def __init__(self, machines: Machines) -> None:
+        self.machines = machines
+        self.nas = os.path.join(machines.switch.scratch, "nas")
+        self.stack = Stack(self.new_backup_dir())
+        self.transport = "wireguard"
+        self.unlock_keys: list[str] = []  # The newest is first.
+        self.built_version = self.deployed_version = 0
+        # What the operator has broken and only a person can repair, with the repair.
+        self.chores: dict[str, Callable[[], object]] = {}
+
+    def set_up(self) -> None:
+        self.run("panal swarm init --transport wireguard --autolock --dispatcher-heartbeat 3s")
+        self.note_unlock_key()
+        for number in (*SERVERS, LAPTOP):
+            self.join(number)
+        self.create_password("admins")
+        self.load_images()
+        self.build()
+        self.deploy()
+
+    def run(self, script: str, node: int = MANAGER, stdin: str | None = None) -> str:
+        return str(self.machines.shell(node, script, stdin).check().line)
+
+    def wait(self, condition: Callable[[], Any], what: str) -> Any:
+        def pause_and_test() -> Any:
+            time.sleep(0.2)  # The daemons need the CPU more than the test does.
+            return condition()
+        return until(pause_and_test, what, PATIENCE_SECONDS)
+
+    # --- the swarm
+    def join(self, number: int) -> None:
+        at_home = self.machines.places[number] == "home"
+        address = self.machines.address(MANAGER) if at_home else self.machines.public_address(MANAGER)
+        self.run(f"panal swarm join --token {self.machines.token('worker')} {address}:2377", number)
+
+    def note_unlock_key(self) -> None:
+        self.unlock_keys.insert(0, self.run("panal swarm unlock-key -q"))
+
+    def unlock(self, number: int, command: str = "panal swarm unlock") -> None:
+        """A manager that was off during a rotation needs an older key."""
+        any(self.machines.shell(number, command, key + "\n").code == 0 for key in self.unlock_keys)
+
+    def set_transport(self, transport: str) -> None:
+        if transport != self.transport:
+            self.run(f"panal swarm update --transport {transport}")
+            self.transport = transport
+
+    def wait_down(self, number: int) -> None:
+        self.wait(lambda: self.machines.nodes()[f"node{number}"]["Status"] == "Down", f"node{number} is down")
+
+    # --- the stack
+    def create_password(self, secret: str) -> None:
+        self.run(f"echo \"{USER}:$(openssl passwd -5 '{PASSWORD}')\" | panal secret create {secret} -")
+
+    def load_images(self) -> None:
+        for image in ("postgres", "alpine"):
+            self.machines.host(MANAGER).load(image)
+
+    def build(self) -> None:
+        self.built_version += 1
+        self.machines.host(MANAGER).load("echo")  # A prune may have removed it.
+        self.run("panal build -q --platform linux/amd64,linux/arm64 -t home-site -", stdin=DOCKERFILE.format(version=self.built_version))
+
+    def try_deploy(self, **changes: Any) -> Result:
+        """The changes apply to this deployment only."""
+        stack = dataclasses.replace(self.stack, **changes)
+        result = self.machines.shell(MANAGER, f"panal stack deploy --detach -c - {stack.name}", stack.text())
+        if result.code == 0:
+            self.deployed_version = self.built_version
+        return result
+
+    def deploy(self, **changes: Any) -> None:
+        self.try_deploy(**changes).check()
+
+    def remove_stack(self, name: str = "home") -> None:
+        self.run(f"panal stack rm {name}")
+        self.wait(lambda: not self.machines.containers(name + "_db", all=True), "the database's container is gone")
+        self.wait(lambda: f"{name}_default" not in self.run("panal network ls"), "the stack's network is gone")
+
+    def stop_database(self) -> None:
+        self.deploy(db_replicas=0)
+        self.wait(lambda: not self.machines.containers("home_db"), "the database has stopped")
+
+    # --- the volumes
+    def volume_status(self, name: str) -> dict[str, Any]:
+        """It is empty if the volume does not exist or the manager cannot tell."""
+        response = self.machines.host(MANAGER).api("GET", "/volumes/" + name)
+        return dict(response.json.get("Status") or {}) if response.status == 200 else {}
+
+    def primary(self) -> int:
+        return number_of(self.volume_status(VOLUMES[0])["Primary"])
+
+    def new_backup_dir(self) -> str:
+        os.makedirs(self.nas, exist_ok=True)
+        path = os.path.join(self.nas, str(len(os.listdir(self.nas))))
+        os.mkdir(path)
+        return path
+
+    def backups(self, volume: str) -> list[str]:
+        directory = self.stack.backup_dir
+        return sorted(os.path.join(directory, name) for name in os.listdir(directory) if name.startswith(volume + "-") and name.endswith(".tar.zst"))

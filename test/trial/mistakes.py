@@ -1,0 +1,112 @@
+"""Steps that an operator regrets. Panal may refuse them, but they may not lose a write or open the site."""
+
+import dataclasses
+import datetime
+import os
+import time
+from random import Random
+from typing import Any
+
+from checks import Trial
+from faults import destroy_disk, rejoin
+from household import VOLUMES
+from machines import MANAGER, SERVERS
+from talk import SLOW
+
+BACKUP_SECONDS = 20 * SLOW  # A volume takes a backup that is due within this time.
+
+
+def deploy_mistake(trial: Trial, **changes: Any) -> None:
+    """If Panal accepts the file, the operator corrects it only after the doctor has reported a problem."""
+    if trial.household.try_deploy(**changes).code == 0:
+        trial.household.chores[f"the stack has {changes}"] = trial.household.deploy
+    else:
+        print("    the deployment was refused", flush=True)
+        trial.household.deploy()
+
+
+def mistype_image(trial: Trial, _: Random) -> None:
+    deploy_mistake(trial, site_image="home-stie")
+
+
+def mistype_constraint(trial: Trial, _: Random) -> None:
+    deploy_mistake(trial, db_constraints=("node.hostname == ndoe2",))
+
+
+def mistype_password_field(trial: Trial, _: Random) -> None:
+    deploy_mistake(trial, protection="auht=admins")
+
+
+def protect_before_secret(trial: Trial, _: Random) -> None:
+    """The guide creates the secret first."""
+    deploy_mistake(trial, protection="auth=not-yet-created")
+
+
+def rename_stack(trial: Trial, _: Random) -> None:
+    """The renamed stack starts with empty volumes. The operator notices, and returns to the old name."""
+    household = trial.household
+    household.remove_stack()
+    household.deploy(name="house")
+    household.wait(trial.data.database_node, "the renamed database accepts requests")
+    household.remove_stack("house")
+    household.wait(lambda: trial.machines.shell(MANAGER, "panal volume rm -f house_data house_wal").code == 0, "the empty volumes can be removed")
+    household.deploy()
+
+
+def clean_up_after_stack_rm(trial: Trial, _: Random) -> None:
+    trial.household.remove_stack()
+    for node in trial.machines.numbers:
+        trial.machines.shell(node, "panal volume prune -af; panal volume ls -qf dangling=true | xargs -r panal volume rm")  # It may refuse some.
+    trial.household.deploy()
+
+
+def redeploy_before_restore(trial: Trial, _: Random) -> None:
+    """Both servers are lost. The operator deploys the stack again, and thinks of the backups only afterwards."""
+    household = trial.household
+    backups = take_scheduled_backups(trial)
+    backed_up_at = time.time()
+    household.deploy()
+    trial.data.write()
+    for node in SERVERS:
+        destroy_disk(trial, node)
+    print(f"    {trial.ledger.release_writes_after(backed_up_at)} writes were newer than the backups", flush=True)
+    backups = {volume: date_back(path) for volume, path in backups.items()}
+
+    for node in SERVERS:
+        rejoin(trial, node)
+    household.remove_stack()
+    household.wait(lambda: trial.machines.shell(MANAGER, "panal volume rm -f " + " ".join(VOLUMES)).code == 0, "the lost volumes can be removed")
+    household.load_images()
+    household.deploy()
+    household.wait(trial.data.database_node, "the empty database accepts requests")
+    deadline = time.monotonic() + BACKUP_SECONDS
+    household.wait(lambda: time.monotonic() > deadline or all("LastBackupAt" in household.volume_status(name) for name in VOLUMES), "the next backups")
+
+    household.stop_database()
+    if all(map(os.path.exists, backups.values())):
+        for volume, path in backups.items():
+            household.run(f"panal volume restore -i {path} {volume}")
+    else:
+        print("    the backups are gone", flush=True)
+    household.deploy()
+
+
+def take_scheduled_backups(trial: Trial) -> dict[str, str]:
+    """A new directory makes the daily backups due at once. Returns the file of each volume."""
+    household = trial.household
+    household.stop_database()
+    household.stack = dataclasses.replace(household.stack, backup_dir=household.new_backup_dir())
+    household.deploy(db_replicas=0)
+    return {volume: household.wait(lambda: household.backups(volume), f"{volume} has a backup")[-1] for volume in VOLUMES}
+
+
+def date_back(path: str) -> str:
+    """Renames a backup as if it had been written a day earlier, because the trial cannot advance the clock."""
+    today = datetime.datetime.now(datetime.UTC)
+    directory, name = os.path.split(path)
+    older = os.path.join(directory, name.replace(f"{today:%Y%m%d}", f"{today - datetime.timedelta(days=1):%Y%m%d}"))
+    os.rename(path, older)
+    return older
+
+
+STEPS = (mistype_image, mistype_constraint, mistype_password_field, protect_before_secret, rename_stack, clean_up_after_stack_rm, redeploy_before_restore)

@@ -1,0 +1,103 @@
+"""Steps that an operator takes on purpose. None of them may lose a write."""
+
+from random import Random
+
+from checks import Trial
+from household import VOLUMES
+from machines import LAPTOP, MANAGER, SERVERS
+
+
+def deploy(trial: Trial, _: Random) -> None:
+    trial.household.deploy()
+    trial.household.run("panal service update --detach --force home_db")
+    wait_for_new_database(trial)
+
+
+def wait_for_new_database(trial: Trial) -> None:
+    def has_updated() -> bool:
+        return bool(trial.machines.host(MANAGER).inspect("home_db", "service").get("UpdateStatus", {}).get("State") == "completed")
+    trial.household.wait(has_updated, "the database's update completes")
+
+
+def rebuild(trial: Trial, _: Random) -> None:
+    trial.household.build()
+    trial.household.deploy()
+
+
+def prune(trial: Trial, random: Random) -> None:
+    command = random.choice(["image prune -af", "system prune -af --volumes", "volume prune -af", "container prune -f", "network prune -f", "builder prune -af"])
+    print(f"    {command}", flush=True)
+    for node in trial.machines.numbers:
+        trial.household.run("panal " + command, node)
+
+
+def roll_back(trial: Trial, random: Random) -> None:
+    """The previous image exists in no registry, and has to survive a cleanup."""
+    previous = trial.household.deployed_version
+    rebuild(trial, random)
+    trial.settle()
+    for node in trial.machines.numbers:
+        trial.household.run("panal system prune -af", node)
+    trial.household.run("panal service rollback --detach home_site")
+    trial.household.deployed_version = previous
+
+
+def drain(trial: Trial, _: Random) -> None:
+    node = trial.household.primary()
+    trial.household.run(f"panal node update --availability drain node{node}")
+    trial.household.wait(lambda: trial.data.database_node() not in (None, node), "the database has moved")
+    trial.household.run(f"panal node update --availability active node{node}")
+
+
+def promote(trial: Trial, _: Random) -> None:
+    """The servers are managers while node1 loses its power. Other steps rely on node1 being the only manager."""
+    names = " ".join(f"node{node}" for node in SERVERS)
+
+    def manager_count() -> int:
+        return sum(row["ManagerStatus"] in ("Leader", "Reachable") for row in trial.machines.nodes().values())
+    trial.household.run("panal node promote " + names)
+    trial.household.wait(lambda: manager_count() == 1 + len(SERVERS), "the servers are managers")
+    trial.settle()
+    trial.machines.power_off(MANAGER)
+    trial.machines.power_on(MANAGER)
+    trial.settle()
+    trial.household.run("panal node demote " + names)
+    trial.household.wait(lambda: trial.machines.shell(MANAGER, "panal node ls -q -f role=manager").out.count("\n") == 1 and manager_count() == 1,
+                         "node1 is the only manager")
+
+
+def rotate_keys(trial: Trial, _: Random) -> None:
+    trial.household.run("panal swarm unlock-key --rotate; panal swarm join-token --rotate worker; panal swarm ca --rotate")
+    trial.household.note_unlock_key()
+
+
+def back_up(trial: Trial, _: Random) -> None:
+    """Restores a snapshot and a backup of the stopped database, which must change nothing."""
+    household = trial.household
+    archive = household.machines.switch.scratch + "/manual.tar.zst"
+    household.stop_database()
+    snapshot = f"manual-{len(trial.ledger.acknowledged_at)}"
+    household.run(f"panal swarm backup {archive}.swarm; rm {archive}.swarm")
+    for volume in VOLUMES:
+        household.run(f"panal volume snapshot {volume} {snapshot}; panal volume backup -o {archive} {volume}")
+        household.run(f"panal volume restore {volume} {snapshot}; panal volume restore -i {archive} {volume}")
+        household.run(f"panal volume snapshot --rm {volume} {snapshot}; rm {archive}")
+    household.deploy()
+
+
+def switch_transport(trial: Trial, _: Random) -> None:
+    """The plain transport does not cross NAT, so the laptop comes home first."""
+    if trial.machines.places[LAPTOP] != "home":
+        trial.machines.move(LAPTOP, "home")
+        trial.settle()
+    trial.household.set_transport("plain" if trial.household.transport == "wireguard" else "wireguard")
+
+
+def await_job(trial: Trial, _: Random) -> None:
+    def completed() -> set[str]:
+        return {task["ID"] for task in trial.machines.tasks("home_job", running=False) if task["CurrentState"] == "Complete"}
+    before = completed()
+    trial.household.wait(lambda: completed() - before, "the cron job runs")
+
+
+STEPS = (deploy, rebuild, prune, roll_back, drain, promote, rotate_keys, back_up, switch_transport, await_job)
