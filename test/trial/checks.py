@@ -35,6 +35,11 @@ class Trial:
             print(f"    {saved_count} writes were only in a copy that the status named", flush=True)
         self.household.wait(lambda: self.watch.refused_count, "the site asks for its password")
 
+    def wait_until_working(self) -> None:
+        """Ignores the doctor, for a fault that Panal may or may not have noticed yet."""
+        began_at = time.time()
+        self.household.wait(lambda: not find_faults(self.household, self.data, began_at), "all probes succeed")
+
     def settle(self) -> None:
         """Follows the doctor's fixes until it and the probes find nothing. Nothing is repaired unless the doctor reports a problem."""
         doctor = Doctor(self.household)

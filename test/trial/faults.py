@@ -67,7 +67,7 @@ def damage_and_verify(trial: Trial, node: int) -> None:
     if not trial.machines.disks[node].damage(photo_content(photo)):
         raise LabError(f"the disk of node{node} does not have {photo}, which the status called replicated")
     trial.machines.power_on(node)
-    trial.settle()
+    trial.wait_until_working()
     result = trial.machines.shell(MANAGER, "panal volume verify " + VOLUMES[0])
     print(f"    verify exited with {result.code}: {(result.out + result.err).strip()}", flush=True)
     if node != trial.household.primary():
@@ -118,7 +118,7 @@ def stay_offline(trial: Trial, _: Random) -> None:
     trial.household.wait_down(LAPTOP)
     trial.household.build()
     trial.household.deploy()
-    trial.household.run("panal swarm ca --rotate --detach")
+    trial.household.rotate_ca()
 
 
 STEPS = (power_cut, blackout, failover, restore_old_disk, damage_primary, damage_replica, fill_disk, reinstall, new_lease, move_laptop, stay_offline)

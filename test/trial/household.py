@@ -56,6 +56,7 @@ class Household:
     def __init__(self, machines: Machines) -> None:
         self.machines = machines
         self.nas = os.path.join(machines.switch.scratch, "nas")
+        self.swarm_backup = os.path.join(machines.switch.scratch, "swarm.backup")
         self.stack = Stack(self.new_backup_dir())
         self.transport = "wireguard"
         self.unlock_keys: list[str] = []  # The newest is first.
@@ -94,6 +95,18 @@ class Household:
     def unlock(self, number: int, command: str = "panal swarm unlock") -> None:
         """A manager that was off during a rotation needs an older key."""
         any(self.machines.shell(number, command, key + "\n").code == 0 for key in self.unlock_keys)
+
+    def wait_for_rotation(self) -> None:
+        self.wait(lambda: not self.machines.host(MANAGER).api("GET", "/swarm").expect().json["RootRotationInProgress"], "the CA rotation ends")
+
+    def back_up_swarm(self) -> None:
+        self.wait_for_rotation()
+        self.run(f"rm -f {self.swarm_backup}; panal swarm backup {self.swarm_backup}")
+
+    def rotate_ca(self) -> None:
+        self.run("panal swarm ca --rotate --detach")
+        if os.path.exists(self.swarm_backup):
+            self.chores["the swarm's backup has an old CA"] = self.back_up_swarm
 
     def set_transport(self, transport: str) -> None:
         if transport != self.transport:
@@ -141,6 +154,11 @@ class Household:
         """It is empty if the volume does not exist or the manager cannot tell."""
         response = self.machines.host(MANAGER).api("GET", "/volumes/" + name)
         return dict(response.json.get("Status") or {}) if response.status == 200 else {}
+
+    def remove_volumes(self, *names: str) -> None:
+        """The swarm refuses while it still knows of a task that mounts them."""
+        for name in names:
+            self.wait(lambda: self.machines.shell(MANAGER, "panal volume rm -f " + name).code == 0, f"{name} can be removed")
 
     def primary(self) -> int:
         return number_of(self.volume_status(VOLUMES[0])["Primary"])

@@ -3,6 +3,7 @@
 import dataclasses
 import datetime
 import os
+import re
 import time
 from random import Random
 from typing import Any
@@ -49,7 +50,7 @@ def rename_stack(trial: Trial, _: Random) -> None:
     household.deploy(name="house")
     household.wait(trial.data.database_node, "the renamed database accepts requests")
     household.remove_stack("house")
-    household.wait(lambda: trial.machines.shell(MANAGER, "panal volume rm -f house_data house_wal").code == 0, "the empty volumes can be removed")
+    household.remove_volumes("house_data", "house_wal")
     household.deploy()
 
 
@@ -58,6 +59,21 @@ def clean_up_after_stack_rm(trial: Trial, _: Random) -> None:
     for node in trial.machines.numbers:
         trial.machines.shell(node, "panal volume prune -af; panal volume ls -qf dangling=true | xargs -r panal volume rm")  # It may refuse some.
     trial.household.deploy()
+
+
+def remove_volumes(trial: Trial, _: Random) -> None:
+    """The operator removes the wrong stack with its volumes, and brings them back."""
+    household = trial.household
+    household.remove_stack()
+    older = removed_volumes(trial)
+    household.remove_volumes(*VOLUMES)
+    for listed in sorted(removed_volumes(trial) - older):  # An earlier step may have removed volumes of the same names.
+        household.run(f"panal volume undelete {listed} {listed.partition('-removed-')[0]}")
+    household.deploy()
+
+
+def removed_volumes(trial: Trial) -> set[str]:
+    return set(re.findall(r"\S+-removed-\S+", trial.machines.shell(MANAGER, "panal volume removed").out))
 
 
 def redeploy_before_restore(trial: Trial, _: Random) -> None:
@@ -75,7 +91,7 @@ def redeploy_before_restore(trial: Trial, _: Random) -> None:
     for node in SERVERS:
         rejoin(trial, node)
     household.remove_stack()
-    household.wait(lambda: trial.machines.shell(MANAGER, "panal volume rm -f " + " ".join(VOLUMES)).code == 0, "the lost volumes can be removed")
+    household.remove_volumes(*VOLUMES)
     household.load_images()
     household.deploy()
     household.wait(trial.data.database_node, "the empty database accepts requests")
@@ -109,4 +125,5 @@ def date_back(path: str) -> str:
     return older
 
 
-STEPS = (mistype_image, mistype_constraint, mistype_password_field, protect_before_secret, rename_stack, clean_up_after_stack_rm, redeploy_before_restore)
+STEPS = (mistype_image, mistype_constraint, mistype_password_field, protect_before_secret, rename_stack, clean_up_after_stack_rm,
+         remove_volumes, redeploy_before_restore)

@@ -10,10 +10,7 @@ from machines import LAPTOP, MANAGER, SERVERS
 def deploy(trial: Trial, _: Random) -> None:
     trial.household.deploy()
     trial.household.run("panal service update --detach --force home_db")
-    wait_for_new_database(trial)
 
-
-def wait_for_new_database(trial: Trial) -> None:
     def has_updated() -> bool:
         return bool(trial.machines.host(MANAGER).inspect("home_db", "service").get("UpdateStatus", {}).get("State") == "completed")
     trial.household.wait(has_updated, "the database's update completes")
@@ -67,8 +64,10 @@ def promote(trial: Trial, _: Random) -> None:
 
 
 def rotate_keys(trial: Trial, _: Random) -> None:
-    trial.household.run("panal swarm unlock-key --rotate; panal swarm join-token --rotate worker; panal swarm ca --rotate")
+    trial.household.run("panal swarm unlock-key --rotate; panal swarm join-token --rotate worker")
     trial.household.note_unlock_key()
+    trial.household.rotate_ca()
+    trial.household.wait_for_rotation()
 
 
 def back_up(trial: Trial, _: Random) -> None:
@@ -77,7 +76,7 @@ def back_up(trial: Trial, _: Random) -> None:
     archive = household.machines.switch.scratch + "/manual.tar.zst"
     household.stop_database()
     snapshot = f"manual-{len(trial.ledger.acknowledged_at)}"
-    household.run(f"panal swarm backup {archive}.swarm; rm {archive}.swarm")
+    household.back_up_swarm()
     for volume in VOLUMES:
         household.run(f"panal volume snapshot {volume} {snapshot}; panal volume backup -o {archive} {volume}")
         household.run(f"panal volume restore {volume} {snapshot}; panal volume restore -i {archive} {volume}")
