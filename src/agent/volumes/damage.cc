@@ -63,10 +63,11 @@ Task<Result<>> check_backup_source(const VolumeContext& context, CopyPtr copy, c
   if (result.damaged.count == 0 && !has_replicas) co_await set_damage(context, copy, "");
   if (result.damaged.count == 0) co_return Result<>{};
   const std::string message = "a backup has read damaged data in " + describe_files(result.damaged);
-  co_await set_damage(
-      context, copy,
-      message + (has_replicas ? "; repair it with: panal volume verify " + copy->volume.name
-                              : "; restore an earlier backup, or replace those files and take another"));
+  if (copy->is_primary())
+    co_await set_damage(
+        context, copy,
+        message + (has_replicas ? "; repair it with: panal volume verify " + copy->volume.name
+                                : "; restore an earlier backup, or replace those files and take another"));
   co_return fail(Code::kInternal, message);
 }
 

@@ -79,12 +79,15 @@ Result<int> list_snapshots(Session& session) {
   return print_list(session, list_spec, rows);
 }
 
-// Only a replica can have written the backup of an unavailable volume, so it lacks the latest writes.
-void warn_if_unavailable(const Session& session) {
+// A response that has begun cannot carry a warning or an error, so the volume's status supplies them.
+void explain_backup(const Session& session, bool has_succeeded) {
   const auto volumes = client::ClusterVolumeApi(session.client).list();
   if (!volumes) return;
   const auto volume = std::ranges::find(*volumes, volume_argument(session), &client::ClusterVolumeInfo::name);
-  if (volume != volumes->end() && volume->state == "unavailable")
+  if (volume == volumes->end()) return;
+  if (!has_succeeded && volume->state == "degraded")
+    print_error("WARNING: " + volume->name + ": " + volume->message);
+  if (has_succeeded && volume->state == "unavailable" && second_argument(session).empty())
     print_error(
         "WARNING: The primary is unavailable, so the backup may lack the latest writes. \"panal volume "
         "check\" shows its time.");
@@ -96,8 +99,9 @@ Result<int> back_up_volume(Session& session) {
   const ArchiveSource source = [&](const client::BodySink& sink) {
     return data_api(session).back_up(choice, sink);
   };
-  TRYV(download(source, session.args.get("output")));
-  if (choice.name.empty()) warn_if_unavailable(session);
+  const auto downloaded = download(source, session.args.get("output"));
+  explain_backup(session, downloaded.has_value());
+  TRYV(downloaded);
   return 0;
 }
 
