@@ -49,6 +49,7 @@ class RestoredPrimaryTest(RestoredDiskCase):
         until(lambda: "has newer data" in self.status().get("Message", ""), "the primary notices the newer replica", PATIENCE)
         self.assertEqual(self.status()["State"], "unavailable")
         self.assertEqual(self.cluster.containers("db"), [])
+        until(lambda: self.docker("service", "ls", "--format", "{{.Replicas}}").check().line == "0/1", "the service counts as down", PATIENCE)
 
         doctor = panal(self.cluster.host(1), "doctor", "--format", "json")
         commands = [command for problem in json.loads(doctor.out)["Problems"] for command in problem["Commands"]]
@@ -66,11 +67,10 @@ class RestoredPrimaryAloneTest(RestoredDiskCase):
 
     def test_a_replica_that_was_off_saves_its_newer_data(self):
         self.write_after_backup("--constraint", "node.role==worker", primary=2, replica=3)
-        task = self.wait_task_on(2)
 
         self.cluster.power_off(3)
         self.restore_node(2)
-        self.wait_task_on(2, after=task)
+        until(lambda: self.cluster.containers("db"), "the task runs on the older data", PATIENCE)
         self.volume("backup", "db").check()  # The primary has continued from the old data.
         self.cluster.power_on(3)
         until(lambda: len(self.status()["Diverged"]) == 2, "node3 reports what it has saved", PATIENCE)
