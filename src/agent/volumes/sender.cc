@@ -142,6 +142,8 @@ Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
     // on the target.
     if (!copy->is_sealed()) co_await snapshots_.prune(copy);
   }
+  // The last transfer to a former replica has kept its trees until now.
+  if (copy->is_primary() && !copy->is_sealed()) co_await snapshots_.prune(copy);
 }
 
 // Makes one call to the replica: sends a TransferOffer, reads what the replica has, and sends at most one

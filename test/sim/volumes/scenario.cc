@@ -5,6 +5,7 @@
 #include "model/cluster_state.h"
 #include "sim/volumes/commands.h"
 #include "sim/volumes/workload.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal::volume_sim {
 
@@ -182,7 +183,8 @@ class Scenario {
 
   // Returns the primary of a volume that must fail over if that machine dies, or null.
   const sim::SimNode* find_replaceable_primary(const ClusterVolume& volume) {
-    if (!volume.is_lease_enforced || volume.replicas.empty()) return nullptr;
+    for (const std::string& id : find_shared_volumes(store(), volume).volume_ids)
+      if (!store().volume(id)->is_lease_enforced || store().volume(id)->replicas.empty()) return nullptr;
     for (const auto& node : world_.nodes)
       if (node->node_id() == volume.primary &&
           (node->role() == NodeRole::kWorker || world_.shape.managers > 2))
