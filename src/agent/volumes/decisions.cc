@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "agent/volumes/lineage.h"
 #include "base/path.h"
-#include "base/text.h"
 
 namespace panal {
 
@@ -33,8 +33,8 @@ bool starts_new_term(const ClusterVolume& assigned, const ClusterVolume& known, 
   const auto term_of = [&node_id](const ClusterVolume& volume) {
     // Until the volume has data, each step of its creation is a new term.
     const bool is_creating = !volume.has_data && volume.operation;
-    return std::tuple(role_of(volume, node_id), volume.epoch, volume.is_removed, volume.has_data,
-                      is_creating ? volume.operation->id : 0,
+    return std::tuple(role_of(volume, node_id), volume.epoch, volume.is_removed, volume.has_data, volume.name,
+                      volume.options.size_bytes, is_creating ? volume.operation->id : 0,
                       is_creating ? volume.operation->phase : VolumeOperationPhase::kPreparing);
   };
   return term_of(assigned) != term_of(known);
@@ -46,46 +46,21 @@ bool has_diverged(const ClusterVolume& volume, const DataVersion& version) {
          !descends_from(volume, version.snapshot);
 }
 
-std::string tree_name(const SnapshotId& id) {
-  return std::to_string(id.epoch) + "-" + std::to_string(id.number);
-}
-
-std::string tree_name(const KeptSnapshot& snapshot) { return tree_name(snapshot.id) + "." + snapshot.name; }
-
-std::optional<SnapshotId> parse_tree_name(const std::string& name) {
-  const auto parts = split(name, '-');
-  if (parts.size() != 2) return std::nullopt;
-  const auto epoch = parse_int(parts[0]);
-  const auto number = parse_int(parts[1]);
-  if (!epoch || !number) return std::nullopt;
-  return SnapshotId{static_cast<uint64_t>(*epoch), static_cast<uint64_t>(*number)};
-}
-
-std::string find_tree(const VolumeCopy& copy, const SnapshotId& id) {
-  if (copy.trees.contains(tree_name(id))) return tree_name(id);
-  for (const KeptSnapshot& snapshot : copy.record.named)
-    if (snapshot.id == id && copy.trees.contains(tree_name(snapshot))) return tree_name(snapshot);
-  return "";
-}
-
-std::vector<std::string> unused_trees(const VolumeCopy& copy) {
-  std::set<std::string> used(copy.pinned_trees.begin(), copy.pinned_trees.end());
-  for (const KeptSnapshot& snapshot : copy.record.named) used.insert(tree_name(snapshot));
+std::set<std::string> needed_trees(const VolumeCopy& copy) {
+  std::set<std::string> needed;
+  for (const KeptSnapshot& snapshot : copy.record.named) needed.insert(tree_name(snapshot));
   // A nonzero `primary_epoch` marks the data of a primary, which keeps its latest snapshot.
-  if (copy.record.primary_epoch != 0) used.insert(tree_name(copy.record.version.snapshot));
-  for (const auto& [node_id, link] : copy.links) {
+  if (copy.record.primary_epoch != 0) needed.insert(tree_name(copy.record.version.snapshot));
+  needed.insert(tree_name(copy.record.fallback.snapshot));
+  for (const auto& [node_id, link] : copy.primary.links) {
     // A replica has the snapshot that it last acknowledged, or the one being sent if that acknowledgement was
     // lost.
-    used.insert(tree_name(link->progress.snapshot));
-    used.insert(tree_name(link->sending));
-    // Until a replica has responded, its base may be any unnamed snapshot from before the restart.
+    needed.insert(tree_name(link->progress.snapshot));
+    needed.insert(tree_name(link->sending));
     if (link->has_responded) continue;
-    for (const std::string& tree : copy.inherited_trees)
-      if (parse_tree_name(tree)) used.insert(tree);
+    for (const SnapshotId& id : copy.primary.inherited) needed.insert(tree_name(id));
   }
-  std::vector<std::string> unused;
-  std::ranges::set_difference(copy.trees, used, std::back_inserter(unused));
-  return unused;
+  return needed;
 }
 
 bool is_valid_snapshot_name(const std::string& name) {
@@ -98,26 +73,30 @@ SnapshotId next_snapshot_id(const VolumeCopy& copy) {
   return {epoch, latest.epoch == epoch ? latest.number + 1 : 1};
 }
 
-Duration effective_interval(const VolumeCopy& copy) {
-  Duration interval = copy.volume.options.interval;
-  for (const auto& [node_id, link] : copy.links)
-    if (2 * link->last_duration > interval)
-      interval = std::chrono::ceil<std::chrono::seconds>(2 * link->last_duration);
-  return interval;
+Duration slowest_transfer(const VolumeCopy& copy) {
+  Duration slowest{};
+  for (const auto& [node_id, link] : copy.primary.links) slowest = std::max(slowest, link->last_duration);
+  return slowest;
+}
+
+Duration effective_interval(Duration interval, Duration transfer) {
+  return 2 * transfer > interval ? std::chrono::ceil<std::chrono::seconds>(2 * transfer) : interval;
 }
 
 std::optional<DataVersion> next_version_to_send(const VolumeCopy& copy, const ReplicaContents& replica) {
   const DataVersion& latest = copy.record.version;
   for (const KeptSnapshot& snapshot : copy.record.named) {
     const bool is_ahead = replica.version.snapshot < snapshot.id && snapshot.id < latest.snapshot;
-    // An intermediate snapshot does not change whether the replica may become the primary. Named snapshots
-    // record no size, so the latest size serves as an estimate.
-    if (replica.supports_snapshots && is_ahead && !std::ranges::count(replica.named, snapshot) &&
-        copy.trees.contains(tree_name(snapshot)))
-      return DataVersion{snapshot.id, snapshot.time, latest.size_bytes, replica.version.is_promotable};
+    if (!replica.supports_snapshots || !is_ahead || std::ranges::count(replica.named, snapshot) > 0 ||
+        !copy.snapshots.contains(tree_name(snapshot)))
+      continue;
+    DataVersion version = earlier_version(latest, snapshot.id, snapshot.time);
+    // An intermediate snapshot does not change whether the replica may become the primary.
+    version.is_promotable = replica.version.is_promotable;
+    return version;
   }
   const bool is_current = replica.version.snapshot == latest.snapshot && replica.version.is_promotable;
-  if (is_current || find_tree(copy, latest.snapshot).empty()) return std::nullopt;
+  if (is_current || copy.snapshots.find(latest.snapshot).empty()) return std::nullopt;
   return latest;
 }
 
@@ -129,7 +108,7 @@ Result<> check_delivery(const SnapshotId& delivered, const ReplicaContents& repl
 Result<> check_move_target(const VolumeCopy& copy, const ReplicaContents& replica) {
   for (const KeptSnapshot& snapshot : copy.record.named) {
     // The move loses nothing if the replica has the snapshot, or if this node has no data for it either.
-    if (std::ranges::count(replica.named, snapshot) > 0 || !copy.trees.contains(tree_name(snapshot)))
+    if (std::ranges::count(replica.named, snapshot) > 0 || !copy.snapshots.contains(tree_name(snapshot)))
       continue;
     // The replica will still pass this snapshot on its way to the latest one.
     if (replica.supports_snapshots && replica.version.snapshot < snapshot.id) continue;

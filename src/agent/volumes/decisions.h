@@ -20,21 +20,14 @@ bool has_diverged(const ClusterVolume& volume, const DataVersion& version);
 
 // ---- Snapshots
 
-// These are the names in the pool. The tree name of a named snapshot starts with its ID, so a name is never
-// reused for other data.
-std::string tree_name(const SnapshotId& id);
-std::string tree_name(const KeptSnapshot& snapshot);
-// Returns the ID from the tree name of an unnamed snapshot.
-std::optional<SnapshotId> parse_tree_name(const std::string& name);
-// Returns any tree with this snapshot's data, or an empty string.
-std::string find_tree(const VolumeCopy& copy, const SnapshotId& id);
-// Returns the trees that are neither named, nor being read, nor a possible base of the next transfer.
-std::vector<std::string> unused_trees(const VolumeCopy& copy);
+// Returns the trees that are named, the latest, or a possible base of the next transfer.
+std::set<std::string> needed_trees(const VolumeCopy& copy);
 bool is_valid_snapshot_name(const std::string& name);
 SnapshotId next_snapshot_id(const VolumeCopy& copy);
 
-// Returns the time between snapshots. It grows so that transfers take at most half of it.
-Duration effective_interval(const VolumeCopy& copy);
+Duration slowest_transfer(const VolumeCopy& copy);
+// Returns the time between snapshots. It grows so that a transfer takes at most half of it.
+Duration effective_interval(Duration interval, Duration transfer);
 
 // ---- Transfers
 
@@ -43,6 +36,8 @@ struct ReplicaContents {
   DataVersion version;
   std::vector<KeptSnapshot> named;
   bool supports_snapshots = false;
+  // Releases before 0.9.0 set neither, and accept any data.
+  bool checks_lineage = false, is_ahead = false;
 };
 // Returns the version that the replica should receive next. Returns nullopt if the replica is current, or
 // if this node has no tree for the latest snapshot. Named snapshots come first and in order, so that the

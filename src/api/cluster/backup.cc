@@ -1,6 +1,5 @@
-// Handles /swarm/backup and /swarm/restore. A backup is a header line followed by a snapshot of the store,
-// including all secrets and keys. The caller already has full access to this manager; the CLI encrypts the
-// file.
+// Handles the backup and the restore of a swarm. A backup is a header line followed by a snapshot of the
+// store, including all secrets and keys. The CLI encrypts the file.
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
@@ -35,8 +34,11 @@ static Task<Result<>> handle_backup(Api& api, Call& call) {
   SwarmNode* node = api.deps().swarm;
   const ManagerPtr manager = node->manager();
   if (!manager) co_return std::unexpected(node->not_manager_error());
-  // The error is ignored: without a quorum, this manager's store is the best copy available.
-  (void)co_await manager->catch_up();
+  // Errors are ignored: without a quorum, this manager's store is the best copy available.
+  const auto record = [](const control::Context& context) -> Result<Command> {
+    return record_swarm_backup(context.store, context.now);
+  };
+  if (co_await manager->catch_up()) (void)co_await propose_with_retry(api.deps(), *manager, record);
   const std::string snapshot = manager->store().snapshot();
   BackupHeader header{.version = kVersion,
                       .time = rfc3339(api.deps().loop.wall_now()),
@@ -87,7 +89,7 @@ static Task<Result<>> handle_restore(Api& api, Call& call) {
 }
 
 void add_backup_routes(Api& api) {
-  api.route("GET", "/swarm/backup", [&api](Call& c) { return handle_backup(api, c); });
+  api.route_backup("/swarm/backup", [&api](Call& c) { return handle_backup(api, c); });
   api.route("POST", "/swarm/restore", [&api](Call& c) { return handle_restore(api, c); });
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/fd.h"
 #include "base/host_port.h"
+#include "base/terminal_text.h"
 #include "cli/command/tables.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
@@ -52,6 +53,8 @@ constexpr Flag kAddressFlags[] = {
     {"data-path-addr", 0, FlagType::kString, "New IP address or interface for this node's overlay traffic"},
     {"listen-addr", 0, FlagType::kString,
      "New address on which this node listens for swarm traffic (IP or INTERFACE, with an optional :PORT)"},
+    {"manager-addr", 0, FlagType::kString,
+     "Another address at which this node looks for a manager (IP or HOSTNAME, with an optional :PORT)"},
 };
 constexpr Flag kInitFlags[] = {
     {"data-path-port", 0, FlagType::kUint, "UDP port for overlay network traffic (default 4789)"},
@@ -271,11 +274,19 @@ Result<int> update_swarm(Session& session) {
                                         .advertise = std::string(session.args.get("advertise-addr")),
                                         .data_path = std::string(session.args.get("data-path-addr"))};
   // The addresses belong to the local node, so a worker may change them too.
-  if (!addresses.listen.empty() || !addresses.advertise.empty() || !addresses.data_path.empty()) {
+  const bool has_own_address =
+      !addresses.listen.empty() || !addresses.advertise.empty() || !addresses.data_path.empty();
+  if (has_own_address) {
     TRYV(session.client.swarm().update_addresses(addresses));
     std::puts("Node addresses updated.");
-    if (!has_spec_flag) return 0;
   }
+  const std::string manager(session.args.get("manager-addr"));
+  if (!manager.empty()) {
+    TRY(const auto warnings, session.client.swarm().add_manager_address(manager));
+    std::puts("Manager address saved.");
+    for (const std::string& warning : warnings) print_error(escape_control_characters(warning));
+  }
+  if (!has_spec_flag && (has_own_address || !manager.empty())) return 0;
   if (!has_spec_flag)
     return fail(Code::kInvalid, "no settings to update: specify at least one flag; see '" +
                                     session.command_path + " --help'");
@@ -309,6 +320,36 @@ Result<int> unlock_swarm(Session& session) {
   return 0;
 }
 
+void print_rotation_blockers(const std::vector<client::SwarmInfo::BlockingNode>& nodes) {
+  constexpr size_t kMaxListedNodes = 20;
+  std::string text = "The rotation is waiting for these nodes, and the old CA stays trusted meanwhile:\n";
+  for (size_t i = 0; i < std::min(nodes.size(), kMaxListedNodes); ++i)
+    text += "  " + nodes[i].id + "  " + nodes[i].hostname + " (" + nodes[i].state + ")\n";
+  if (nodes.size() > kMaxListedNodes)
+    text += "  and " + std::to_string(nodes.size() - kMaxListedNodes) + " more\n";
+  print_error(escape_control_characters(text) +
+              "Start a node that is down. If it will not return, run \"panal node rm ID\", after \"panal "
+              "node demote ID\" for a manager.");
+}
+
+// Polls until the rotation has finished. It names the nodes that block it whenever they have stayed the same
+// for a few seconds, even with --quiet, because the command may never end otherwise.
+Result<> wait_for_rotation(const Session& session) {
+  constexpr int kPollsBeforeNaming = 15;
+  std::vector<client::SwarmInfo::BlockingNode> blockers;
+  int unchanged_polls = 0;
+  for (bool is_notice_printed = session.args.get_bool("quiet");; ::usleep(200'000)) {
+    TRY(client::SwarmInfo swarm, session.client.swarm().inspect());
+    if (!swarm.is_rotating_root) return {};
+    if (!std::exchange(is_notice_printed, true))
+      print_error("Waiting for all nodes to receive new certificates...");
+
+    if (swarm.rotation_blockers != blockers) unchanged_polls = 0;
+    blockers = std::move(swarm.rotation_blockers);
+    if (++unchanged_polls == kPollsBeforeNaming && !blockers.empty()) print_rotation_blockers(blockers);
+  }
+}
+
 // Implements `swarm ca`, which prints the root CA certificate. With --rotate, it replaces the root CA first.
 Result<int> show_or_rotate_ca(Session& session) {
   const Args& args = session.args;
@@ -326,6 +367,9 @@ Result<int> show_or_rotate_ca(Session& session) {
       return {};
     };
     TRYV(update_swarm_spec(session, edit));
+    print_error(
+        "Earlier swarm backups have the old CA, which the nodes will no longer accept. Run \"panal swarm "
+        "backup\" when the rotation has finished.");
     if (args.get_bool("detach")) return 0;
   } else {
     for (const char* flag : {"ca-cert", "ca-key", "cert-expiry", "external-ca"})
@@ -333,18 +377,12 @@ Result<int> show_or_rotate_ca(Session& session) {
         return fail(Code::kInvalid,
                     "`--" + std::string(flag) + "` flag requires the `--rotate` flag to update the CA");
   }
-  // With --rotate, the client polls until the rotation has finished, and then prints the new root.
-  for (bool is_notice_printed = args.get_bool("quiet");; ::usleep(200'000)) {
-    TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
-    if (!args.get_bool("rotate") || !swarm.is_rotating_root) {
-      const std::string& root = swarm.trust_root;
-      if (root.empty()) return fail(Code::kNotFound, "No CA information available");
-      std::printf("%s%s", root.c_str(), root.ends_with('\n') ? "" : "\n");
-      return 0;
-    }
-    if (!is_notice_printed) print_error("Waiting for all nodes to receive new certificates...");
-    is_notice_printed = true;
-  }
+  if (args.get_bool("rotate")) TRYV(wait_for_rotation(session));
+  TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
+  const std::string& root = swarm.trust_root;
+  if (root.empty()) return fail(Code::kNotFound, "No CA information available");
+  std::printf("%s%s", root.c_str(), root.ends_with('\n') ? "" : "\n");
+  return 0;
 }
 
 }  // namespace

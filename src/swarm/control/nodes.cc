@@ -4,6 +4,7 @@
 #include "swarm/http_ingress/sources.h"
 #include "swarm/policy/manager_count.h"
 #include "swarm/scheduler/local_volume_records.h"
+#include "swarm/spec/closed_ports.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 
@@ -26,6 +27,7 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   // This only validates the value of the label panal.manager.
   if (spec.labels != current->spec.labels) TRYV(parse_manager_candidate(spec.labels));
   if (spec.labels != current->spec.labels) TRYV(check_http_ingress_node_label(spec.labels));
+  TRYV(check_publish_label(context.store, *current, spec.labels));
   Node node = *current;
   node.spec = spec;
   return replacement(context, Kind::kNode, std::move(node), version);
@@ -35,9 +37,12 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
 // only copy.
 static Result<> check_is_no_primary(const Store& store, const Node& node) {
   for (const auto& id : store.indexes.volumes_by_node(node.meta.id))
-    if (const ClusterVolume& volume = *store.volume(id); volume.primary == node.meta.id && volume.has_data)
-      return failed_precondition("node " + node.meta.id + " is the primary of volume " + volume.name +
-                                 ": use --force to accept the loss of the writes that no replica has");
+    if (const ClusterVolume& volume = *store.volume(id);
+        volume.primary == node.meta.id && volume.has_data && !volume.removal)
+      return failed_precondition(
+          "node " + node.meta.id + " is the primary of volume " + volume.name +
+          ": use --force to accept the loss of the writes that no replica has, which " +
+          "\"panal volume status\" shows");
   return {};
 }
 
