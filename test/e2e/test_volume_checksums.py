@@ -31,17 +31,22 @@ def device_offset(path, offset):
     return physical + offset - logical
 
 
-class DamagedSectorTest(StreamCase):
-    def image(self, node):
-        return daemon_view(self.cluster, node, self.cluster.host(node).data_root + "/pool/image")
+def pool_image(cluster, node):
+    return daemon_view(cluster, node, cluster.host(node).data_root + "/pool/image")
 
+
+def damage_sector(cluster, node, path, offset, fill=b"!"):
+    with open(pool_image(cluster, node), "r+b") as image:
+        os.pwrite(image.fileno(), fill * 512, device_offset(path, offset))
+        os.fsync(image.fileno())
+
+
+class DamagedSectorTest(StreamCase):
     def file(self, node):
         return data_directory(self.cluster, "files", primary=1, node=node) + "/ledger"
 
     def damage(self, node, offset, fill=b"!"):
-        with open(self.image(node), "r+b") as image:
-            os.pwrite(image.fileno(), fill * 512, device_offset(self.file(node), offset))
-            os.fsync(image.fileno())
+        damage_sector(self.cluster, node, self.file(node), offset, fill)
 
     def volume(self, *arguments, **options):
         return panal(self.cluster.host(1), "volume", *arguments, **options)
@@ -55,7 +60,7 @@ class DamagedSectorTest(StreamCase):
 
     def test_verify_repairs_the_damaged_side_and_keeps_both_if_it_cannot(self):
         primary = self.create_service()
-        if not os.path.exists(self.image(1)):
+        if not os.path.exists(pool_image(self.cluster, 1)):
             self.skipTest("the data root has reflinks, so the pool has no image")
         with open(primary + "/new", "wb") as file:
             file.write(CONTENT)
