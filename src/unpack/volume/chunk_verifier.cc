@@ -72,7 +72,8 @@ Result<std::vector<int64_t>> ChunkVerifier::recover(FileChunk& chunk, const std:
     if (response && still_damaged.empty()) {
       chunk.bytes.replace(position, block.size(), block);
       chunk.data = {{chunk.offset, chunk.offset + std::ssize(chunk.bytes)}};
-    } else if (options_.policy != Policy::kTrustSender) {
+    } else if (options_.policy != Policy::kTrustSender || !response) {
+      // A receiver that cannot be asked may have the right data, so not even trust accepts the damage.
       report(result_.unrecovered);
       remaining.push_back(offset);
       continue;
