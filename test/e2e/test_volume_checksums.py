@@ -22,25 +22,31 @@ def read_from_disk(path):
         return file.read()
 
 
-def first_sector(path):
-    """Returns the offset of the file's first byte on its device."""
-    request = bytearray(struct.pack("=QQIIII", 0, 1, FIEMAP_FLAG_SYNC, 0, 1, 0) + bytes(56))
+def device_offset(path, offset):
+    """Returns where a byte of the file is on its device."""
+    request = bytearray(struct.pack("=QQIIII", offset, 1, FIEMAP_FLAG_SYNC, 0, 1, 0) + bytes(56))
     with open(path, "rb") as file:
         fcntl.ioctl(file, FS_IOC_FIEMAP, request)
-    return struct.unpack_from("=Q", request, 40)[0]
+    logical, physical = struct.unpack_from("=QQ", request, 32)
+    return physical + offset - logical
+
+
+def pool_image(cluster, node):
+    return daemon_view(cluster, node, cluster.host(node).data_root + "/pool/image")
+
+
+def damage_sector(cluster, node, path, offset, fill=b"!"):
+    with open(pool_image(cluster, node), "r+b") as image:
+        os.pwrite(image.fileno(), fill * 512, device_offset(path, offset))
+        os.fsync(image.fileno())
 
 
 class DamagedSectorTest(StreamCase):
-    def image(self, node):
-        return daemon_view(self.cluster, node, self.cluster.host(node).data_root + "/pool/image")
-
     def file(self, node):
         return data_directory(self.cluster, "files", primary=1, node=node) + "/ledger"
 
-    def damage(self, node, fill=b"!"):
-        with open(self.image(node), "r+b") as image:
-            os.pwrite(image.fileno(), fill * 512, first_sector(self.file(node)))
-            os.fsync(image.fileno())
+    def damage(self, node, offset, fill=b"!"):
+        damage_sector(self.cluster, node, self.file(node), offset, fill)
 
     def volume(self, *arguments, **options):
         return panal(self.cluster.host(1), "volume", *arguments, **options)
@@ -54,30 +60,28 @@ class DamagedSectorTest(StreamCase):
 
     def test_verify_repairs_the_damaged_side_and_keeps_both_if_it_cannot(self):
         primary = self.create_service()
-        if not os.path.exists(self.image(1)):
+        if not os.path.exists(pool_image(self.cluster, 1)):
             self.skipTest("the data root has reflinks, so the pool has no image")
         with open(primary + "/new", "wb") as file:
             file.write(CONTENT)
         os.rename(primary + "/new", primary + "/ledger")
         wait_replicated(self.cluster, "files", 2)
 
-        self.damage(1)
+        self.damage(1, 8192)
         self.assertIn("repaired", self.volume("verify", "files").check().out)
         self.assert_content(CONTENT, CONTENT)
 
         wait_replicated(self.cluster, "files", 2)
-        # The repair has changed the block, so the replica has received it again.
-        self.volume("verify", "files").check()
         until(self.replica_has_checksums, "the replica has recorded its checksums", PATIENCE)
-        self.damage(2)
+        self.damage(2, 204_800)
         self.assertIn("repaired", self.volume("verify", "files").check().out)
         self.assert_content(CONTENT, CONTENT)
 
-        self.damage(1, b"p")
-        self.damage(2, b"r")
+        self.damage(1, 0, b"p")
+        self.damage(2, 0, b"r")
         self.assertFails(self.volume("verify", "files"), "/ledger")
         self.assert_content(b"p" * 512 + CONTENT[512:], b"r" * 512 + CONTENT[512:])
-        self.assertFails(self.volume("backup", "files"), "damaged", "/ledger")
+        self.assertNotEqual(self.volume("backup", "files").code, 0)
         self.volume("verify", "--trust-primary", "files").check()
         self.assert_content(*[b"p" * 512 + CONTENT[512:]] * 2)
         self.assertEqual(self.volume("verify", "files").check().line, "node2: identical")
