@@ -54,7 +54,15 @@ static Problem describe_unavailable(const Store& store, const VolumeSummary& sum
   if (!store.node(volume.primary)) problem.node.clear();
   if (is_stopped) problem.remedy = Remedy::kStartNode;
 
-  if (!summary.failover_node_id.empty()) {
+  const auto unlisted =
+      std::ranges::find(summary.defects, VolumeDefect::Kind::kUnlistedCopy, &VolumeDefect::kind);
+  if (!volume.has_data && unlisted != summary.defects.end()) {
+    problem.node = node_name(store, unlisted->node_id);
+    problem.fix = "Continue with the data on " + problem.node + ".";
+    problem.commands = {"panal volume adopt --node " + shell_quote(problem.node) + " " +
+                        shell_quote(volume.name)};
+    problem.remedy = Remedy::kManual;
+  } else if (!summary.failover_node_id.empty()) {
     problem.commands = {"panal volume failover " + shell_quote(volume.name)};
     problem.fix = is_stopped ? "Start that node. If it is switched off and will not return soon, "
                   : summary.failover_loses_since ? "Remove the cause, or "
@@ -227,7 +235,8 @@ static void check_state(const Store& store, const VolumeSummary& summary, Doctor
   if (is_unavailable) report.problems.push_back(describe_unavailable(store, summary));
   std::map<std::string, int> counts;  // of the kinds that the primary has reported
   for (const VolumeDefect& defect : summary.defects) {
-    if (is_unavailable && defect.reported.kind == "stale") continue;  // It is the cause of that.
+    // These two are the cause of the problem above.
+    if (is_unavailable && (defect.reported.kind == "stale" || !summary.volume.has_data)) continue;
     Problem& problem = report.problems.emplace_back(describe_defect(store, summary, defect));
     if (defect.kind == VolumeDefect::Kind::kReported && ++counts[problem.kind] > 1)
       problem.object += "/" + std::to_string(counts[problem.kind]);

@@ -99,6 +99,15 @@ TEST_CASE("doctor: a volume cannot fail over without the other volumes of its se
   CHECK(c.check().hints.at(0).message.contains("replicas=1 and volume wal has replicas=0"));
 }
 
+TEST_CASE("doctor: the fix for a volume that waits for an unlisted copy adopts it") {
+  CheckedVolume c;
+  c.reports["b"].unlisted = {{"lost", "data"}};
+  c.send("b");
+  c.submit(c.create_command());
+  REQUIRE(c.check().problems.size() == 1);
+  CHECK(c.check().problems[0].commands.at(0) == "panal volume adopt --node b data");
+}
+
 TEST_CASE("doctor: left data is reported until it is dismissed") {
   CheckedVolume c;
   c.mount().driver_name.clear();

@@ -105,6 +105,16 @@ class RestoredSwarmTest(ReplicationCase):
         self.volume("failover", "db", "node3").check()
         self.assert_keeps_the_write(3)
 
+    def test_the_volume_is_newer_than_the_backup(self):
+        self.backup = os.path.join(self.cluster.host(1).scratch, "swarm.backup")
+        panal(self.cluster.host(1), "swarm", "backup", self.backup).check()
+        self.create_writer("--constraint", "node.role==worker", node=2, replicas=0)
+        self.restore_after_a_write(2)
+        self.create("db", "--mount", "src=db,dst=/data,volume-driver=panal", image="alpine", command=("sleep", "600"))
+        self.wait_message("panal volume adopt --node node2 db")
+        until(lambda: self.volume("adopt", "--node", "node2", "db").code == 0, "the old task has released the copy", PATIENCE)
+        self.assert_keeps_the_write(2)
+
     def test_the_nodes_have_joined_again(self):
         self.start_and_back_up()
         self.restore_after_a_write(2)

@@ -17,6 +17,8 @@ namespace {
 
 using client::ClusterVolumeApi;
 
+constexpr Flag kVolumeStatusFlags[] = {
+    {"check", 0, FlagType::kBool, "Exit with 1 if a listed volume is degraded, unavailable or unknown"}};
 constexpr Flag kMoveFlags[] = {{"detach", 'd', FlagType::kBool, "Return without waiting for the move"}};
 constexpr Flag kFailoverFlags[] = {{"force", 'f', FlagType::kBool, "Do not ask for confirmation"}};
 constexpr Flag kAdoptFlags[] = {
@@ -86,7 +88,7 @@ CommandTable cluster_volume_commands() {
        "",
        "[VOLUME...]",
        "Show the nodes, the last backup and the problems of cluster volumes",
-       {kVolumeListFlags},
+       {kVolumeListFlags, kVolumeStatusFlags},
        show_volume_status},
       {"volume move",
        "",

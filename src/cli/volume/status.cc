@@ -98,7 +98,7 @@ Result<int> show_volume_status(Session& session) {
   const auto is_at_risk = [](const client::ClusterVolumeInfo& volume) {
     return volume.state == "degraded" || volume.state == "unavailable" || volume.state == "unknown";
   };
-  return !session.args.get_bool("quiet") && std::ranges::any_of(volumes, is_at_risk) ? 1 : status;
+  return session.args.get_bool("check") && std::ranges::any_of(volumes, is_at_risk) ? 1 : status;
 }
 
 Result<int> list_removed_volumes(Session& session) {

@@ -4,7 +4,7 @@
 
 namespace panal::cli {
 
-// Implements `volume status`. The exit code is 1 if a listed volume is degraded, unavailable or unknown.
+// Implements `volume status`. With --check, the exit code is 1 if a listed volume is at risk.
 Result<int> show_volume_status(Session& session);
 Result<int> list_removed_volumes(Session& session);
 // Prints the section of `system df -v` for cluster volumes. It prints nothing if the daemon lists none.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "model/cluster_state.h"
+#include "swarm/control/volumes.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
@@ -206,6 +207,11 @@ static VolumeOptions options_after_deployment(const Store& store, const ServiceS
 
 std::string replica_warning(const Store& store, const ServiceSpec& spec) {
   const auto names = cluster_volume_names(store, spec.task);
+  for (const std::string& name : names)
+    if (!store.volume_by_name(name) && !find_removed_volumes(store, name).empty())
+      return fmt::format(
+          "volume {} starts empty: \"panal volume removed\" lists an earlier one that can be undeleted",
+          name);
   for (const std::string& name : names) {
     const VolumeOptions options = options_after_deployment(store, spec, name);
     if (std::string text = describe_group_mismatch(

@@ -136,10 +136,12 @@ TEST_CASE("volume affinity: each node with earlier data stays on record") {
     for (const LeftData& data : find_left_data(f.store)) nodes += data.node_id;
     return nodes;
   };
-  for (const char* node : {"a", "b"}) {
-    f.set_availability(node, Availability::kDrain);
-    f.settle();
-  }
+  f.set_availability("c", Availability::kPause);
+  f.set_availability("a", Availability::kDrain);
+  f.settle();
+  f.set_availability("c", Availability::kActive);
+  f.set_availability("b", Availability::kDrain);
+  f.settle();
   CHECK(left() == "ab");
   f.set_availability("a", Availability::kActive);
   f.set_availability("c", Availability::kDrain);

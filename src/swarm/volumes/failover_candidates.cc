@@ -32,6 +32,14 @@ bool has_unlisted_copy(const VolumeStatus& status, const std::string& node_id) {
          report->second.snapshot.is_set() && !is_primary_or_replica(role_of(status.volume, node_id));
 }
 
+std::string find_newest_namesake(const ClusterVolume& volume, std::map<std::string, UnlistedCopy> namesakes) {
+  std::erase_if(namesakes, [&](const auto& entry) { return entry.second.name != volume.name; });
+  const auto newest = std::ranges::max_element(namesakes, {}, [](const auto& entry) {
+    return std::pair(entry.second.time, entry.second.was_primary);
+  });
+  return newest == namesakes.end() ? "" : newest->first;
+}
+
 std::vector<FailoverCandidate> find_failover_candidates(const Store& store, const VolumeStatus& status,
                                                         const std::string& requested_id) {
   const ClusterVolume& volume = status.volume;

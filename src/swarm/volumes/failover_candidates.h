@@ -16,6 +16,9 @@ std::string find_member_ahead_of_store(const VolumeStatus& status);
 // Whether the node is not a member of the volume, but claims to have a complete copy from a newer epoch.
 bool has_unlisted_copy(const VolumeStatus& status, const std::string& node_id);
 
+// Returns the node with the newest of the `namesakes` that have the volume's exact name, or an empty string.
+std::string find_newest_namesake(const ClusterVolume& volume, std::map<std::string, UnlistedCopy> namesakes);
+
 struct FailoverCandidate {
   std::string node_id;
   bool is_current = false;  // A snapshot from an abandoned epoch is the last resort.

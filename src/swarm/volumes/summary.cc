@@ -123,6 +123,14 @@ static void add_reported(const Store& store, const VolumeStatus& status, VolumeS
           node_name(store, node_id), human_size(static_cast<double>(copy.size_bytes)), copy.name));
 }
 
+// Names the copy for which the volume's creation is waiting.
+static void add_awaited_copy(const Store& store, const VolumeStatus& status, VolumeSummary& summary) {
+  if (status.volume.has_data || status.volume.operation) return;
+  if (const std::string id = find_newest_namesake(status.volume, status.namesakes); !id.empty())
+    summary.defects.push_back(
+        {VolumeDefect::Kind::kUnlistedCopy, node_name(store, id) + " has its data", id});
+}
+
 static void add_replica_defects(const VolumeStatus& status, VolumeSummary& summary) {
   const ClusterVolume& volume = summary.volume;
   const auto add_too_few = [&](std::string cause) {
@@ -212,6 +220,7 @@ VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, W
 
   // The last report of a primary that is down is out of date, and its replicas cannot catch up.
   if (!out.is_primary_down) add_reported(store, status, out);
+  add_awaited_copy(store, status, out);
   if (volume.has_data && out.has_primary_report && !volume.operation && explain_unavailable(out).empty()) {
     add_replica_defects(status, out);
     add_group_defects(siblings, out);

@@ -10,6 +10,7 @@
 #include "swarm/orchestrator/volumes/steps.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/transitions.h"
 
 namespace panal {
@@ -78,16 +79,14 @@ static std::string explain_unlisted_copy(const VolumeGroup& group, const Cluster
   if (volume.operation &&
       (volume.operation->is_requested || volume.operation->kind != VolumeOperationKind::kCreate))
     return {};
-  auto copies = group.observations.namesakes(volume);
-  std::erase_if(copies, [&](const auto& entry) { return entry.second.name != volume.name; });
-  const auto newest = std::ranges::max_element(
-      copies, {}, [](const auto& entry) { return std::pair(entry.second.time, entry.second.was_primary); });
-  if (newest == copies.end()) return {};
-  const std::string node = group.name_of(newest->first);
+  const auto copies = group.observations.namesakes(volume);
+  const std::string newest = find_newest_namesake(volume, copies);
+  if (newest.empty()) return {};
+  const std::string node = group.name_of(newest);
   return fmt::format(
       "{} has a volume named {} ({}) that the swarm does not list: to use its data, run: panal volume adopt "
       "--node {} {}; {}",
-      node, volume.name, human_size(static_cast<double>(newest->second.size_bytes)), shell_quote(node),
+      node, volume.name, human_size(static_cast<double>(copies.at(newest).size_bytes)), shell_quote(node),
       volume.name, suggest_empty_volume(volume));
 }
 

@@ -1,5 +1,6 @@
 // Tests the start and the end of a volume's life: its options, its creation and its delayed removal.
 #include "swarm/control/nodes.h"
+#include "swarm/control/service_volumes.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/testing/volume_cluster_test.h"
 #include "swarm/volumes/options.h"
@@ -42,6 +43,7 @@ TEST_CASE("volume removal: the nodes keep their roles for seven days") {
   CHECK(!c.store.volume_by_name("data"));
   CHECK(c.store.volume(id)->options == VolumeOptions{});
   CHECK(!check_manager_release(c.store, "old", "0.8.2"));
+  CHECK(control::replica_warning(c.store, c.spec).starts_with("volume data starts empty"));
   c.mount().source = c.store.volume(id)->name;
   CHECK(c.create_command().error().message.contains("panal volume undelete"));
 
