@@ -185,7 +185,7 @@ static Problem describe_reported(const VolumeSummary& summary, const VolumeProbl
   problem.since = reported.since;
   // The command comes from a node that may be a worker, so a program must not run it unseen.
   problem.fix = reported.fix.empty() ? "Remove the cause, and check the result after the next attempt."
-                                     : "Run this on a manager.";
+                                     : "Run this command.";
   problem.commands = {reported.fix.empty() ? "panal volume status " + shell_quote(summary.volume.name)
                                            : reported.fix};
   return problem;
@@ -265,6 +265,7 @@ static void check_diverged(const VolumeSummary& summary, DoctorReport& report) {
 
 static std::string describe_volume(const VolumeSummary& summary) {
   if (summary.state == VolumeState::kUnused) return "Volume " + summary.volume.name + " has no data yet.";
+  if (summary.primary_hostname.empty()) return "Volume " + summary.volume.name + " has no replica.";
   std::string text = "Volume " + summary.volume.name + " has its primary on " + summary.primary_hostname;
   if (summary.state == VolumeState::kUnknown) return text + ", but the leader has not reported its state.";
   for (const ReplicaSummary& replica : summary.replicas)

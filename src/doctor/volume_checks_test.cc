@@ -33,6 +33,8 @@ TEST_CASE("doctor: a failover is suggested only if a replica can take over") {
   CheckedVolume c;
   c.deploy_and_replicate();
   c.lose("a");
+  c.report_of("b").snapshot_time = c.now - 42s;
+  c.send("b");
   const Problem problem = c.check().problems.at(0);
   CHECK(problem.fix.contains("fail over to b, which has the data as of 42s ago"));
   CHECK(problem.commands.at(0) == "panal volume failover data");

@@ -280,10 +280,10 @@ static Task<Result<>> handle_adopt(Api& api, Call& call) {
 }
 
 // Lists the cluster volumes with their status. It reads this manager's store, so it also works without a
-// quorum.
+// quorum. Outside a swarm, it lists this node's volumes of the driver.
 static Task<Result<>> handle_list(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
-  if (!deps.swarm->manager()) co_return fail(deps.swarm->not_manager_error());
+  if (!deps.swarm->manager() && is_in_swarm(deps)) co_return fail(deps.swarm->not_manager_error());
   const auto summaries = co_await summarize_volumes(deps);
   JsonArray out;
   for (const VolumeSummary& summary : summaries) out.push_back(volume_json(deps, summary));
@@ -295,10 +295,11 @@ static Task<Result<>> handle_list(Api& api, Call& call) {
 static Task<Result<>> handle_list_problems(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   const ManagerPtr manager = deps.swarm->manager();
-  if (!manager) co_return fail(deps.swarm->not_manager_error());
+  if (!manager && is_in_swarm(deps)) co_return fail(deps.swarm->not_manager_error());
   const auto summaries = co_await summarize_volumes(deps);
   DoctorReport report;
-  check_volumes(manager->store(), summaries, report);
+  const Store no_swarm;
+  check_volumes(manager ? manager->store() : no_swarm, summaries, report);
   co_await call.http.reply(200, encode_json(report));
   co_return Result<>{};
 }

@@ -14,8 +14,31 @@ const ClusterVolume* find_cluster_volume(const ApiDeps& deps, const std::string&
   return deps.swarm && deps.swarm->manager() ? deps.swarm->manager()->store().volume_by_name(name) : nullptr;
 }
 
+// Summarizes a volume outside a swarm like the only copy in a swarm of one node. That node has no name.
+static VolumeSummary summarize_standalone(VolumeStatus status, WallTime now) {
+  const std::string id = "this node";
+  Store store;
+  store.nodes[id].meta.id = id;
+  store.nodes[id].state = NodeState::kReady;
+  status.volume.primary = id;
+  status.volume.options.replicas = 0;
+  status.volume.diverged.clear();
+  status.reports = {{id, status.reports.begin()->second}};
+  VolumeSummary summary = summarize_volume(store, status, now);
+  summary.volume.primary.clear();
+  summary.primary_hostname.clear();
+  return summary;
+}
+
 Task<std::vector<VolumeSummary>> summarize_volumes(ApiDeps& deps, std::string name) {
   std::vector<VolumeSummary> summaries;
+  if (name.empty() && !is_in_swarm(deps))
+    for (const auto& [local_name, volume] : deps.volumes.all())
+      if (auto status = volume.driver == kClusterVolumeDriver
+                            ? deps.volume_operations->local_status(local_name)
+                            : std::nullopt;
+          status && status->reports.contains(""))
+        summaries.push_back(summarize_standalone(std::move(*status), deps.loop.wall_now()));
   const ManagerPtr manager = deps.swarm ? deps.swarm->manager() : nullptr;
   if (manager && name.empty()) co_await forget_removed_local_volumes(deps, manager);
   if (!manager || manager->store().volumes.empty()) co_return summaries;
@@ -84,7 +107,14 @@ std::optional<JsonObject> local_status_json(const ApiDeps& deps, const std::stri
   VolumeReport report = status->reports.begin()->second;
   if (!status->snapshot_error.empty())
     report.warnings.push_back("this node cannot take snapshots: " + status->snapshot_error);
-  return report_json(status->volume, report);
+  JsonObject out = report_json(status->volume, report);
+  // Only a copy that no swarm manages has no node ID.
+  if (status->reports.contains("")) {
+    const VolumeSummary summary = summarize_standalone(*status, deps.loop.wall_now());
+    out["State"] = name_of(summary.state);
+    out["Message"] = summary.message;
+  }
+  return out;
 }
 
 JsonObject failover_json(const Store& store, const std::string& volume, const std::string& node_id,
