@@ -54,7 +54,15 @@ static Problem describe_unavailable(const Store& store, const VolumeSummary& sum
   if (!store.node(volume.primary)) problem.node.clear();
   if (is_stopped) problem.remedy = Remedy::kStartNode;
 
-  if (!summary.failover_node_id.empty()) {
+  const auto unlisted =
+      std::ranges::find(summary.defects, VolumeDefect::Kind::kUnlistedCopy, &VolumeDefect::kind);
+  if (!volume.has_data && unlisted != summary.defects.end()) {
+    problem.node = node_name(store, unlisted->node_id);
+    problem.fix = "Continue with the data on " + problem.node + ".";
+    problem.commands = {"panal volume adopt --node " + shell_quote(problem.node) + " " +
+                        shell_quote(volume.name)};
+    problem.remedy = Remedy::kManual;
+  } else if (!summary.failover_node_id.empty()) {
     problem.commands = {"panal volume failover " + shell_quote(volume.name)};
     problem.fix = is_stopped ? "Start that node. If it is switched off and will not return soon, "
                   : summary.failover_loses_since ? "Remove the cause, or "
@@ -177,7 +185,7 @@ static Problem describe_reported(const VolumeSummary& summary, const VolumeProbl
   problem.since = reported.since;
   // The command comes from a node that may be a worker, so a program must not run it unseen.
   problem.fix = reported.fix.empty() ? "Remove the cause, and check the result after the next attempt."
-                                     : "Run this on a manager.";
+                                     : "Run this command.";
   problem.commands = {reported.fix.empty() ? "panal volume status " + shell_quote(summary.volume.name)
                                            : reported.fix};
   return problem;
@@ -227,7 +235,8 @@ static void check_state(const Store& store, const VolumeSummary& summary, Doctor
   if (is_unavailable) report.problems.push_back(describe_unavailable(store, summary));
   std::map<std::string, int> counts;  // of the kinds that the primary has reported
   for (const VolumeDefect& defect : summary.defects) {
-    if (is_unavailable && defect.reported.kind == "stale") continue;  // It is the cause of that.
+    // These two are the cause of the problem above.
+    if (is_unavailable && (defect.reported.kind == "stale" || !summary.volume.has_data)) continue;
     Problem& problem = report.problems.emplace_back(describe_defect(store, summary, defect));
     if (defect.kind == VolumeDefect::Kind::kReported && ++counts[problem.kind] > 1)
       problem.object += "/" + std::to_string(counts[problem.kind]);
@@ -256,6 +265,7 @@ static void check_diverged(const VolumeSummary& summary, DoctorReport& report) {
 
 static std::string describe_volume(const VolumeSummary& summary) {
   if (summary.state == VolumeState::kUnused) return "Volume " + summary.volume.name + " has no data yet.";
+  if (summary.primary_hostname.empty()) return "Volume " + summary.volume.name + " has no replica.";
   std::string text = "Volume " + summary.volume.name + " has its primary on " + summary.primary_hostname;
   if (summary.state == VolumeState::kUnknown) return text + ", but the leader has not reported its state.";
   for (const ReplicaSummary& replica : summary.replicas)

@@ -33,6 +33,8 @@ TEST_CASE("doctor: a failover is suggested only if a replica can take over") {
   CheckedVolume c;
   c.deploy_and_replicate();
   c.lose("a");
+  c.report_of("b").snapshot_time = c.now - 42s;
+  c.send("b");
   const Problem problem = c.check().problems.at(0);
   CHECK(problem.fix.contains("fail over to b, which has the data as of 42s ago"));
   CHECK(problem.commands.at(0) == "panal volume failover data");
@@ -97,6 +99,15 @@ TEST_CASE("doctor: a volume cannot fail over without the other volumes of its se
   CHECK(c.summary().message == "b has no replica of volume wal, which must fail over with it");
   CHECK(c.check().problems.at(0).commands.at(0) == "panal volume create -d panal -o replicas=1 wal");
   CHECK(c.check().hints.at(0).message.contains("replicas=1 and volume wal has replicas=0"));
+}
+
+TEST_CASE("doctor: the fix for a volume that waits for an unlisted copy adopts it") {
+  CheckedVolume c;
+  c.reports["b"].unlisted = {{"lost", "data"}};
+  c.send("b");
+  c.submit(c.create_command());
+  REQUIRE(c.check().problems.size() == 1);
+  CHECK(c.check().problems[0].commands.at(0) == "panal volume adopt --node b data");
 }
 
 TEST_CASE("doctor: left data is reported until it is dismissed") {
