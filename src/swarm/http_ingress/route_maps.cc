@@ -125,6 +125,12 @@ HttpsCounterparts find_https_counterparts(const HttpRoute& plain, RouteCandidate
     // two compete by priority on both.
     return !c.route->serves_https || (c.route->tls == RouteTls::kOff && !is_http_only);
   });
+  // An open route that has merely lost a conflict must not close the route that has won it. Unlike a route
+  // with an invalid label, it still has servers.
+  std::erase_if(matching, [&plain](const RouteCandidate& c) {
+    return c.match->is_taken && c.route->source_id != plain.source_id && c.route->has_servers &&
+           std::ranges::none_of(c.route->middlewares, restricts_access);
+  });
   for (RouteCandidate& candidate : matching) candidate.only_redirects = false;
 
   HttpsCounterparts found;

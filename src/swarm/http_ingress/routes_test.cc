@@ -439,6 +439,12 @@ TEST_CASE("traefik labels: a router for HTTP does not open what HTTPS protects")
   const std::vector conflict = {traefik("old", on_websecure(host, ""), 1),
                                 with_routers("s", on_web(host), on_websecure(host, "password"), 2)};
   CHECK(served_by(conflict, "http:x.a.org", "/") == "308");
+  for (const char* step : {"password", "sso"}) {
+    const RouteLabels loser =
+        router_labels("both", host, {{"entrypoints", "web,websecure"}, {"middlewares", step}});
+    const RouteLabels older = router_labels("web", host, {{"entrypoints", "web"}});
+    CHECK(served_by({traefik("s", older, 1), traefik("t", loser, 2)}, "http:x.a.org", "/") == "308");
+  }
   // A router without entry points may have no certificate, so it takes the request itself.
   const RouteLabels everywhere = router_labels("all", host, {{"middlewares", "password"}});
   CHECK(served_by({with_routers("s", on_web(host), everywhere)}, "http:x.a.org", "/") == "s all");
