@@ -121,9 +121,14 @@ class RestoreTest(RoamingCase):
         self.old, self.new = (os.path.join(self.cluster.host(1).scratch, name) for name in ("old", "new"))
         self.panal("swarm", "backup", self.old).check()
         self.assertIn('Run "panal swarm backup"', self.panal("swarm", "ca", "--rotate").check().err)
+        until(self.warns_of_backup, "docker info asks for a new backup", PATIENCE)
         self.panal("swarm", "backup", self.new).check()
+        until(lambda: not self.warns_of_backup(), "the warning is gone", PATIENCE)
         ca = self.cluster.host(2).data_root + "/swarm/ca.pem"
         until(lambda: self.cluster.host(2).run_in("cat", ca).out.count("BEGIN") == 1, "node2 has dropped the old CA")
+
+    def warns_of_backup(self):
+        return any("swarm backup" in warning for warning in self.cluster.host(1).api("GET", "/info").expect().json["Warnings"] or [])
 
     def restore(self, file):
         self.panal("swarm", "leave", "--force").check()
