@@ -91,9 +91,9 @@ class Doctor:
                 return True
         if not self.household.chores:
             return False
-        fault, repair = self.household.chores.popitem()
-        print(f"    repairing by hand: {fault}", flush=True)
-        repair()
+        chore = self.household.chores.pop()
+        print(f"    repairing by hand: {chore.fault}", flush=True)
+        chore.repair()
         return True
 
     def _run(self, problem: Problem) -> None:

@@ -4,7 +4,7 @@ from random import Random
 
 from checks import Trial
 from data import photo_content
-from household import VOLUMES
+from household import VOLUMES, Chore
 from lab import LabError
 from machines import LAPTOP, MANAGER, SERVERS
 
@@ -77,7 +77,7 @@ def damage_and_verify(trial: Trial, node: int) -> None:
 def fill_disk(trial: Trial, random: Random) -> None:
     node = random.choice(trial.machines.numbers)
     trial.machines.disks[node].fill()
-    trial.household.chores[f"the disk of node{node} is full"] = trial.machines.disks[node].remove_filler
+    trial.household.chores.append(Chore(f"the disk of node{node} is full", trial.machines.disks[node].remove_filler))
 
 
 def destroy_disk(trial: Trial, node: int) -> None:

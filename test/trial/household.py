@@ -52,6 +52,14 @@ class Stack:
         return json.dumps({"services": {"db": db, "site": site, "job": job}, "volumes": {"data": volume, "wal": volume}})
 
 
+@dataclasses.dataclass(frozen=True)
+class Chore:
+    """A fault that the operator has caused and knows how to repair."""
+    fault: str
+    repair: Callable[[], object]
+    lasts: Callable[[], bool] = lambda: True  # One of the doctor's commands may end it first.
+
+
 class Household:
     def __init__(self, machines: Machines) -> None:
         self.machines = machines
@@ -61,8 +69,7 @@ class Household:
         self.transport = "wireguard"
         self.unlock_keys: list[str] = []  # The newest is first.
         self.built_version = self.deployed_version = 0
-        # What the operator has broken and only a person can repair, with the repair.
-        self.chores: dict[str, Callable[[], object]] = {}
+        self.chores: list[Chore] = []
 
     def set_up(self) -> None:
         self.run("panal swarm init --transport wireguard --autolock --dispatcher-heartbeat 3s")
@@ -82,6 +89,10 @@ class Household:
             time.sleep(0.2)  # The daemons need the CPU more than the test does.
             return condition()
         return until(pause_and_test, what, PATIENCE_SECONDS)
+
+    def open_chores(self) -> list[Chore]:
+        self.chores = [chore for chore in self.chores if chore.lasts()]
+        return self.chores
 
     # --- the swarm
     def join(self, number: int) -> None:
@@ -106,7 +117,7 @@ class Household:
     def rotate_ca(self) -> None:
         self.run("panal swarm ca --rotate --detach")
         if os.path.exists(self.swarm_backup):
-            self.chores["the swarm's backup has an old CA"] = self.back_up_swarm
+            self.chores.append(Chore("the swarm's backup has an old CA", self.back_up_swarm))
 
     def set_transport(self, transport: str) -> None:
         if transport != self.transport:

@@ -10,37 +10,43 @@ from typing import Any
 
 from checks import Trial
 from faults import destroy_disk, rejoin
-from household import VOLUMES
+from household import VOLUMES, Chore
 from machines import MANAGER, SERVERS
 from talk import SLOW
 
 BACKUP_SECONDS = 20 * SLOW  # A volume takes a backup that is due within this time.
 
 
-def deploy_mistake(trial: Trial, **changes: Any) -> None:
+def deploy_mistake(trial: Trial, mistake: str, **changes: Any) -> None:
     """If Panal accepts the file, the operator corrects it only after the doctor has reported a problem."""
-    if trial.household.try_deploy(**changes).code == 0:
-        trial.household.chores[f"the stack has {changes}"] = trial.household.deploy
+    household = trial.household
+    if household.deployed_version != household.built_version:  # A rollback of the mistake must not change the version.
+        household.deploy()
+        trial.settle()
+
+    def is_deployed() -> bool:
+        return any(mistake in str(service["Spec"]) for service in trial.machines.host(MANAGER).api("GET", "/services").expect().json)
+    if household.try_deploy(**changes).code == 0:
+        household.chores.append(Chore(f"the stack has the mistake {mistake}", household.deploy, is_deployed))
     else:
         print("    the deployment was refused", flush=True)
-        trial.household.deploy()
 
 
 def mistype_image(trial: Trial, _: Random) -> None:
-    deploy_mistake(trial, site_image="home-stie")
+    deploy_mistake(trial, "home-stie", site_image="home-stie")
 
 
 def mistype_constraint(trial: Trial, _: Random) -> None:
-    deploy_mistake(trial, db_constraints=("node.hostname == ndoe2",))
+    deploy_mistake(trial, "ndoe2", db_constraints=("node.hostname == ndoe2",))
 
 
 def mistype_password_field(trial: Trial, _: Random) -> None:
-    deploy_mistake(trial, protection="auht=admins")
+    deploy_mistake(trial, "auht", protection="auht=admins")
 
 
 def protect_before_secret(trial: Trial, _: Random) -> None:
     """The guide creates the secret first."""
-    deploy_mistake(trial, protection="auth=not-yet-created")
+    deploy_mistake(trial, "not-yet-created", protection="auth=not-yet-created")
 
 
 def rename_stack(trial: Trial, _: Random) -> None:

@@ -20,7 +20,7 @@ def client_of(machines: Machines, node: int) -> Client:
 def find_faults(household: Household, data: Data, since: float) -> list[str]:
     """The replicas must have caught up after the time `since`, so that an old report does not count."""
     machines = household.machines
-    faults = [*household.chores, *machine_faults(machines)]
+    faults = [*(chore.fault for chore in household.open_chores()), *machine_faults(machines)]
     if not faults:  # The other probes would wait for their timeouts.
         faults += [*swarm_faults(machines), *site_faults(household), *data_faults(household, data, since)]
     return faults
@@ -44,6 +44,9 @@ def swarm_faults(machines: Machines) -> Iterator[str]:
     for node in response.json:
         if node["Status"]["State"] != "ready" or node.get("ManagerStatus", {}).get("Reachability") == "unreachable":
             yield f"{node['Description'].get('Hostname', node['ID'])} is not ready"
+    runs = [task["CurrentState"] for task in machines.tasks("home_job", running=False) if task["CurrentState"] in ("Complete", "Failed", "Rejected")]
+    if runs and runs[0] != "Complete":
+        yield "the last run of the cron job has failed"
 
 
 def site_faults(household: Household) -> Iterator[str]:
