@@ -1,4 +1,4 @@
-// Pulls the image for the next task of a single-replica service while the old task still runs. The leader's
+// Pulls the image for a slot's next task while the old task still runs. The leader's
 // ImagePrefetcher polls it, and requests for the same image share one pull.
 #pragma once
 #include "engine/images/peers.h"
