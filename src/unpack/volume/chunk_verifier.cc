@@ -108,10 +108,11 @@ Result<std::vector<FileRange>> ChunkVerifier::resolve(FileChunk& chunk,
   TRY(const auto remaining, recover(chunk, damaged, response));
   if ((damaged.empty() ? ours : chunk.digest()) == theirs) return nothing;
   // A receiver that cannot respond may have the right data for the damaged blocks, so it keeps them.
-  if (options_.policy != Policy::kVerify)
+  if (options_.policy == Policy::kUpdate)
     return response ? ranges_without(chunk, {}) : ranges_without(chunk, remaining);
   if (!remaining.empty()) return nothing;
-  if (is_receiver_wrong(chunk, response)) return ranges_without(chunk, {});
+  if (options_.policy == Policy::kTrustSender || is_receiver_wrong(chunk, response))
+    return ranges_without(chunk, {});
   report(result_.undecided);
   return nothing;
 }
