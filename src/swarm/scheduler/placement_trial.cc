@@ -2,12 +2,24 @@
 
 namespace panal {
 
+bool is_paused_without_failures(const Service& service) {
+  // Without a target version, the status is from a release that did not store the number of failures.
+  return is_rollout_paused(service) && service.update->target_version != 0 && service.update->failures == 0;
+}
+
 PlacementTrial::Outcome PlacementTrial::try_replace(const ClusterTask& task, OldTask old) {
   const auto node_id = replace(task, old);
   if (node_id) return {.node_id = *node_id};
   const LeavingTasks& leaving = leaving_tasks(task.service_id);
-  if ((!leaving.stopping.empty() || !leaving.outdated.empty()) && fits_later(task, old)) return {};
-  if (old == OldTask::kStops && !leaving.outdated.empty())
+  if (fits_after(leaving.updating, task, old)) return {};
+  if (old == OldTask::kKeepsRunning) {
+    // What the successor would lack even without the old task is the more useful reason.
+    const size_t start = changes_.size();
+    const auto alone = replace(task, OldTask::kStops);
+    undo_to(start);
+    return {.obstacle = (alone ? node_id : alone).error().message};
+  }
+  if (!leaving.outdated.empty() && !fits_after(leaving.outdated, task, old))
     if (const auto swapped = swap_with_outdated(task)) return {.node_id = *swapped};
   return {.obstacle = node_id.error().message};
 }
@@ -26,11 +38,13 @@ Result<std::string> PlacementTrial::replace(const ClusterTask& task, OldTask old
   return changes_.back().task.node_id;
 }
 
-// Whether the successor fits after the stopping tasks have ended and other updates have done what they can.
-bool PlacementTrial::fits_later(const ClusterTask& task, OldTask old) {
+// Whether the successor fits after the stopping tasks have ended, and those of `replaced` whose own
+// successors fit. It must not fit now.
+bool PlacementTrial::fits_after(const Tasks& replaced, const ClusterTask& task, OldTask old) {
+  if (leaving_->stopping.empty() && replaced.empty()) return false;
   const size_t start = changes_.size();
   for (const ClusterTask* other : leaving_->stopping) release(*other);
-  for (const ClusterTask* other : leaving_->outdated) reserve(*other);
+  for (const ClusterTask* other : replaced) reserve(*other);
   const bool fits = replace(task, old).has_value();
   undo_to(start);
   return fits;
@@ -56,11 +70,13 @@ const PlacementTrial::LeavingTasks& PlacementTrial::leaving_tasks(const std::str
     const ClusterTask* task = is_placed(stored) && reserves_resources(stored) ? draft_.task(id) : nullptr;
     if (!task || !is_placed(*task)) continue;
     const Service* service = draft_.service(task->service_id);
-    if (!service || !should_run(*task) || !task->serving)
+    if (!service || !should_run(*task) || !task->serving) {
       leaving.stopping.push_back(task);
-    else if (task->service_id != service_id && task->spec_version != service->spec_version &&
-             is_rollout_active(*service))
-      leaving.outdated.push_back(task);
+      continue;
+    }
+    if (task->service_id == service_id || task->spec_version == service->spec_version) continue;
+    if (is_rollout_active(*service)) leaving.updating.push_back(task);
+    if (is_rollout_active(*service) || is_paused_without_failures(*service)) leaving.outdated.push_back(task);
   }
   return leaving;
 }

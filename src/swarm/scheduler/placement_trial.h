@@ -7,6 +7,10 @@
 
 namespace panal {
 
+// Whether the rollout is paused only because no node could run a replacement, so that it resumes once one
+// can.
+bool is_paused_without_failures(const Service& service);
+
 class PlacementTrial {
  public:
   explicit PlacementTrial(Draft& draft) : draft_(draft), place_(make_dry_run_scheduler(draft)) {}
@@ -25,10 +29,12 @@ class PlacementTrial {
   void reserve(const ClusterTask& task) { (void)replace(task, OldTask::kStops); }  // it need not fit
 
  private:
+  using Tasks = std::vector<const ClusterTask*>;
   // The tasks whose reservations may soon be free.
   struct LeavingTasks {
-    std::vector<const ClusterTask*> stopping;
-    std::vector<const ClusterTask*> outdated;  // the updates of other services will replace them
+    Tasks stopping;
+    Tasks updating;  // the active rollouts of other services will replace them
+    Tasks outdated;  // these, and those of rollouts that are paused without failures
   };
   struct Change {
     ClusterTask task;
@@ -36,7 +42,7 @@ class PlacementTrial {
   };
 
   Result<std::string> replace(const ClusterTask& task, OldTask old);
-  bool fits_later(const ClusterTask& task, OldTask old);
+  bool fits_after(const Tasks& replaced, const ClusterTask& task, OldTask old);
   Result<std::string> swap_with_outdated(const ClusterTask& task);
   const LeavingTasks& leaving_tasks(const std::string& service_id);
   void release(const ClusterTask& task);

@@ -12,6 +12,7 @@
 #include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/pending_message.h"
+#include "swarm/scheduler/placement_trial.h"
 #include "swarm/scheduler/task_counts.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/scheduler/volume_plugins.h"
@@ -228,8 +229,10 @@ class Scheduler {
       for (const auto& id : draft_.base.indexes.tasks_by_node(node_id)) {
         const ClusterTask* task = draft_.task(id);
         const Service* service = task && is_placed(*task) ? draft_.service(task->service_id) : nullptr;
-        const bool is_being_replaced = service && task->spec_version != service->spec_version &&
-                                       is_rollout_active(*service) && service->meta.user_version < version;
+        const bool is_being_replaced =
+            service && task->spec_version != service->spec_version &&
+            (is_rollout_active(*service) || is_paused_without_failures(*service)) &&
+            service->meta.user_version < version;
         if (is_being_replaced || id == old.meta.id) release_devices(*task, remaining);
       }
       return select_devices_on(node, next, remaining).has_value();
