@@ -24,6 +24,13 @@ bool has_stale_device(Draft& draft, const Service& service, const ClusterTask& t
   if (!is_gone || service.spec.mode != ServiceMode::kReplicated) return false;
 
   draft.wait_condition(service.meta.id).needs_every_pass = true;
+  // A successor that has its node holds the device there, so that node no longer fits.
+  const auto is_successor = [&](const std::string& id) {
+    const ClusterTask& other = *draft.task(id);
+    return other.slot == task.slot && other.node_id != task.node_id && should_run(other) &&
+           is_placed(other) && other.meta.create_index > task.meta.create_index;
+  };
+  if (std::ranges::any_of(draft.tasks_of(service.meta.id), is_successor)) return true;
   const auto fits = [&](const auto& entry) {
     return entry.first != node.meta.id && try_place(draft, service, entry.second);
   };
