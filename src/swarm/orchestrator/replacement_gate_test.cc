@@ -68,7 +68,7 @@ void check_blocked_update(const ObstacleCase& obstacle, ServiceMode mode, const 
   c.settle();
   if (config.failure_action == FailureAction::kRollback) {
     CHECK(c.update_state(id) == "rollback_completed");
-    CHECK(last_reason.starts_with("update rolled back: "));
+    CHECK(last_reason.starts_with("rollback completed; update rolled back: "));
   } else {
     CHECK(c.update_state(id) == (config.failure_action == FailureAction::kPause ? "paused" : "updating"));
     CHECK(update_message(c, id).contains(obstacle.reason));

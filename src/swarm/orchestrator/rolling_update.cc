@@ -192,7 +192,9 @@ void complete_rollout(ServiceSlots& slots) {
   UpdateStatus status = *slots.service.update;
   const bool is_rollback = is_rolling_back(slots.service);
   status.state = is_rollback ? UpdateState::kRollbackCompleted : UpdateState::kCompleted;
-  status.message = is_rollback ? "rollback completed" : "update completed";
+  // An obstacle leaves no failed task that could show the cause of the rollback, so the message keeps it.
+  const std::string cause = status.message.starts_with("update rolled back: ") ? "; " + status.message : "";
+  status.message = is_rollback ? "rollback completed" + cause : "update completed";
   status.completed = slots.draft.now;
   set_update(slots, std::move(status));
 }
