@@ -12,6 +12,9 @@
 
 namespace panal {
 
+// The Status.Message with which the leader marks a node that has announced its departure.
+static constexpr std::string_view kLeftSwarmMessage = "left the swarm";
+
 static Problem problem_of_node(const Node& node, std::string check, std::string kind) {
   return {.check = std::move(check),
           .node = display_name(node),
@@ -33,22 +36,40 @@ static bool is_primary_of_any_volume(const Store& store, const Node& node) {
   });
 }
 
+// Completes the problem of an entry whose node cannot return.
+static void advise_removal(const Store& store, const Node& node, Problem& problem) {
+  problem.commands = commands_to_remove_node(node);
+  problem.since = node.meta.updated;
+  if (is_primary_of_any_volume(store, node))
+    problem.fix += " Before that, fail over the cluster volumes of which it is the primary.";
+  else
+    problem.remedy = Remedy::kRun;
+}
+
 // Describes the entry of a node that was reinstalled or restored, and has joined again as `successor`.
 static Problem replaced_node(const Store& store, const Node& node, const Node& successor) {
   Problem problem = problem_of_node(node, "node-down", "node-replaced");
   problem.message = fmt::format("The node {} ({}) is down, and a newer node has its name ({}).", problem.node,
                                 node.meta.id, successor.meta.id);
   problem.fix = "If the machine was reinstalled or restored, remove its old entry.";
-  problem.commands = commands_to_remove_node(node);
-  problem.since = node.meta.updated;
-  if (is_primary_of_any_volume(store, node))
-    problem.fix += " Before that, fail over the cluster volumes of which it is the primary.";
-  else if (node.address == successor.address)  // Otherwise, two machines may merely share a name.
-    problem.remedy = Remedy::kRun;
+  advise_removal(store, node, problem);
+  // Two machines may merely share a name.
+  if (node.address != successor.address && node.message != kLeftSwarmMessage)
+    problem.remedy = Remedy::kManual;
+  return problem;
+}
+
+// A node that has left gets a new ID if it joins again, so starting it does not help.
+static Problem departed_node(const Store& store, const Node& node) {
+  Problem problem = problem_of_node(node, "node-down", "node-left");
+  problem.message = fmt::format("The node {} is down, because it has left the swarm.", problem.node);
+  problem.fix = "Remove its entry.";
+  advise_removal(store, node, problem);
   return problem;
 }
 
 static Problem down_node(const Store& store, const Node& node) {
+  if (node.message == kLeftSwarmMessage) return departed_node(store, node);
   Problem problem = problem_of_node(node, "node-down", "node-down");
   // The leader's message names the cause. With WireGuard, it also has the remedy for managers behind NAT.
   const std::string_view cause =
@@ -58,8 +79,8 @@ static Problem down_node(const Store& store, const Node& node) {
   if (node.spec.role == NodeRole::kManager && !store.cluster.unlock_key.empty())
     problem.fix += " Then unlock it with `panal swarm unlock`.";
   problem.fix +=
-      " If it runs already, `panal doctor` there says why it cannot connect. Only if it has left the "
-      "swarm or will not return, remove it.";
+      " If it runs already, `panal doctor` there says why it cannot connect. Only if it will not return, "
+      "remove it.";
   problem.commands = commands_to_remove_node(node);
   problem.remedy = Remedy::kStartNode;
   problem.since = node.meta.updated;

@@ -96,6 +96,12 @@ TEST_CASE(
   const auto problem = [&swarm] { return check_swarm(swarm.store, swarm.facts).problems.at(0); };
   CHECK(problem().remedy == Remedy::kStartNode);
 
+  Node departed = node;
+  departed.message = "left the swarm";
+  swarm.put(Kind::kNode, departed);
+  CHECK(problem().remedy == Remedy::kRun);
+  swarm.put(Kind::kNode, node);
+
   node.meta.id = "new";
   node.state = NodeState::kReady;
   swarm.put(Kind::kNode, node);

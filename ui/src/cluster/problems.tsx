@@ -23,7 +23,7 @@ const msg = defineMessages({
 });
 
 /** The live notices report all problems of these kinds, sooner and in the user's language. */
-const liveKinds = new Set(['node-down', 'path-blocked', 'update-paused', 'plain-transport']);
+const liveKinds = new Set(['node-down', 'node-left', 'path-blocked', 'update-paused', 'plain-transport']);
 
 function titleOf(problem: Problem): string {
   if (problem.service) return msg('service', { name: problem.service });
