@@ -9,9 +9,15 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.object }} has the problem {{ $labels.kind }}. Run panal doctor."}
 
+      - alert: VolumeStateUnknown
+        expr: panal_volume_info{state="unknown"}
+        for: 15m
+        labels: {severity: critical}
+        annotations: {summary: "The primary of cluster volume {{ $labels.volume }} does not report its state."}
+
       - alert: Problem
         # The excluded problems have rules of their own.
-        expr: panal_problem{check!="volumes", kind!~"node-down|quorum|ca-expiry|update-paused"}
+        expr: panal_problem{check!="volumes", kind!~"node-down|node-left|node-replaced|quorum|ca-expiry|update-paused"}
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.object }} has the problem {{ $labels.kind }}. Run panal doctor."}
