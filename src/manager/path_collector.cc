@@ -7,7 +7,7 @@
 namespace panal {
 
 static constexpr const char* kPathsMethod = "/panal.Manager/Paths";
-// `docker info` waits for this call, and must stay usable while the leader hangs.
+// `docker node ls` waits for this call, and must stay usable while the leader hangs.
 static constexpr Duration kPathsTimeout = 1s;
 // A summary takes time in proportion to the nodes, and a client may inspect each node in turn.
 static constexpr Duration kCacheTimePerNode = 200us;
