@@ -43,7 +43,7 @@ class Doctor:
 
     def problems(self) -> list[Problem]:
         """Asks the manager, and the nodes that are locked, because those report only to their own clients."""
-        problems = []
+        problems: list[Problem] = []
         for node in self.machines.running():
             if node == MANAGER or self.machines.is_locked(node):
                 result = self.machines.shell(node, "panal doctor --format json")
