@@ -189,7 +189,10 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
   // A worker without a connection does not know which of its peers are merely down, so its probes say more.
   if (manager || deps_.swarm->is_connected() || probes.own_problems.empty())
     check_paths(reports.paths, probes.nodes, report);
-  if (manager) check_volumes(manager->store(), reports.volumes, report);
+  if (manager)
+    check_volumes(manager->store(), reports.volumes, report);
+  else if (!reports.volumes.empty())
+    check_volumes(Store(), reports.volumes, report);
   check_images(reports.images, report);
   check_http_ingress(reports.ingress, report);
   return report;
