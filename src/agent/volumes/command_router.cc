@@ -3,6 +3,8 @@
 #include "agent/volumes/command_json.h"
 #include "agent/volumes/copy_report.h"
 #include "agent/volumes/volume_call.h"
+#include "swarm/volumes/failover_candidates.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -80,8 +82,11 @@ Task<Result<std::string>> CommandRouter::find_newest_replica(std::string name) {
     if (version && version->is_promotable) newest = std::max(newest, std::pair(version->snapshot, node_id));
   }
   if (!newest.second.empty()) co_return newest.second;
-  co_return fail(Code::kConflict,
-                 "the primary of volume " + name + " is down, and no complete replica responds");
+  const Store* current = context_.swarm.store();
+  if (!current) co_return fail(Code::kUnavailable, "this node is no longer a manager");
+  co_return fail(Code::kConflict, "volume " + name + " is on " + node_name(*current, volume.primary) +
+                                      ", which is down, and no complete replica responds; " +
+                                      describe_recovery(*current, volume));
 }
 
 Task<Result<CommandOutput>> CommandRouter::restore_into_new_volume(VolumeCommand command, Source input) {

@@ -142,13 +142,16 @@ void NodeVolumes::assign_volume(const ClusterVolume& volume) {
 
   const bool is_new_term = !was_assigned || starts_new_term(volume, copy->volume, swarm_.node_id);
   // A removal and its undoing rename the volume.
-  if (volume.name != copy->volume.name && copies_.find_by_name(copy->volume.name) == copy)
-    deps_.host.unpublish(copy->volume.name);
+  const bool is_renamed = volume.name != copy->volume.name;
+  const bool is_resized = volume.options.size_bytes != copy->volume.options.size_bytes;
+  if (is_renamed && copies_.find_by_name(copy->volume.name) == copy) deps_.host.unpublish(copy->volume.name);
   copy->volume = volume;
   copy->ownership = Ownership::kAssigned;
   copy->node_id = swarm_.node_id;
   if (is_new_term) {
     copies_.end_term(*copy);
+    // A primary writes its record only for a new epoch.
+    if (is_renamed || is_resized) scope_.spawn(save_assignment(copy));
   } else {
     copies_.notify(*copy);
     // A move seals the copy against writes for its final snapshot. That step saves the assignment in any
