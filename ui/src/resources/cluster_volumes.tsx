@@ -26,7 +26,7 @@ const msg = defineMessages({
   down: ['down', 'caído'],
   diverged: ['The local volume {volume} on {node} has writes that a failover left behind.', 'El volumen local {volume} de {node} tiene escrituras que quedaron atrás en una conmutación.'],
   note: ['If a primary node fails, the writes that its replicas have not received are missing after a failover.', 'Si falla un nodo primario, tras la conmutación faltan las escrituras que sus réplicas no han recibido.'],
-  removal: ["The volume's data, replicas and snapshots will be permanently deleted on all nodes.", 'Los datos, las réplicas y las instantáneas del volumen se borrarán de forma permanente en todos los nodos.'],
+  removal: ["The volume's data, replicas and snapshots will be permanently deleted on all nodes within seven days. Until then, panal volume undelete can bring them back.", 'Los datos, las réplicas y las instantáneas del volumen se borrarán de forma permanente en todos los nodos en un plazo de siete días. Hasta entonces, panal volume undelete puede recuperarlos.'],
   go: ['Remove {name}', 'Borrar {name}'],
 });
 
