@@ -10,15 +10,16 @@
 
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
+#include "swarm/scheduler/filter_failure.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/pending_message.h"
 #include "swarm/scheduler/placement_trial.h"
+#include "swarm/scheduler/schedulable_tasks.h"
 #include "swarm/scheduler/task_counts.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/image_platforms.h"
-#include "swarm/spec/restart_policy.h"
 #include "swarm/volumes/task_rules.h"
 
 namespace panal {
@@ -337,7 +338,8 @@ class Scheduler {
     if (!location) return {};
     const Node* node = location->node;
     const auto filter = node ? failed_filter(task, *node) : std::nullopt;
-    return volumes.explain_wait(*location, filter ? singular(describe_failure(*filter, task, *node)) : "");
+    return volumes.explain_wait(*location,
+                                filter ? singular(describe_failure(draft_, *filter, task, *node)) : "");
   }
 
   // Keeps the task pending, and has the planner try again when a node changes or, if the task reserves
@@ -502,35 +504,6 @@ class Scheduler {
            task.spec.placement.max_replicas == 0;
   }
 
-  // Says why `filter` rejects the node, as a detail for PendingMessageBuilder::add().
-  std::string describe_failure(SchedulingFilter filter, const ClusterTask& task, const Node& node) const {
-    switch (filter) {
-      case SchedulingFilter::kRelease:
-        return "run Panal " + node.description.engine_version + ", which is too old for this service";
-      case SchedulingFilter::kPlatform:
-        return "are " + node_platform(node.description).text() + ", which the image does not support";
-      case SchedulingFilter::kConstraints:
-        return explain_constraints(requirements_->constraints.value_or(std::vector<Constraint>{}), node);
-      case SchedulingFilter::kVolumePlugins:
-        return "lack the volume plugin " + *find_missing_volume_plugin(task.spec, node);
-      case SchedulingFilter::kDeviceOffer:
-        return explain_shortage(select_devices_on(node, task, {}).error());
-      case SchedulingFilter::kDevicesInUse:
-        return explain_shortage(
-            select_devices_on(node, task, draft_.inventory.reservations_on(node.meta.id).devices).error());
-      case SchedulingFilter::kResources:
-        return explain_resources(task.spec.reservations, node,
-                                 draft_.inventory.reservations_on(node.meta.id));
-      case SchedulingFilter::kMaxReplicas:
-        return "have reached the limit of " + std::to_string(task.spec.placement.max_replicas) +
-               " replicas per node";
-      case SchedulingFilter::kHostPorts:
-        return explain_ports(task.ports, draft_.inventory.reservations_on(node.meta.id));
-      default:
-        return explain_availability(node);
-    }
-  }
-
   // Returns the "no suitable node" error of the task, and caches it for identical tasks.
   std::string explain_no_node(const ClusterTask& task) {
     if (is_known_unschedulable(task)) return requirements_->no_node_message;
@@ -538,7 +511,7 @@ class Scheduler {
     std::vector<const NodeDescription*> without_variant;  // the nodes that a build would make eligible
     const auto check_node = [&](const Node& node) {
       const auto reason = failed_filter(task, node);
-      if (reason) failures.add(*reason, describe_failure(*reason, task, node));
+      if (reason) failures.add(*reason, describe_failure(draft_, *reason, task, node));
       if (reason == SchedulingFilter::kPlatform && matches_all(requirements_->constraints, node))
         without_variant.push_back(&node.description);
     };
@@ -584,23 +557,6 @@ DryRunScheduler make_dry_run_scheduler(Draft& draft) {
 
 std::optional<TaskMove> find_better_node(Draft& draft, const Service& service) {
   return Scheduler(draft).find_better_node(service);
-}
-
-// Returns the IDs of the pending tasks whose restart delay has passed. Tasks of an update step come first,
-// because their slot had a node a moment ago and must not lose it to a task that has been waiting.
-static std::vector<std::string> schedulable_tasks(Draft& draft) {
-  std::vector<std::string> updating, others;
-  draft.for_each_task([&](const ClusterTask& task) {
-    // A task in the state "new" has no addresses yet.
-    if (task.status.state != TaskState::kPending || !should_run(task)) return;
-    const Duration delay = std::max(clamped_duration(task.spec.restart.delay),
-                                    restart_backoff(task.spec.restart, task.failures));
-    // This waits until `not_before`. Passing the delay lets has_elapsed() detect a clock that was set back.
-    if (draft.has_elapsed(task.service_id, task.not_before - delay, delay))
-      (task.verdict == Verdict::kPending ? updating : others).push_back(task.meta.id);
-  });
-  updating.insert(updating.end(), others.begin(), others.end());
-  return updating;
 }
 
 void schedule(Draft& draft) {
