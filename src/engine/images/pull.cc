@@ -233,7 +233,7 @@ Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
   Scope downloads;
   for (size_t i = 0; i < count; ++i)
     if (!job.ready[i]) downloads.spawn(fetch_layer(session, job, i));
-  const LayerWork unpack = [this, &job](size_t index) { return unpack_layer(job, index); };
+  const LayerWork unpack = std::bind_front(&ImagePuller::unpack_layer, this, std::ref(job));
   (void)co_await for_each_layer(count, unpack);  // The job records the first error.
   co_await downloads.join();
   caller_cancel->remove_callback(job.cancel.get());
@@ -246,25 +246,21 @@ Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
 Task<Result<>> ImagePuller::unpack_layer(Job& job, size_t layer_index) {
   while (!job.ready[layer_index] && job.is_active()) (void)co_await job.changed.wait(loop_);
   if (!job.is_active() || job.existed[layer_index]) co_return Result<>{};
-  // Images::add_incoming() checks a new blob of a layer that is unpacked already.
-  if (images_.layer(job.image.chain_ids[layer_index])) {
-    job.report_layer_done(layer_index, "Pull complete");
-    co_return Result<>{};
-  }
 
-  const std::string id = job.layer_id(layer_index);
   const int64_t size = job.manifest_info.layer_sizes[layer_index];
-  const auto progress = [&job, id, size](int64_t bytes) {
-    job.report_status(id, "Extracting", std::max<int64_t>(1, bytes), size);
+  const auto progress = [&job, layer_index, size](int64_t bytes) {
+    job.report_status(job.layer_id(layer_index), "Extracting", std::max<int64_t>(1, bytes), size);
   };
   progress(0);
-  const Result<> unpacked =
-      co_await images_.layers().unpack(job.image, layer_index, BlobVerification::kVerify, progress);
+  Result<> unpacked;
+  // Images::add_incoming() checks a new blob of a layer that is unpacked already.
+  if (!images_.layer(job.image.chain_ids[layer_index]))
+    unpacked = co_await images_.layers().unpack(job.image, layer_index, BlobVerification::kVerify, progress);
   if (!unpacked) {
     job.abort(wrap("failed to register layer", unpacked.error()));
     co_return job.result;
   }
-  job.report_status(id, "Extracting", size, size);
+  job.report_status(job.layer_id(layer_index), "Extracting", size, size);
   job.report_layer_done(layer_index, "Pull complete");
   co_return Result<>{};
 }
