@@ -16,12 +16,12 @@ namespace panal {
 namespace {
 
 // How long a slot may be without a running task, and without an error that explains it.
-constexpr Duration kStartPatience = 1min;
+constexpr Duration kSlowStartAge = 1min;
 // How long an update may make no progress, in addition to its own delay and monitor period.
-constexpr Duration kUpdatePatience = 10min;
+constexpr Duration kStuckUpdateAge = 10min;
 // How long a new task may wait for the host ports and devices of the task that it replaces.
-constexpr Duration kHandoverPatience = 15s;
-// A task that follows this many failures in a row counts as failing until it has run for kStartPatience.
+constexpr Duration kHandoverGrace = 15s;
+// A task that follows this many failures in a row counts as failing until it has run for kSlowStartAge.
 constexpr uint64_t kCrashLoopFailures = 3;
 
 // The last two tasks of a slot, and the one that runs, which during an update may be older than both.
@@ -148,7 +148,7 @@ class ServiceCheck {
     }
     const UpdateConfig config = effective_update_config(service_);
     const Duration planned = clamped_duration(config.delay) + clamped_duration(config.monitor);
-    if (now_ - problem.since - kUpdatePatience < planned) return std::nullopt;
+    if (now_ - problem.since - kStuckUpdateAge < planned) return std::nullopt;
     problem.message = fmt::format("{} has made no progress since {}.", subject,
                                   rfc3339(std::chrono::floor<std::chrono::seconds>(problem.since)));
     // It may only be slow, as while a large volume is copied.
@@ -200,7 +200,7 @@ class ServiceCheck {
     if (slot.running) {
       const bool is_crash_loop = slot.running == &task && follows_failure &&
                                  task.failures >= kCrashLoopFailures &&
-                                 !has_elapsed(now_, task.started_at, kStartPatience);
+                                 !has_elapsed(now_, task.started_at, kSlowStartAge);
       // With the failure action "continue", an update ends although an old task still serves in the slot.
       const bool is_left_outdated =
           !is_current(*slot.running) && !has_unfinished_update(service_) && follows_failure;
@@ -219,14 +219,14 @@ class ServiceCheck {
       return {kFailing, slot.previous};
     if (const Node* node = store_.node(task.node_id); node && !is_node_serving(*node))
       return {kNodeDown, &task};
-    return now_ - last_task_change(task) > kStartPatience ? SlotFault{kSlow, &task} : SlotFault{};
+    return now_ - last_task_change(task) > kSlowStartAge ? SlotFault{kSlow, &task} : SlotFault{};
   }
 
   // Returns a task of the new spec for which there is no node, while an older task runs in its place.
   const ClusterTask* find_blocked_replacement() {
     for (const auto& [key, slot] : slots_) {
       if (!slot.running || !is_current(*slot.newest) || !is_task_blocked(*slot.newest)) continue;
-      if (now_ - slot.newest->meta.created < kHandoverPatience) continue;
+      if (now_ - slot.newest->meta.created < kHandoverGrace) continue;
       const auto pending = diagnoser_.explain(*slot.newest);
       if (pending && pending->code == PendingCode::kNoNode) return slot.newest;
     }

@@ -19,7 +19,7 @@ using Status = NodeSurvey::Status;
 constexpr Duration kMaxClockSkew = 5s;
 constexpr Duration kCaExpiryWarning = 30 * 24h;
 // All nodes that are up complete a CA rotation within seconds.
-constexpr Duration kCaRotationPatience = 1min;
+constexpr Duration kSlowCaRotationAge = 1min;
 
 Problem lost_quorum(const Store& store, const SwarmFacts& facts) {
   const Node* self = store.node(facts.self_id);
@@ -43,7 +43,7 @@ void check_ca_rotation(const Store& store, const SwarmFacts& facts, Problems& ou
   std::set<std::string> down;
   for (const auto& id : rotation.blocking_nodes)
     if (const Node* node = store.node(id); node && node->state == NodeState::kDown) down.insert(id);
-  const bool is_slow = !rotation.blocking_nodes.empty() && facts.now - rotation.started > kCaRotationPatience;
+  const bool is_slow = !rotation.blocking_nodes.empty() && facts.now - rotation.started > kSlowCaRotationAge;
   if (down.empty() && !is_slow) return;
 
   const std::set<std::string>& blocking = is_slow ? rotation.blocking_nodes : down;

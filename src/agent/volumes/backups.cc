@@ -36,7 +36,7 @@ Task<Result<std::vector<BackupFile>>> VolumeBackups::list(CopyPtr copy) {
   std::vector<BackupFile> files;
   for (const std::string& name : names) {
     if (!is_backup_name(name, copy->volume.name)) continue;
-    // A file that cannot be read belongs to nobody, so it stays.
+    // A file that cannot be read counts as unlabeled, so it stays.
     const auto text = co_await context_.streams.read_backup_label(dir + "/" + name, term);
     if (term->is_cancelled()) co_return fail(Code::kCancelled, "the role has changed");
     files.push_back({name, decode_backup_label(text.value_or(""))});
@@ -59,7 +59,7 @@ Task<Result<Source>> VolumeBackups::open(CopyPtr copy, std::string file) {
   co_return Source([this, read_chunk] { return blocking(context_.loop, read_chunk, Lane::kRemote); });
 }
 
-// Tells the user of a new volume about the backups of an earlier one, as after a disaster.
+// Reports to the user of a new volume the backups of an earlier one, as after a disaster.
 void VolumeBackups::update_hint(VolumeCopy& copy, const std::vector<BackupFile>& files) {
   const ClusterVolume& volume = copy.volume;
   const bool is_new =

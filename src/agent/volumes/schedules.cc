@@ -181,7 +181,7 @@ Task<Result<>> VolumeSchedules::name_group(Group group, std::string name, std::s
   // A second name for the same data would only push an older state out.
   if (std::ranges::all_of(group, is_kept)) co_return Result<>{};
   for (const CopyPtr& member : group) {
-    // At the limit, the rule's oldest snapshot makes room, or the schedule would stop for good.
+    // At the limit, the rule's oldest snapshot makes room, or the schedule would never run again.
     const std::vector<KeptSnapshot>& named = member->record.named;
     const auto oldest = std::ranges::find(named, rule, &KeptSnapshot::rule);
     if (named.size() >= kMaxNamedSnapshots && oldest != named.end())

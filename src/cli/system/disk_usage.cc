@@ -7,7 +7,7 @@
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
 #include "cli/system/commands.h"
-#include "cli/volume/status.h"
+#include "client/cluster_volumes.h"
 #include "client/system.h"
 
 namespace panal::cli {
@@ -119,6 +119,36 @@ std::vector<JsonObject> build_cache_rows(const client::DiskUsage& usage) {
                    {"Size", format_size(static_cast<double>(record.size_bytes), /*digits=*/4)},
                    {"UsageCount", std::to_string(record.usage_count)}});
   return out;
+}
+
+Result<> print_cluster_volume_usage(const Session& session) {
+  // The requests fail on Docker and on a node that is not a manager. Neither knows of cluster volumes.
+  const client::ClusterVolumeApi api(session.client);
+  const auto size_of = [](int64_t bytes) { return format_size(static_cast<double>(bytes), /*digits=*/3); };
+  std::vector<JsonObject> rows;
+  for (const auto& volume : api.list().value_or(std::vector<client::ClusterVolumeInfo>{}))
+    rows.push_back({{"Limit", volume.size_limit_bytes == 0 ? "-" : size_of(volume.size_limit_bytes)},
+                    {"Name", volume.name},
+                    {"Primary", volume.primary},
+                    {"Size", volume.state == "unknown" ? "N/A" : size_of(volume.size_bytes)},
+                    {"Snapshots", volume.state == "unknown" ? "N/A" : size_of(volume.snapshot_bytes)}});
+  for (const auto& volume : api.list_removed().value_or(std::vector<client::RemovedVolume>{}))
+    rows.push_back({{"Limit", "-"},
+                    {"Name", volume.name},
+                    {"Primary", "-"},
+                    {"Size", size_of(volume.size_bytes)},
+                    {"Snapshots", "-"}});
+  if (rows.empty()) return {};
+  sort_rows(rows);
+  const ListSpec list_spec{.go_type = "*formatter.diskUsageContext",
+                           .columns = {{"VOLUME NAME", "Name"},
+                                       {"PRIMARY", "Primary"},
+                                       {"SIZE", "Size"},
+                                       {"SNAPSHOTS", "Snapshots"},
+                                       {"LIMIT", "Limit"}}};
+  TRY(const std::string text, format_list(list_spec, "", rows));
+  std::printf("\nCluster Volumes space usage:\n\n%s", escape_control_characters(text).c_str());
+  return {};
 }
 
 // Prints a table for each type of object. A --format template gets one document with all four lists instead.

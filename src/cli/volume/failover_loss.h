@@ -1,4 +1,4 @@
-// Tells the user, on stderr, which writes a failover gives up.
+// Prints on stderr which writes a failover gives up.
 #pragma once
 #include "client/cluster_volumes.h"
 

@@ -124,29 +124,4 @@ Result<int> list_removed_volumes(Session& session) {
   return print_list(session, list_spec, rows);
 }
 
-Result<> print_cluster_volume_usage(const Session& session) {
-  // The requests fail on Docker and on a node that is not a manager. Neither knows of cluster volumes.
-  const client::ClusterVolumeApi api(session.client);
-  std::vector<JsonObject> rows;
-  for (const auto& volume : api.list().value_or(std::vector<client::ClusterVolumeInfo>{}))
-    rows.push_back(volume_status_row(volume));
-  for (const auto& volume : api.list_removed().value_or(std::vector<client::RemovedVolume>{}))
-    rows.push_back({{"Limit", "-"},
-                    {"Name", volume.name},
-                    {"Primary", "-"},
-                    {"Size", format_volume_size(volume.size_bytes)},
-                    {"Snapshots", "-"}});
-  if (rows.empty()) return {};
-  sort_rows(rows);
-  const ListSpec list_spec{.go_type = "*formatter.diskUsageContext",
-                           .columns = {{"VOLUME NAME", "Name"},
-                                       {"PRIMARY", "Primary"},
-                                       {"SIZE", "Size"},
-                                       {"SNAPSHOTS", "Snapshots"},
-                                       {"LIMIT", "Limit"}}};
-  TRY(const std::string text, format_list(list_spec, "", rows));
-  std::printf("\nCluster Volumes space usage:\n\n%s", escape_control_characters(text).c_str());
-  return {};
-}
-
 }  // namespace panal::cli

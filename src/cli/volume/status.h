@@ -7,7 +7,5 @@ namespace panal::cli {
 // Implements `volume status`. With --check, the exit code is 1 if a listed volume is at risk.
 Result<int> show_volume_status(Session& session);
 Result<int> list_removed_volumes(Session& session);
-// Prints the section of `system df -v` for cluster volumes. It prints nothing if the daemon lists none.
-Result<> print_cluster_volume_usage(const Session& session);
 
 }  // namespace panal::cli

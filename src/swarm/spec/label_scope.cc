@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "swarm/spec/closed_ports.h"
 #include "swarm/spec/policies.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 

@@ -9,8 +9,6 @@ namespace panal {
 // The labels of services are in policies.h.
 constexpr const char* kManagersLabel = "panal.managers";         // on the swarm
 constexpr const char* kManagerCandidateLabel = "panal.manager";  // on a node
-// On a node. The value has the names or patterns of cluster volumes, separated by commas.
-constexpr const char* kVolumeReplicasLabel = "panal.volume-replicas";
 // On a previous version of a secret or config. The value is the name of the current version.
 constexpr const char* kVersionOfLabel = "panal.version-of";
 

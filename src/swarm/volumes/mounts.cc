@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "model/cluster_state.h"
-#include "swarm/spec/label_scope.h"
 
 namespace panal {
 

@@ -23,6 +23,8 @@ struct SharedVolumes {
 };
 SharedVolumes find_shared_volumes(const Store& store, const ClusterVolume& volume);
 
+// On a node. The value has the names or patterns of cluster volumes, separated by commas.
+constexpr const char* kVolumeReplicasLabel = "panal.volume-replicas";
 // Whether the node's label lets it keep a replica of the volume although it cannot run its services.
 bool accepts_replica(const Node& node, const std::string& volume_name);
 
