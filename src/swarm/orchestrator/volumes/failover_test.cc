@@ -1,9 +1,9 @@
 // Tests when a failover must not take place, and which node it uses.
 #include "swarm/control/nodes.h"
 #include "swarm/control/service_volumes.h"
-#include "swarm/spec/label_scope.h"
 #include "swarm/testing/volume_cluster_test.h"
 #include "swarm/volumes/failover_candidates.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 namespace {
