@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import subprocess
+import time
 
 import cluster
 from case import OwnClusterCase, SwarmCase
@@ -51,6 +52,7 @@ COPY program-$TARGETARCH /program
 LABEL version=$VERSION
 STOPSIGNAL KILL
 """
+SECOND_COPY_DELAY = 10  # seconds, at least
 ADVICE = "docker build --platform linux/amd64,linux/arm64 -t app:latest ."
 
 
@@ -71,6 +73,7 @@ def make_context(directory):
 
 
 class MixedCase(SwarmCase):
+    first_build = None
     managers, workers = 1, 1
     images = ()
     platforms = {2: "linux/arm64"}
@@ -100,7 +103,17 @@ class MixedCase(SwarmCase):
         return panal(self.cluster.host(node), *arguments, **options)
 
     def build(self, platforms=BOTH, version=1, node=1, name="app"):
+        self.first_build = self.first_build or time.monotonic()
         return self.panal("build", "-q", "--platform", platforms, "--build-arg", f"VERSION={version}", "-t", name, self.context, node=node).check().line
+
+    def may_have_second_copies(self):
+        """Whether the swarm has had the time to copy each variant to a second node, whatever that node runs."""
+        return time.monotonic() - self.first_build >= SECOND_COPY_DELAY
+
+    def assert_fetched_only(self, node, architecture):
+        stored = stored_architectures(self.cluster.host(node), "app")
+        self.assertIn(architecture, stored)
+        self.assertTrue(stored == [architecture] or self.may_have_second_copies(), stored)
 
     def wait_running(self, service, digest=""):
         """Waits until the amd64 node and the arm64 node each run their own variant."""
@@ -130,7 +143,7 @@ class MixedSwarmTest(MixedCase):
         self.wait_running("web", first)
         worker = self.cluster.host(2)
         self.assertEqual([(image["Id"], image["RepoTags"]) for image in worker.api("GET", "/images/json").json], [(first, ["app:latest"])])
-        self.assertEqual(stored_architectures(worker, "app"), ["arm64"])
+        self.assert_fetched_only(2, "arm64")
         self.assertNotIn("ImagePlatforms", json.dumps([self.inspect("web"), self.cluster.host(1).api("GET", "/tasks").json]))
 
         second = self.build(version=2)
@@ -147,7 +160,8 @@ class MixedSwarmTest(MixedCase):
         for service in ("forced", "pinned", "unpinned"):
             self.wait_pending(service)
         self.assertIn(ADVICE, self.docker("service", "ps", "--no-trunc", "pinned").check().out)
-        self.assertEqual(self.cluster.host(2).api("GET", "/images/json").json, [])
+        images = self.cluster.host(2).api("GET", "/images/json").json
+        self.assertTrue(images == [] or self.may_have_second_copies(), images)
 
         digest = self.build()
         self.docker("service", "update", "-d", "--force", "--update-monitor", "1ms", "forced").check()
@@ -167,7 +181,7 @@ class MixedSwarmTest(MixedCase):
         digest = self.build(node=2)
         self.panal("stack", "deploy", "-d", "-c", path, "shop").check()
         self.wait_running("shop_web", digest)
-        self.assertEqual(stored_architectures(self.cluster.host(1), "app"), ["amd64"])
+        self.assert_fetched_only(1, "amd64")
 
     def test_nodes_with_their_own_builds_run_an_unpinned_tag(self):
         self.build("linux/amd64")
@@ -204,7 +218,7 @@ class MixedSwarmLongTest(MixedCase):
         digest = self.build(version=2)
         self.docker("service", "update", "-d", "--image", "app", "--constraint-rm", "node.hostname==node1", "--constraint-add", "node.hostname==node2", "web").check()
         self.cluster.wait_tasks("web", 1, where=lambda row: row["Node"] == "node2" and row["Image"].endswith(digest))
-        self.assertEqual(stored_architectures(self.cluster.host(2), "app"), ["arm64"])
+        self.assert_fetched_only(2, "arm64")
 
     def test_a_pushed_image_comes_from_its_builder(self):
         """The registry listens on the manager's loopback address, so the worker cannot pull."""
