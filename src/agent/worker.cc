@@ -152,9 +152,7 @@ Task<void> Worker::run_task(TaskPtr local) {
 }
 
 Task<void> Worker::prepare_and_start(TaskPtr local) {
-  const auto is_cancelled = [&] {
-    return !local->should_run || stopping_ || is_terminal(local->status.state);
-  };
+  const auto is_cancelled = [&] { return !local->should_run || stopping_; };
   set_status(*local, TaskState::kAccepted, "accepted");
   if (is_cancelled()) co_return;
 
@@ -212,10 +210,6 @@ Task<void> Worker::wait_for_volumes(TaskPtr local) {
     const std::string reason = volumes_ ? volumes_->wait_reason(local->task, is_stopping_task)
                                         : "this node does not support cluster volumes";
     const bool is_shown = loop_.now() >= notice_time;
-    // A disk that was restored lacks the container. The task's state cannot go back, so it would stay
-    // running.
-    if (is_shown && !reason.empty() && local->task.status.state == TaskState::kRunning)
-      co_return set_status(*local, TaskState::kFailed, status.message, "the container is gone; " + reason);
     if (is_shown && reason != status.error) set_status(*local, status.state, status.message, reason);
     if (reason.empty()) break;
     (void)co_await local->changed.wait(loop_,

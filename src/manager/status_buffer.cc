@@ -30,6 +30,13 @@ void TaskStatusBuffer::drain_into(Command& command, const Store& store, WallTime
       const ClusterTask* task = store.task(task_id);
       // The store may have changed since record() accepted the status.
       if (!task || task->node_id != node_id) continue;
+      // A node whose disk was restored lacks the container, and may be unable to start it again. The state
+      // cannot go back, so the task would count as running.
+      if (task->status.state == TaskState::kRunning && status.state < TaskState::kRunning &&
+          !status.error.empty()) {
+        status.state = TaskState::kFailed;
+        status.error = "the container is gone; " + status.error;
+      }
       if (is_terminal(task->status.state) || status.state < task->status.state) continue;
       status.time = task->status.time;  // A different time alone is not a change.
       if (status == task->status) continue;
