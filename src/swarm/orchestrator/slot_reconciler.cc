@@ -229,9 +229,22 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
     create_next_task(slots, slot);
 }
 
+// Whether an update has made the task's volumes move to a node that cannot get the new image.
+bool lacks_image_for_move(ServiceSlots& slots, const ClusterTask& task) {
+  const Node* node = slots.draft.node(task.node_id);
+  const bool is_by_update = !task.volumes.empty() && !is_fenced(slots.draft, task) &&
+                            !slots.is_current(task) && node &&
+                            node->spec.availability != Availability::kDrain;
+  return is_by_update && task.serving && is_running_healthy(task) && slots.draft.node(task.next_node) &&
+         slots.needs_prefetch(task) && !slots.poll_prefetch(task);
+}
+
 // Moves the slot off a node that is drained or no longer qualifies. The new task starts first, so that the
 // slot keeps serving, except for a singleton.
-void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced) {
+void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced,
+                   std::vector<Replacement>& replacements) {
+  if (misplaced.size() == 1 && lacks_image_for_move(slots, *misplaced.front()))
+    return replacements.push_back({Replacement::Kind::kStopFirst, &slot, misplaced.front()->meta.id});
   const auto has_started = [](const ClusterTask* task) { return task->status.state >= TaskState::kStarting; };
   // A singleton keeps running until the node of its successor has pulled the image.
   if (std::ranges::any_of(misplaced,
@@ -255,7 +268,7 @@ void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot,
   else if (!live.outdated.empty())
     update_slot(slots, budget, slot, live, replacements);
   else if (!live.misplaced.empty())
-    relocate_slot(slots, slot, live.misplaced);
+    relocate_slot(slots, slot, live.misplaced, replacements);
   else
     fill_empty_slot(slots, slot);
 }

@@ -19,6 +19,33 @@ using Nodes = std::vector<std::string>;
 
 }  // namespace
 
+TEST_CASE("cluster volumes: an update does not move the task to a node that cannot get its image") {
+  test::VolumeCluster c;
+  c.deploy();
+  c.is_image_prefetched = [](const ClusterTask&) { return true; };
+  c.prefetch_error = [&](const ClusterTask&) {
+    return c.service().spec.task.container.image == "missing" ? "No such image" : "";
+  };
+  const std::string id = c.service().meta.id;
+  ServiceSpec spec = c.service().spec;
+  spec.task.placement.constraints = {"node.id==b"};
+  spec.task.container.image = "missing";
+  c.update(id, spec);
+  c.run();
+  c.report_operation(OperationState::kPrepared);
+  c.pass(1min);
+  c.pass(1min);
+  CHECK(c.task_node() == "a");
+  CHECK(c.volume().operation->phase == VolumeOperationPhase::kStopping);
+  CHECK(c.update_state(id) == "paused");
+  CHECK(c.service().update->message.contains("No such image"));
+
+  spec.task.container.image = "fixed";
+  c.update(id, spec);
+  c.run();
+  CHECK(c.volume().operation->phase == VolumeOperationPhase::kExecuting);
+}
+
 TEST_CASE("cluster volumes: a task waits until its volume has been created") {
   VolumeCluster c;
   c.submit(c.create_command());
