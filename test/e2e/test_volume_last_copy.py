@@ -78,6 +78,7 @@ class RestoredPrimaryAloneTest(RestoredDiskCase):
         for item in self.status()["Diverged"]:
             marker = self.docker("run", "--rm", "-v", item["Volume"] + ":/data", "alpine", "cat", "/data/marker", node=3).check().line
             saved[marker] = item["Volume"].endswith("-kept")
+        self.assertEqual(self.docker("volume", "ls", "-qf", "dangling=true", node=3).check().lines, [])
         self.assertEqual(saved, {"latest": False, "named": True})
         self.wait_replicated(3)
         self.assertIn("db-diverged-", panal(self.cluster.host(1), "doctor").out)

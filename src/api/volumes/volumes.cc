@@ -1,4 +1,5 @@
 // The /volumes routes.
+#include "agent/volumes/diverged_label.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/volumes/cluster_volumes.h"
@@ -41,10 +42,12 @@ static bool refers_to_cluster_volume(const ApiDeps& deps, const std::string& nam
 }
 
 // Returns true if no container on this node uses the volume. A cluster volume is never dangling, because
-// cleanup scripts remove such volumes, and it has the data of a stack that may be deployed again.
+// cleanup scripts remove such volumes, and it has the data of a stack that may be deployed again. Neither
+// is diverged data, which exists nowhere else.
 static bool is_dangling(ApiDeps& deps, const Volume& volume) {
   if (volume.driver == kClusterVolumeDriver && is_in_swarm(deps)) return false;
-  return deps.containers.records().containers_using_volume(volume.name).empty();
+  return !volume.labels.contains(kDivergedFromLabel) &&
+         deps.containers.records().containers_using_volume(volume.name).empty();
 }
 
 // Lists the volumes of the engine, the swarm and the plugins. A manager reads the cluster volumes from its
