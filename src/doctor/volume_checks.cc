@@ -178,14 +178,23 @@ static void advise_on_split_group(const Store& store, const ClusterVolume& volum
                                          : "Replicate all volumes of the service to that node.";
 }
 
+static std::string advise_on_reported(const VolumeSummary& summary, const std::string& kind) {
+  const std::string& directory = summary.volume.options.backup_directory;
+  std::string advice = "Remove the cause";
+  if (kind == "backup")
+    advice = "Make sure that " + directory + " exists on the volume's primary and has room";
+  else if (kind == "hook")
+    advice = "Correct or remove the service's label panal.snapshot.pre or panal.snapshot.post";
+  return advice + ", and check the result after the next attempt.";
+}
+
 static Problem describe_reported(const VolumeSummary& summary, const VolumeProblem& reported) {
   Problem problem =
       make_problem(summary, reported.kind,
                    fmt::format("Volume {} reports a problem: {}.", summary.volume.name, reported.message));
   problem.since = reported.since;
   // The command comes from a node that may be a worker, so a program must not run it unseen.
-  problem.fix = reported.fix.empty() ? "Remove the cause, and check the result after the next attempt."
-                                     : "Run this command.";
+  problem.fix = reported.fix.empty() ? advise_on_reported(summary, reported.kind) : "Run this command.";
   problem.commands = {reported.fix.empty() ? "panal volume status " + shell_quote(summary.volume.name)
                                            : reported.fix};
   return problem;

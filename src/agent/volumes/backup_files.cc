@@ -92,9 +92,10 @@ const BackupFile* newest_backup_of_namesake(const std::vector<BackupFile>& files
   const BackupFile* newest = nullptr;
   for (const BackupFile& file : files) {
     // The volume may itself have written an archive without a label, before its node was upgraded.
-    const bool is_foreign = file.label.volume_id.empty()
-                                ? age_of(file).first < minute_stamp(volume.meta.created)
-                                : file.label.volume_id != volume.meta.id;
+    const bool is_foreign =
+        file.label.volume_id.empty()
+            ? age_of(file).first < minute_stamp(volume.meta.created)
+            : file.label.volume_id != volume.meta.id && file.label.time <= volume.meta.created;
     if (is_foreign && (!newest || age_of(file) > age_of(*newest))) newest = &file;
   }
   return newest;

@@ -33,7 +33,7 @@ bool is_own_backup(const BackupLabel& label, const std::string& volume_id, const
 // Returns the names of the volume's own backups that exceed the count of the rule.
 std::vector<std::string> expired_backups(const std::vector<BackupFile>& files, const ClusterVolume& volume,
                                          const DataVersion& latest, const RetentionRule& rule);
-// Returns the newest backup that another volume of the same name has written, or null.
+// Returns the newest backup of an earlier volume of the same name, or null.
 const BackupFile* newest_backup_of_namesake(const std::vector<BackupFile>& files,
                                             const ClusterVolume& volume);
 

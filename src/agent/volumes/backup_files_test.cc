@@ -50,6 +50,8 @@ TEST_CASE_FIXTURE(BackupDirectory, "volume backups: a namesake's file neither co
   add("db-weekly-20261210-0000.tar.zst", "", 0);
   CHECK(unused_backup_name(files, stem, volume.meta.id) == "db-daily-20261218-0000-01234567.tar.zst");
   CHECK(newest_backup_of_namesake(files, volume) == &files[1]);
+  files[1].label.time = now;  // A later volume is no predecessor.
+  CHECK(newest_backup_of_namesake(files, volume) == &files[2]);
 }
 
 }  // namespace

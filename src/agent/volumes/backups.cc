@@ -66,12 +66,13 @@ void VolumeBackups::update_hint(VolumeCopy& copy, const std::vector<BackupFile>&
       !copy.record.was_restored && context_.loop.wall_now() - volume.meta.created < kNewVolumeAge;
   const BackupFile* found = is_new ? newest_backup_of_namesake(files, volume) : nullptr;
   const std::string file = found ? to_utf8(found->name) : "";
-  const std::string hint =
-      found
-          ? volume.options.backup_directory +
-                " has backups of another volume of this name, which are kept; to restore the newest, run: " +
-                "panal volume restore --backup " + file + " " + volume.name
-          : "";
+  std::string hint;
+  if (found)
+    hint = volume.options.backup_directory +
+           " has backups of an earlier volume of this name, which are kept" +
+           (copy.primary.companions.empty() ? "" : "; stop the service until all its volumes are restored") +
+           "; unless \"panal volume removed\" lists that volume, restore the newest with: " +
+           "panal volume restore --backup " + file + " " + volume.name;
   if (std::exchange(copy.primary.backup_hint, hint) == hint) return;
   context_.copies.notify(copy);
   if (!found) return;
@@ -98,6 +99,7 @@ Task<Result<>> VolumeBackups::run_rule(CopyPtr copy, RetentionRule rule, Term te
     if (term->is_cancelled() || std::ranges::count(copy->volume.options.backup_keep, rule) == 0)
       co_return Result<>{};
     CO_TRY(const auto files, co_await list(copy));
+    update_companions(context_, *copy);
     update_hint(*copy, files);
     CO_TRY(has_files, co_await wait_for_files(copy, term));
   }

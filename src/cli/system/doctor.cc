@@ -134,7 +134,7 @@ void complete_problems(DoctorReport& report) {
 void print_problem(const Problem& problem, const std::string& tag) {
   const std::string node = problem.node.empty() ? "" : problem.node + ": ";
   std::puts(problem_line("[" + tag + "] " + node + problem.message).c_str());
-  std::puts((format_fix(problem) + "\n").c_str());
+  std::puts(problem.fix.empty() ? "" : (format_fix(problem) + "\n").c_str());
 }
 
 void print_report(const DoctorReport& report) {
