@@ -68,6 +68,14 @@ CALL(int, SSL_write_ex, (SSL * ssl, const void* data, size_t size, size_t* writt
 CALL(int, SSL_shutdown, (SSL * ssl), (ssl))
 
 CALL(STACK_OF(X509) *, SSL_get_peer_cert_chain, (const SSL* ssl), (ssl))
+CALL(long, SSL_ctrl, (SSL * ssl, int command, long number, void* data), (ssl, command, number, data))
+CALL(X509*, SSL_get_certificate, (const SSL* ssl), (ssl))
+CALL(X509_NAME*, X509_get_subject_name, (const X509* certificate), (certificate))
+CALL(int, X509_NAME_get_text_by_NID, (const X509_NAME* name, int nid, char* text, int size),
+     (name, nid, text, size))
+CALL(const ASN1_TIME*, X509_get0_notBefore, (const X509* certificate), (certificate))
+CALL(int, ASN1_TIME_compare, (const ASN1_TIME* first, const ASN1_TIME* second), (first, second))
+CALL(void*, OPENSSL_sk_value, (const OPENSSL_STACK* stack, int index), (stack, index))
 CALL(int, OPENSSL_sk_num, (const OPENSSL_STACK* stack), (stack))
 CALL(void*, OPENSSL_sk_pop, (OPENSSL_STACK * stack), (stack))
 CALL(void, X509_free, (X509 * certificate), (certificate))
