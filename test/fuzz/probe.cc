@@ -1,6 +1,7 @@
 // Fuzzes the ARP frames that arrive from other nodes. The input also serves as a node's path report, which
 // the leader must be able to summarize.
 #include "base/json.h"
+#include "doctor/path_checks.h"
 #include "fuzz.h"
 #include "network/probe_packet.h"
 #include "swarm/path_summary.h"
@@ -19,6 +20,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const SwarmPaths paths =
       summarize_paths({&first, &second}, {}, {{"a", sanitize_report(*report)}}, {.lists_paths = true});
   MUST(paths.paths.size() <= kMaxReportedPaths);
-  for (const auto& line : path_warnings(paths)) MUST(!line.contains('\n') && !line.contains('\x1b'));
+  DoctorReport diagnosis;
+  check_paths(paths, {}, diagnosis);
+  for (const auto* list : {&diagnosis.problems, &diagnosis.hints})
+    for (const Problem& problem : *list)
+      MUST(!problem.message.contains('\n') && !problem.message.contains('\x1b'));
   return 0;
 }
