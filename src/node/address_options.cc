@@ -158,7 +158,7 @@ Result<std::string> add_join_host(const std::string& option, Membership& members
   if (!parsed || !is_manager_host(parsed->host))
     return fail(Code::kInvalid, "invalid manager address \"" + option +
                                     "\": it must be an IP address or a host name, with an optional :PORT");
-  const std::string address = parsed->text();
+  std::string address = parsed->text();
   std::vector<std::string>& hosts = membership.join_hosts;
   std::erase(hosts, address);
   hosts.insert(hosts.begin(), address);

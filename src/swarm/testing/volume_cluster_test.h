@@ -109,6 +109,7 @@ struct VolumeCluster : Cluster {
   }
   std::vector<VolumeStatus> statuses() const {
     std::vector<VolumeStatus> all;
+    all.reserve(store.volumes.size());
     for (const auto& [id, stored] : store.volumes) all.push_back(observations.status(stored));
     return all;
   }

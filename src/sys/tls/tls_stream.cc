@@ -236,7 +236,7 @@ static const ErrorReason* find_swarm_ca_mismatch(SSL* ssl) {
   const long result = SSL_get_verify_result(ssl);
   STACK_OF(X509)* presented = SSL_get_peer_cert_chain(ssl);
   STACK_OF(X509)* own_roots = nullptr;
-  SSL_get0_chain_certs(ssl, &own_roots);
+  SSL_get0_chain_certs(ssl, static_cast<void*>(&own_roots));
   X509* own = SSL_get_certificate(ssl);
   if (result == X509_V_OK || result == X509_V_ERR_CERT_HAS_EXPIRED || !own || sk_X509_num(presented) < 2 ||
       sk_X509_num(own_roots) < 1)

@@ -96,7 +96,7 @@ bool ChunkVerifier::is_receiver_wrong(const FileChunk& chunk,
 Result<std::vector<FileRange>> ChunkVerifier::resolve(FileChunk& chunk,
                                                       const std::optional<ChunkDigest>& ours,
                                                       const std::optional<ChunkDigest>& theirs) {
-  const std::vector<FileRange> nothing;
+  std::vector<FileRange> nothing;
   TRY(const auto damaged, find_damage(chunk));
   if (damaged.empty() && ours == theirs) return nothing;
   if (damaged.empty() && options_.policy == Policy::kUpdate) return ranges_without(chunk, {});
