@@ -74,6 +74,7 @@ class RestoredPrimaryAloneTest(RestoredDiskCase):
         self.volume("backup", "db").check()  # The primary has continued from the old data.
         self.cluster.power_on(3)
         until(lambda: len(self.status()["Diverged"]) == 2, "node3 reports what it has saved", PATIENCE)
+        self.cluster.host(3).load("alpine")
         saved = {}
         for item in self.status()["Diverged"]:
             marker = self.docker("run", "--rm", "-v", item["Volume"] + ":/data", "alpine", "cat", "/data/marker", node=3).check().line
