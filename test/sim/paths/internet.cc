@@ -25,6 +25,12 @@ void Internet::place(int host, int site) {
   hosts_[host] = {site, ip};
 }
 
+void Internet::forward_port(int host) {
+  Site& site = sites_[site_of(host)];
+  site.forwarded_ip = address_of(host);
+  site.stable_ports[site.forwarded_ip] = kTunnelPort;  // Responses leave through the forwarded port.
+}
+
 void Internet::change_public_address(int site) {
   sites_[site].public_ip = ++last_public_ip_;
   sites_[site].flows.clear();

@@ -41,7 +41,7 @@ class Internet {
   Ip4 public_address(int site) const { return sites_[site].public_ip; }
   // The router of the host's site sends unsolicited packets for the WireGuard port to it. allows_link()
   // ignores this.
-  void forward_port(int host) { sites_[site_of(host)].forwarded_ip = address_of(host); }
+  void forward_port(int host);
   void change_public_address(int site);
   // The router forgets its flows and assigns other ports.
   void restart_router(int site);
