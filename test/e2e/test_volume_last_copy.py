@@ -129,8 +129,9 @@ class BackupTest(OwnHostCase):
     def volume(self, *arguments, **options):
         return panal(self.host, "volume", *arguments, **options)
 
-    def create(self, directory):
-        self.docker("volume", "create", "-d", "panal", "-o", "interval=1s", "-o", f"backup={directory},daily:1", "db").check()
+    def create(self, directory, *options):
+        flags = [f"--opt={option}" for option in ("interval=1s", f"backup={directory},daily:1", *options)]
+        self.docker("volume", "create", "-d", "panal", *flags, "db").check()
 
     def shell(self, script, volume="db"):
         return self.docker("run", "--rm", "-v", volume + ":/data", "alpine", "sh", "-c", script).check().out
@@ -171,6 +172,21 @@ class BackupTest(OwnHostCase):
         self.create(os.path.join(self.host.scratch, "missing"))
         until(lambda: self.status()["State"] == "degraded", "the volume is degraded", PATIENCE)
         self.assertIn("no such file or directory", self.status()["Message"])
+
+    def test_a_backup_that_disappears_is_replaced_or_reported(self):
+        directory = os.path.join(self.host.scratch, "nas")
+        os.mkdir(directory)
+        self.create(directory, "keep=hourly:1")
+        until(lambda: self.volume("snapshots", "-q", "db").check().lines, "the schedule of the empty volume runs", PATIENCE)
+        self.shell("echo row > /data/row")
+        until(lambda: self.status().get("LastBackupAt"), "the volume has a backup", PATIENCE)
+        [archive] = os.listdir(directory)
+        os.remove(os.path.join(directory, archive))
+        until(lambda: self.volume("backups", "-q", "db").check().lines and self.status()["State"] == "healthy", "the backup is replaced", PATIENCE)
+
+        os.rename(directory, directory + ".unmounted")
+        until(lambda: "no such file or directory" in self.status()["Message"], "the status names the missing directory", PATIENCE)
+        self.assertEqual(self.status()["State"], "degraded")
 
     def test_backups_of_a_volume_without_replicas_leave_one_snapshot(self):
         self.docker("volume", "create", "-d", "panal", "db").check()

@@ -14,6 +14,8 @@ static constexpr Duration kFirstSnapshotDelay = 10s;
 static constexpr Duration kSnapshotRetryDelay = 1min;
 static constexpr Duration kNoDelayLimit = 365 * 24h;
 static constexpr Duration kMeasurementPeriod = 15min;
+// A backup job runs this often, to notice a volume's first file and an archive that has disappeared.
+static constexpr Duration kBackupCheckPeriod = 1min;
 static constexpr Duration kMinJobRetryDelay = 30s;
 static constexpr Duration kMaxJobRetryDelay = 10min;
 // Limits each sleep of run_calendar(), because the wall clock may be changed during it.
@@ -94,7 +96,8 @@ std::vector<VolumeSchedules::Job> VolumeSchedules::jobs_of(const CopyPtr& copy, 
     jobs.push_back(
         {"measurement", "measure", kMeasurementPeriod, [this, copy] { return measure_snapshots(copy); }});
   for (const RetentionRule& rule : options.backup_keep)
-    jobs.push_back({"backup", "backup " + rule.name + options.backup_directory, rule.period,
+    jobs.push_back({"backup", "backup " + rule.name + options.backup_directory,
+                    std::min(kBackupCheckPeriod, options.interval),
                     [this, copy, rule, term] { return backups_.run_rule(copy, rule, term); }});
   if (!copy->primary.links.empty())
     jobs.push_back({"verification", "verify", 24h, [this, copy] { return verify_if_due(copy); }});
@@ -121,8 +124,10 @@ Task<void> VolumeSchedules::run_calendar(CopyPtr copy, Term term) {
       const Attempt& last = attempts[job.key];
       const WallTime period = period_start(now, job.period);
       sleep = std::min({sleep, period + job.period - now, last.retry_at - loop.now()});
-      // A job is due if it has not run in the current period, or if its retry time has come.
-      if (!due && (last.period != period || loop.now() >= last.retry_at)) due = std::move(job);
+      const bool has_failed = last.retry_at != MonoTime::max();
+      const bool is_due = has_failed ? loop.now() >= last.retry_at : last.period != period;
+      // The job that has waited longest comes first, so that one with a short period cannot starve the rest.
+      if (is_due && (!due || last.period < attempts[due->key].period)) due = std::move(job);
     }
     if (!due) {
       (void)co_await copy->changed.wait(loop, sleep);

@@ -38,6 +38,12 @@ struct ReplicaLink {
 };
 using LinkPtr = std::shared_ptr<ReplicaLink>;
 
+// What the last complete run of a backup rule has found or written.
+struct LastBackup {
+  std::string directory;
+  std::string file;  // empty if the volume had no files
+};
+
 struct PrimaryTerm {
   // VolumeSender writes these.
   std::map<std::string, LinkPtr> links;  // by node ID
@@ -54,6 +60,7 @@ struct PrimaryTerm {
   std::set<std::string> companions;               // by update_companions(); the IDs of volumes
   std::map<std::string, VolumeProblem> problems;  // by set_outcome(), for each kind of work
   std::string backup_hint;                        // by VolumeBackups
+  std::map<std::string, LastBackup> backups;      // by VolumeBackups, for each rule
   std::optional<uint64_t> measured_bytes;         // by VolumeSchedules, while it takes no snapshots
   OperationProgress move;                         // by VolumeMover
   std::string busy_reason;                        // by VolumeCommands, while it needs the data to itself
