@@ -24,7 +24,8 @@ VolumeBackup VolumeBackup::decode(const Json& json) {
 VolumeRestore VolumeRestore::decode(const Json& json) {
   return {.previous = string_at(json, {"Previous"}),
           .is_created = bool_at(json, {"Created"}),
-          .group = strings_at(json, {"Group"})};
+          .group = strings_at(json, {"Group"}),
+          .warnings = strings_at(json, {"Warnings"})};
 }
 
 ReplicaVerification ReplicaVerification::decode(const Json& json) {

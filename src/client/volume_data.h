@@ -32,7 +32,7 @@ struct VolumeBackup {
 struct VolumeRestore {
   std::string previous;  // the snapshot or local volume that keeps the replaced data
   bool is_created = false;
-  std::vector<std::string> group;
+  std::vector<std::string> group, warnings;
 
   static VolumeRestore decode(const Json& json);
 };

@@ -97,6 +97,8 @@ class ClusterVolumeCommandsTest(SwarmCase):
         self.assertFails(self.volume("restore", "shop_data", node=other), "nothing to restore")
         # The primary rejects this before it has read more than its flow control window.
         self.assertFails(self.volume("restore", "shop_data", node=other, input=b"x" * (16 << 20)), "not a tar archive")
+        self.assertFails(self.volume("restore", "new", input=b"x" * 4096), "not a tar archive")
+        self.assertEqual((self.volume("status", "-q").check().lines, self.volume("removed", "-q").check().lines), (["shop_data"], []))
         self.assertIn("Its previous data is kept as", self.volume("restore", "shop_data", "one", node=other).check().out)
         task, row = self.run_in_task("cat /data/row", after=task)
         self.assertEqual(row, "one\n")

@@ -156,7 +156,7 @@ class BackupTest(OwnHostCase):
         rows = self.volume("backups", "--format", "{{.Expires}}", "db").check().lines
         self.assertEqual(sorted(rows), ["never", "never", "on schedule"])
 
-        self.volume("restore", "--backup", lost, "db").check()
+        self.assertIn("WARNING: The archive is a backup of another volume: db (", self.volume("restore", "--backup", lost, "db").check().err)
         self.assertEqual(self.shell("cat /data/row"), "lost\n")
         self.assertEqual(self.status()["Warnings"], [])
         self.assertFails(self.volume("restore", "--backup", "../" + lost, "db"), "without a path")
@@ -164,7 +164,10 @@ class BackupTest(OwnHostCase):
         path = os.path.join(directory, lost)
         self.assertIn("It has the data of volume db", self.volume("check", path).check().out)
         with open(path, "rb") as archive:
-            self.assertFails(self.volume("check", "-", input=archive.read()[:-20]))
+            truncated = archive.read()[:-20]
+        self.assertFails(self.volume("check", "-", input=truncated))
+        self.assertFails(self.volume("restore", "other", input=truncated))
+        self.assertEqual(self.docker("volume", "ls", "-q").check().lines, ["db"])
         self.assertEqual(self.volume("restore", "-i", path, "other").check().line, "Volume other is created and restored.")
         self.assertEqual(self.shell("cat /data/row", "other"), "lost\n")
 

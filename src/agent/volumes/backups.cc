@@ -63,12 +63,16 @@ Task<Result<std::vector<BackupFile>>> VolumeBackups::list(CopyPtr copy) {
   std::vector<BackupFile> files;
   for (const std::string& name : names) {
     if (!is_backup_name(name, copy->volume.name)) continue;
-    // A file that cannot be read counts as unlabeled, so it stays.
-    const auto text = co_await context_.streams.read_backup_label(dir + "/" + name, term);
+    BackupLabel found = co_await read_label(dir + "/" + name, term);
+    files.push_back({name, std::move(found)});
     if (term->is_cancelled()) co_return fail(Code::kCancelled, "the role has changed");
-    files.push_back({name, decode_backup_label(text.value_or(""))});
   }
   co_return files;
+}
+
+Task<BackupLabel> VolumeBackups::read_label(std::string path, Term term) {
+  const auto text = co_await context_.streams.read_backup_label(std::move(path), std::move(term));
+  co_return decode_backup_label(text.value_or(""));
 }
 
 Task<Result<Source>> VolumeBackups::open(CopyPtr copy, std::string file) {

@@ -17,6 +17,8 @@ class VolumeBackups {
   Task<Result<>> run_rule(CopyPtr copy, RetentionRule rule, Term term);
   // Returns the archives that have the volume's name, whichever volume has written them.
   Task<Result<std::vector<BackupFile>>> list(CopyPtr copy);
+  // An archive that cannot be read counts as unlabeled.
+  Task<BackupLabel> read_label(std::string path, Term term);
   Task<Result<Source>> open(CopyPtr copy, std::string file);
   // Returns the label for an archive of this version, which has every write before `time`.
   BackupLabel label(const VolumeCopy& copy, DataVersion version, WallTime time) const;

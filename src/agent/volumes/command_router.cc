@@ -90,11 +90,16 @@ Task<Result<std::string>> CommandRouter::find_newest_replica(std::string name) {
 }
 
 Task<Result<CommandOutput>> CommandRouter::restore_into_new_volume(VolumeCommand command, Source input) {
+  const Store* store = context_.swarm.store();
+  const bool is_new = !store || !store->volume_by_name(command.volume);
   CO_TRY(const CopyPtr copy, co_await access_.ensure(command.volume, {}, {}));
   auto output = co_await commands_.run(copy, command, std::move(input), /*output=*/nullptr);
-  if (!output)
-    co_return fail(wrap("volume " + command.volume + " was created, but is empty", output.error()));
-  output->is_created = true;
+  if (output) output->is_created = true;
+  if (output || !is_new) co_return output;
+  // A container or another restore may have used the volume meanwhile.
+  const auto usage = co_await context_.pool.usage(copy->id());
+  if (usage && usage->file_count == 0 && !copy->staging_mutex.locked())
+    output.error().reason = &kRestoreLeftEmptyVolume;
   co_return output;
 }
 

@@ -73,6 +73,11 @@ Task<Result<CommandOutput>> VolumeCommands::run(CopyPtr copy, VolumeCommand comm
     case CommandKind::kRestoreBackup:
     case CommandKind::kRestoreStored: {
       CO_TRY(result.saved_as, co_await restore(copy, command, std::move(input)));
+      if (command.kind != CommandKind::kRestoreStored) break;
+      const BackupLabel label = co_await backups_.read_label(
+          copy->volume.options.backup_directory + "/" + command.name, copy->term);
+      if (!label.volume_id.empty() && label.volume_id != copy->id())
+        result.backups.push_back(describe_backup(label));
       break;
     }
     case CommandKind::kExportLocal:

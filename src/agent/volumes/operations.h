@@ -66,12 +66,16 @@ struct BackupInfo {
 struct CommandOutput {
   std::vector<NamedSnapshot> snapshots = {};  // oldest first
   std::vector<ReplicaCheck> checks = {};
+  // For kRestoreStored, it has the archive if another volume has written that.
   std::vector<BackupInfo> backups = {};
   // The snapshot that has the data from before a restore, or on a node without snapshots a `local` volume.
   std::string saved_as = {};
   bool is_created = false;                   // by a restore
   std::vector<std::string> companions = {};  // the names of the volumes that are used together with this one
 };
+
+// A restore has created the volume and then failed. The caller should remove it.
+inline constexpr ErrorReason kRestoreLeftEmptyVolume{"a failed restore has left an empty volume"};
 
 class VolumeOperations {
  public:

@@ -3,6 +3,7 @@
 #include "agent/volumes/operations.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/volumes/cluster_volumes.h"
 #include "api/volumes/view.h"
 #include "swarm/control/lookup.h"
 #include "swarm/volumes/failover_candidates.h"
@@ -139,6 +140,23 @@ static Task<Result<>> handle_check_backup(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+static Task<Result<>> remove_empty_volume(Api& api, std::string name) {
+  ApiDeps& deps = api.deps();
+  if (!deps.containers.records().containers_using_volume(name).empty())
+    co_return fail(Code::kConflict, "a container uses it");
+  if (!is_in_swarm(deps)) co_return co_await deps.volumes.remove(name, /*force=*/false);
+  co_return co_await remove_cluster_volume(api, name, UnreachablePrimary::kRefuse,
+                                           control::Deletion::kImmediate);
+}
+
+static JsonArray restore_warnings(const CommandOutput& output) {
+  JsonArray warnings;
+  for (const BackupInfo& backup : output.backups)
+    warnings.emplace_back("The archive is a backup of another volume: " + backup.volume_name + " (" +
+                          backup.volume_id + ").");
+  return warnings;
+}
+
 // A parameter names the source. Without one, the request body is the source, as `kind` says.
 static Task<Result<>> handle_restore(Api& api, Call& call, VolumeCommandKind kind) {
   static constexpr std::pair<const char*, VolumeCommandKind> kSources[] = {
@@ -161,9 +179,14 @@ static Task<Result<>> handle_restore(Api& api, Call& call, VolumeCommandKind kin
   } else if (command.kind == kind) {
     CO_TRY(archive, co_await open_backup(call.http));
   }
-  CO_TRY(const CommandOutput output, co_await run_command(api, call, std::move(command), std::move(archive)));
-  const JsonObject out{
-      {"Previous", output.saved_as}, {"Created", output.is_created}, {"Group", companions_json(output)}};
+  const auto output = co_await run_command(api, call, std::move(command), std::move(archive));
+  if (!output && output.error().is(kRestoreLeftEmptyVolume) && !co_await remove_empty_volume(api, call.arg()))
+    co_return fail(wrap("volume " + call.arg() + " was created, but is empty", output.error()));
+  CO_TRYV(output);
+  const JsonObject out{{"Previous", output->saved_as},
+                       {"Created", output->is_created},
+                       {"Group", companions_json(*output)},
+                       {"Warnings", restore_warnings(*output)}};
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }

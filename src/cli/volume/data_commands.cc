@@ -163,6 +163,7 @@ Result<client::VolumeRestore> restore_from_arguments(const Session& session) {
 
 Result<int> restore_volume(Session& session) {
   TRY(const auto restored, restore_from_arguments(session));
+  for (const std::string& warning : restored.warnings) print_error("WARNING: " + warning);
   std::vector<std::string> volumes = {volume_argument(session)};
   if (session.args.get_bool("group"))
     volumes.insert(volumes.end(), restored.group.begin(), restored.group.end());
