@@ -272,6 +272,17 @@ static void check_diverged(const VolumeSummary& summary, DoctorReport& report) {
   }
 }
 
+// A removed volume has no summary, but its diverged data is still the only copy of those writes.
+static void check_removed_volumes(const Store& store, DoctorReport& report) {
+  for (const auto& [id, volume] : store.volumes) {
+    if (!volume.removal || volume.diverged.empty()) continue;
+    VolumeSummary summary{.volume = volume};
+    for (const DivergedVolume& copy : volume.diverged)
+      summary.diverged.push_back({copy.node_id, node_name(store, copy.node_id), copy.name});
+    check_diverged(summary, report);
+  }
+}
+
 static std::string describe_volume(const VolumeSummary& summary) {
   if (summary.state == VolumeState::kUnused) return "Volume " + summary.volume.name + " has no data yet.";
   if (summary.primary_hostname.empty()) return "Volume " + summary.volume.name + " has no replica.";
@@ -339,6 +350,7 @@ void check_volumes(const Store& store, const std::vector<VolumeSummary>& volumes
   if (volumes.size() > kMaxVolumeNotes)
     report.notes.push_back(
         fmt::format("`panal volume status` lists the {} cluster volumes.", volumes.size()));
+  check_removed_volumes(store, report);
   check_local_volumes(store, report);
 }
 

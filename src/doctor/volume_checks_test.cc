@@ -61,6 +61,23 @@ TEST_CASE("doctor: missing replicas, warnings and diverged data are separate pro
   CHECK((report.problems[2].node == "c" && report.problems[2].run_on == "c"));
 }
 
+TEST_CASE("doctor: the diverged data of a removed volume is reported until it is removed") {
+  CheckedVolume c;
+  c.deploy_and_replicate();
+  c.report_of("b").diverged = {"data-diverged"};
+  c.send("b");
+  VolumeReport& replica = c.report_of("b");
+  c.submit(control::remove_service(c.context(), "db"));
+  c.submit(control::remove_volume(c.context(), "data"));
+  REQUIRE(c.check().problems.size() == 1);
+  CHECK(c.check().problems[0].commands.at(0) == "panal volume rm data-diverged");
+  CHECK(c.check().problems[0].run_on == "b");
+
+  replica.diverged.clear();
+  c.send("b");
+  CHECK(c.check().problems.empty());
+}
+
 TEST_CASE("doctor: a problem of the primary makes the volume degraded, and a hint does not") {
   CheckedVolume c;
   c.deploy_and_replicate();
