@@ -6,6 +6,7 @@
 #include "agent/volumes/lineage.h"
 #include "agent/volumes/retention.h"
 #include "base/path.h"
+#include "swarm/volumes/options.h"
 
 namespace panal {
 
@@ -43,7 +44,7 @@ static std::string stamp_of(const std::string& file, const std::string& volume_n
 }
 
 static std::string stamp_of(const std::string& file, const std::string& volume_name) {
-  for (const char* rule : {"hourly", "daily", "weekly", "monthly"})
+  for (const auto& [rule, period] : retention_periods())
     if (std::string stamp = stamp_of(file, volume_name, rule); !stamp.empty()) return stamp;
   return "";
 }

@@ -7,6 +7,7 @@
 #include "swarm/spec/closed_ports.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal::control {
 
@@ -28,6 +29,7 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   if (spec.labels != current->spec.labels) TRYV(parse_manager_candidate(spec.labels));
   if (spec.labels != current->spec.labels) TRYV(check_http_ingress_node_label(spec.labels));
   TRYV(check_publish_label(context.store, *current, spec.labels));
+  TRYV(check_volume_replicas_label(*current, spec.labels));
   Node node = *current;
   node.spec = spec;
   return replacement(context, Kind::kNode, std::move(node), version);

@@ -52,6 +52,21 @@ SharedVolumes find_shared_volumes(const Store& store, const ClusterVolume& volum
   return shared;
 }
 
+Result<> check_volume_replicas_label(const Node& node, const Labels& labels) {
+  const auto label = labels.find(kVolumeReplicasLabel), before = node.spec.labels.find(kVolumeReplicasLabel);
+  if (label == labels.end() || (before != node.spec.labels.end() && before->second == label->second))
+    return {};
+  const auto is_allowed = [](unsigned char c) {
+    return c < 0x80 && (std::isalnum(c) != 0 || std::string_view("_.-*?").contains(static_cast<char>(c)));
+  };
+  for (const std::string& pattern : split(label->second, ','))
+    if (!std::ranges::all_of(trim(pattern), is_allowed))
+      return fail(Code::kInvalid, "invalid pattern \"" + to_utf8(pattern) + "\" in the node label " +
+                                      label->first +
+                                      ": use volume names with the wildcards * and ?, separated by commas");
+  return {};
+}
+
 bool accepts_replica(const Node& node, const std::string& volume_name) {
   const auto label = node.spec.labels.find(kVolumeReplicasLabel);
   return label != node.spec.labels.end() &&

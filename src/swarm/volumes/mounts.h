@@ -25,6 +25,8 @@ SharedVolumes find_shared_volumes(const Store& store, const ClusterVolume& volum
 
 // On a node. The value has the names or patterns of cluster volumes, separated by commas.
 constexpr const char* kVolumeReplicasLabel = "panal.volume-replicas";
+// Fails if the labels change the node's label to a pattern that no volume name can match.
+Result<> check_volume_replicas_label(const Node& node, const Labels& labels);
 // Whether the node's label lets it keep a replica of the volume although it cannot run its services.
 bool accepts_replica(const Node& node, const std::string& volume_name);
 

@@ -40,19 +40,26 @@ static Result<Duration> parse_bounded_duration(const std::string& text, Duration
   return *duration;
 }
 
-// Parses entries such as "hourly:24". The result is sorted by period.
-static Result<std::vector<RetentionRule>> parse_retention(std::span<const std::string> entries) {
+const std::map<std::string, Duration>& retention_periods() {
   static const std::map<std::string, Duration> kPeriods = {
       {"hourly", 1h}, {"daily", 24h}, {"weekly", 7 * 24h}, {"monthly", 30 * 24h}};
+  return kPeriods;
+}
+
+// Parses entries such as "hourly:24". The result is sorted by period. An error states `new_limit`, the limit
+// for a new schedule, although a stored one may have counts up to kMaxRetained.
+static Result<std::vector<RetentionRule>> parse_retention(std::span<const std::string> entries,
+                                                          int64_t new_limit) {
+  const auto& periods = retention_periods();
   std::vector<RetentionRule> rules;
   for (const std::string& entry : entries) {
     const auto parts = split(entry, ':');
-    const auto period = parts.size() == 2 ? kPeriods.find(lower(trim(parts[0]))) : kPeriods.end();
-    if (period == kPeriods.end())
+    const auto period = parts.size() == 2 ? periods.find(lower(trim(parts[0]))) : periods.end();
+    if (period == periods.end())
       return invalid("expected hourly, daily, weekly or monthly with a count, such as daily:7");
     const auto count = parse_int(trim(parts[1]));
     if (!count || *count < 1 || *count > kMaxRetained)
-      return invalid(fmt::format("the count of {} must be from 1 to {}", period->first, kMaxRetained));
+      return invalid(fmt::format("the count of {} must be from 1 to {}", period->first, new_limit));
     if (std::ranges::find(rules, period->first, &RetentionRule::name) != rules.end())
       return invalid(period->first + " is given twice");
     rules.push_back({period->first, period->second, static_cast<uint32_t>(*count)});
@@ -68,7 +75,7 @@ static Result<> parse_backup(const std::string& value, VolumeOptions& options) {
   options.backup_directory = std::filesystem::path(parts[0]).lexically_normal().string();
   if (options.backup_directory.size() > 1 && options.backup_directory.ends_with('/'))
     options.backup_directory.pop_back();
-  TRY(options.backup_keep, parse_retention(std::span(parts).subspan(1)));
+  TRY(options.backup_keep, parse_retention(std::span(parts).subspan(1), kMaxRetained));
   return {};
 }
 
@@ -94,7 +101,7 @@ static Result<> parse_option(const std::string& key, const std::string& value, V
   } else if (key == "failover") {
     if (!from_name(lower(value), options.failover)) return invalid("expected manual or auto");
   } else if (key == "keep" && !value.empty()) {
-    TRY(options.keep, parse_retention(split(value, ',')));
+    TRY(options.keep, parse_retention(split(value, ','), kMaxScheduledSnapshots));
   } else if (key == "backup" && !value.empty()) {
     return parse_backup(value, options);
   }

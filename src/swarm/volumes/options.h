@@ -8,6 +8,8 @@ namespace panal {
 
 Result<> check_volume_name(const std::string& name);
 Result<VolumeOptions> parse_volume_options(const std::map<std::string, std::string>& options);
+// Returns the periods of the options `keep` and `backup`, by name.
+const std::map<std::string, Duration>& retention_periods();
 // Fails if the scheduled snapshots would leave no room for others. It applies only to a new schedule, because
 // stored volumes and services may exceed the limit.
 Result<> check_retention(const VolumeOptions& options);

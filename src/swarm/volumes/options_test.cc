@@ -39,6 +39,7 @@ TEST_CASE("volume options: a new schedule must leave room for other snapshots") 
   CHECK(check_retention(parse_volume_options({{"keep", "hourly:535,daily:365"}}).value()).has_value());
   const auto stored = parse_volume_options({{"keep", "hourly:1000,daily:365"}});
   CHECK(check_retention(stored.value()).error().message.contains("add up to 1365"));
+  CHECK(parse_volume_options({{"keep", "daily:1001"}}).error().message.ends_with("from 1 to 900"));
 }
 
 TEST_CASE("volume options: an invalid value is rejected by the option's name") {

@@ -181,6 +181,22 @@ TEST_CASE("volume replicas: a node that cannot run the task keeps one only if it
   CHECK(c.volume().operation->target == "a");
 }
 
+TEST_CASE("volume replicas: a node's label must have names or patterns") {
+  FailoverCluster c;
+  const auto set_label = [&c](const std::string& value) {
+    const Node& node = *c.store.node("b");
+    NodeSpec spec = node.spec;
+    spec.labels[kVolumeReplicasLabel] = value;
+    return control::update_node(c.context(), "b", node.meta.version, spec);
+  };
+  for (const char* value : {"", "*", "shop_*, db-?.1"}) CHECK(set_label(value).has_value());
+  for (const char* value : {"db[12]", "db wal", "db,a/b"}) {
+    const auto updated = set_label(value);
+    REQUIRE(!updated);
+    CHECK(updated.error().message.starts_with("invalid pattern"));
+  }
+}
+
 TEST_CASE("volume replicas: a node that can run the task is preferred") {
   FailoverCluster c;
   c.spec.task.placement.constraints = {"node.hostname!=b"};
