@@ -138,9 +138,7 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   if (offer.is_live)
     CO_TRYV(co_await context_.copies.update(copy, [](CopyRecord& record) { record.version = {}; }));
   CO_TRYV(co_await keep_fallback(copy, offer));
-  auto received = co_await receive(copy, call, reception);
-  copy->replica.is_receiving = false;
-  CO_TRYV(received);
+  CO_TRYV(co_await receive(copy, call, reception));
   // A move must not wait for this, and the target's first snapshot records the checksums.
   if (transfer_urgency(*copy, copy->node_id) == TransferLimits::Urgency::kReplication)
     checksums_.spawn(record_checksums(copy));
@@ -192,11 +190,11 @@ Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term rece
   const auto label = co_await context_.streams.receive(copy->id(), call, reception);
   if (label) {
     set_received(*copy, *label);
-    copy->replica.is_receiving = false;
-    context_.copies.notify(*copy);
   } else if (!co_await recover_received(context_, copy) && copy->is_ready_for_role) {
     context_.copies.end_term(*copy);  // The reconciler reports the error, and retries.
   }
+  copy->replica.is_receiving = false;
+  context_.copies.notify(*copy);
   co_await call.join();
   CO_TRYV(label);
   co_return Result<>{};

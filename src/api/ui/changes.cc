@@ -3,8 +3,7 @@
 #include "api/ui/cluster_feed.h"
 #include "api/ui/engine_feed.h"
 #include "api/ui/line_stream.h"
-#include "api/ui/path_feed.h"
-#include "api/ui/problem_feed.h"
+#include "api/ui/polled_feed.h"
 #include "api/ui/routes.h"
 
 namespace panal {
@@ -16,8 +15,8 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   const std::string snapshot = feed.snapshot(*manager);
   CO_TRYV(co_await stream.send(snapshot));
   // The paths between nodes and the list of problems are not in the store, so they are polled separately.
-  PathFeed paths(deps, stream);
-  ProblemFeed problems(deps, stream);
+  PolledFeed paths = PolledFeed::paths(deps, stream);
+  PolledFeed problems = PolledFeed::problems(deps, stream);
   while (!stream.is_disconnected() && deps.swarm->manager() == manager) {
     if (paths.time_until_poll() == 0s) {
       CO_TRYV(co_await paths.poll());
@@ -52,7 +51,7 @@ static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
   EngineFeed feed(deps);
   const std::string snapshot = feed.snapshot();
   CO_TRYV(co_await stream.send(snapshot));
-  ProblemFeed problems(deps, stream);
+  PolledFeed problems = PolledFeed::problems(deps, stream);
   while (!stream.is_disconnected() && !deps.swarm->manager() && deps.swarm->is_active() == in_swarm) {
     if (problems.time_until_poll() == 0s) {
       CO_TRYV(co_await problems.poll());

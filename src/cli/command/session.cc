@@ -10,6 +10,8 @@
 
 namespace panal::cli {
 
+void print_escaped_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
+
 void print_error(const std::string& message) {
   std::fprintf(stderr, "%s\n", escape_control_characters(message).c_str());
 }

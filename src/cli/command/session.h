@@ -20,7 +20,8 @@ struct Session {
   client::Client client;
 };
 
-// Prints a line to stderr, with control characters escaped.
+// These print a line to stdout and to stderr, with control characters escaped.
+void print_escaped_line(const std::string& text);
 void print_error(const std::string& message);
 // Prints the errors after all pending output. Returns exit code 1 if there are any, and 0 otherwise.
 int print_errors(const std::vector<std::string>& errors);

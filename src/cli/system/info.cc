@@ -15,8 +15,6 @@ namespace {
 
 using Path = std::initializer_list<std::string_view>;
 
-void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
-
 std::string join_strings(const JsonArray& items, const char* separator = " ") {
   std::vector<std::string> out;
   for (const auto& item : items) out.push_back(str(item));
@@ -24,26 +22,27 @@ std::string join_strings(const JsonArray& items, const char* separator = " ") {
 }
 
 void print_if_set(const Json& info, const std::string& name, Path path) {
-  if (const std::string value = string_at(info, path); !value.empty()) print_line(" " + name + ": " + value);
+  if (const std::string value = string_at(info, path); !value.empty())
+    print_escaped_line(" " + name + ": " + value);
 }
 
 // Prints the server version, the storage, logging and cgroup drivers, the plugins and the CDI directories.
 void print_version_drivers_and_plugins(const Json& info) {
-  print_line(" Server Version: " + string_at(info, {"ServerVersion"}));
-  print_line(" Storage Driver: " + string_at(info, {"Driver"}));
+  print_escaped_line(" Server Version: " + string_at(info, {"ServerVersion"}));
+  print_escaped_line(" Storage Driver: " + string_at(info, {"Driver"}));
   for (const auto& pair : array_at(info, {"DriverStatus"}))
     if (pair.is_array() && pair.get_array().size() == 2)
-      print_line("  " + str(pair.get_array()[0]) + ": " + str(pair.get_array()[1]));
+      print_escaped_line("  " + str(pair.get_array()[0]) + ": " + str(pair.get_array()[1]));
   print_if_set(info, "Logging Driver", {"LoggingDriver"});
   print_if_set(info, "Cgroup Driver", {"CgroupDriver"});
   print_if_set(info, "Cgroup Version", {"CgroupVersion"});
-  print_line(" Plugins:");
+  print_escaped_line(" Plugins:");
   for (const char* kind : {"Volume", "Network", "Authorization", "Log"})
     if (const auto& items = array_at(info, {"Plugins", kind}); !items.empty())
-      print_line("  " + std::string(kind) + ": " + join_strings(items));
+      print_escaped_line("  " + std::string(kind) + ": " + join_strings(items));
   if (const auto& dirs = array_at(info, {"CDISpecDirs"}); !dirs.empty()) {
-    print_line(" CDI spec directories:");
-    for (const auto& dir : dirs) print_line("  " + str(dir));
+    print_escaped_line(" CDI spec directories:");
+    for (const auto& dir : dirs) print_escaped_line("  " + str(dir));
   }
 }
 
@@ -52,27 +51,29 @@ void print_cluster(const Json& swarm) {
   if (!found) return;
   const Json& cluster = *found;
   const auto number = [&](Path path) { return std::to_string(int_at(cluster, path)); };
-  print_line("  ClusterID: " + string_at(cluster, {"ID"}));
-  print_line("  Managers: " + string_at(swarm, {"Managers"}));
-  print_line("  Nodes: " + string_at(swarm, {"Nodes"}));
+  print_escaped_line("  ClusterID: " + string_at(cluster, {"ID"}));
+  print_escaped_line("  Managers: " + string_at(swarm, {"Managers"}));
+  print_escaped_line("  Nodes: " + string_at(swarm, {"Nodes"}));
   if (const auto& pools = array_at(cluster, {"DefaultAddrPool"}); !pools.empty()) {
-    print_line("  Default Address Pool: " + join_strings(pools, "  ") + "  ");
-    print_line("  SubnetSize: " + number({"SubnetSize"}));
+    print_escaped_line("  Default Address Pool: " + join_strings(pools, "  ") + "  ");
+    print_escaped_line("  SubnetSize: " + number({"SubnetSize"}));
   }
-  print_line("  Data Path Port: " + number({"DataPathPort"}));
-  print_line("  Orchestration:\n   Task History Retention Limit: " +
-             number({"Spec", "Orchestration", "TaskHistoryRetentionLimit"}));
-  print_line("  Raft:\n   Snapshot Interval: " + number({"Spec", "Raft", "SnapshotInterval"}));
-  print_line("   Number of Old Snapshots to Retain: " + number({"Spec", "Raft", "KeepOldSnapshots"}));
-  print_line("   Heartbeat Tick: " + number({"Spec", "Raft", "HeartbeatTick"}));
-  print_line("   Election Tick: " + number({"Spec", "Raft", "ElectionTick"}));
+  print_escaped_line("  Data Path Port: " + number({"DataPathPort"}));
+  print_escaped_line("  Orchestration:\n   Task History Retention Limit: " +
+                     number({"Spec", "Orchestration", "TaskHistoryRetentionLimit"}));
+  print_escaped_line("  Raft:\n   Snapshot Interval: " + number({"Spec", "Raft", "SnapshotInterval"}));
+  print_escaped_line("   Number of Old Snapshots to Retain: " + number({"Spec", "Raft", "KeepOldSnapshots"}));
+  print_escaped_line("   Heartbeat Tick: " + number({"Spec", "Raft", "HeartbeatTick"}));
+  print_escaped_line("   Election Tick: " + number({"Spec", "Raft", "ElectionTick"}));
   const auto duration_at = [&](Path path) { return lower(human_duration(Duration(int_at(cluster, path)))); };
-  print_line("  Dispatcher:\n   Heartbeat Period: " + duration_at({"Spec", "Dispatcher", "HeartbeatPeriod"}));
-  print_line("  CA Configuration:\n   Expiry Duration: " +
-             duration_at({"Spec", "CAConfig", "NodeCertExpiry"}));
-  print_line("   Force Rotate: " + number({"Spec", "CAConfig", "ForceRotate"}));
-  print_line("  Autolock Managers: " + string_at(cluster, {"Spec", "EncryptionConfig", "AutoLockManagers"}));
-  print_line("  Root Rotation In Progress: " + string_at(cluster, {"RootRotationInProgress"}));
+  print_escaped_line("  Dispatcher:\n   Heartbeat Period: " +
+                     duration_at({"Spec", "Dispatcher", "HeartbeatPeriod"}));
+  print_escaped_line("  CA Configuration:\n   Expiry Duration: " +
+                     duration_at({"Spec", "CAConfig", "NodeCertExpiry"}));
+  print_escaped_line("   Force Rotate: " + number({"Spec", "CAConfig", "ForceRotate"}));
+  print_escaped_line("  Autolock Managers: " +
+                     string_at(cluster, {"Spec", "EncryptionConfig", "AutoLockManagers"}));
+  print_escaped_line("  Root Rotation In Progress: " + string_at(cluster, {"RootRotationInProgress"}));
 }
 
 void print_swarm(const Json& info) {
@@ -80,22 +81,23 @@ void print_swarm(const Json& info) {
   if (!found) return;
   const Json& swarm = *found;
   const std::string state = string_at(swarm, {"LocalNodeState"});
-  print_line(" Swarm: " + state);
+  print_escaped_line(" Swarm: " + state);
   if (state == "inactive" || state == "locked") return;
-  print_line("  NodeID: " + string_at(swarm, {"NodeID"}));
-  if (const std::string error = string_at(swarm, {"Error"}); !error.empty()) print_line("  Error: " + error);
+  print_escaped_line("  NodeID: " + string_at(swarm, {"NodeID"}));
+  if (const std::string error = string_at(swarm, {"Error"}); !error.empty())
+    print_escaped_line("  Error: " + error);
   const bool is_manager = string_at(swarm, {"ControlAvailable"}) == "true";
-  print_line("  Is Manager: " + std::string(is_manager ? "true" : "false"));
+  print_escaped_line("  Is Manager: " + std::string(is_manager ? "true" : "false"));
   if (is_manager && string_at(swarm, {"Error"}).empty()) print_cluster(swarm);
   if (const std::string transport = string_at(swarm, {"Transport"}); !transport.empty())
-    print_line("  Transport: " + transport);
-  print_line("  Node Address: " + string_at(swarm, {"NodeAddr"}));
+    print_escaped_line("  Transport: " + transport);
+  print_escaped_line("  Node Address: " + string_at(swarm, {"NodeAddr"}));
   std::vector<std::string> managers;
   for (const auto& manager : array_at(swarm, {"RemoteManagers"}))
     managers.push_back(string_at(manager, {"Addr"}));
   std::ranges::sort(managers);
-  if (!managers.empty()) print_line("  Manager Addresses:");
-  for (const auto& manager : managers) print_line("   " + manager);
+  if (!managers.empty()) print_escaped_line("  Manager Addresses:");
+  for (const auto& manager : managers) print_escaped_line("   " + manager);
 }
 
 // Prints the OCI runtimes, the init binary, the component versions and the security options.
@@ -103,19 +105,19 @@ void print_runtimes(const Json& info) {
   std::vector<std::string> names;
   for (const auto& [name, runtime] : object_at(info, {"Runtimes"})) names.emplace_back(name);
   std::ranges::sort(names);
-  print_line(" Runtimes: " + join(names, " "));
-  print_line(" Default Runtime: " + string_at(info, {"DefaultRuntime"}));
-  print_line(" Init Binary: " + string_at(info, {"InitBinary"}));
+  print_escaped_line(" Runtimes: " + join(names, " "));
+  print_escaped_line(" Default Runtime: " + string_at(info, {"DefaultRuntime"}));
+  print_escaped_line(" Init Binary: " + string_at(info, {"InitBinary"}));
   for (const auto& [name, key] :
        {std::pair{"containerd", "ContainerdCommit"}, {"runc", "RuncCommit"}, {"init", "InitCommit"}})
-    print_line(" " + std::string(name) + " version: " + string_at(info, {key, "ID"}));
+    print_escaped_line(" " + std::string(name) + " version: " + string_at(info, {key, "ID"}));
   const auto& options = array_at(info, {"SecurityOptions"});
-  if (!options.empty()) print_line(" Security Options:");
+  if (!options.empty()) print_escaped_line(" Security Options:");
   for (const auto& option : options) {  // such as "name=seccomp,profile=builtin"
     for (const auto& field : split(str(option), ',')) {
       const std::string key = field.substr(0, field.find('=')),
                         value = field.contains('=') ? field.substr(field.find('=') + 1) : "";
-      print_line(key == "name" ? "  " + value : "   " + capitalize(key) + ": " + value);
+      print_escaped_line(key == "name" ? "  " + value : "   " + capitalize(key) + ": " + value);
     }
   }
 }
@@ -127,30 +129,30 @@ void print_host(const Json& info) {
   print_if_set(info, "Operating System", {"OperatingSystem"});
   print_if_set(info, "OSType", {"OSType"});
   print_if_set(info, "Architecture", {"Architecture"});
-  print_line(" CPUs: " + string_at(info, {"NCPU"}));
-  print_line(" Total Memory: " + format_binary_size(static_cast<double>(int_at(info, {"MemTotal"}))));
+  print_escaped_line(" CPUs: " + string_at(info, {"NCPU"}));
+  print_escaped_line(" Total Memory: " + format_binary_size(static_cast<double>(int_at(info, {"MemTotal"}))));
   print_if_set(info, "Name", {"Name"});
   print_if_set(info, "ID", {"ID"});
-  print_line(" Docker Root Dir: " + string_at(info, {"DockerRootDir"}));
-  print_line(" Debug Mode: " + string_at(info, {"Debug"}));
+  print_escaped_line(" Docker Root Dir: " + string_at(info, {"DockerRootDir"}));
+  print_escaped_line(" Debug Mode: " + string_at(info, {"Debug"}));
   print_if_set(info, "HTTP Proxy", {"HttpProxy"});
   print_if_set(info, "HTTPS Proxy", {"HttpsProxy"});
   print_if_set(info, "No Proxy", {"NoProxy"});
   if (const auto& labels = array_at(info, {"Labels"}); !labels.empty()) {
-    print_line(" Labels:");
-    for (const auto& label : labels) print_line("  " + str(label));
+    print_escaped_line(" Labels:");
+    for (const auto& label : labels) print_escaped_line("  " + str(label));
   }
-  print_line(" Experimental: " + string_at(info, {"ExperimentalBuild"}));
-  print_line(" Insecure Registries:");
+  print_escaped_line(" Experimental: " + string_at(info, {"ExperimentalBuild"}));
+  print_escaped_line(" Insecure Registries:");
   for (const auto& [name, index] : object_at(info, {"RegistryConfig", "IndexConfigs"}))
-    if (string_at(index, {"Secure"}) == "false") print_line("  " + std::string(name));
+    if (string_at(index, {"Secure"}) == "false") print_escaped_line("  " + std::string(name));
   for (const auto& subnet : array_at(info, {"RegistryConfig", "InsecureRegistryCIDRs"}))
-    print_line("  " + str(subnet));
+    print_escaped_line("  " + str(subnet));
   if (const auto& mirrors = array_at(info, {"RegistryConfig", "Mirrors"}); !mirrors.empty()) {
-    print_line(" Registry Mirrors:");
-    for (const auto& mirror : mirrors) print_line("  " + str(mirror));
+    print_escaped_line(" Registry Mirrors:");
+    for (const auto& mirror : mirrors) print_escaped_line("  " + str(mirror));
   }
-  print_line(" Live Restore Enabled: " + string_at(info, {"LiveRestoreEnabled"}));
+  print_escaped_line(" Live Restore Enabled: " + string_at(info, {"LiveRestoreEnabled"}));
   print_if_set(info, "Product License", {"ProductLicense"});
   std::puts("");
 }
@@ -186,19 +188,19 @@ Result<int> show_info(Session& session) {
     std::puts(text.c_str());
     return 0;
   }
-  print_line("Client: Panal\n Version:    " + std::string(kVersion) + "\n Context:    " + context +
-             "\n Debug Mode: false\n\nServer:");
+  print_escaped_line("Client: Panal\n Version:    " + std::string(kVersion) + "\n Context:    " + context +
+                     "\n Debug Mode: false\n\nServer:");
   std::fflush(stdout);
   if (!info) {
     print_error("ERROR: " + info.error().message + "\nerrors pretty printing info");
     return 1;
   }
-  print_line(" Containers: " + string_at(*info, {"Containers"}));
+  print_escaped_line(" Containers: " + string_at(*info, {"Containers"}));
   for (const auto& [name, key] : {std::pair{"Running", "ContainersRunning"},
                                   {"Paused", "ContainersPaused"},
                                   {"Stopped", "ContainersStopped"}})
-    print_line("  " + std::string(name) + ": " + string_at(*info, {key}));
-  print_line(" Images: " + string_at(*info, {"Images"}));
+    print_escaped_line("  " + std::string(name) + ": " + string_at(*info, {key}));
+  print_escaped_line(" Images: " + string_at(*info, {"Images"}));
   print_version_drivers_and_plugins(*info);
   print_swarm(*info);
   print_runtimes(*info);

@@ -1,7 +1,5 @@
 // What the commands for the `panal` volume driver share.
 #pragma once
-#include <cstdio>
-
 #include "base/text.h"
 #include "cli/command/tables.h"
 
@@ -17,10 +15,6 @@ inline const std::string& volume_argument(const Session& session) { return sessi
 // Returns an empty string if there is only one argument.
 inline std::string second_argument(const Session& session) {
   return session.args.positional.size() > 1 ? session.args.positional[1] : "";
-}
-
-inline void print_escaped_line(const std::string& text) {
-  std::puts(escape_control_characters(text).c_str());
 }
 
 }  // namespace panal::cli

@@ -1,11 +1,12 @@
-#include "api/ui/problem_feed.h"
+#include "api/ui/polled_feed.h"
 
+#include "api/cluster/paths.h"
 #include "api/doctor/problem_monitor.h"
 #include "base/json.h"
 
 namespace panal {
 
-static constexpr Duration kProblemPollInterval = 3s;
+static constexpr Duration kFeedPollInterval = 3s;
 // The limit is for each kind, so that a thousand nodes that are down do not hide a failing backup.
 static constexpr size_t kMaxFeedProblemsPerKind = 20;
 
@@ -22,7 +23,9 @@ static JsonObject problem_row(const Problem& problem) {
   return row;
 }
 
-static std::string problems_json(const DoctorReport& report) {
+static Task<std::string> fetch_problems_json(ApiDeps& deps) {
+  deps.problems->probe_if_due();
+  const DoctorReport report = co_await deps.problems->list();
   JsonArray rows;
   std::map<std::string_view, size_t> counts;
   for (const Problem& problem : report.problems)
@@ -33,20 +36,40 @@ static std::string problems_json(const DoctorReport& report) {
     row["hint"] = true;
     rows.push_back(std::move(row));
   }
-  return dump(rows);
+  co_return dump(rows);
 }
 
-Duration ProblemFeed::time_until_poll() const {
+static Task<std::string> fetch_paths_json(ApiDeps& deps) {
+  const SwarmPaths paths = co_await collect_paths(deps);
+  JsonObject out;
+  JsonArray problems;
+  for (const PathProblem& problem : paths.problems)
+    problems.push_back(
+        JsonObject{{"receiver", problem.receiver_id}, {"sender", problem.sender_id}, {"port", problem.port}});
+  if (!problems.empty()) out["problems"] = std::move(problems);
+  if (!paths.warnings.empty()) out["warnings"] = to_json(paths.warnings);
+  co_return dump(out);
+}
+
+// A client starts without problems.
+PolledFeed PolledFeed::paths(ApiDeps& deps, LineStream& stream) {
+  return {deps, stream, "paths", fetch_paths_json, "{}"};
+}
+
+// Even an empty list is sent once, because a client keeps its list when it reconnects.
+PolledFeed PolledFeed::problems(ApiDeps& deps, LineStream& stream) {
+  return {deps, stream, "problems", fetch_problems_json, ""};
+}
+
+Duration PolledFeed::time_until_poll() const {
   return std::max<Duration>(next_poll_at_ - deps_.loop.now(), 0s);
 }
 
-Task<Result<>> ProblemFeed::poll() {
-  deps_.problems->probe_if_due();
-  const DoctorReport report = co_await deps_.problems->list();
-  next_poll_at_ = deps_.loop.now() + kProblemPollInterval;
-  const std::string json = problems_json(report);
+Task<Result<>> PolledFeed::poll() {
+  const std::string json = co_await fetch_(deps_);
+  next_poll_at_ = deps_.loop.now() + kFeedPollInterval;
   if (std::exchange(sent_, json) == json) co_return Result<>{};
-  const std::string line = "{\"problems\":" + json + "}\n";
+  const std::string line = "{\"" + key_ + "\":" + json + "}\n";
   co_return co_await stream_.send(line);
 }
 
