@@ -22,7 +22,7 @@ static std::string format_lag(const ReplicaSummary& replica) {
   return format_go_duration(std::chrono::ceil<std::chrono::seconds>(replica.lag));
 }
 
-// Returns a problem without advice. `part` tells apart the problems of one kind.
+// Returns a problem without advice. `part` distinguishes the problems of one kind.
 static Problem make_problem(const VolumeSummary& summary, const std::string& kind, std::string message,
                             const std::string& part = "") {
   return {.check = kCheck,

@@ -6,7 +6,7 @@ namespace panal::cli {
 
 void warn_about_failover(const client::VolumeFailover& failover);
 // Returns a warning for each cluster volume that loses its primary if the node is removed. It returns none if
-// the daemon cannot tell.
+// the daemon does not report them.
 std::vector<std::string> describe_node_removal(const client::Client& client, const std::string& node);
 
 }  // namespace panal::cli

@@ -19,8 +19,8 @@ static constexpr size_t kMaxForwardedMessages = 1024;
 static constexpr Duration kKeyWatchDuration = 30s;
 static constexpr size_t kMaxManagerEndpoints = 4;
 
-// A manager behind NAT has one endpoint for its own site and another for all other networks, and nobody can
-// tell an isolated node about them. The managers report the current endpoint of a worker.
+// A manager behind NAT has one endpoint for its own site and another for all other networks, and no peer can
+// send them to an isolated node. The managers report the current endpoint of a worker.
 static size_t endpoint_limit(const Member& member) { return member.is_manager ? kMaxManagerEndpoints : 1; }
 
 PathSelector::PathSelector(const Topology& topology, const std::vector<TunnelPeerStatus>& device,

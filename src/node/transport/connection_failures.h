@@ -17,7 +17,7 @@ class ConnectionFailures {
   // Returns an empty string unless a manager has recently presented a CA that this node does not trust. The
   // failures at other addresses do not hide that.
   std::string ca_mismatch(MonoTime now) const;
-  // Returns an empty string unless the last attempt to open a session has reached nobody.
+  // Returns an empty string unless the last attempt to open a session has reached no manager.
   const std::string& dial_failure() const { return dial_failure_; }
 
  private:

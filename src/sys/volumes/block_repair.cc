@@ -105,8 +105,8 @@ Result<> BlockRepair::add_clone(const std::string& clone_path) {
   }
 }
 
-// Returns the damaged blocks that are still part of the live file. Its content cannot tell, because the page
-// cache may hold the data from before the damage.
+// Returns the damaged blocks that are still part of the live file. Its content does not show that, because
+// the page cache may hold the data from before the damage.
 Result<std::vector<BlockRepair::Block>> BlockRepair::find_shared_blocks() {
   // Unlike a listing of the live file's extents, a clone waits for writes in progress.
   TRYV(update_clone(live_.get(), live_clone_.get()));

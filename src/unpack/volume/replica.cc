@@ -49,7 +49,7 @@ class BlindRepairDetector {
   Result<> check() const {
     if (blind_path_.empty()) return {};
     return fail(Code::kInvalid, "/" + blind_path_ +
-                                    " differs from the primary, whose release cannot tell which side is "
+                                    " differs from the primary, whose release cannot determine which side is "
                                     "damaged, so the replica keeps it; upgrade the primary's node");
   }
 

@@ -35,7 +35,7 @@ struct FailoverSet {
 
 // Records the replicas that are too old for an automatic failover. The lag counts up to the primary's last
 // renewal, because it writes nothing while it is down. The record outlasts a power cut of all nodes, after
-// which no report tells an idle volume from a replica that has missed writes.
+// which no report distinguishes an idle volume from a replica that has missed writes.
 static void update_stale_replicas(const VolumeGroup& group, ClusterVolume& volume,
                                   const VolumeStatus& status) {
   std::erase_if(volume.stale_replicas, [&](const std::string& id) {
