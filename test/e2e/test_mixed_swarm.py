@@ -3,9 +3,9 @@ contains qemu-user, so no binfmt_misc handler is needed."""
 
 import json
 import os
+import re
 import shutil
 import subprocess
-import time
 
 import cluster
 from case import OwnClusterCase, SwarmCase
@@ -52,7 +52,7 @@ COPY program-$TARGETARCH /program
 LABEL version=$VERSION
 STOPSIGNAL KILL
 """
-SECOND_COPY_DELAY = 10  # seconds, at least
+SECOND_COPY = re.compile(r'copied an image that only one node had.* platform="?linux/(\w+)\S* node="?node(\d)')
 ADVICE = "docker build --platform linux/amd64,linux/arm64 -t app:latest ."
 
 
@@ -73,7 +73,6 @@ def make_context(directory):
 
 
 class MixedCase(SwarmCase):
-    first_build = None
     managers, workers = 1, 1
     images = ()
     platforms = {2: "linux/arm64"}
@@ -93,6 +92,7 @@ class MixedCase(SwarmCase):
     def setUp(self):
         super().setUp()
         self.addCleanup(self.remove_images)
+        self.log_start = os.path.getsize(self.cluster.host(1).log)
 
     def remove_images(self):
         self.cluster.remove_everything()
@@ -103,17 +103,19 @@ class MixedCase(SwarmCase):
         return panal(self.cluster.host(node), *arguments, **options)
 
     def build(self, platforms=BOTH, version=1, node=1, name="app"):
-        self.first_build = self.first_build or time.monotonic()
         return self.panal("build", "-q", "--platform", platforms, "--build-arg", f"VERSION={version}", "-t", name, self.context, node=node).check().line
 
-    def may_have_second_copies(self):
-        """Whether the swarm has had the time to copy each variant to a second node, whatever that node runs."""
-        return time.monotonic() - self.first_build >= SECOND_COPY_DELAY
+    def second_copies(self, node):
+        """Returns the architectures that the leader has copied to the node during this test. It logs each one after the copy."""
+        with open(self.cluster.host(1).log, "rb") as log:
+            log.seek(self.log_start)
+            return {architecture for architecture, target in SECOND_COPY.findall(log.read().decode(errors="replace")) if int(target) == node}
 
     def assert_fetched_only(self, node, architecture):
-        stored = stored_architectures(self.cluster.host(node), "app")
+        """A variant that the node has fetched needlessly has two holders, so the leader never copies it."""
+        stored = set(stored_architectures(self.cluster.host(node), "app"))
         self.assertIn(architecture, stored)
-        self.assertTrue(stored == [architecture] or self.may_have_second_copies(), stored)
+        until(lambda: stored - {architecture} <= self.second_copies(node), f"all of {stored} but {architecture} are second copies")
 
     def wait_running(self, service, digest=""):
         """Waits until the amd64 node and the arm64 node each run their own variant."""
@@ -161,7 +163,8 @@ class MixedSwarmTest(MixedCase):
             self.wait_pending(service)
         self.assertIn(ADVICE, self.docker("service", "ps", "--no-trunc", "pinned").check().out)
         images = self.cluster.host(2).api("GET", "/images/json").json
-        self.assertTrue(images == [] or self.may_have_second_copies(), images)
+        self.assertEqual([tag for image in images for tag in image["RepoTags"] or ()], [])
+        until(lambda: len(images) <= len(self.second_copies(2)), f"all of {images} are second copies")
 
         digest = self.build()
         self.docker("service", "update", "-d", "--force", "--update-monitor", "1ms", "forced").check()
