@@ -356,6 +356,20 @@ class VolumeFaultTest(ReplicationCase):
         self.assert_continues(1, container, 2)
         self.assertEqual(self.shell(2, "md5sum /data/big"), checksum)
 
+    def test_an_unreachable_primary_keeps_the_writes_after_a_failover(self):
+        self.create_writer(node=2)
+        self.wait_replicated(1)
+        self.cluster.cut(2)
+        until(lambda: self.status()["State"] == "unavailable", "the primary is down", PATIENCE)
+        self.volume("failover", "db").check()
+        self.wait_task_on(1)
+        self.shell(2, "echo unsent > /data/late")
+
+        self.cluster.heal(2)
+        name = until(lambda: self.status()["Diverged"], "node2 reports its diverged data", PATIENCE)[0]["Volume"]
+        self.assertEqual(self.docker("run", "--rm", "-v", f"{name}:/data", "alpine", "cat", "/data/late", node=2).check().line, "unsent")
+        self.assertEqual(self.shell(1, "ls /data"), "rows\n")
+
     def test_a_removed_primary_returns_with_its_writes(self):
         self.create_writer(node=2)
         self.wait_replicated(1)
