@@ -86,7 +86,8 @@ struct VolumeCopy {
   std::optional<DataVersion> received;
   // LineageCheck writes these. Data from an earlier process may have come back from a backup of the disk.
   bool may_be_stale = false;
-  std::string newer_replica;  // the ID of the node because of which the primary does not serve
+  std::string newer_replica;    // the ID of the node because of which the primary does not serve
+  uint64_t outdated_epoch = 0;  // in which `newer_replica` was found
   // VolumeCommands writes this. They are the containers that were last stopped for a restore.
   std::set<std::string> interrupted;
 

@@ -40,10 +40,12 @@ Task<void> LineageCheck::ask_replica(CopyPtr copy, std::string node_id, Term ter
   Loop& loop = context_.loop;
   for (const MonoTime deadline = loop.now() + kAskTimeout; loop.now() < deadline && !term->is_cancelled();) {
     const auto version = co_await ask(node_id, copy->id());
-    if (version && is_replica_ahead(*version, copy->version(), copy->volume.epoch))
+    if (version && is_replica_ahead(*version, copy->version(), copy->volume.epoch)) {
       copy->newer_replica = node_id;
-    else if (version && copy->newer_replica == node_id)
+      copy->outdated_epoch = copy->volume.epoch;
+    } else if (version && copy->newer_replica == node_id) {
       copy->newer_replica.clear();
+    }
     if (version || version.error().code == Code::kUnsupported) co_return;
     (void)co_await copy->changed.wait(loop, kAskRetryDelay);
   }
@@ -53,6 +55,8 @@ Task<Result<>> LineageCheck::check_not_stale(CopyPtr copy, Term term) {
   // A container that has outlived the previous process shows that the disk was not replaced.
   if (copy->ownership != Ownership::kAssigned || !context_.host.users(copy->id()).empty())
     copy->may_be_stale = false;
+  // The leader has promoted this copy again, with the data that it has now.
+  if (!copy->newer_replica.empty() && copy->outdated_epoch != copy->volume.epoch) copy->may_be_stale = false;
   if (!copy->may_be_stale || role_of(copy->volume, copy->newer_replica) != VolumeRole::kReplica)
     copy->newer_replica.clear();
   if (!copy->may_be_stale) co_return Result<>{};

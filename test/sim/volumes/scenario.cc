@@ -216,6 +216,9 @@ class Scenario {
       };
       if (!world_.run_until(has_failed_over, kFailoverTimeout))
         return world_.violate(volume.name + " does not fail over");
+      world_.run_for(15s);
+      workload_.check_is_current(volume.name);
+      world_.run_for(5s);
     }
     converge();
     if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
@@ -275,6 +278,7 @@ class Scenario {
     write_for(random_.between(Duration(10s), Duration(60s)));
     converge();
     if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
+    if (random_.chance(0.5)) check_dead_primary();  // The restored node may become the primary again.
   }
 
   void check_group_restore() {

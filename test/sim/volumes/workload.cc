@@ -143,6 +143,17 @@ void Workload::replace_stale_primaries() {
   if (sim::SimNode* leader = world_.leader()) leader->process->scope.spawn(fail_over_stale(leader));
 }
 
+Task<void> Workload::reject_stale(sim::SimNode* manager_node, std::string volume_name) {
+  const auto statuses = co_await manager_node->manager()->volumes().statuses("");
+  for (const VolumeStatus& status : statuses)
+    if (const VolumeProblem* stale = find_stale_primary(status); stale && status.volume.name == volume_name)
+      world_.violate("the new primary of " + volume_name + " does not serve: " + stale->message);
+}
+
+void Workload::check_is_current(const std::string& volume_name) {
+  if (sim::SimNode* leader = world_.leader()) leader->process->scope.spawn(reject_stale(leader, volume_name));
+}
+
 void Workload::make_request() {
   sim::SimNode* leader = world_.leader();
   if (!leader || leader->process->loop.stalled_until() > world_.timeline.now) return;

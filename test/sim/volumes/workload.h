@@ -19,6 +19,8 @@ class Workload {
   bool restore_availability();
   // Runs the fix that the status names for a primary that is older than its replica.
   void replace_stale_primaries();
+  // Reports a violation if the status calls the volume's primary older than a replica.
+  void check_is_current(const std::string& volume_name);
   // Removes one service or volume. Returns false if there is nothing left.
   bool remove_next();
 
@@ -32,6 +34,7 @@ class Workload {
   void change_placement(const Service& service, const Node& node);
   Task<void> replace_primary(sim::SimNode* manager_node, std::string volume_name);
   Task<void> fail_over_stale(sim::SimNode* manager_node);
+  Task<void> reject_stale(sim::SimNode* manager_node, std::string volume_name);
 
   sim::SimWorld& world_;
   Checker& checker_;
