@@ -78,7 +78,9 @@ class Disk:
                     chunk //= 4
 
     def remove_filler(self) -> None:
+        """Without the sync, a power cut would bring the file back."""
         os.unlink(self.root + "/filler")
+        subprocess.run(["sync", "--file-system", self.root], check=True)
 
     # The remaining methods need a host that is off.
     def erase(self) -> None:
