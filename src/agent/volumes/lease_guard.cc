@@ -18,6 +18,9 @@ void LeaseGuard::load() {
     // The watchdog does not store the epoch, so it comes from the copy. reconcile() kills the containers of a
     // lease that has no copy.
     leases_[stored.key] = {copy ? copy->record.primary_epoch : 0, stored.deadline, stored.users};
+    // A full disk can keep a change to automatic failover out of the record, while the leader already relies
+    // on the lease. Only a new assignment may end it.
+    if (copy) copy->volume.options.failover = FailoverMode::kAuto;
   }
 }
 
