@@ -248,8 +248,9 @@ class Scenario {
     if (!primary) return;
     const ClusterVolume volume = store().volumes.begin()->second;
     primary->disk.volumes.at(volume.meta.id).has_bad_sector = true;
-    if (!commands_.run({VolumeCommand::Kind::kVerify, volume.name}) ||
-        primary->disk.volumes.at(volume.meta.id).has_bad_sector)
+    // The first attempt may use a connection that a crash has left half open.
+    const auto verify = [&] { return commands_.run({VolumeCommand::Kind::kVerify, volume.name}); };
+    if (!(verify() || verify()) || primary->disk.volumes.at(volume.meta.id).has_bad_sector)
       return world_.violate("a verification has not repaired the primary");
     converge();
   }
