@@ -20,7 +20,6 @@ from cluster import Cluster
 from lab import until
 
 PROXY = "panal-ingress"  # the name of the proxy's container
-SECONDARY_PROXY = "panal-ingress-secondary"
 
 
 def tls_context(protocol: str) -> ssl.SSLContext:
@@ -226,9 +225,9 @@ def make_certificate(directory: str, name: str, key: tuple[str, ...] = ("ec", "-
     return path, ssl.PEM_cert_to_DER_cert(certificate)
 
 
-def proxy_pid(host: lab.Host, container: str = PROXY) -> int:
+def proxy_pid(host: lab.Host) -> int:
     """The PID of HAProxy's master process in the host, or 0."""
-    response = host.api("GET", f"/containers/{container}/json")
+    response = host.api("GET", f"/containers/{PROXY}/json")
     return response.json["State"]["Pid"] if response.status == 200 else 0
 
 

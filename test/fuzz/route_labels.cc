@@ -47,7 +47,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::vector<HttpRoute> routes = resolve_routes(sources, settings);
   std::set<std::string> ids;
   for (const HttpRoute& route : routes) MUST(ids.insert(route.id).second);
-  const HaproxyOptions options{.directory = "/config", .is_secondary = size % 2 == 1};
+  const HaproxyOptions options{.directory = "/config"};
   for (const auto& [name, text] : render_haproxy(routes, {}, {}, options)) {
     if (name == kHaproxyConfigFile) {
       check_backends(text);

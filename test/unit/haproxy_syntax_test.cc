@@ -114,7 +114,6 @@ TEST_CASE("haproxy accepts the configuration of any labels" * doctest::skip(!exi
     HaproxyOptions options{.listens_on_ipv6 = true};
     if (seed % 2 == 0) options.trusted_ranges = {"192.0.2.0/24", "fd00::/8"};
     CHECK(check_with_haproxy(routes, options) == "");
-    CHECK(check_with_haproxy(routes, {.is_secondary = true}) == "");
   }
 }
 

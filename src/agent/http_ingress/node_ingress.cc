@@ -22,8 +22,7 @@ NodeIngress::NodeIngress(Deps deps)
     : deps_(std::move(deps)),
       routes_(deps_.containers, deps_.networks, deps_.certificates),
       saved_routes_(deps_.containers.host_files(), deps_.dir),
-      proxy_(deps_.loop, proxy_deps(), proxy_callbacks()),
-      secondary_(deps_.loop, proxy_, proxy_deps(), proxy_callbacks()),
+      proxy_(deps_.loop, {deps_.containers, deps_.networks, deps_.host, deps_.dir}, proxy_callbacks()),
       networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), [this] { wake(); }),
       filter_(deps_.host, proxy_.container()) {
   deps_.certificates.on_served_changed = [this] {
@@ -32,11 +31,9 @@ NodeIngress::NodeIngress(Deps deps)
   };
   // An ACME order waits for this before the CA validates its HTTP-01 challenge.
   deps_.certificates.is_proxy_current = [this] {
-    return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current() && secondary_.is_ready();
+    return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current();
   };
-  // Take over the proxy containers that an earlier daemon has left running.
   proxy_.container().adopt();
-  secondary_.instance().container().adopt();
 }
 
 // A new drain hold must reach the leader at once. A worker whose routes have changed needs another pass for
@@ -51,17 +48,10 @@ ProxyInstance::Callbacks NodeIngress::proxy_callbacks() {
           .is_pass_due = [this] { return needs_pass_; }};
 }
 
-std::vector<const ProxyInstance*> NodeIngress::running_proxies() const {
-  std::vector proxies = {&proxy_, &secondary_.instance()};
-  std::erase_if(proxies, [](const ProxyInstance* proxy) { return !proxy->container().is_running(); });
-  return proxies;
-}
-
 Result<> NodeIngress::start() {
   TRYV(deps_.certificates.load());
-  // The constructor has adopted the proxies that an earlier daemon left running.
+  // The constructor has adopted the proxy that an earlier daemon left running.
   if (proxy_.container().is_running()) reset_proxy_state();
-  if (secondary_.instance().container().is_running()) secondary_.instance().reset();
   // A proxy that outlived the last daemon serves the swarm's routes, which no manager has sent again yet.
   if (proxy_.container().is_running() && tables_index_ == 0 && deps_.networks.is_in_swarm()) restore_routes();
   scope_.spawn(run());
@@ -133,7 +123,7 @@ bool NodeIngress::keeps_configuration() const {
   return lacks_routes_ && proxy_.container().is_intact() && deps_.networks.is_in_swarm();
 }
 
-// Runs one pass, which starts, updates or removes the proxies so that they serve the current routes.
+// Runs one pass, which starts, updates or removes the proxy so that it serves the current routes.
 Task<Result<>> NodeIngress::reconcile() {
   if (keeps_configuration()) co_return Result<>{};
   lacks_routes_ = false;
@@ -149,7 +139,6 @@ Task<Result<>> NodeIngress::reconcile() {
   if (routes_.routes().empty()) {
     targets_ = {};
     networks_.reconcile({}, {});
-    CO_TRYV(co_await secondary_.remove());
     co_return co_await proxy_.container().remove();
   }
 
@@ -157,10 +146,8 @@ Task<Result<>> NodeIngress::reconcile() {
   // Saving comes first, so that the next daemon never takes the proxy back to older routes.
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
     log::debug("failed to save the ingress routes", {{"error", saved.error().message}});
-  ProxyConfig::Desired desired{routes_.routes(), routes_.certificates(),
-                               deps_.certificates.settings().trusted_ranges};
-  proxy_.config().set_desired(desired);
-  co_await secondary_.prepare(std::move(desired));
+  proxy_.config().set_desired(
+      {routes_.routes(), routes_.certificates(), deps_.certificates.settings().trusted_ranges});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -170,11 +157,13 @@ Task<Result<>> NodeIngress::reconcile() {
   // If the servers could not be changed through the socket, a reload replaces them.
   if (!updated) proxy_.request_repair();
   CO_TRYV(co_await configure_proxy());
-  if (proxy_.config().has_current_routes() && secondary_.is_ready()) applied_routes_ = routes_.digests();
+  if (proxy_.config().has_current_routes()) applied_routes_ = routes_.digests();
+  if (proxy_.config().has_current_routes() && drain_hold() == 0s)
+    CO_TRYV(co_await proxy_.container().remove_secondary());
   co_return updated;
 }
 
-// Gives the proxies and the packet filter the servers of the current routes. `index` is that of the tables
+// Gives the proxy and the packet filter the servers of the current routes. `index` is that of the tables
 // from which the routes are derived.
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   // Read the proxy's current servers first. The targets are updated even if that fails, because the
@@ -189,36 +178,22 @@ Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   if (!targets_.keeps_removed_task) served_index_ = index;
   // The filter opens before a server is added, and closes after it has drained.
   CO_TRYV(co_await filter_.update(targets_.servers, servers_in_use()));
-  co_await secondary_.update_servers(targets_.servers, served_index_);
   CO_TRYV(co_await proxy_.update_servers(targets_.servers, served_index_));
   co_return co_await filter_.update(targets_.servers, servers_in_use());
-}
-
-std::set<ProxyServer> NodeIngress::servers_in_use() const {
-  std::set<ProxyServer> servers;
-  for (const ProxyInstance* proxy : running_proxies())
-    servers.merge(proxy->servers().tracker().servers_in_use(deps_.loop.now()));
-  return servers;
-}
-
-bool NodeIngress::is_draining() const {
-  return std::ranges::any_of(
-      running_proxies(), [](const ProxyInstance* proxy) { return proxy->servers().tracker().is_draining(); });
 }
 
 // Passes to ProxyNetworks the networks that the proxy must join or must not leave yet. Leaving a network
 // cuts the connections on it, including those of a route that has just been removed.
 void NodeIngress::update_networks() {
   std::set<std::string> kept = occupied_networks(routes_.endpoints());
-  if (is_draining()) {
+  if (tracker().is_draining()) {
     const std::vector<std::string>& up_to_date = routes_.endpoints().up_to_date_networks;
     kept.insert(up_to_date.begin(), up_to_date.end());
   }
   networks_.reconcile(routes_.networks(), std::move(kept));
 }
 
-// Replaces the primary proxy's container, and removes the secondary one. It waits if the last attempt was too
-// recent.
+// Replaces the proxy's container. It waits if the last attempt was too recent.
 Task<Result<>> NodeIngress::start_proxy() {
   if (const LivePtr& live = proxy_.container().live(); live && status_.is_serving)
     log::warn("the ingress proxy has exited or was modified; starting a new one",
@@ -226,7 +201,6 @@ Task<Result<>> NodeIngress::start_proxy() {
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
   if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
-  CO_TRYV(co_await secondary_.remove());
   const auto started = co_await proxy_.container().start();
   if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
   if (!started) co_return started;
@@ -242,10 +216,7 @@ void NodeIngress::reset_proxy_state() {
   started_at_ = deps_.loop.now();
 }
 
-// Gives both proxies their configuration. The primary one stays unchanged until the secondary one is ready.
 Task<Result<>> NodeIngress::configure_proxy() {
-  co_await secondary_.configure(targets_.servers);
-  if (!secondary_.is_ready()) co_return Result<>{};
   // The first reload opens the ports. It waits up to kFirstConnectTimeout until the proxy has joined its
   // networks and no further pass is due, so that the first requests find servers.
   const bool awaits_servers = !proxy_.config().is_listening() && (!networks_.is_settled() || needs_pass_) &&
@@ -256,7 +227,7 @@ Task<Result<>> NodeIngress::configure_proxy() {
 // Returns the delay after a successful pass, or nullopt if no pass is needed until wake() is called.
 std::optional<Duration> NodeIngress::time_to_next_pass() const {
   if (!proxy_.container().live() || keeps_configuration()) return std::nullopt;
-  if (is_draining() || proxy_.config().needs_reload() || !secondary_.is_ready()) return kDrainPollInterval;
+  if (tracker().is_draining() || proxy_.config().needs_reload()) return kDrainPollInterval;
   return networks_.has_errors() ? kIngressRetryInterval : kProxyFileCheckInterval;
 }
 
@@ -267,9 +238,7 @@ void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
   if (status.is_serving) status.applied_routes = applied_routes_;
   if (!result) status.error = result.error().message;
-  for (const ProxyInstance* proxy : running_proxies())
-    for (RouteProblem& problem : proxy->config().problems())
-      if (std::ranges::count(status.problems, problem) == 0) status.problems.push_back(std::move(problem));
+  if (proxy_.container().is_running()) status.problems = proxy_.config().problems();
   for (const HttpRoute& route : routes_.routes()) {
     std::string error = networks_.error(route.network_id);
     if (targets_.routes_without_port.contains(route.id))
@@ -296,23 +265,19 @@ void NodeIngress::notify_agent() {
 
 // Without a running proxy, there is no limit.
 uint64_t NodeIngress::ack_limit() const {
-  uint64_t limit = UINT64_MAX;
-  for (const ProxyInstance* proxy : running_proxies())
-    limit = std::min(limit, proxy->servers().tracker().drained_index());
-  return limit;
+  return proxy_.container().is_running() ? tracker().drained_index() : UINT64_MAX;
 }
 
 bool NodeIngress::may_forward_to(const std::string& task_id) const {
-  // Until its servers have been read, a proxy may have any task.
-  const auto is_unknown = [](const ProxyInstance* proxy) { return !proxy->servers().is_known(); };
-  return std::ranges::any_of(running_proxies(), is_unknown) ||
+  if (!proxy_.container().is_running()) return false;
+  // Until its servers have been read, the proxy may have any task.
+  return !proxy_.servers().is_known() ||
          std::ranges::count(servers_in_use(), task_id, &ProxyServer::task_id) > 0;
 }
 
 Duration NodeIngress::drain_hold() const {
-  Duration left{};
-  for (const ProxyInstance* proxy : running_proxies())
-    left = std::max(left, proxy->servers().tracker().old_worker_time_left(deps_.loop.now()));
+  if (!proxy_.container().is_running()) return {};
+  const Duration left = tracker().old_worker_time_left(deps_.loop.now());
   return left > 0s ? left + kDrainHoldMargin : Duration{};
 }
 
@@ -324,9 +289,8 @@ size_t NodeIngress::server_count(const std::string& route_id) const {
 Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
   std::vector<RouteMetrics> metrics;
   if (!status_.is_serving) co_return metrics;
-  auto stats = co_await proxy_.route_stats();
+  const auto stats = co_await proxy_.route_stats();
   if (!stats) co_return metrics;
-  co_await secondary_.add_stats_to(*stats);
 
   for (const HttpRoute& route : routes_.routes()) {
     const auto stat = stats->find(route.id);

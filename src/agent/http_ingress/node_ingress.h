@@ -8,14 +8,13 @@
 // replaces it. A backend serves one route, and its servers are the route's tasks or containers. A pass is one
 // run of reconcile().
 //
-// The tables are the leader's lists of routes and tasks, and their index is their version. The primary proxy
-// accepts the clients' connections, and a secondary one serves the routes that the primary lacks until its
-// next reload. The filter is the packet filter that limits where the proxy may connect.
+// The tables are the leader's lists of routes and tasks, and their index is their version. The filter is the
+// packet filter that limits where the proxy may connect.
 #pragma once
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_filter.h"
+#include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
-#include "agent/http_ingress/secondary_proxy.h"
 
 namespace panal {
 
@@ -53,7 +52,7 @@ class NodeIngress {
 
   // Returns the highest index of tables that the node may acknowledge.
   uint64_t ack_limit() const;
-  // Returns true while a proxy may still send requests to the task. The agent then delays stopping it.
+  // Returns true while the proxy may still send requests to the task. The agent then delays stopping it.
   bool may_forward_to(const std::string& task_id) const;
   // Returns for how long the leader should wait for an acknowledgement beyond its usual timeout. Such a drain
   // hold follows a reload, because the old worker may still send requests to removed tasks.
@@ -74,11 +73,8 @@ class NodeIngress {
  private:
   Task<void> run();
   void wake();
-  ProxyContainer::Deps proxy_deps() const {
-    return {deps_.containers, deps_.networks, deps_.host, deps_.dir};
-  }
   ProxyInstance::Callbacks proxy_callbacks();
-  std::vector<const ProxyInstance*> running_proxies() const;
+  const ServerTracker& tracker() const { return proxy_.servers().tracker(); }
   void restore_routes();
   // Returns true while an adopted proxy must stay unchanged, because its routes could not be restored.
   bool keeps_configuration() const;
@@ -88,8 +84,7 @@ class NodeIngress {
   Task<Result<>> update_servers(uint64_t index);
   void update_networks();
   Task<Result<>> configure_proxy();
-  std::set<ProxyServer> servers_in_use() const;
-  bool is_draining() const;
+  std::set<ProxyServer> servers_in_use() const { return tracker().servers_in_use(deps_.loop.now()); }
   std::optional<Duration> time_to_next_pass() const;
   void update_status(const Result<>& result);
   void notify_agent();
@@ -98,7 +93,6 @@ class NodeIngress {
   NodeRoutes routes_;
   SavedRoutes saved_routes_;
   ProxyInstance proxy_;
-  SecondaryProxy secondary_;
   ProxyNetworks networks_;
   ProxyFilter filter_;
 

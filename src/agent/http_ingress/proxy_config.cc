@@ -11,8 +11,6 @@ namespace panal {
 static constexpr const char* kLoadedFile = "loaded";
 static constexpr size_t kMaxLoadedFileBytes = 256 << 20;
 static constexpr const char* kCheckDirectory = "check";
-// OpenSSL 3.0 loads this many in about 0.2 seconds. With fewer, a reload is as fast as a secondary proxy.
-static constexpr size_t kMinCertificatesToDivert = 100;
 // Each map change is a command of its own. More than these take longer than a reload, which costs about as
 // much as one more command for every few certificates.
 static constexpr size_t kMaxMapChanges = 128, kCertificatesPerMapChange = 4;
@@ -38,8 +36,8 @@ void ProxyConfig::reset() {
   rejected_certificates_.clear();
 }
 
-bool ProxyConfig::set_desired(Desired desired) {
-  if (desired_ == desired) return false;
+void ProxyConfig::set_desired(Desired desired) {
+  if (desired_ == desired) return;
   desired_ = std::move(desired);
   // An exclusion ends once the rejected route or certificate has changed or is no longer desired.
   std::erase_if(rejected_routes_, [this](const auto& entry) {
@@ -49,7 +47,6 @@ bool ProxyConfig::set_desired(Desired desired) {
     return std::ranges::count(desired_->certificates, entry.second.value) == 0;
   });
   apply_exclusions();
-  return true;
 }
 
 // Derives the routes and certificates for HAProxy from `desired_` and from what HAProxy has rejected. An
@@ -71,16 +68,14 @@ void ProxyConfig::apply_exclusions() {
       if (previous == loaded_certificates_.end() || previous->second == certificate.pem) continue;
       certificate.pem = previous->second;
     }
-    // Only the primary proxy terminates TLS, so the secondary one gets no private keys.
-    if (!proxy_.is_secondary()) pem_files_[name] = certificate.pem;
+    pem_files_[name] = certificate.pem;
     certificates_.push_back(std::move(certificate));
   }
   plan_map_changes();
 }
 
 // Computes the map changes that give the running worker `routes_`, and leaves `map_changes_` unset if that
-// needs a reload. If many certificates would make the reload slow, it tries to divert the affected sites to
-// the secondary proxy instead.
+// needs a reload.
 void ProxyConfig::plan_map_changes() {
   // A new route needs no reload if it can take one of the worker's unused (spare) backends. The desired
   // configuration is therefore rendered with the backend names that the worker has.
@@ -90,12 +85,6 @@ void ProxyConfig::plan_map_changes() {
   // Servers are left out, because they change through the socket and never require a reload.
   const WorkerConfig desired(render_haproxy(routes, {}, certificates_, options("")));
   map_changes_ = worker_.plan_changes(desired);
-  diverts_sites_ = false;
-  if (!map_changes_ && pem_files_.size() >= kMinCertificatesToDivert)
-    if (const auto partial = worker_.divert_sites(desired)) {
-      map_changes_ = worker_.plan_changes(*partial);
-      diverts_sites_ = partial->has_diverted_sites();
-    }
   if (map_changes_ && map_changes_->size() > kMaxMapChanges + pem_files_.size() / kCertificatesPerMapChange)
     map_changes_.reset();
 }
@@ -127,8 +116,7 @@ std::vector<RouteProblem> ProxyConfig::problems() const {
 HaproxyOptions ProxyConfig::options(const std::string& dir) const {
   return {.directory = dir.empty() ? kProxyConfigMount : path_in_proxy(dir),
           .listens_on_ipv6 = proxy_.has_ipv6(),
-          .trusted_ranges = desired_->trusted_ranges,
-          .is_secondary = proxy_.is_secondary()};
+          .trusted_ranges = desired_->trusted_ranges};
 }
 
 // Writes `contents` and the certificates to `dir`, which is relative to the configuration directory. It also
@@ -136,7 +124,7 @@ HaproxyOptions ProxyConfig::options(const std::string& dir) const {
 Result<> ProxyConfig::write_files(const std::string& dir, std::map<std::string, std::string> contents,
                                   std::span<const ServedCertificate> certificates) {
   for (const ServedCertificate& certificate : certificates)
-    if (!proxy_.is_secondary()) contents[certificate_file_name(certificate.host)] = certificate.pem;
+    contents[certificate_file_name(certificate.host)] = certificate.pem;
   for (const auto& [name, text] : contents) TRYV(proxy_.write_file(dir + "/" + name, text));
 
   const std::string path = proxy_.config_dir() + "/" + dir + "/";
@@ -153,8 +141,7 @@ Task<void> ProxyConfig::update_worker(std::function<bool()> has_other_work) {
   size_t count = 0;
   const MayChange may_change = [&] { return ++count <= kMinChangesPerUpdate || !has_other_work(); };
   auto applied = co_await apply_map_changes(may_change);
-  if (applied && has_current_routes() && !proxy_.is_secondary())
-    applied = co_await apply_certificates(may_change);
+  if (applied && has_current_routes()) applied = co_await apply_certificates(may_change);
   if (applied) co_return;
   log::debug("failed to update the ingress proxy without a reload", {{"error", applied.error().message}});
   request_reload();
@@ -167,11 +154,6 @@ Task<Result<>> ProxyConfig::apply_map_changes(const MayChange& may_change) {
   if (changes.empty()) co_return Result<>{};
   // If the daemon crashes during the changes, the empty file makes the next one reload HAProxy.
   CO_TRYV(proxy_.write_file(kLoadedFile, ""));
-  // Diverted sites lead to kUnroutedBackend, whose server for the secondary proxy must be enabled first.
-  if (diverts_sites_ && !worker_.uses_secondary()) {
-    CO_TRYV(co_await haproxy_.enable_server(fmt::format("{}/{}", kUnroutedBackend, kSecondaryServer)));
-    worker_.record_use_of_secondary();
-  }
   auto change = changes.begin();
   for (; change != changes.end() && may_change(); ++change) {
     CO_TRYV(co_await haproxy_.change_map(path_in_proxy(change->map), *change));
@@ -245,7 +227,6 @@ Task<Result<>> ProxyConfig::reload(RouteServers servers) {
   is_reload_requested_ = false;
   worker_ = WorkerConfig(render_haproxy(routes, {}, certificates_, options("")));
   map_changes_.emplace();
-  diverts_sites_ = false;
   loaded_certificates_ = pem_files_;
   // Without this file, the next daemon only reloads once more.
   (void)proxy_.write_file(kLoadedFile, worker_.encode());

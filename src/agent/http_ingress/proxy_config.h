@@ -4,8 +4,7 @@
 // attempt.
 //
 // The worker is the HAProxy process that serves requests. Its maps are lookup tables from hosts and paths to
-// backends. The secondary proxy is a second HAProxy without certificates, to which the worker can divert
-// sites that it could only serve after a slow reload; see secondary_proxy.h.
+// backends.
 #pragma once
 #include "agent/http_ingress/haproxy_client.h"
 #include "agent/http_ingress/proxy_container.h"
@@ -27,8 +26,8 @@ class ProxyConfig {
   // Reads from the container's files what its worker has loaded, and forgets the desired state. Call this for
   // each container, whether it is new or adopted, and then set_desired().
   void reset();
-  // Returns whether anything has changed. Must not be called while one of the coroutines runs.
-  bool set_desired(Desired desired);
+  // Must not be called while one of the coroutines runs.
+  void set_desired(Desired desired);
 
   // Returns false until the first reload, which opens the proxy's ports.
   bool is_listening() const { return is_listening_; }
@@ -38,8 +37,6 @@ class ProxyConfig {
   // certificates.
   bool has_current_routes() const { return !is_reload_requested_ && map_changes_ && map_changes_->empty(); }
   bool is_current() const { return has_current_routes() && loaded_certificates_ == pem_files_; }
-  // Returns whether the worker forwards to the secondary proxy, or will after update_worker().
-  bool needs_secondary() const { return !needs_reload() && (diverts_sites_ || worker_.uses_secondary()); }
   std::string backend_of(const std::string& route_id) const { return worker_.backend_of(route_id); }
   // Returns the servers under the names of the running worker's backends.
   ServersByBackend worker_servers(const ServersByBackend& by_route) const;
@@ -87,7 +84,6 @@ class ProxyConfig {
   std::vector<ServedCertificate> certificates_;
   PemFiles pem_files_;
   std::optional<std::vector<MapChange>> map_changes_;  // Unset if only a reload can give it the routes.
-  bool diverts_sites_ = false;                         // The changed maps lead to the secondary proxy.
 
   // What HAProxy has.
   WorkerConfig worker_;

@@ -12,7 +12,6 @@ namespace panal {
 static constexpr uint16_t kProxyPorts[] = {80, 443};
 static constexpr const char* kProxyRunMount = "/run/ingress";
 static constexpr const char* kProxyProgramMount = "/usr/sbin";
-static constexpr const char* kSecondaryProxyName = "panal-ingress-secondary";
 static constexpr const char* kProxyBridgeLabel = "panal.system";
 static constexpr Duration kConfigCheckTimeout = 60s;
 static constexpr int kProxyStopSeconds = 1;
@@ -25,14 +24,12 @@ static constexpr const char* kInitialProxyConfig = R"(global
 
 void ProxyContainer::adopt() {
   for (const auto& [id, live] : deps_.containers.all())
-    // Only the secondary proxy joins the network namespace of another container, which identifies it.
-    if (live->record.is_ingress_proxy && joins_network(live->record) == is_secondary()) live_ = live;
+    if (live->record.is_ingress_proxy) (joins_network(live->record) ? secondary_ : live_) = live;
   if (live_) pid_ = live_->record.state.pid;
 }
 
 bool ProxyContainer::is_intact() const {
-  return is_running() && live_->record.state.pid == pid_ &&
-         (is_secondary() || live_->record.networks.contains(kProxyBridge));
+  return is_running() && live_->record.state.pid == pid_ && live_->record.networks.contains(kProxyBridge);
 }
 
 bool ProxyContainer::has_ipv6() const {
@@ -47,7 +44,7 @@ Task<Result<>> ProxyContainer::start() {
   std::string program = deps_.host.find_haproxy();
   if (program.empty())
     co_return fail(Code::kNotFound, "haproxy is not installed: run \"apt install haproxy\" on this node");
-  if (!is_secondary()) CO_TRYV(check_ports());
+  CO_TRYV(check_ports());
 
   auto started = co_await create_and_start(std::move(program));
   if (started) co_return started;
@@ -128,7 +125,7 @@ static Mount proxy_mount(std::string source, std::string target) {
   return mount;
 }
 
-static void configure_primary_network(HostConfig& host) {
+static void configure_proxy_network(HostConfig& host) {
   host.network_mode = kProxyBridge;
   for (const uint16_t port : kProxyPorts)
     host.port_bindings[fmt::format("{}/tcp", port)] = std::vector<PortBinding>{{"", std::to_string(port)}};
@@ -139,10 +136,7 @@ static void configure_primary_network(HostConfig& host) {
 
 HostConfig ProxyContainer::host_config(const std::string& program_dir) {
   HostConfig host;
-  if (is_secondary())
-    host.network_mode = "container:" + deps_.primary->live()->record.id;
-  else
-    configure_primary_network(host);
+  configure_proxy_network(host);
   host.readonly_rootfs = true;
   host.cap_drop = {"ALL"};
   host.security_opt = {"no-new-privileges"};
@@ -164,7 +158,7 @@ HostConfig ProxyContainer::host_config(const std::string& program_dir) {
 
 Task<Result<>> ProxyContainer::create_and_start(std::string program) {
   CO_TRYV(create_directories());
-  if (!is_secondary()) CO_TRYV(co_await ensure_bridge());
+  CO_TRYV(co_await ensure_bridge());
 
   const size_t slash = program.rfind('/');
   const HostConfig host = host_config(program.substr(0, slash));
@@ -180,7 +174,7 @@ Task<Result<>> ProxyContainer::create_and_start(std::string program) {
                 fmt::format("{}/{}", kProxyConfigMount, kHaproxyConfigFile)};
 
   // If a user's container has the name, the engine picks a random one.
-  std::string name = is_secondary() ? kSecondaryProxyName : kIngressProxyName;
+  std::string name = kIngressProxyName;
   if (!deps_.containers.records().check_name_free(name)) name.clear();
   CO_TRY(const auto created,
          co_await deps_.containers.create(name, config, host, {}, ContainerOrigin::kIngress));
@@ -193,14 +187,20 @@ Task<Result<>> ProxyContainer::create_and_start(std::string program) {
 // ---- Removing
 
 Task<Result<>> ProxyContainer::remove_container() {
-  if (!live_) co_return Result<>{};
-  const LivePtr live = live_;
+  CO_TRYV(co_await remove_secondary());
+  co_return co_await stop_and_remove(live_);
+}
+
+Task<Result<>> ProxyContainer::stop_and_remove(LivePtr& container) {
+  if (!container) co_return Result<>{};
+  const LivePtr live = container;
   Lifecycle& lifecycle = deps_.containers.lifecycle();
   // SIGUSR1 lets short requests finish. The forced removal ends the others.
-  if (is_running()) (void)co_await lifecycle.stop(live, kProxyStopSeconds, "SIGUSR1");
+  if (!live->removed && live->record.state.phase == Phase::kRunning)
+    (void)co_await lifecycle.stop(live, kProxyStopSeconds, "SIGUSR1");
   const auto removed = co_await lifecycle.remove(live, /*force=*/true, /*volumes=*/true);
   if (!removed && !live->removed) co_return fail(wrap("failed to remove the proxy", removed.error()));
-  live_.reset();
+  container.reset();
   co_return Result<>{};
 }
 
@@ -208,7 +208,6 @@ Task<Result<>> ProxyContainer::remove() {
   port_conflict_.reset();
   CO_TRYV(co_await remove_container());
   if (files().exists(deps_.dir)) CO_TRYV(files().remove_tree(deps_.dir));
-  if (is_secondary()) co_return Result<>{};
   const auto bridge = deps_.networks.find(kProxyBridge);
   // The network stays if a user has created it, or has connected a container to it.
   if (bridge && (*bridge)->labels.contains(kProxyBridgeLabel) &&

@@ -24,14 +24,11 @@ class ProxyContainer {
     Networks& networks;
     ProxyHost& host;
     std::string dir;  // On a memory-backed file system.
-    // If set, this is the secondary proxy. It joins the network namespace of `primary`, and has no ports.
-    const ProxyContainer* primary = nullptr;
   };
   explicit ProxyContainer(Deps deps) : deps_(std::move(deps)) {}
 
   // Finds the container of an earlier daemon.
   void adopt();
-  bool is_secondary() const { return deps_.primary != nullptr; }
   // Returns null if there is no container.
   const LivePtr& live() const { return live_; }
   bool is_running() const { return live_ && !live_->removed && live_->record.state.phase == Phase::kRunning; }
@@ -41,11 +38,14 @@ class ProxyContainer {
   // Returns whether the container has an IPv6 address on kProxyBridge. HAProxy then listens on IPv6, too.
   bool has_ipv6() const;
 
-  // Replaces the container. The new HAProxy listens on no port until its first reload. The primary proxy has
+  // Replaces the container. The new HAProxy listens on no port until its first reload. It has
   // no packet filter until ProxyFilter::install(). An error includes the remedy.
   Task<Result<>> start();
   // Also removes the network and the files.
   Task<Result<>> remove();
+  // Removes the second HAProxy of a release before 0.9.0, if there is one. The adopted worker may forward to
+  // it.
+  Task<Result<>> remove_secondary() { return stop_and_remove(secondary_); }
 
   // The proxy can read this directory, but not change it.
   std::string config_dir() const { return deps_.dir + "/config"; }
@@ -69,9 +69,10 @@ class ProxyContainer {
   HostConfig host_config(const std::string& program_dir);
   Task<Result<>> create_and_start(std::string program);
   Task<Result<>> remove_container();
+  Task<Result<>> stop_and_remove(LivePtr& container);
 
   const Deps deps_;
-  LivePtr live_;
+  LivePtr live_, secondary_;
   int pid_ = 0;  // Of the container when it was started or adopted.
   // From the last check. It fails the next one, too, so that a server that restarts gets its port back.
   std::optional<Error> port_conflict_;

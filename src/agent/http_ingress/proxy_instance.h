@@ -1,6 +1,6 @@
-// One HAProxy: its container, its configuration and its servers. It decides when to reload, and keeps the
-// request counters of the workers that reloads have replaced. The caller serializes the coroutines, except
-// for route_stats().
+// The node's HAProxy: its container, its configuration and its servers. It decides when to reload, and keeps
+// the request counters of the workers that reloads have replaced. The caller serializes the coroutines,
+// except for route_stats().
 //
 // A worker is the HAProxy process that serves requests. A reload starts a new one, while the old one finishes
 // its connections. A server is a task to which a route forwards. A drain hold asks the leader to wait longer
@@ -46,7 +46,6 @@ class ProxyInstance {
 
   // The counts include those of earlier workers.
   Task<Result<RouteStats>> route_stats();
-  Task<Result<ProxyProcesses>> processes() { return haproxy_.processes(); }
 
  private:
   Task<Result<>> reload(const ServersByBackend& by_route);

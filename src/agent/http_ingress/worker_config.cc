@@ -16,7 +16,6 @@ static constexpr size_t kMinSparesPerKind = 8;
 static constexpr size_t kRoutesPerSpare = 8;
 static constexpr size_t kMaxMiddlewareKinds = 16;
 static constexpr std::string_view kBackendHeader = "backend ";
-static constexpr const char* kFrontendHeader = "frontend ingress";
 // The maps that can change without a reload. An entry refers only to the maps before its own.
 static constexpr std::array kChangeableMaps = {kPathsMap, kThumbprintsMap, kSitesMap};
 
@@ -118,7 +117,6 @@ void fields(A& a, WorkerConfig& config) {
   a("Sections", config.sections_);
   a("Maps", config.maps_);
   a("Spares", config.spares_);
-  a.opt("UsesSecondary", config.uses_secondary_);
 }
 
 std::string WorkerConfig::encode() const { return encode_json(*this); }
@@ -200,89 +198,6 @@ void WorkerConfig::record(const MapChange& change) {
     maps_[change.map].erase(change.key);
   else
     maps_[change.map][change.key] = change.value;
-}
-
-// ---- Diverting sites
-
-// Returns the entries of a site in the map of paths or of zones. Each path begins with a slash.
-static auto site_entries(const std::map<std::string, std::string>& map, const std::string& site) {
-  constexpr char kAfterSlash = '/' + 1;
-  return std::ranges::subrange(map.lower_bound(site + '/'), map.lower_bound(site + kAfterSlash));
-}
-
-// Returns whether this worker has the rules of `desired` that do not belong to any route.
-bool WorkerConfig::has_common_rules_of(const WorkerConfig& desired) const {
-  const auto before_routing = [](const std::string& body) {
-    return body.substr(0, body.find(kFirstRoutingLine));
-  };
-  return std::ranges::all_of(desired.sections_, [&](const auto& section) {
-    const auto& [header, body] = section;
-    const auto loaded = sections_.find(header);
-    // A route's backend is not a common rule, and neither is a userlist, which only such backends use.
-    if (header.starts_with(kBackendHeader) && header != std::string(kBackendHeader) + kUnroutedBackend)
-      return true;
-    if (loaded == sections_.end()) return header.starts_with("userlist ");
-    return header == kFrontendHeader ? before_routing(loaded->second) == before_routing(body)
-                                     : loaded->second == body;
-  });
-}
-
-// Returns whether this worker has the backend that a map entry names, with the same rules as in `desired`.
-// `map_value` has the form BACKEND or BACKEND:ZONE.
-bool WorkerConfig::has_backend_of(const WorkerConfig& desired, const std::string& map_value) const {
-  const std::string header = std::string(kBackendHeader) + map_value.substr(0, map_value.find(':'));
-  const auto loaded = sections_.find(header);
-  return loaded != sections_.end() && loaded->second == desired.sections_.at(header);
-}
-
-// Returns whether map changes alone can make this worker serve the site as `desired` does. The frontend has
-// only the groups of rules that were needed at the last reload.
-bool WorkerConfig::can_serve(const WorkerConfig& desired, const std::string& site) const {
-  const std::string& frontend = sections_.at(kFrontendHeader);
-  const std::string host = site.substr(site.find(':') + 1);
-  // The lookups for wildcard hosts and the ACME rule are optional parts of the frontend.
-  if (host.starts_with('*') && frontend != desired.sections_.at(kFrontendHeader)) return false;
-  if (desired.maps_.at(kThumbprintsMap).contains(host) && !frontend.contains(kThumbprintsMap)) return false;
-  // A value that starts with "@" means that the site is routed by path. Any other value is its only backend.
-  if (const std::string& value = desired.maps_.at(kSitesMap).at(site); !value.starts_with('@'))
-    return has_backend_of(desired, value);
-
-  // Routing by path needs the frontend's path lookup and unchanged zones, because their map cannot change
-  // without a reload. Each path needs its backend, and a new one must be safe to send through the socket.
-  if (!frontend.contains(kPathsMap)) return false;
-  const auto zones = site_entries(desired.maps_.at(kZonesMap), site);
-  if (!zones.empty() && !std::ranges::equal(zones, site_entries(maps_.at(kZonesMap), site))) return false;
-  return std::ranges::all_of(site_entries(desired.maps_.at(kPathsMap), site), [&](const auto& path) {
-    const bool is_settable = maps_.at(kPathsMap).contains(path.first) || fits_in_command({.key = path.first});
-    return is_settable && has_backend_of(desired, path.second);
-  });
-}
-
-std::optional<WorkerConfig> WorkerConfig::divert_sites(const WorkerConfig& desired) const {
-  const auto map_names = [](const WorkerConfig& config) { return std::views::keys(config.maps_); };
-  if (!has_common_rules_of(desired) || !std::ranges::equal(map_names(*this), map_names(desired)))
-    return std::nullopt;
-
-  WorkerConfig partial = *this;
-  // The frontend reads the ACME thumbprints only if its text has the rule for HTTP-01 challenges.
-  if (sections_.at(kFrontendHeader).contains(kThumbprintsMap))
-    partial.maps_[kThumbprintsMap] = desired.maps_.at(kThumbprintsMap);
-  Entries& sites = partial.maps_[kSitesMap] = desired.maps_.at(kSitesMap);
-  Entries& paths = partial.maps_[kPathsMap] = {};
-  // kUnroutedBackend forwards to the secondary proxy. If the loaded frontend has no lookup for wildcard
-  // hosts, their requests still reach that backend, because it is the default.
-  for (auto& [site, value] : sites) {
-    const auto site_paths = site_entries(desired.maps_.at(kPathsMap), site);
-    if (can_serve(desired, site))
-      paths.insert(site_paths.begin(), site_paths.end());
-    else
-      value = kUnroutedBackend;
-  }
-  return partial;
-}
-
-bool WorkerConfig::has_diverted_sites() const {
-  return std::ranges::count(std::views::values(maps_.at(kSitesMap)), kUnroutedBackend) > 0;
 }
 
 }  // namespace panal

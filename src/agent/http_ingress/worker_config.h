@@ -4,8 +4,7 @@
 //
 // A worker is the HAProxy process that serves requests, and a map is a lookup table that it has loaded from a
 // file. A site is "SCHEME:HOST", and its zones distinguish its protected paths; see RouteMaps. The
-// thumbprints answer ACME HTTP-01 challenges. The secondary proxy is a second HAProxy that serves the routes
-// which this worker lacks until its next reload.
+// thumbprints answer ACME HTTP-01 challenges.
 #pragma once
 #include "agent/http_ingress/server_tracker.h"
 #include "base/result.h"
@@ -46,27 +45,14 @@ class WorkerConfig {
   std::optional<std::vector<MapChange>> plan_changes(const WorkerConfig& desired) const;
   void record(const MapChange& change);
 
-  // Returns `desired` as far as this worker can serve it without a reload. The sites whose rules it lacks are
-  // diverted to the secondary proxy. Returns nullopt if the difference affects all requests.
-  std::optional<WorkerConfig> divert_sites(const WorkerConfig& desired) const;
-  bool has_diverted_sites() const;
-  // Returns whether the worker forwards to the secondary proxy, which only a reload ends.
-  bool uses_secondary() const { return uses_secondary_; }
-  void record_use_of_secondary() { uses_secondary_ = true; }
-
  private:
   using Entries = std::map<std::string, std::string>;
   template <class A>
   friend void fields(A& a, WorkerConfig& config);
 
-  bool has_common_rules_of(const WorkerConfig& desired) const;
-  bool has_backend_of(const WorkerConfig& desired, const std::string& map_value) const;
-  bool can_serve(const WorkerConfig& desired, const std::string& site) const;
-
   Entries sections_;                     // The text of each section, by its first line.
   std::map<std::string, Entries> maps_;  // By file name.
   Entries spares_;                       // The assigned backends, by route ID.
-  bool uses_secondary_ = false;
 };
 
 }  // namespace panal

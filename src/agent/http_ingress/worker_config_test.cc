@@ -23,14 +23,9 @@ struct LoadedWorker {
     return WorkerConfig(render_haproxy(renamed, {}, certificates, options));
   }
 
-  // These make the worker serve `routes`. They return the changes as text, or "reload".
-  std::string update() { return apply(config.plan_changes(desired())); }
-  std::string divert() {
-    const auto partial = config.divert_sites(desired());
-    return apply(partial ? config.plan_changes(*partial) : std::nullopt);
-  }
-
-  std::string apply(const std::optional<std::vector<MapChange>>& changes) {
+  // Makes the worker serve `routes`. Returns the changes as text, or "reload".
+  std::string update() {
+    const auto changes = config.plan_changes(desired());
     if (!changes) return "reload";
     std::string text;
     for (const MapChange& change : *changes) {
@@ -121,6 +116,10 @@ TEST_CASE("worker config: other rules need a reload") {
   SUBCASE("the first route with a path needs rules in the frontend") {
     worker.routes.push_back(route_for("api", "shop.test", "/api"));
   }
+  SUBCASE("the first ACME challenge") {
+    worker.certificates = {{.host = "blog.test", .acme_thumbprint = "print"}};
+  }
+  SUBCASE("a proxy is trusted") { worker.options.trusted_ranges = {"10.0.0.0/8"}; }
   CHECK(worker.update() == "reload");
 }
 
@@ -140,61 +139,8 @@ TEST_CASE("worker config: no request reaches a third route while the maps change
   CHECK(worker.update() == "http:docs.test http:docs.test/en/ http:docs.test/en? ");
 }
 
-TEST_CASE("worker config: only the sites whose rules the worker lacks are diverted") {
-  LoadedWorker worker({route_for("shop", "shop.test"), route_for("blog", "blog.test")});
-  const std::vector<HttpRoute> loaded = worker.routes;
-  SUBCASE("a route gets a password") {
-    worker.routes.front().middlewares = {middleware::BasicAuth{.users = {{"ann", "$6$x"}}}};
-    worker.routes.push_back(route_for("wiki", "wiki.test"));
-    CHECK(worker.divert() == "http:wiki.test=spare-serve-0 http:shop.test=unrouted ");
-  }
-  SUBCASE("the first route with a path") {
-    worker.routes.push_back(route_for("api", "shop.test", "/api"));
-    CHECK(worker.divert() == "http:shop.test=unrouted ");
-  }
-  SUBCASE("the first wildcard") {
-    worker.routes.push_back(route_for("teams", "*.teams.test"));
-    CHECK(worker.divert() == "http:*.teams.test=unrouted ");
-  }
-  SUBCASE("the first ACME challenge") {
-    worker.certificates = {{.host = "blog.test", .acme_thumbprint = "print"}};
-    CHECK(worker.divert() == "http:blog.test=unrouted ");
-  }
-  CHECK(worker.config.has_diverted_sites());
-  CHECK(worker.divert() == "");
-
-  worker.routes = loaded;
-  worker.certificates.clear();
-  CHECK(worker.update() != "reload");
-  CHECK(!worker.config.has_diverted_sites());
-}
-
-TEST_CASE("worker config: a site with a protected path is diverted if its zones change") {
-  HttpRoute admin = route_for("admin", "shop.test", "/admin");
-  admin.middlewares = {middleware::AllowList{{"10.0.0.0/8"}}};
-  LoadedWorker worker({route_for("shop", "shop.test"), admin, route_for("docs", "shop.test.org", "/en")});
-  CHECK(worker.divert() == "");
-
-  // A spare backend has these rules, but the worker would not check the new path's zone.
-  admin.id = "billing";
-  admin.matches.front().path = "/billing";
-  worker.routes.push_back(admin);
-  CHECK(worker.divert() ==
-        "http:shop.test=unrouted http:shop.test/ http:shop.test/admin/ http:shop.test/admin? ");
-}
-
-TEST_CASE("worker config: a change of the trusted proxies is never diverted") {
-  LoadedWorker worker({route_for("shop", "shop.test")});
-  worker.options.trusted_ranges = {"10.0.0.0/8"};
-  CHECK(worker.divert() == "reload");
-  worker.config = worker.desired();
-  worker.options.trusted_ranges = {"10.1.0.0/16"};
-  CHECK(worker.divert() == "reload");
-}
-
 TEST_CASE("worker config: a daemon that does not know the worker reloads") {
   CHECK(!WorkerConfig().plan_changes(WorkerConfig(render_haproxy({}, {}, {}, {}))));
-  CHECK(!WorkerConfig().divert_sites(WorkerConfig(render_haproxy({}, {}, {}, {}))));
   CHECK(!WorkerConfig::decode(""));
 }
 

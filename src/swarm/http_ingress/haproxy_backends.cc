@@ -31,10 +31,9 @@ static std::string haproxy_format_word(std::string_view text) {
   return haproxy_word(escape_bytes(text, "", double_percent));
 }
 
-// Behind a trusted proxy, or as the secondary proxy, which gets its requests from the primary one, HAProxy
-// cannot use the connection's source. The frontend then stores the client's address in txn.client.
+// Behind a trusted proxy, the frontend stores the client's address in txn.client.
 std::string client_address_sample(const HaproxyOptions& options) {
-  return options.trusted_ranges.empty() && !options.is_secondary ? "src" : "var(txn.client)";
+  return options.trusted_ranges.empty() ? "src" : "var(txn.client)";
 }
 
 // Escapes text so that a regular expression matches it literally.

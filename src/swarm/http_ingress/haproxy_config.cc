@@ -12,15 +12,17 @@
 // - txn.scheme is "http" or "https", as the client sees it.
 // - txn.host is the Host header in lowercase, without its port. The name in the TLS handshake selects
 //   only the certificate, and every restriction belongs to a backend, so another name gains nothing.
-// - txn.client is the client's address behind trusted proxies. It is set only if there are any, and in the
-//   secondary proxy. If the client is unknown, it is unset or is no address.
+// - txn.client is the client's address behind trusted proxies. It is set only if there are any.
+//   If the client is unknown, it is unset or is no address.
 // - txn.route is the name of the backend.
-// The primary proxy also sets sess.peer to the peer's address as text. It does so once for each connection,
+// It also sets sess.peer to the peer's address as text. It does so once for each connection,
 // because formatting an address is slow.
 // Rules cost time even if they do not apply, so each group of them is rendered only if a route needs it.
 
 namespace panal {
 
+// The backend of the requests that have no route.
+static constexpr const char* kUnroutedBackend = "unrouted";
 // The client's address is found behind this many trusted proxies.
 static constexpr int kMaxTrustedProxies = 4;
 
@@ -33,8 +35,6 @@ static std::string render_haproxy_globals(const HaproxyOptions& options) {
   if (options.threads > 0) out += fmt::format("  nbthread {}\n", options.threads);
   if (options.max_worker_reloads > 0)
     out += fmt::format("  mworker-max-reloads {}\n", options.max_worker_reloads);
-  // This leaves room for the headers that the primary proxy has added to a request of the maximum size.
-  if (options.is_secondary) out += "  tune.bufsize 20480\n  tune.http.maxhdr 128\n";
   return out + R"(  hard-stop-after 24h
   tune.maxrewrite 4096
   ssl-default-bind-options ssl-min-ver TLSv1.2
@@ -136,41 +136,12 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
 }
 
 // Accepts the clients' connections, and sets txn.scheme and the forwarding headers.
-static std::string render_primary_entry(const HaproxyOptions& options, const std::string& directory) {
+static std::string render_entry(const HaproxyOptions& options, const std::string& directory) {
   return render_binds(options, directory) +
          "  tcp-request session set-var-fmt(sess.peer) %[src]\n"
          "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
          (options.trusted_ranges.empty() ? render_forwarding_headers()
                                          : render_trusted_forwarding_headers(options.trusted_ranges));
-}
-
-// Only the primary proxy can reach this abstract socket, because the two have a network namespace to
-// themselves. It has already set the forwarding headers.
-static constexpr const char* kSecondaryEntry = R"(  bind abns@secondary
-  http-request set-var(txn.scheme) req.fhdr(x-panal-scheme)
-  http-request set-var(txn.client) req.hdr_ip(x-panal-client)
-  http-request del-header x-panal-scheme
-  http-request del-header x-panal-client
-)";
-
-// Renders kUnroutedBackend, which responds with 404 or forwards the request to the secondary proxy. That
-// proxy serves the sites whose rules the primary one lacks until its next reload. Each request to it has a
-// connection of its own, so none is idle when it reloads. gRPC uses HTTP/2, because HTTP/1.1 would drop the
-// trailers of a response that has a Content-Length. Unlike nbsrv(), srv_is_up() still works in an old worker.
-static std::string render_unrouted_backend(const HaproxyOptions& options) {
-  if (options.is_secondary)
-    return fmt::format("\nbackend {}\n  http-request deny deny_status 404\n", kUnroutedBackend);
-  return fmt::format(R"(
-backend {0}
-  option http-server-close
-  http-request deny deny_status 404 unless {{ srv_is_up({0}/{1}) }}
-  http-request set-header x-panal-scheme %[var(txn.scheme)]
-  http-request set-header x-panal-client %[{2}]
-  use-server grpc if {{ req.hdr(content-type) -m beg application/grpc }}
-  server {1} abns@secondary disabled
-  server grpc abns@secondary proto h2 weight 0
-)",
-                     kUnroutedBackend, kSecondaryServer, client_address_sample(options));
 }
 
 // Looks up "SCHEME:HOST" in the map of sites until one form matches: the Host header as it was sent, without
@@ -181,7 +152,7 @@ static std::string render_site_lookup(const RouteMaps& maps, const std::string& 
     return fmt::format("  http-request set-var(txn.route) var(txn.scheme),concat({}),map_str({}/{})", host,
                        directory, kSitesMap);
   };
-  std::string out = kFirstRoutingLine;
+  std::string out = "  acl routed var(txn.route) -m found\n";
   out += "  http-request set-var(txn.host) req.fhdr(host),lower\n";
   out += lookup(":,txn.host") + "\n";
   out += R"(  http-request set-var(txn.host) 'var(txn.host),regsub("[.]*(:[0-9]*)?$",)' unless routed)"
@@ -281,13 +252,13 @@ std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> rou
   const RouteMaps maps = build_route_maps(routes);
   const std::string directory = haproxy_word(options.directory);
   std::string config = render_haproxy_globals(options) + "\nfrontend ingress\n";
-  config += options.is_secondary ? kSecondaryEntry : render_primary_entry(options, directory);
+  config += render_entry(options, directory);
   config += render_site_lookup(maps, directory);
   if (!thumbprints.empty()) config += render_acme_response(directory);
   if (!maps.paths.empty()) config += render_path_lookup(directory);
   if (!maps.zones.empty()) config += render_zone_check(directory);
   config += fmt::format("  use_backend %[var(txn.route)]\n  default_backend {}\n", kUnroutedBackend);
-  config += render_unrouted_backend(options);
+  config += fmt::format("\nbackend {}\n  http-request deny deny_status 404\n", kUnroutedBackend);
   if (maps.has_https_redirect) {
     const std::array redirect = {HttpRoute{.id = kHttpsRedirectBackend, .plain_http = PlainHttp::kRedirect}};
     config += render_haproxy_backends(redirect, {}, options);

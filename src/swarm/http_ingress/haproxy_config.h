@@ -1,9 +1,6 @@
 // Renders routes as the configuration of HAProxy 2.6 or later. Every value from a label is escaped, so it
 // cannot become syntax. The cost of routing a request does not depend on the number of routes. This code does
 // no I/O.
-//
-// The primary proxy accepts the clients' connections. While it puts off a reload, a secondary HAProxy serves
-// the routes that it lacks; see docs/internals/ingress-proxy.md.
 #pragma once
 #include <span>
 
@@ -21,14 +18,6 @@ constexpr const char* kZonesMap = "zones.map";
 // Maps each host to the ACME account key's thumbprint, for its HTTP-01 challenge.
 constexpr const char* kThumbprintsMap = "thumbprints.map";
 
-// The backend of the requests that have no route. It responds with 404, unless its only server is enabled.
-// That server is the secondary proxy, which then routes them.
-constexpr const char* kUnroutedBackend = "unrouted";
-constexpr const char* kSecondaryServer = "secondary";
-// The frontend's lines before this one do not depend on the routes. WorkerConfig compares them to decide
-// whether a reload can be deferred.
-constexpr const char* kFirstRoutingLine = "  acl routed var(txn.route) -m found\n";
-
 struct HaproxyOptions {
   std::string directory = {};  // as HAProxy sees it
   uint16_t http_port = 80, https_port = 443;
@@ -37,7 +26,6 @@ struct HaproxyOptions {
   int threads = 0;                               // 0: one for each CPU
   std::vector<std::string> trusted_ranges = {};  // see IngressSettings
   int max_worker_reloads = 0;  // Old workers that have outlived more reloads are stopped. 0: no limit
-  bool is_secondary = false;   // It gets its requests from the primary proxy, and loads no certificates.
 };
 
 struct RouteServer {
