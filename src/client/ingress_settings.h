@@ -2,10 +2,13 @@
 // releases before 0.8.0 fail them with kNotFound.
 #pragma once
 #include "client/client.h"
+#include "model/certificate_import.h"
 #include "model/ingress_settings.h"
 #include "model/ingress_settings_update.h"
 
 namespace panal::client {
+
+enum class ImportMode { kStore, kDryRun };
 
 class IngressSettingsApi {
  public:
@@ -20,6 +23,10 @@ class IngressSettingsApi {
   // Starts to renew the host's certificate, and returns its source, "internal" or "acme". An ACME order
   // continues after the call has returned.
   Result<std::string> renew(const std::string& host) const;
+  // Returns the sorted DNS names that the usable certificates cover, with wildcards as "*.example.org". The
+  // daemon skips the other certificates. Releases before 0.9.0 fail with kNotFound.
+  Result<std::vector<std::string>> import_certificates(const std::vector<ImportedCertificate>& certificates,
+                                                       ImportMode mode) const;
 
  private:
   const Client& client_;

@@ -1,6 +1,8 @@
-// The settings of the HTTP ingress, which `panal ingress acme`, `trust` and `traefik` change. A swarm keeps
-// them in its cluster settings, and a node without a swarm in its database. They contain no secrets.
+// The settings of the HTTP ingress, which `panal ingress acme`, `log`, `trust` and `traefik` change. A swarm
+// keeps them in its cluster settings, and a node without a swarm in its database. The API returns them, and
+// every proxy's node receives them, so they contain no keys.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -25,6 +27,10 @@ struct IngressSettings {
   AcmeSettings acme = {};
   std::vector<std::string> trusted_ranges = {};  // CIDRs of the clients whose forwarding headers are kept
   bool traefik_labels = false;                   // Traefik's labels define routes, too
+  // CIDRs of the load balancers that must send a PROXY protocol header.
+  std::vector<std::string> proxy_protocol_ranges = {};
+  bool access_log = false;
+  std::map<std::string, std::string> traefik_options = {};  // Traefik's own configuration, as flat keys
   bool operator==(const IngressSettings&) const = default;
 };
 

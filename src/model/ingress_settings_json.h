@@ -19,6 +19,9 @@ void fields(A& a, IngressSettings& s) {
   a.opt("ACME", s.acme);
   a.opt("TrustedRanges", s.trusted_ranges);
   a.opt("TraefikLabels", s.traefik_labels);
+  a.opt("ProxyProtocolRanges", s.proxy_protocol_ranges);
+  a.opt("AccessLog", s.access_log);
+  a.opt("TraefikOptions", s.traefik_options);
 }
 
 }  // namespace panal

@@ -1,6 +1,7 @@
 // The body of POST /panal/ingress/settings, which the client and the daemon share. A member that is unset
 // keeps its value, so that concurrent commands do not undo each other.
 #pragma once
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,12 +12,17 @@ struct AcmeSettingsUpdate {
   // An empty directory turns ACME off, and clears the other settings.
   std::optional<std::string> directory = {}, email = {}, ca_bundle = {}, dns_job = {};
   bool accepts_terms = false;  // required whenever the directory changes
+  // The external account binding. Both are set together, and empty values remove it. The key is base64url.
+  std::optional<std::string> eab_key_id = {}, eab_hmac_key = {};
 };
 
 struct IngressSettingsUpdate {
   std::optional<AcmeSettingsUpdate> acme = {};
   std::optional<std::vector<std::string>> trusted_ranges = {};
   std::optional<bool> traefik_labels = {};
+  std::optional<std::vector<std::string>> proxy_protocol_ranges = {};
+  std::optional<bool> access_log = {};
+  std::optional<std::map<std::string, std::string>> traefik_options = {};  // replaces the whole map
 };
 
 template <class A>
@@ -26,12 +32,17 @@ void fields(A& a, AcmeSettingsUpdate& u) {
   a.opt("CACert", u.ca_bundle);
   a.opt("DNSJob", u.dns_job);
   a.opt("AcceptTerms", u.accepts_terms);
+  a.opt("EABKeyID", u.eab_key_id);
+  a.opt("EABHMACKey", u.eab_hmac_key);
 }
 template <class A>
 void fields(A& a, IngressSettingsUpdate& u) {
   a.opt("ACME", u.acme);
   a.opt("TrustedRanges", u.trusted_ranges);
   a.opt("TraefikLabels", u.traefik_labels);
+  a.opt("ProxyProtocolRanges", u.proxy_protocol_ranges);
+  a.opt("AccessLog", u.access_log);
+  a.opt("TraefikOptions", u.traefik_options);
 }
 
 }  // namespace panal

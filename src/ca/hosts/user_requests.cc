@@ -14,6 +14,7 @@ namespace panal {
 static constexpr size_t kMaxTrustedRanges = 256;
 static constexpr size_t kMaxCaBundleBytes = 64 << 10;
 static constexpr size_t kMaxEmailBytes = 254;
+static constexpr size_t kMaxTraefikOptionCount = 2000, kMaxTraefikOptionsBytes = 256 << 10;
 
 // ---- Settings
 
@@ -84,15 +85,31 @@ static Result<std::vector<std::string>> normalized_ranges(const std::vector<std:
   return out;
 }
 
+static Result<> check_traefik_options_size(const std::map<std::string, std::string>& options) {
+  size_t bytes = 0;
+  for (const auto& [key, value] : options) bytes += key.size() + value.size();
+  if (options.size() <= kMaxTraefikOptionCount && bytes <= kMaxTraefikOptionsBytes) return {};
+  return fail(Code::kInvalid,
+              "Traefik's configuration is too large: the limits are 2000 options and 256 KiB");
+}
+
 Result<IngressSettings> updated_settings(IngressSettings settings, const IngressSettingsUpdate& update,
                                          WebCrypto& crypto) {
   settings.is_configured = true;
   settings.traefik_labels = update.traefik_labels.value_or(settings.traefik_labels);
+  settings.access_log = update.access_log.value_or(settings.access_log);
   if (update.acme) {
     TRY(settings.acme, updated_acme(settings.acme, *update.acme, crypto));
   }
   if (update.trusted_ranges) {
     TRY(settings.trusted_ranges, normalized_ranges(*update.trusted_ranges));
+  }
+  if (update.proxy_protocol_ranges) {
+    TRY(settings.proxy_protocol_ranges, normalized_ranges(*update.proxy_protocol_ranges));
+  }
+  if (update.traefik_options) {
+    TRYV(check_traefik_options_size(*update.traefik_options));
+    settings.traefik_options = *update.traefik_options;
   }
   return settings;
 }

@@ -45,4 +45,23 @@ TEST_CASE("trusted ranges are stored in their canonical form") {
     CHECK_MESSAGE(!apply_update({}, {.trusted_ranges = Ranges{range}}), range);
 }
 
+TEST_CASE("the PROXY protocol ranges, the access log and Traefik's options are changed separately") {
+  using Ranges = std::vector<std::string>;
+  using Options = std::map<std::string, std::string>;
+  const IngressSettings first = apply_update({}, {.proxy_protocol_ranges = Ranges{"192.0.2.1"},
+                                                  .access_log = true,
+                                                  .traefik_options = Options{{"a", "1"}}})
+                                    .value();
+  const IngressSettings second = apply_update(first, {.traefik_options = Options{{"b", "2"}}}).value();
+  CHECK(second.proxy_protocol_ranges == Ranges{"192.0.2.1/32"});
+  CHECK(second.trusted_ranges.empty());
+  CHECK(second.access_log);
+  CHECK(second.traefik_options == Options{{"b", "2"}});
+
+  CHECK(!apply_update({}, {.traefik_options = Options{{"a", std::string(256 << 10, 'x')}}}));
+  Options many;
+  for (int i = 0; i < 2001; ++i) many[std::to_string(i)] = "";
+  CHECK(!apply_update({}, {.traefik_options = many}));
+}
+
 }  // namespace panal

@@ -16,6 +16,8 @@ struct CertificateRequest {
   // For CertificateSource::kSecret: the secret's name, and its content unless it does not exist.
   std::string secret = {};
   std::optional<std::string> secret_data = {};
+  // For CertificateSource::kInternal: the host uses ACME instead if it has a certificate from the current CA.
+  bool keeps_acme = false;
   bool operator==(const CertificateRequest&) const = default;
 };
 

@@ -28,6 +28,16 @@ constexpr Flag kAcmeFlags[] = {
     {"off", 0, FlagType::kBool, "Turn ACME off"},
 };
 
+constexpr Flag kTrustFlags[] = {
+    {"proxy-protocol", 0, FlagType::kBool,
+     "Show or set the load balancers that must send a PROXY protocol header instead"},
+};
+
+// A daemon before release 0.9.0 ignores the fields of an update that it does not know.
+std::unexpected<Error> ignored_setting(const std::string& feature) {
+  return fail(Code::kUnsupported, "the daemon does not support " + feature + ": upgrade it to Panal 0.9.0");
+}
+
 void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
 
 // Converts the flags of `ingress acme` to an update of the settings. Returns nullopt if no flag is given.
@@ -85,29 +95,34 @@ Result<int> print_internal_ca(Session& session) {
   return 0;
 }
 
-// Implements `ingress trust`: the address ranges of the proxies whose forwarding headers are kept. The
-// argument "none" clears the list.
+// Implements `ingress trust`: the address ranges of the proxies whose forwarding headers are kept, or of
+// those that send a PROXY protocol header. The argument "none" clears the list.
 Result<int> configure_trust(Session& session) {
   std::vector<std::string> ranges;
   for (const std::string& argument : session.args.positional)
     for (const std::string& range : split(argument, ',')) ranges.emplace_back(trim(range));
   if (ranges == std::vector<std::string>{"none"}) ranges.clear();
 
+  const bool is_proxy_protocol = session.args.get_bool("proxy-protocol");
+  IngressSettingsUpdate update;
+  (is_proxy_protocol ? update.proxy_protocol_ranges : update.trusted_ranges) = ranges;
   const client::IngressSettingsApi api(session.client);
-  TRY(const IngressSettings settings,
-      session.args.positional.empty() ? api.get() : api.update({.trusted_ranges = ranges}));
-  print_line(settings.trusted_ranges.empty() ? "none" : join(settings.trusted_ranges, "\n"));
+  TRY(const IngressSettings settings, session.args.positional.empty() ? api.get() : api.update(update));
+  const auto& current = is_proxy_protocol ? settings.proxy_protocol_ranges : settings.trusted_ranges;
+  if (current.empty() && !ranges.empty()) return ignored_setting("the PROXY protocol");
+  print_line(current.empty() ? "none" : join(current, "\n"));
   return 0;
 }
 
-Result<int> configure_traefik(Session& session) {
+Result<int> configure_access_log(Session& session) {
   const std::vector<std::string>& words = session.args.positional;
   if (!words.empty() && words[0] != "on" && words[0] != "off")
     return fail(Code::kInvalid, "invalid argument \"" + words[0] + "\": it must be on or off");
+  const bool turns_on = !words.empty() && words[0] == "on";
   const client::IngressSettingsApi api(session.client);
-  TRY(const IngressSettings settings,
-      words.empty() ? api.get() : api.update({.traefik_labels = words[0] == "on"}));
-  print_line(settings.traefik_labels ? "on" : "off");
+  TRY(const IngressSettings settings, words.empty() ? api.get() : api.update({.access_log = turns_on}));
+  if (turns_on && !settings.access_log) return ignored_setting("the access log");
+  print_line(settings.access_log ? "on" : "off");
   return 0;
 }
 
@@ -135,18 +150,19 @@ CommandTable ingress_settings_commands() {
        {kAcmeFlags},
        configure_acme},
       {"ingress ca", "", "", "Print the root certificate of the internal CA", {}, print_internal_ca},
-      {"ingress renew", "", "HOST [HOST...]", "Renew the certificates of hosts now", {}, renew_certificates},
-      {"ingress traefik",
+      {"ingress log",
        "",
        "[on|off]",
-       "Show or set whether Traefik's labels define routes",
+       "Show or set whether the proxies log each request (read it with docker logs panal-ingress on each "
+       "node)",
        {},
-       configure_traefik},
+       configure_access_log},
+      {"ingress renew", "", "HOST [HOST...]", "Renew the certificates of hosts now", {}, renew_certificates},
       {"ingress trust",
        "",
        "[CIDR...]",
        "Show or set the proxies whose X-Forwarded-For and related headers are kept (none clears them)",
-       {},
+       {kTrustFlags},
        configure_trust},
   };
   return kCommands;

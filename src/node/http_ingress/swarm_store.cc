@@ -144,6 +144,7 @@ bool SwarmCertificateStore::are_proxies_ready() const {
 
 Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
   CO_TRYV(check_traefik_routes_fit(store(), settings));
+  CO_TRYV(check_managers_support(store(), release9_ingress_setting(settings), kRelease9));
   ClusterSettings cluster = store().cluster;
   cluster.ingress = std::move(settings);
   Command command;

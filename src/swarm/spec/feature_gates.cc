@@ -89,6 +89,12 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
   return check_managers_support(store, release6_feature(spec.task), kRelease6);
 }
 
+std::string release9_ingress_setting(const IngressSettings& settings) {
+  if (!settings.proxy_protocol_ranges.empty()) return "the PROXY protocol";
+  if (!settings.traefik_options.empty()) return "Traefik's configuration";
+  return settings.access_log ? "the access log of the HTTP ingress" : "";
+}
+
 // Returns a feature of release 0.9.0 that the swarm uses, or an empty string.
 static std::string release9_feature(const Store& store) {
   // An older leader would open the node's ports again.
@@ -102,7 +108,7 @@ static std::string release9_feature(const Store& store) {
     if (volume.options.size_bytes != 0) return kVolumeSizeFeature;
     if (volume.options.max_lag != Duration{}) return kVolumeMaxLagFeature;
   }
-  return {};
+  return release9_ingress_setting(store.cluster.ingress);
 }
 
 // Returns a feature of `release` that the swarm uses, or an empty string.

@@ -24,6 +24,8 @@ constexpr const char* kWireGuardFeature = "the WireGuard transport";
 bool is_newer_release(const std::string& version);
 // Whether the node is known to run a release before `since`.
 bool is_older(const Node& node, const Release& since);
+// Returns the name of an ingress setting in use that requires release 0.9.0, or an empty string.
+std::string release9_ingress_setting(const IngressSettings& settings);
 // Whether the node's release supports everything in the task.
 bool supports_task(const Node& node, const ClusterTask& task);
 
