@@ -352,5 +352,23 @@ TEST_CASE("the DNS record is removed if the route goes away while the job create
   CHECK(node.dns_job.steps.back().starts_with("ACME_STEP=cleanup"));
 }
 
+TEST_CASE("a private name uses ACME only while it has a certificate from the current CA") {
+  TestNode node;
+  node.route_acme({"old.lan"});
+  node.loop.run_for(1min);
+  node.route({{.host = "new.lan", .keeps_acme = true}, {.host = "old.lan", .keeps_acme = true}});
+  node.loop.run_for(61 * 24h);
+  CHECK(node.ca.certified == std::vector<std::string>{"old.lan", "old.lan"});
+  CHECK(node.served("old.lan") == kAcme);
+  CHECK(node.served("new.lan") == kInternal);
+  CHECK(certificate_error(node.host("new.lan")).empty());
+
+  node.settings.acme.directory += "2";
+  node.apply();
+  node.loop.run_for(1min);
+  CHECK(node.served("old.lan") == kInternal);
+  CHECK(node.ca.orders.size() == 2);
+}
+
 }  // namespace
 }  // namespace panal

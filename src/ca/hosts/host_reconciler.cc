@@ -46,6 +46,13 @@ static bool has_same_content(const HostCertificate& a, const HostCertificate& b)
   return content(a) == content(b);
 }
 
+static CertificateSource effective_source(const CertificateRequest& request, const AcmeState& acme,
+                                          const AcmeSettings& settings) {
+  const bool stays_with_acme = request.keeps_acme && request.source == CertificateSource::kInternal &&
+                               !acme.certificate.empty() && acme.directory == settings.directory;
+  return stays_with_acme ? CertificateSource::kAcme : request.source;
+}
+
 // ---- Running
 
 void HostReconciler::wake() {
@@ -140,7 +147,7 @@ Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, con
   const HostCertificate* stored = store_.find_host(request.host);
   HostCertificate host = stored ? *stored : HostCertificate{.meta = {.id = request.host}};
   host.is_routed = true;
-  host.source = request.source;
+  host.source = effective_source(request, host.acme, store_.settings().acme);
   forget_old_settings(host);
   read_secret(request, host, now, plan);
 
