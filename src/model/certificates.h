@@ -35,8 +35,9 @@ struct AcmeState {
   std::string directory = {};  // of the CA that issued `certificate`
   WallTime renew_at{};
   std::optional<AcmeOrder> order = {};
-  uint64_t failures = 0;  // consecutive failed orders
-  WallTime retry_at{};    // no order starts before this time
+  uint64_t failures = 0;            // consecutive failed orders
+  uint64_t transient_failures = 0;  // attempts since then that met an unreachable or busy CA
+  WallTime retry_at{};              // no order starts before this time
   std::string error = {};
   bool operator==(const AcmeState&) const = default;
 };

@@ -28,6 +28,7 @@ void fields(A& a, AcmeState& s) {
   optional_time_field(a, "RenewAt", s.renew_at);
   a.opt("Order", s.order);
   a.opt("Failures", s.failures);
+  a.opt("TransientFailures", s.transient_failures);
   optional_time_field(a, "RetryAt", s.retry_at);
   a.opt("Error", s.error);
 }

@@ -8,7 +8,8 @@ namespace panal::acme {
 static constexpr int kMaxNonceAttempts = 20;
 static constexpr int64_t kMaxResponseBytes = 64 << 10;
 static constexpr std::chrono::seconds kResponseTimeout = 30s;
-static constexpr int kStatusOk = 200, kStatusTooManyRequests = 429;
+static constexpr int kStatusOk = 200, kStatusConflict = 409, kStatusTooManyRequests = 429;
+static constexpr ErrorReason kConflictResponse{"ACME conflict"};
 
 // The members are sorted, as the thumbprint requires.
 static Result<Json> json_web_key(WebCrypto& crypto, const std::string& key) {
@@ -46,6 +47,8 @@ static std::unexpected<Error> error_of(const HttpResponse& response) {
     return fail(Code::kUnavailable, kTransient, std::move(message));
   if (problem.type == "accountDoesNotExist")
     return fail(Code::kNotFound, kUnknownAccount, std::move(message));
+  if (response.status == kStatusConflict)
+    return fail(Code::kForbidden, kConflictResponse, std::move(message));
   return fail(Code::kForbidden, std::move(message));
 }
 
@@ -167,7 +170,9 @@ Task<Result<Authorization>> Client::get_authorization(std::string url) {
 
 // The payload is an empty object (RFC 8555, section 7.5.1). An empty string would only read the challenge.
 Task<Result<>> Client::accept_challenge(std::string url) {
-  CO_TRYV(co_await post(std::move(url), "{}"));
+  const auto response = co_await post(std::move(url), "{}");
+  // Let's Encrypt reports a challenge as pending while it validates it, and rejects a second request.
+  if (!response && !response.error().is(kConflictResponse)) co_return fail(response.error());
   co_return Result<>{};
 }
 

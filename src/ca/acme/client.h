@@ -41,7 +41,7 @@ class Client {
   Task<Result<std::string>> create_order(std::string host, std::string replaced);
   Task<Result<Order>> get_order(std::string url);
   Task<Result<Authorization>> get_authorization(std::string url);
-  // Asks the CA to validate the challenge.
+  // Asks the CA to validate the challenge. It also succeeds if the validation is already running.
   Task<Result<>> accept_challenge(std::string url);
   Task<Result<>> finalize(std::string url, std::string csr);
   // Returns the chain in PEM, unchecked.

@@ -122,14 +122,17 @@ Task<Result<>> Issuer::order(std::vector<std::string> due) {
   // A failure under settings that the user has replaced must not delay the attempt with the new ones.
   if (!deps_.store.is_active() || deps_.store.settings().acme != settings) co_return result;
   log::warn("failed to obtain a certificate", {{"host", due.front()}, {"error", result.error().message}});
-  co_return co_await store_failure(std::move(due), result.error(), client.retry_after());
+  co_return co_await store_failure(std::move(due), {result.error(), client.retry_after()});
 }
 
 // Loads the CA's directory and registers the account if it has no URL yet. Registering is idempotent, because
 // the key is stored before its first use.
 Task<Result<>> Issuer::connect(Client& client) {
   const AcmeAccount account = deps_.store.issuer()->account;
-  CO_TRYV(co_await client.load_directory());
+  // Whatever keeps the directory from loading, such as a maintenance page, says nothing about the hosts.
+  if (const auto loaded = co_await client.load_directory(); !loaded)
+    co_return fail(loaded.error().is(kRateLimited) ? loaded.error()
+                                                   : with_reason(kTransient, loaded.error()));
   // An account with a URL is already registered.
   if (!account.url.empty()) co_return Result<>{};
   CO_TRY(const std::string url, co_await client.register_account());
@@ -149,12 +152,13 @@ Task<Result<>> Issuer::connect(Client& client) {
 // Stores the error and the backoff of each host. If the CA is overloaded, its Retry-After delays the whole
 // account. It delays only these hosts if the order is still being processed, or after a rate limit, which may
 // concern one domain and last for days.
-Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, Error error,
-                                     std::optional<Duration> retry_after) {
+Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, FailedAttempt attempt) {
+  const Error& error = attempt.error;
+  const std::optional<Duration>& retry_after = attempt.retry_after;
   const WallTime now = deps_.loop.wall_now();
   const bool is_overloaded = error.is(kTransient) && error.code == Code::kUnavailable;
   const StateEdit record = [&](HostCertificate& host, AcmeAccount& account) {
-    record_failure(host.acme, error, now);
+    record_failure(host, attempt, now);
     if (error.is(kUnknownAccount)) {
       account.url.clear();
       if (host.acme.failures == 1) host.acme.retry_at = now;  // Registering again usually helps.

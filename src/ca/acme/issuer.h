@@ -24,8 +24,7 @@ class Issuer {
   Task<Result<>> clean_up(std::string host);
   Task<Result<>> order(std::vector<std::string> due);
   Task<Result<>> connect(Client& client);
-  Task<Result<>> store_failure(std::vector<std::string> hosts, Error error,
-                               std::optional<Duration> retry_after);
+  Task<Result<>> store_failure(std::vector<std::string> hosts, FailedAttempt attempt);
 
   std::optional<std::string> next_renewal_check();
   Task<Result<>> check_renewal(std::string host);

@@ -128,8 +128,8 @@ Task<Result<OrderRunner::Progress>> OrderRunner::step() {
   co_return fail(co_await explain_failure(order));
 }
 
-// Creates the order at the CA, and stores its private key and its URL. It charges the rate limits for every
-// attempt, because the CA may have created an order whose response was lost.
+// Creates the order at the CA, and stores its private key and its URL. It charges the account's limit for
+// every attempt, because the CA may have created an order whose response was lost.
 Task<Result<>> OrderRunner::create_order() {
   CO_TRY(const HostCertificate* current, current_host());
   const AcmeAccount& current_account = deps_.store.issuer()->account;
@@ -143,9 +143,13 @@ Task<Result<>> OrderRunner::create_order() {
     host.acme.order = AcmeOrder{.key = key, .started = now};
   }));
 
-  CO_TRY(const std::string url, co_await client_.create_order(host_, replaced));
+  const auto url = co_await client_.create_order(host_, replaced);
+  if (!url && (url.error().is(kTransient) || url.error().is(kRateLimited)))
+    CO_TRYV(co_await edit(
+        [now](HostCertificate& host, AcmeAccount& account) { refund_host_order(account, host, now); }));
+  if (!url) co_return fail(url.error());
   log::info("ordered a certificate", {{"host", host_}});
-  co_return co_await edit([&url](HostCertificate& host, AcmeAccount&) { host.acme.order->url = url; });
+  co_return co_await edit([&url](HostCertificate& host, AcmeAccount&) { host.acme.order->url = *url; });
 }
 
 // Prepares the host's challenge and asks the CA to validate it, unless the validation has already begun.

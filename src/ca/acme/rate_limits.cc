@@ -47,10 +47,14 @@ std::string registered_domain(const std::string& host) {
   return join(std::span(labels).last(has_public_second_level ? 3 : 2), ".");
 }
 
-std::vector<Bucket> order_buckets(const HostCertificate& host) {
+Bucket host_order_bucket(const HostCertificate& host) {
   // The CA validates example.org for *.example.org, too.
   const std::string& name = host.meta.id;
-  return {{kAccountOrders, ""}, {kHostOrders, name.starts_with("*.") ? name.substr(2) : name}};
+  return {kHostOrders, name.starts_with("*.") ? name.substr(2) : name};
+}
+
+std::vector<Bucket> order_buckets(const HostCertificate& host) {
+  return {{kAccountOrders, ""}, host_order_bucket(host)};
 }
 
 // Returns the buckets that a certificate for the host is charged to. Only Let's Encrypt has any.
@@ -84,6 +88,11 @@ void charge(AcmeAccount& account, const std::vector<Bucket>& buckets, WallTime n
     const WallTime full = full_at(account, bucket, now) + bucket.limit.refill;
     account.budgets[key_of(account, bucket)] = full.time_since_epoch().count();
   }
+}
+
+void return_token(AcmeAccount& account, const Bucket& bucket, WallTime now) {
+  const WallTime full = full_at(account, bucket, now) - bucket.limit.refill;
+  account.budgets[key_of(account, bucket)] = full.time_since_epoch().count();
 }
 
 // Returns whether charge_certificate() has already been applied to the host's current order.
@@ -140,6 +149,10 @@ void charge_order(AcmeAccount& account, const HostCertificate& host, WallTime no
   charge(account, order_buckets(host), now);
 }
 
+void refund_host_order(AcmeAccount& account, const HostCertificate& host, WallTime now) {
+  return_token(account, host_order_bucket(host), now);
+}
+
 void charge_certificate(AcmeAccount& account, const HostCertificate& host, WallTime now) {
   std::vector<Bucket> buckets = certificate_buckets(account, host);
   if (buckets.empty() || is_charged(account, host, now)) return;
@@ -150,10 +163,7 @@ void charge_certificate(AcmeAccount& account, const HostCertificate& host, WallT
 void refund_certificate(AcmeAccount& account, const HostCertificate& host, WallTime now) {
   if (!is_charged(account, host, now)) return;
   account.budgets.erase(key_of(account, {kChargedOrder, host.meta.id}));
-  for (const Bucket& bucket : certificate_buckets(account, host)) {
-    const WallTime full = full_at(account, bucket, now) - bucket.limit.refill;
-    account.budgets[key_of(account, bucket)] = full.time_since_epoch().count();
-  }
+  for (const Bucket& bucket : certificate_buckets(account, host)) return_token(account, bucket, now);
 }
 
 void defer_host(AcmeAccount& account, const HostCertificate& host, WallTime until) {

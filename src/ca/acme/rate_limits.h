@@ -21,6 +21,9 @@ std::optional<Delay> resume_delay(const AcmeAccount& account, const HostCertific
 
 // Call this before an order is created.
 void charge_order(AcmeAccount& account, const HostCertificate& host, WallTime now);
+// Refunds the host's own limit after a request for an order has failed. That limit protects validations, and
+// an order whose URL is unknown is never validated.
+void refund_host_order(AcmeAccount& account, const HostCertificate& host, WallTime now);
 // Call this before an order is finalized. It charges an order only once, however often that is tried.
 void charge_certificate(AcmeAccount& account, const HostCertificate& host, WallTime now);
 // Refunds the charge for the host's order, if there is one, once the CA has refused the certificate.

@@ -10,6 +10,8 @@ namespace panal::acme {
 
 // Let's Encrypt eventually pauses a host whose validation keeps failing more than once a day.
 static constexpr Duration kFirstBackoff = 15min, kMaxBackoff = 24h;
+static constexpr Duration kFirstTransientBackoff = 2s, kMaxTransientBackoff = 15min;
+static constexpr Duration kMinBackoffBeforeExpiry = 1min;
 // An order that has met only transient errors for this long is replaced.
 static constexpr Duration kMaxOrderAge = 24h;
 
@@ -39,11 +41,13 @@ static WallTime due_time(const AcmeAccount& account, const HostCertificate& host
   return is_plausible_future_time(state.retry_at, now) ? std::max(needed_at, state.retry_at) : needed_at;
 }
 
-// Returns a sort key that is lowest for the most urgent host. Orders in progress come first. Hosts that keep
-// failing come last, so that they cannot use up the orders that renewals need.
+// Returns a sort key that is lowest for the most urgent host. Orders in progress come first, unless they
+// have stalled. Hosts that keep failing come last, so that they cannot use up the orders that renewals need.
 static auto urgency(const HostCertificate* host) {
   const AcmeState& state = host->acme;
-  return std::tuple(!state.order, state.failures, state.certificate.empty(), state.certificate.not_after);
+  const bool is_in_progress = state.order && state.transient_failures == 0;
+  return std::tuple(!is_in_progress, state.failures, state.transient_failures, state.certificate.empty(),
+                    state.certificate.not_after);
 }
 
 Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
@@ -113,11 +117,26 @@ void record_success(AcmeState& state, IssuedCertificate certificate, const std::
   end_order(state);
 }
 
-void record_failure(AcmeState& state, const Error& error, WallTime now) {
-  Duration backoff = kFirstBackoff;
-  for (uint64_t i = 0; i < state.failures && backoff < kMaxBackoff; ++i) backoff *= 2;
-  state.retry_at = now + std::min(backoff, kMaxBackoff);
-  ++state.failures;
+static Duration doubled_backoff(Duration first, uint64_t failures, Duration limit) {
+  Duration backoff = first;
+  for (uint64_t i = 0; i < failures && backoff < limit; ++i) backoff *= 2;
+  return std::min(backoff, limit);
+}
+
+void record_failure(HostCertificate& host, const FailedAttempt& attempt, WallTime now) {
+  AcmeState& state = host.acme;
+  const Error& error = attempt.error;
+  Duration backoff{};
+  // These errors use up no validation. The caller stores a Retry-After, which may lengthen the backoff.
+  if (error.is(kTransient) || (error.is(kRateLimited) && attempt.retry_after)) {
+    backoff = doubled_backoff(kFirstTransientBackoff, state.transient_failures++, kMaxTransientBackoff);
+  } else {
+    backoff = doubled_backoff(kFirstBackoff, state.failures++, kMaxBackoff);
+    state.transient_failures = 0;
+  }
+  if (const Duration left = state.certificate.not_after - now; left > 0s)
+    backoff = std::min({backoff, std::max(left / 2, kMinBackoffBeforeExpiry), left});
+  state.retry_at = now + backoff;
   state.error = error.message;
   // After a transient error or a rate limit, a recent order is resumed instead of replaced. It may already
   // have its certificate, which counts against the CA's limits.

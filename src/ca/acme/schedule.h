@@ -30,7 +30,13 @@ WallTime renewal_time(const IssuedCertificate& certificate, const RenewalWindow&
 
 // Stores the certificate, and ends the order and the backoff.
 void record_success(AcmeState& state, IssuedCertificate certificate, const std::string& directory);
-// Starts or extends the backoff. The order is kept if the error leaves it usable.
-void record_failure(AcmeState& state, const Error& error, WallTime now);
+
+struct FailedAttempt {
+  Error error;
+  std::optional<Duration> retry_after = {};  // from the CA's last response
+};
+// Starts or extends the backoff, which ends before the host's certificate expires. The order is kept if the
+// error leaves it usable.
+void record_failure(HostCertificate& host, const FailedAttempt& attempt, WallTime now);
 
 }  // namespace panal::acme

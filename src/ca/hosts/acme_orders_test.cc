@@ -170,7 +170,7 @@ TEST_CASE("a certificate that the CA refuses does not count against the limits")
       node.loop.run_for(1h);
       node.restart();
     }
-    REQUIRE(node.host(kShop).acme.failures >= 5);
+    REQUIRE(node.host(kShop).acme.failures + node.host(kShop).acme.transient_failures >= 5);
     node.ca.refusal.reset();
     for (int i = 0; i < 6; ++i) {
       CHECK(node.renew(kShop).has_value() == (i < 4));
@@ -248,8 +248,10 @@ TEST_CASE("an unreachable CA fails all due hosts with one request, and the old c
   const int requests = node.ca.requests;
   node.settings.acme.email = "me@example.org";
   node.apply();
-  node.loop.run_for(14min);
+  node.loop.run_for(1s);
   CHECK(node.ca.requests == requests + 1);
+  node.loop.run_for(14min);
+  CHECK(node.ca.requests == requests + 9);  // The delay doubles from 2 seconds.
   node.ca.is_down = false;
   node.loop.run_for(5min);
   CHECK(node.ca.certified.size() == 10);
@@ -368,6 +370,63 @@ TEST_CASE("a private name uses ACME only while it has a certificate from the cur
   node.loop.run_for(1min);
   CHECK(node.served("old.lan") == kInternal);
   CHECK(node.ca.orders.size() == 2);
+}
+
+TEST_CASE("an error that uses no validation is retried within seconds, however often it repeats") {
+  HttpResponse busy = FakeCa::problem(503, "rateLimited");
+  busy.headers["retry-after"] = "2";
+  const HttpResponse failed = FakeCa::problem(500, "serverInternal"), page{.status = 200, .body = "<html>"};
+  using Fault = std::pair<std::string, HttpResponse>;
+  for (const Fault& fault : {Fault{"/directory", failed}, Fault{"/directory", page}, Fault{"/account", busy},
+                             Fault{"/new", busy}, Fault{"/new", failed}, Fault{"/authorization/0", busy}})
+    for (const int count : {1, 5}) {
+      CAPTURE(fault.first);
+      TestNode node;
+      int left = count;
+      node.ca.on_response = [&](const std::string& path, HttpResponse& response) {
+        if (path == fault.first && left-- > 0) response = fault.second;
+      };
+      node.route_acme({kShop});
+      node.loop.run_for(count == 1 ? 10s : 90s);
+      CHECK(node.served(kShop) == kAcme);
+      CHECK(node.ca.validations == 1);
+    }
+}
+
+TEST_CASE("an outage of the CA does not lengthen the backoff after a failed validation") {
+  TestNode node;
+  node.ca.is_down = true;
+  node.ca.invalid_hosts = {kShop};
+  node.route_acme({kShop});
+  node.loop.run_for(24h);
+  node.ca.is_down = false;
+  node.loop.run_for(31min);
+  CHECK(node.ca.validations == 2);
+}
+
+TEST_CASE("a conflict over a challenge means that the CA is validating it") {
+  TestNode node;
+  node.ca.on_response = [](const std::string& path, HttpResponse& response) {
+    if (path.starts_with("/challenge")) response = FakeCa::problem(409, "conflict");
+  };
+  node.route_acme({kShop});
+  node.loop.run_for(10s);
+  CHECK(node.served(kShop) == kAcme);
+  CHECK(node.ca.orders.size() == 1);
+}
+
+TEST_CASE("the backoff ends before the certificate expires") {
+  TestNode node;
+  node.ca.lifetime = 120h;
+  node.route_acme({kShop});
+  node.loop.run_for(1min);
+  node.ca.invalid_hosts = {kShop};
+  node.loop.run_for(118h);
+  REQUIRE(node.ca.certified.size() == 1);
+  node.ca.invalid_hosts.clear();
+  node.loop.run_for(110min);
+  CHECK(node.ca.certified.size() == 2);
+  CHECK(node.ca.violations == 0);
 }
 
 }  // namespace

@@ -216,6 +216,7 @@ void HostReconciler::forget_old_settings(HostCertificate& host) const {
   const AcmeSettings &before = store_.issuer()->account.settings, &after = store_.settings().acme;
   if (before == after) return;
   host.acme.failures = 0;
+  host.acme.transient_failures = 0;
   host.acme.retry_at = {};
   host.acme.error.clear();
   if (host.acme.order && before.directory != after.directory) host.acme.order->is_over = true;

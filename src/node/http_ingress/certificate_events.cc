@@ -16,7 +16,7 @@ std::vector<EngineEvent> certificate_events(const HostCertificate* before, const
   const IssuedCertificate& served = served_certificate(after);
   if (after.is_routed && !served.empty() && served != served_certificate(old))
     add("issue", served_source(after), "expires", rfc3339(served.not_after));
-  if (after.acme.failures > old.acme.failures)
+  if (after.acme.failures > old.acme.failures || after.acme.transient_failures > old.acme.transient_failures)
     add("fail", CertificateSource::kAcme, "error", after.acme.error);
   if (!after.secret_error.empty() && after.secret_error != old.secret_error)
     add("fail", CertificateSource::kSecret, "error", after.secret_error);
