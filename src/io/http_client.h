@@ -38,6 +38,7 @@ struct HttpClientRequest {
   // The certificate directory of the URL's host, if a registry has referred the client to another host. Its
   // CAs are trusted in addition to those in certs_dir, and its client certificates are ignored.
   std::string host_certs_dir;
+  bool skip_proxy = false;  // Connect directly, whatever the daemon's proxy settings are.
 };
 
 struct HttpResponse {

@@ -36,7 +36,9 @@ void IngressStatuses::record(const std::string& node_id, IngressStatus status) {
   sanitize(status.error);
   for (RouteProblem& problem : status.problems)
     for (std::string* text : {&problem.route_id, &problem.route, &problem.error}) sanitize(*text);
+  const bool has_started = status.is_serving && !reports_[node_id].is_serving;
   reports_[node_id] = status;  // Unlike a move, a copy drops the unused capacity.
+  if (has_started) on_proxy_started();
 }
 
 IngressStatusMap IngressStatuses::selected(Select select) const {

@@ -25,6 +25,8 @@ class IngressStatuses {
   // Only the leader has reports. An ACME order reads them to wait for the proxies before an HTTP-01
   // challenge.
   const IngressStatusMap& reports() const { return reports_; }
+  // Called when a node reports a serving proxy, and had none before.
+  std::function<void()> on_proxy_started = [] {};
 
  private:
   IngressStatusMap selected(Select select) const;

@@ -38,6 +38,8 @@ struct AcmeState {
   uint64_t failures = 0;            // consecutive failed orders
   uint64_t transient_failures = 0;  // attempts since then that met an unreachable or busy CA
   WallTime retry_at{};              // no order starts before this time
+  // How many proxies served during the failed attempt. With HTTP-01, the backoff ends once there are more.
+  uint64_t proxy_count = 0;
   std::string error = {};
   bool operator==(const AcmeState&) const = default;
 };

@@ -30,6 +30,7 @@ void fields(A& a, AcmeState& s) {
   a.opt("Failures", s.failures);
   a.opt("TransientFailures", s.transient_failures);
   optional_time_field(a, "RetryAt", s.retry_at);
+  a.opt("Proxies", s.proxy_count);
   a.opt("Error", s.error);
 }
 template <class A>

@@ -61,6 +61,8 @@ class FakeCa final : public HttpClient {
   std::optional<acme::RenewalWindow> window;  // If set, the CA implements RFC 9773.
   // Sees each request's path once it has been handled, and may replace the response.
   std::function<void(const std::string& path, HttpResponse& response)> on_response;
+  // Answers the requests with plain HTTP, which are those for the proxies.
+  std::function<Result<HttpResponse>(const HttpClientRequest& request)> proxy;
 
   int requests = 0, violations = 0, validations = 0, replacements = 0;
   std::vector<std::string> certified;  // the host of each certificate
@@ -73,6 +75,7 @@ class FakeCa final : public HttpClient {
   Task<std::vector<std::string>> resolve(std::string) override { co_return std::vector<std::string>{}; }
   Task<Result<HttpResponse>> round_trip(HttpClientRequest request) override {
     co_await loop_.sleep(100ms);
+    if (request.url.starts_with("http://")) co_return proxy(request);
     ++requests;
     if (is_down) co_return fail(Code::kUnavailable, "connection refused");
     const std::string path = request.url.substr(std::string_view(kUrl).size());

@@ -62,7 +62,8 @@ Task<Result<bool>> Issuer::do_next() {
 
   // The agenda lists the hosts that cannot proceed and must be given the reason (`explanations`), those whose
   // order is over (`finished`), and those whose order may start or resume (`due`).
-  Agenda agenda = make_agenda(issuer->account, deps_.store.hosts(), deps_.loop.wall_now());
+  const size_t proxy_count = deps_.store.proxies().addresses.size();
+  Agenda agenda = make_agenda(issuer->account, deps_.store.hosts(), proxy_count, deps_.loop.wall_now());
   if (agenda.next_due) wake_at(*agenda.next_due);
   if (!agenda.explanations.empty()) {
     std::vector<std::string> hosts;
@@ -74,7 +75,7 @@ Task<Result<bool>> Issuer::do_next() {
   } else if (!agenda.finished.empty()) {
     CO_TRYV(co_await clean_up(agenda.finished.front()));
   } else if (!agenda.due.empty()) {
-    CO_TRYV(co_await order(std::move(agenda.due)));
+    CO_TRYV(co_await order(std::move(agenda.due), proxy_count));
   } else if (const auto host = next_renewal_check()) {
     CO_TRYV(co_await check_renewal(*host));
   } else {
@@ -107,7 +108,7 @@ Task<Result<>> Issuer::clean_up(std::string host) {
 
 // Runs the order of the first host in `due`. If connect() fails, the failure is recorded for up to
 // kMaxHostsPerEdit of the hosts at once.
-Task<Result<>> Issuer::order(std::vector<std::string> due) {
+Task<Result<>> Issuer::order(std::vector<std::string> due, size_t proxy_count) {
   const AcmeSettings settings = deps_.store.settings().acme;
   Client client = make_client();
   auto result = co_await connect(client);
@@ -122,7 +123,7 @@ Task<Result<>> Issuer::order(std::vector<std::string> due) {
   // A failure under settings that the user has replaced must not delay the attempt with the new ones.
   if (!deps_.store.is_active() || deps_.store.settings().acme != settings) co_return result;
   log::warn("failed to obtain a certificate", {{"host", due.front()}, {"error", result.error().message}});
-  co_return co_await store_failure(std::move(due), {result.error(), client.retry_after()});
+  co_return co_await store_failure(std::move(due), {result.error(), client.retry_after(), proxy_count});
 }
 
 // Loads the CA's directory and registers the account if it has no URL yet. Registering is idempotent, because

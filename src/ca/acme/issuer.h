@@ -11,7 +11,7 @@ class Issuer {
  public:
   explicit Issuer(const Deps& deps) : deps_(deps) {}
 
-  // Call this after the store has changed or has become active.
+  // Call this after the store has changed or has become active, and after a proxy has started.
   void wake();
   // Aborts the request in progress. The store must be inactive from now on.
   void stop();
@@ -22,7 +22,7 @@ class Issuer {
   // renewal time. Returns false if there was nothing to do.
   Task<Result<bool>> do_next();
   Task<Result<>> clean_up(std::string host);
-  Task<Result<>> order(std::vector<std::string> due);
+  Task<Result<>> order(std::vector<std::string> due, size_t proxy_count);
   Task<Result<>> connect(Client& client);
   Task<Result<>> store_failure(std::vector<std::string> hosts, FailedAttempt attempt);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "ca/acme/http_challenge.h"
 #include "ca/acme/rate_limits.h"
 #include "ca/acme/schedule.h"
 
@@ -13,7 +14,7 @@ static constexpr Duration kMinPollInterval = 1s, kMaxPollInterval = 10s;
 static constexpr Duration kMaxPollTime = 3min;
 static constexpr int kMaxTransientRetries = 2;
 static constexpr Duration kTransientRetryDelay = 2s;
-static constexpr Duration kProxyTimeout = 30s;
+static constexpr Duration kProxyStartTimeout = 30s, kProxyAnswerTimeout = 1min;
 static constexpr Duration kProxySettleTime = 2s;  // A proxy reloads at most once a second.
 static constexpr Duration kNameServerPollInterval = 2s, kNameServerTimeout = 5min;
 
@@ -166,7 +167,7 @@ Task<Result<OrderRunner::Progress>> OrderRunner::authorize(std::string url) {
   if (challenge == authorization.challenges.end())
     co_return fail(Code::kUnsupported, "the CA does not offer the challenge " + std::string(type));
   if (type == kHttpChallenge) {
-    CO_TRYV(co_await prepare_http_challenge());
+    CO_TRYV(co_await prepare_http_challenge(challenge->token));
   } else {
     CO_TRYV(co_await prepare_dns_challenge(challenge->token));
   }
@@ -175,15 +176,26 @@ Task<Result<OrderRunner::Progress>> OrderRunner::authorize(std::string url) {
   co_return Progress::kWaiting;
 }
 
-// Waits until the proxies can answer an HTTP-01 challenge. The proxies need nothing but the route, which may
-// be only moments old. After the timeout the CA tries anyway, and its error is more specific than ours could
-// be.
-Task<Result<>> OrderRunner::prepare_http_challenge() {
-  for (Duration waited{}; waited < kProxyTimeout; waited += kMinPollInterval) {
-    if (deps_.store.are_proxies_ready()) break;
+// Waits until the proxies answer an HTTP-01 challenge, whose route may be only moments old. After the
+// timeouts the CA tries anyway, because the host may not resolve to the node that lags behind.
+Task<Result<>> OrderRunner::prepare_http_challenge(std::string token) {
+  const MonoTime start_deadline = deps_.loop.now() + kProxyStartTimeout;
+  while (deps_.store.proxies().is_starting && deps_.loop.now() < start_deadline)
+    CO_TRYV(co_await pause(kMinPollInterval));
+  CO_TRYV(current_host());
+
+  const ChallengeProbe probe{host_, std::move(token), deps_.store.issuer()->account.thumbprint};
+  for (const MonoTime deadline = deps_.loop.now() + kProxyAnswerTimeout; deps_.loop.now() < deadline;) {
+    std::vector<std::string> addresses = deps_.store.proxies().addresses;
+    if (addresses.empty()) co_return fail(Code::kUnavailable, kInterrupted, "no proxy serves port 80");
+    const ProbeOutcome outcome = co_await probe_proxies(deps_.loop, deps_.http, probe, std::move(addresses));
+    CO_TRYV(current_host());
+    if (outcome == ProbeOutcome::kCorrect) co_return Result<>{};
+    if (outcome == ProbeOutcome::kUnknown) co_return co_await pause(kProxySettleTime);
     CO_TRYV(co_await pause(kMinPollInterval));
   }
-  co_return co_await pause(kProxySettleTime);
+  log::warn("a proxy does not answer the challenge correctly", {{"host", host_}});
+  co_return Result<>{};
 }
 
 // Creates the TXT record of a DNS-01 challenge, and waits until the name servers return it. After the timeout

@@ -42,7 +42,7 @@ class OrderRunner {
   Task<Result<Progress>> step();
   Task<Result<>> create_order();
   Task<Result<Progress>> authorize(std::string url);
-  Task<Result<>> prepare_http_challenge();
+  Task<Result<>> prepare_http_challenge(std::string token);
   Task<Result<>> prepare_dns_challenge(std::string token);
   Task<Result<>> create_dns_record(DnsRecord record);
   Task<Result<>> finalize(std::string url);

@@ -14,6 +14,7 @@ static constexpr Duration kFirstTransientBackoff = 2s, kMaxTransientBackoff = 15
 static constexpr Duration kMinBackoffBeforeExpiry = 1min;
 // An order that has met only transient errors for this long is replaced.
 static constexpr Duration kMaxOrderAge = 24h;
+static constexpr const char* kWaitingForProxy = "waiting for a proxy to serve port 80, which HTTP-01 needs";
 
 std::string settings_error(const AcmeSettings& settings, const std::string& host) {
   if (!settings.is_enabled()) return "ACME is not configured: run panal ingress acme";
@@ -32,13 +33,18 @@ bool is_wanted(const AcmeSettings& settings, const HostCertificate& host) {
 
 // ---- The agenda
 
-// Returns the time at which the host needs an order, if no rate limit applied.
-static WallTime due_time(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
+// Returns the time at which the host needs an order, if no backoff or rate limit applied.
+static WallTime needed_time(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
   const AcmeState& state = host.acme;
-  // Only a host with a certificate from this CA and no open order can wait until its renewal time.
-  const WallTime needed_at = !state.order && is_renewal(account, host) ? state.renew_at : now;
-  // The backoff after a failure postpones it, unless the retry time has passed or is implausibly far ahead.
-  return is_plausible_future_time(state.retry_at, now) ? std::max(needed_at, state.retry_at) : needed_at;
+  if (state.order) return now;
+  return is_renewal(account, host) ? state.renew_at : now;
+}
+
+static bool is_backing_off(const AcmeSettings& settings, const AcmeState& state, size_t proxy_count,
+                           WallTime now) {
+  // The host may resolve to a node whose proxy has started since the failure.
+  if (settings.dns_job.empty() && proxy_count > state.proxy_count) return false;
+  return is_plausible_future_time(state.retry_at, now);
 }
 
 // Returns a sort key that is lowest for the most urgent host. Orders in progress come first, unless they
@@ -51,7 +57,7 @@ static auto urgency(const HostCertificate* host) {
 }
 
 Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
-                   WallTime now) {
+                   size_t proxy_count, WallTime now) {
   Agenda agenda;
   std::vector<const HostCertificate*> due;
   for (const auto& [name, host] : hosts) {
@@ -66,7 +72,14 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
       continue;
     }
 
-    WallTime time = due_time(account, host, now);
+    WallTime time = needed_time(account, host, now);
+    if (is_backing_off(account.settings, host.acme, proxy_count, now))
+      time = std::max(time, host.acme.retry_at);
+    const bool lacks_proxy = time <= now && account.settings.dns_job.empty() && proxy_count == 0;
+    if (lacks_proxy != (host.acme.error == kWaitingForProxy))
+      agenda.explanations[name] = lacks_proxy ? kWaitingForProxy : "";
+    if (lacks_proxy) continue;
+
     // An order with a URL already exists at the CA, so other limits apply to it than to a new one.
     const bool is_resuming = order && !order->url.empty();
     // A host that is due may still have to wait for a rate limit. The error of its last failure stays
@@ -137,6 +150,7 @@ void record_failure(HostCertificate& host, const FailedAttempt& attempt, WallTim
   if (const Duration left = state.certificate.not_after - now; left > 0s)
     backoff = std::min({backoff, std::max(left / 2, kMinBackoffBeforeExpiry), left});
   state.retry_at = now + backoff;
+  state.proxy_count = attempt.proxy_count;
   state.error = error.message;
   // After a transient error or a rate limit, a recent order is resumed instead of replaced. It may already
   // have its certificate, which counts against the CA's limits.

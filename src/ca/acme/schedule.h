@@ -14,12 +14,13 @@ std::string settings_error(const AcmeSettings& settings, const std::string& host
 struct Agenda {
   std::vector<std::string> finished;  // hosts whose order is over or no longer wanted, and must be cleaned up
   std::vector<std::string> due;       // hosts whose order may start or resume now, the most urgent first
-  // The hosts that cannot proceed and do not say why yet, with the explanation.
+  // The hosts whose error must change: to the reason why they cannot proceed, or to an empty string.
   std::map<std::string, std::string> explanations;
   std::optional<WallTime> next_due;  // when the first of the other hosts becomes due
 };
+// `proxy_count` is the number of proxies that serve port 80.
 Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
-                   WallTime now);
+                   size_t proxy_count, WallTime now);
 
 // Returns the time after two thirds of the certificate's lifetime.
 WallTime default_renewal_time(const IssuedCertificate& certificate);
@@ -34,6 +35,7 @@ void record_success(AcmeState& state, IssuedCertificate certificate, const std::
 struct FailedAttempt {
   Error error;
   std::optional<Duration> retry_after = {};  // from the CA's last response
+  size_t proxy_count = 0;                    // at the start of the attempt
 };
 // Starts or extends the backoff, which ends before the host's certificate expires. The order is kept if the
 // error leaves it usable.

@@ -95,6 +95,7 @@ class FakeCertificateNode {
 
   FakeCertificateNode() {
     log::set_level(log::Level::kError);  // Every order is logged.
+    ca.proxy = [this](const HttpClientRequest& request) { return answer_challenge(request); };
     restart();
   }
   ~FakeCertificateNode() {
@@ -126,12 +127,25 @@ class FakeCertificateNode {
   }
   Result<> renew(const std::string& name) {
     TRY(auto changes, renewal_changes(store(), host(name), crypto, loop.wall_now()));
+    return wait(store().commit(std::move(changes)));
+  }
+  // Runs the loop until the task has finished. Time passes only if the task suspends.
+  template <class T>
+  T wait(Task<T> task) {
+    std::optional<T> result;
     Scope scope;
-    const auto commit = [&]() -> Task<void> {
-      (void)co_await store().commit(changes);
-    };  // It does not suspend.
-    scope.spawn(commit());
-    return {};
+    const auto run = [&]() -> Task<void> { result = co_await std::move(task); };
+    scope.spawn(run());
+    while (!result) loop.run_for(1ms);
+    return std::move(*result);
+  }
+
+  HttpResponse answer_challenge(const HttpClientRequest& request) {
+    constexpr std::string_view kPrefix = "http://127.0.0.1:80/.well-known/acme-challenge/";
+    const HostCertificate* found = store().find_host(request.headers.at("Host"));
+    const auto served = found ? as_served(*found, store().issuer()) : std::nullopt;
+    if (!served || !request.url.starts_with(kPrefix)) return {.status = 404};
+    return {.status = 200, .body = request.url.substr(kPrefix.size()) + "." + served->acme_thumbprint};
   }
 
   LocalCertificateStore& store() { return daemons_.back().store; }

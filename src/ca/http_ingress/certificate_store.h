@@ -30,6 +30,12 @@ struct CertificateChanges {
   bool empty() const { return !issuer && hosts.empty() && removed_hosts.empty(); }
 };
 
+// The proxies that can answer the HTTP-01 challenges of a store's hosts.
+struct ServingProxies {
+  std::vector<std::string> addresses = {};  // one for each proxy that has port 80; it may be unreachable
+  bool is_starting = false;                 // some proxy has yet to start or to load its configuration
+};
+
 // References and pointers to the state are valid until the next suspension.
 class CertificateStore {
  public:
@@ -42,9 +48,7 @@ class CertificateStore {
   virtual const std::map<std::string, HostCertificate>& hosts() const = 0;
   // If several requests have the same host, the first one counts.
   virtual std::vector<CertificateRequest> requests() const = 0;
-  // Whether the proxies answer HTTP-01 challenges by now, as far as this daemon can tell. An ACME order waits
-  // for this, up to a timeout, before it asks the CA to validate.
-  virtual bool are_proxies_ready() const = 0;
+  virtual ServingProxies proxies() const = 0;
   // Returns once the changes are durable. Fails with kOutOfSequence, and changes nothing, if an object has
   // another version.
   virtual Task<Result<>> commit(CertificateChanges changes) = 0;

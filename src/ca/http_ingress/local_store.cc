@@ -62,6 +62,15 @@ std::vector<ServedCertificate> LocalCertificateStore::served() const {
   return out;
 }
 
+void LocalCertificateStore::set_proxy_serving(bool is_serving) {
+  if (std::exchange(is_proxy_serving_, is_serving) != is_serving) on_changed();
+}
+
+ServingProxies LocalCertificateStore::proxies() const {
+  if (!is_proxy_serving_) return {};
+  return {.addresses = {"127.0.0.1"}, .is_starting = !is_proxy_current()};
+}
+
 Task<Result<>> LocalCertificateStore::set_settings(IngressSettings settings) {
   CO_TRYV(write_settings(std::move(settings)));
   co_return co_await database_.wait_synced(database_.begin_sync());

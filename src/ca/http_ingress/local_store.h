@@ -28,6 +28,8 @@ class LocalCertificateStore final : public CertificateStore {
   // Returns whether the proxy is running with the latest routes and certificates. An ACME order waits for
   // this, up to a timeout, before it asks the CA to validate an HTTP-01 challenge.
   std::function<bool()> is_proxy_current = [] { return true; };
+  // Reports whether the proxy has port 80. No HTTP-01 order starts while it does not.
+  void set_proxy_serving(bool is_serving);
 
   // ---- For the API and the issuer
 
@@ -44,7 +46,7 @@ class LocalCertificateStore final : public CertificateStore {
   const CertificateIssuer* issuer() const override { return issuer_ ? &*issuer_ : nullptr; }
   const std::map<std::string, HostCertificate>& hosts() const override { return hosts_; }
   std::vector<CertificateRequest> requests() const override;
-  bool are_proxies_ready() const override { return is_proxy_current(); }
+  ServingProxies proxies() const override;
   Task<Result<>> commit(CertificateChanges changes) override;
 
  private:
@@ -57,6 +59,7 @@ class LocalCertificateStore final : public CertificateStore {
   std::optional<CertificateIssuer> issuer_;
   std::map<std::string, HostCertificate> hosts_;
   std::optional<std::vector<CertificateRequest>> requests_;
+  bool is_proxy_serving_ = true;  // Until the first report, is_proxy_current() holds orders back.
   bool stopping_ = false;
 };
 

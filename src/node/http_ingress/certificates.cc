@@ -30,6 +30,7 @@ IngressCertificates::IngressCertificates(Deps deps)
       local_issuers_(
           acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_, name_servers_}) {
   swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
+  swarm_store_.on_proxy_started = [this] { swarm_issuers_.ordering.wake(); };
   deps_.swarm.on_applied = [this, next = deps_.swarm.on_applied](const Store& store) {
     if (next) next(store);
     on_applied(store);

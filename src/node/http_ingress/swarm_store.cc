@@ -1,7 +1,5 @@
 #include "node/http_ingress/swarm_store.h"
 
-#include <algorithm>
-
 #include "base/log.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
@@ -33,11 +31,19 @@ static bool affects_requests(const Store& store, const Replaced& change) {
   return !before || !after || before->spec.labels != after->spec.labels;
 }
 
+// Returns true if a node's labels now admit the routes of services. Its proxy may be serving already.
+static bool starts_ingress(const Store& store, const Replaced& change) {
+  const Node* before = change.before ? std::get_if<Node>(&*change.before) : nullptr;
+  const Node* after = before ? store.node(change.id) : nullptr;
+  return after && !runs_http_ingress(*before) && runs_http_ingress(*after);
+}
+
 void SwarmCertificateStore::on_applied(const Store& store) {
   bool may_change_requests =
       std::exchange(settings_version_, store.cluster.meta.version) != store.cluster.meta.version;
   for (const Replaced& change : store.replaced) {
     may_change_requests |= affects_requests(store, change);
+    has_changed_ |= starts_ingress(store, change);
     has_changed_ |=
         change.kind == Kind::kSecret || change.kind == Kind::kCertificate || change.kind == Kind::kIssuer;
   }
@@ -55,6 +61,7 @@ void SwarmCertificateStore::on_applied(const Store& store) {
 // change.
 Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
   followed_ = manager.get();
+  manager->ingress_statuses().on_proxy_started = [this] { loop_.post([this] { on_proxy_started(); }); };
   co_await loop_.yield();  // The manager is in the middle of applying a command.
   for (bool was_active = false; !stopping_ && swarm_.manager() == manager;) {
     if (manager->is_leader() && can_inherit()) {
@@ -126,18 +133,20 @@ std::vector<CertificateRequest> SwarmCertificateStore::requests() const {
   return requests;
 }
 
-// Returns true if at least one proxy serves and none is still starting. A proxy that has failed to start is
-// not waited for.
-bool SwarmCertificateStore::are_proxies_ready() const {
-  if (!swarm_.manager()) return false;
-  // A node sends no status until its proxy has started or failed.
+ServingProxies SwarmCertificateStore::proxies() const {
+  ServingProxies proxies;
+  if (!swarm_.manager()) return proxies;
   const IngressStatusMap& statuses = swarm_.manager()->ingress_statuses().reports();
-  const auto is_starting = [&statuses](const auto& entry) {
-    const auto& [id, node] = entry;
-    return node.state == NodeState::kReady && runs_http_ingress(node) && !statuses.contains(id);
-  };
-  const auto is_serving = [](const auto& entry) { return entry.second.is_serving; };
-  return std::ranges::any_of(statuses, is_serving) && std::ranges::none_of(store().nodes, is_starting);
+  for (const auto& [id, node] : store().nodes) {
+    const auto status = statuses.find(id);
+    // A node sends no status until its proxy has started or failed.
+    if (status == statuses.end())
+      proxies.is_starting |= node.state == NodeState::kReady && runs_http_ingress(node);
+    // A node without the routes of services may run a proxy for its standalone containers.
+    else if (status->second.is_serving && runs_http_ingress(node))
+      proxies.addresses.push_back(node.address);
+  }
+  return proxies;
 }
 
 // ---- Writing

@@ -23,6 +23,8 @@ class SwarmCertificateStore final : public CertificateStore {
   // Called on the leader after the requests, the settings or a stored object may have changed. It wakes the
   // certificate issuers.
   std::function<void()> on_changed = [] {};
+  // Called on the leader after proxies() has gained an address.
+  std::function<void()> on_proxy_started = [] {};
 
   // Fails with kOutOfSequence if another write has changed the swarm's settings at the same time.
   Task<Result<>> set_settings(IngressSettings settings);
@@ -32,8 +34,7 @@ class SwarmCertificateStore final : public CertificateStore {
   const CertificateIssuer* issuer() const override { return store().issuer(); }
   const std::map<std::string, HostCertificate>& hosts() const override { return store().certificates; }
   std::vector<CertificateRequest> requests() const override;
-  // An ACME order waits a limited time for this before an HTTP-01 challenge.
-  bool are_proxies_ready() const override;
+  ServingProxies proxies() const override;
   Task<Result<>> commit(CertificateChanges changes) override;
 
  private:

@@ -50,7 +50,7 @@ static Result<std::string> proxy_url_for(const std::string& url) {
 
 Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
   if (request.cancel && request.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
-  CO_TRY(std::string proxy, proxy_url_for(request.url));
+  CO_TRY(std::string proxy, request.skip_proxy ? Result<std::string>() : proxy_url_for(request.url));
   const std::string sandbox = sandboxes_dir_ + "/" + hex(entropy_.bytes(8));
   CO_TRYV(make_dirs(sandbox, 0700));
   FetchJob job{.method = request.method,
