@@ -41,6 +41,7 @@ class WebCrypto {
   virtual Result<std::string> sign_es256(const std::string& key, const std::string& message) = 0;
   // Returns the raw digest.
   virtual std::string sha256(const std::string& data) = 0;
+  virtual Result<std::string> hmac_sha256(const std::string& key, const std::string& message) = 0;
 };
 
 }  // namespace panal

@@ -65,6 +65,13 @@ const IssuedCertificate& served_certificate(const HostCertificate& host);
 // Returns why the requested source provides no current certificate, or an empty string.
 const std::string& certificate_error(const HostCertificate& host);
 
+// The credentials that bind a new ACME account to a customer of the CA (RFC 8555, section 7.3.4).
+struct AccountBinding {
+  std::string key_id = {};
+  std::string hmac_key = {};  // base64url
+  bool operator==(const AccountBinding&) const = default;
+};
+
 struct AcmeAccount {
   std::string key = {};         // PEM; it is kept when the directory changes
   std::string thumbprint = {};  // of the key (RFC 7638), with which the proxies answer HTTP-01
@@ -73,6 +80,7 @@ struct AcmeAccount {
   WallTime retry_at{};          // the CA has asked for no requests before this time
   // The client's own rate limits, by name: the time at which each is full again, in Unix nanoseconds.
   std::map<std::string, int64_t> budgets = {};
+  AccountBinding binding = {};  // used only while `settings` has the same key ID
   bool operator==(const AcmeAccount&) const = default;
 };
 

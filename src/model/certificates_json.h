@@ -45,6 +45,11 @@ void fields(A& a, HostCertificate& c) {
   a.opt("ACME", c.acme);
 }
 template <class A>
+void fields(A& a, AccountBinding& b) {
+  a.opt("KeyID", b.key_id);
+  a.opt("HMACKey", b.hmac_key);
+}
+template <class A>
 void fields(A& a, AcmeAccount& c) {
   a.opt("Key", c.key);
   a.opt("Thumbprint", c.thumbprint);
@@ -52,6 +57,7 @@ void fields(A& a, AcmeAccount& c) {
   a.opt("Settings", c.settings);
   optional_time_field(a, "RetryAt", c.retry_at);
   a.opt("Budgets", c.budgets);
+  a.opt("Binding", c.binding);
 }
 template <class A>
 void fields(A& a, CertificateIssuer& i) {

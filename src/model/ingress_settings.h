@@ -15,6 +15,7 @@ struct AcmeSettings {
   // The service, or without a swarm the container, that changes DNS records. If it is set, all hosts use
   // DNS-01 instead of HTTP-01.
   std::string dns_job = {};
+  std::string eab_key_id = {};  // of the external account binding, whose key only AcmeAccount has
 
   bool is_enabled() const { return !directory.empty(); }
   bool operator==(const AcmeSettings&) const = default;

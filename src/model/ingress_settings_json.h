@@ -12,6 +12,7 @@ void fields(A& a, AcmeSettings& s) {
   a.opt("Email", s.email);
   a.opt("CACert", s.ca_bundle);
   a.opt("DNSJob", s.dns_job);
+  a.opt("EABKeyID", s.eab_key_id);
 }
 template <class A>
 void fields(A& a, IngressSettings& s) {

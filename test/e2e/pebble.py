@@ -29,7 +29,8 @@ DNS_JOB = ("sh", "-c", f'wget -q -O- "http://{ADDRESS}:{PROVIDER_PORT}/?step=$AC
 
 
 class Pebble:
-    def __init__(self, switch, lifetime_seconds=90 * 86400):
+    def __init__(self, switch, lifetime_seconds=90 * 86400, eab_keys=None):
+        """With `eab_keys`, the HMAC keys by their IDs, an account needs an external account binding."""
         self.switch, self.folder = switch, os.path.join(switch.scratch, "pebble")
         os.mkdir(self.folder)
         self.server_root, _ = make_authority(self.folder)
@@ -37,6 +38,7 @@ class Pebble:
         self.write("server.crt", sign(self.folder, "authority", request, "/CN=pebble", [f"IP:{ADDRESS}"]))
         self.write("config.json", json.dumps({"pebble": {
             "listenAddress": f"{ADDRESS}:{PEBBLE_PORT}", "managementListenAddress": f"{ADDRESS}:{MANAGEMENT_PORT}", "httpPort": 80, "tlsPort": 443,
+            "externalAccountBindingRequired": bool(eab_keys), "externalAccountMACKeys": eab_keys or {},
             "certificate": self.path("server.crt"), "privateKey": self.path("server.key"), "certificateValidityPeriod": lifetime_seconds}}))
         self.directory = f"https://{ADDRESS}:{FRONT_PORT}/dir"
         self.flags = ("--directory", self.directory, "--ca-file", self.server_root, "--accept-terms")

@@ -170,6 +170,18 @@ class StandaloneCertificatesTest(CertificateSteps, OwnClusterCase):
         self.assertIn(self.ca.directory, self.panal("ingress", "acme").check().out)
         self.assertEqual(self.panal("ingress", "acme", "--off").check().out, "ACME is off\n")
 
+    def test_an_account_is_bound_with_a_key_that_the_api_does_not_return(self):
+        key = "c2VjcmV0LWtleS1vZi10aGlydHktdHdvLWJ5dGVzISE"
+        self.ca = Pebble(self.cluster.switch, eab_keys={"customer": key}).start()
+        self.ca.point("shop.example.org", self.cluster.address(1))
+        self.cluster.form_swarm()
+        binding = ("--eab-key-id", "customer", "--eab-hmac-key-file", "-")
+        self.assertIn("customer", self.panal("ingress", "acme", *self.ca.flags, *binding, input=f"{key}\n".encode()).check().out)
+        self.route("shop", "shop.example.org")
+        self.wait_certificate(1, "shop.example.org", self.ca.root)
+        for path in ("/swarm", "/info", "/panal/ingress/settings"):
+            self.assertNotIn(key.encode(), self.cluster.host(1).api("GET", path).expect().body, path)
+
 
 class CertificateFaultsTest(CertificateSteps, OwnClusterCase):
     long = True

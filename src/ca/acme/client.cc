@@ -22,6 +22,16 @@ Result<std::string> account_thumbprint(WebCrypto& crypto, const std::string& key
   return base64url(crypto.sha256(dump(jwk)));
 }
 
+// Returns the account's public key, signed with the key of its binding (RFC 8555, section 7.3.4).
+static Result<Json> sign_binding(WebCrypto& crypto, const AcmeAccount& account, const std::string& url) {
+  TRY(const Json jwk, json_web_key(crypto, account.key));
+  const JsonObject header{{"alg", "HS256"}, {"kid", account.binding.key_id}, {"url", url}};
+  const std::string encoded_header = base64url(dump(header)), payload = base64url(dump(jwk));
+  const std::string key = base64_decode(account.binding.hmac_key).value_or("");
+  TRY(const std::string signature, crypto.hmac_sha256(key, encoded_header + "." + payload));
+  return JsonObject{{"protected", encoded_header}, {"payload", payload}, {"signature", base64url(signature)}};
+}
+
 static std::string header_of(const HttpResponse& response, const std::string& name) {
   const auto it = response.headers.find(name);
   return it == response.headers.end() ? "" : it->second;
@@ -41,6 +51,8 @@ static bool is_success(const HttpResponse& response) { return response.status / 
 static std::unexpected<Error> error_of(const HttpResponse& response) {
   const Problem problem = parse_problem(response.status, response.body);
   std::string message = "the CA responded: " + problem.text();
+  if (problem.type == "externalAccountRequired")
+    message += ": run panal ingress acme with --eab-key-id and --eab-hmac-key-file";
   if (response.status == kStatusTooManyRequests || problem.type == "rateLimited")
     return fail(Code::kUnavailable, kRateLimited, std::move(message));
   if (response.status / 100 == 5 || problem.type == "badNonce")
@@ -127,8 +139,11 @@ Task<Result<>> Client::load_directory() {
 Task<Result<std::string>> Client::register_account() {
   JsonArray contact;
   if (!account_.settings.email.empty()) contact.emplace_back("mailto:" + account_.settings.email);
-  const std::string request = dump(JsonObject{{"termsOfServiceAgreed", true}, {"contact", contact}});
-  CO_TRY(const HttpResponse response, co_await post(directory_.new_account, request));
+  JsonObject request{{"termsOfServiceAgreed", true}, {"contact", contact}};
+  if (const std::string& id = account_.binding.key_id; !id.empty() && id == account_.settings.eab_key_id) {
+    CO_TRY(request["externalAccountBinding"], sign_binding(deps_.crypto, account_, directory_.new_account));
+  }
+  CO_TRY(const HttpResponse response, co_await post(directory_.new_account, dump(request)));
   CO_TRY(account_.url, location_of(response));
   // The status 200, instead of 201, means that the account existed. The CA has then ignored the request's
   // fields (RFC 8555, section 7.3.1), so a second request sets the contact.

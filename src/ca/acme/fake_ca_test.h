@@ -41,6 +41,7 @@ class FakeWebCrypto final : public WebCrypto {
   std::string sha256(const std::string& data) override {
     return std::to_string(std::hash<std::string>()(data));
   }
+  Result<std::string> hmac_sha256(const std::string& key, const std::string&) override { return key; }
 
  private:
   int count_ = 0;
@@ -55,6 +56,7 @@ class FakeCa final : public HttpClient {
   bool is_down = false;
   int reject_nonce_every = 0;
   std::set<std::string> invalid_hosts;
+  std::optional<AccountBinding> required_binding;
   // If set, the CA issues nothing, and this is its response to a request to finalize. A response that is no
   // error leaves the order invalid.
   std::optional<HttpResponse> refusal;
@@ -116,11 +118,23 @@ class FakeCa final : public HttpClient {
     return reply(200, directory);
   }
 
+  bool is_valid_binding(const Json& binding, const Json& outer_header) const {
+    const Json expected =
+        JsonObject{{"alg", "HS256"}, {"kid", required_binding->key_id}, {"url", url("/account")}};
+    return decode(binding, "protected") == expected && decode(binding, "payload") == outer_header.at("jwk") &&
+           str(binding.at("signature")) == required_binding->hmac_key;
+  }
+
   HttpResponse post(const std::string& path, const Json& jws) {
     const Json header = decode(jws, "protected"), payload = decode(jws, "payload");
     violations += nonces_.erase(str(header.at("nonce"))) == 0 || str(header.at("url")) != url(path);
     if (reject_nonce_every != 0 && requests % reject_nonce_every != 0) return problem(400, "badNonce");
     const std::string key = str(jws.at("signature"));
+    if (path == "/account" && required_binding) {
+      const Json* binding = payload.as_object().if_contains("externalAccountBinding");
+      if (!binding) return problem(403, "externalAccountRequired");
+      if (!is_valid_binding(*binding, header)) return problem(403, "unauthorized");
+    }
     if (path == "/account") return reply(accounts.insert(key).second ? 201 : 200, {}, "/me");
     if (!accounts.contains(key)) return problem(400, "accountDoesNotExist");
     if (path == "/me") return reply(200, {});

@@ -525,5 +525,26 @@ TEST_CASE("only a few of many proxies are asked for a challenge, and the worst a
   CHECK(urls.size() == 8);
 }
 
+TEST_CASE("an account is bound to the CA's customer, and a corrected key ends the backoff") {
+  TestNode node;
+  node.ca.required_binding = AccountBinding{"customer", "cmlnaHQ"};
+  const auto bind = [&node](const char* key) {
+    const AcmeSettingsUpdate update{.eab_key_id = "customer", .eab_hmac_key = key};
+    node.settings = updated_settings(node.settings, {.acme = update}, node.crypto).value();
+    const AccountBinding binding = updated_binding(node.settings.acme, update).value();
+    const auto changes = binding_changes(node.store(), binding, node.crypto, node.loop.wall_now());
+    REQUIRE(node.wait(node.store().commit(changes.value())).has_value());
+    node.restart();
+    node.loop.run_for(1min);
+  };
+  node.route_acme({kShop});
+  node.loop.run_for(1min);
+  CHECK(node.host(kShop).acme.error.contains("--eab-key-id"));
+  bind("d3Jvbmc");
+  CHECK(node.host(kShop).acme.error.contains("unauthorized"));
+  bind("cmlnaHQ");
+  CHECK(node.served(kShop) == kAcme);
+}
+
 }  // namespace
 }  // namespace panal

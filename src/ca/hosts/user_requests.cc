@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "ca/acme/dns_challenge.h"
 #include "ca/acme/rate_limits.h"
 #include "ca/acme/schedule.h"
@@ -14,6 +15,7 @@ namespace panal {
 static constexpr size_t kMaxTrustedRanges = 256;
 static constexpr size_t kMaxCaBundleBytes = 64 << 10;
 static constexpr size_t kMaxEmailBytes = 254;
+static constexpr size_t kMaxBindingValueBytes = 1024;
 static constexpr size_t kMaxTraefikOptionCount = 2000, kMaxTraefikOptionsBytes = 256 << 10;
 
 // ---- Settings
@@ -37,6 +39,21 @@ static Result<std::string> normalized_ca_bundle(const std::string& text, WebCryp
   return bundle;
 }
 
+// The errors do not quote the values, because a user may have swapped the ID and the key.
+static Result<> check_binding(const std::string& key_id, const std::string& hmac_key) {
+  if (key_id.empty() != hmac_key.empty())
+    return fail(Code::kInvalid,
+                "an external account binding needs both --eab-key-id and --eab-hmac-key-file");
+  if (key_id.empty()) return {};
+  const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+  if (key_id.size() > kMaxBindingValueBytes || !std::ranges::all_of(key_id, is_visible))
+    return fail(Code::kInvalid,
+                "invalid EAB key ID: it must be at most 1024 ASCII characters without spaces");
+  if (hmac_key.size() > kMaxBindingValueBytes || base64_decode(hmac_key).value_or("").empty())
+    return fail(Code::kInvalid, "invalid EAB HMAC key: it must be at most 1024 characters of base64url");
+  return {};
+}
+
 // Applies and validates a change of the ACME settings. The directory is the URL that identifies the CA.
 static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettingsUpdate& update,
                                          WebCrypto& crypto) {
@@ -49,7 +66,9 @@ static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettin
       return fail(Code::kInvalid, "the CA at " + *update.directory +
                                       " requires you to accept its terms of service: add --accept-terms");
     settings.directory = *update.directory;
-    settings.ca_bundle.clear();  // It belongs to the previous CA.
+    // These belong to the previous CA.
+    settings.ca_bundle.clear();
+    settings.eab_key_id.clear();
   }
   if (!settings.is_enabled())
     return fail(Code::kInvalid, "ACME is off: name the CA's directory to turn it on");
@@ -64,6 +83,10 @@ static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettin
     return fail(Code::kInvalid, settings.dns_job + " is the name of the DNS job's copy: name the original");
   if (update.ca_bundle) {
     TRY(settings.ca_bundle, normalized_ca_bundle(*update.ca_bundle, crypto));
+  }
+  if (update.eab_key_id || update.eab_hmac_key) {
+    settings.eab_key_id = update.eab_key_id.value_or("");
+    TRYV(check_binding(settings.eab_key_id, update.eab_hmac_key.value_or("")));
   }
   return settings;
 }
@@ -112,6 +135,25 @@ Result<IngressSettings> updated_settings(IngressSettings settings, const Ingress
     settings.traefik_options = *update.traefik_options;
   }
   return settings;
+}
+
+// ---- The external account binding
+
+std::optional<AccountBinding> updated_binding(const AcmeSettings& updated, const AcmeSettingsUpdate& update) {
+  if (updated.eab_key_id.empty()) return AccountBinding{};
+  if (!update.eab_hmac_key) return std::nullopt;
+  return AccountBinding{updated.eab_key_id, *update.eab_hmac_key};
+}
+
+Result<CertificateChanges> binding_changes(const CertificateStore& store, const AccountBinding& binding,
+                                           WebCrypto& crypto, WallTime now) {
+  if (binding == (store.issuer() ? store.issuer()->account.binding : AccountBinding{}))
+    return CertificateChanges{};
+  TRY(CertificateIssuer issuer, find_or_create_issuer(store, crypto, now));
+  issuer.account.binding = binding;
+  // A corrected key under the same ID counts as a change of the settings, which ends the backoffs.
+  if (issuer.account.settings.eab_key_id == binding.key_id) issuer.account.settings.eab_key_id.clear();
+  return CertificateChanges{.issuer = std::move(issuer)};
 }
 
 // ---- Renewals

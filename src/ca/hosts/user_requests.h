@@ -10,6 +10,14 @@ namespace panal {
 Result<IngressSettings> updated_settings(IngressSettings settings, const IngressSettingsUpdate& update,
                                          WebCrypto& crypto);
 
+// Returns the external account binding after a valid update that has led to `updated`, or nullopt if it
+// stays.
+std::optional<AccountBinding> updated_binding(const AcmeSettings& updated, const AcmeSettingsUpdate& update);
+// Returns the changes that give the store's ACME account this binding. Commit them before the settings that
+// name it, so that no registration lacks the key.
+Result<CertificateChanges> binding_changes(const CertificateStore& store, const AccountBinding& binding,
+                                           WebCrypto& crypto, WallTime now);
+
 // Returns the changes that renew a host's certificate now. An internal one is issued right away. An ACME
 // order becomes due, unless a rate limit forbids it.
 Result<CertificateChanges> renewal_changes(const CertificateStore& store, const HostCertificate& host,

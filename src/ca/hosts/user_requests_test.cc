@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 #include "ca/acme/fake_ca_test.h"
+#include "model/ingress_settings_json.h"
 
 namespace panal {
 
@@ -35,6 +36,25 @@ TEST_CASE("invalid ACME directories and email addresses are rejected") {
   for (const char* email :
        {"me", "@example.org", "a@b.org,c@d.org", "a@b.org?cc=x", "a b@c.org", "mailto:a@b.org"})
     CHECK_MESSAGE(!apply_update(on, {.acme = AcmeSettingsUpdate{.email = email}}), email);
+}
+
+TEST_CASE("the settings name an external account binding without its key, until the CA changes") {
+  const IngressSettings on{.acme = {.directory = "https://ca.test/dir"}};
+  const AcmeSettingsUpdate bind{.eab_key_id = "customer", .eab_hmac_key = "c2VjcmV0"};
+  const IngressSettings bound = apply_update(on, {.acme = bind}).value();
+  CHECK(encode_json(bound).contains("customer"));
+  CHECK(!encode_json(bound).contains("c2VjcmV0"));
+  CHECK(!updated_binding(bound.acme, {.email = "me@example.org"}));
+
+  for (const AcmeSettingsUpdate& removal :
+       {AcmeSettingsUpdate{.eab_key_id = ""}, AcmeSettingsUpdate{.directory = ""},
+        AcmeSettingsUpdate{.directory = "https://other.test/dir", .accepts_terms = true}})
+    CHECK(updated_binding(apply_update(bound, {.acme = removal})->acme, removal) == AccountBinding{});
+  for (const AcmeSettingsUpdate& invalid :
+       {AcmeSettingsUpdate{.eab_key_id = "customer"}, AcmeSettingsUpdate{.eab_hmac_key = "c2VjcmV0"},
+        AcmeSettingsUpdate{.eab_key_id = "a b", .eab_hmac_key = "c2VjcmV0"},
+        AcmeSettingsUpdate{.eab_key_id = "customer", .eab_hmac_key = "not base64!"}})
+    CHECK(!apply_update(on, {.acme = invalid}));
 }
 
 TEST_CASE("trusted ranges are stored in their canonical form") {

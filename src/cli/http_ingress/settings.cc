@@ -14,7 +14,7 @@ namespace panal::cli {
 namespace {
 
 constexpr const char* kLetsEncryptDirectory = "https://acme-v02.api.letsencrypt.org/directory";
-constexpr size_t kMaxCaFileBytes = 1 << 20;
+constexpr size_t kMaxCaFileBytes = 1 << 20, kMaxHmacKeyFileBytes = 4096;
 
 constexpr Flag kAcmeFlags[] = {
     {"accept-terms", 0, FlagType::kBool, "Accept the CA's terms of service, which turning ACME on requires"},
@@ -24,6 +24,10 @@ constexpr Flag kAcmeFlags[] = {
      "URL of the CA's ACME directory (default: the current one, or Let's Encrypt)"},
     {"dns-job", 0, FlagType::kString,
      "Service, or container outside a swarm, that sets DNS records for DNS-01 (\"\" returns to HTTP-01)"},
+    {"eab-hmac-key-file", 0, FlagType::kString,
+     "File with the HMAC key of the external account binding, in base64url (- reads standard input)"},
+    {"eab-key-id", 0, FlagType::kString,
+     "Key ID of the external account binding that some CAs require (\"\" removes the binding)"},
     {"email", 0, FlagType::kString, "Contact address of the ACME account"},
     {"off", 0, FlagType::kBool, "Turn ACME off"},
 };
@@ -58,7 +62,8 @@ Result<std::optional<AcmeSettingsUpdate>> read_acme_flags(const Args& args, cons
                             .email = value("email"),
                             .ca_bundle = value("ca-file"),
                             .dns_job = value("dns-job"),
-                            .accepts_terms = args.get_bool("accept-terms")};
+                            .accepts_terms = args.get_bool("accept-terms"),
+                            .eab_key_id = value("eab-key-id")};
   // An unset shell variable must neither turn ACME off nor select the public CA.
   if (update.directory == "") return fail(Code::kInvalid, "--directory is empty: use --off to turn ACME off");
   if (!update.directory && !current.is_enabled()) update.directory = kLetsEncryptDirectory;
@@ -66,6 +71,12 @@ Result<std::optional<AcmeSettingsUpdate>> read_acme_flags(const Args& args, cons
     TRY(const std::string text, read_file(path, kMaxCaFileBytes));
     if (text.empty()) return fail(Code::kInvalid, "invalid CA file: " + path + " is empty");
     update.ca_bundle = to_utf8(text);  // JSON cannot carry the byte order mark of UTF-16.
+  }
+  if (const std::string path = args.get("eab-hmac-key-file"); !path.empty()) {
+    TRY(const std::string text,
+        path == "-" ? read_all(STDIN_FILENO, kMaxHmacKeyFileBytes) : read_file(path, kMaxHmacKeyFileBytes));
+    if (trim(text).empty()) return fail(Code::kInvalid, "invalid EAB HMAC key: it is empty");
+    update.eab_hmac_key = to_utf8(trim(text));
   }
   return update;
 }
@@ -76,6 +87,8 @@ Result<int> configure_acme(Session& session) {
   TRY(const auto update, read_acme_flags(session.args, settings.acme));
   if (update) {
     TRY(settings, api.update({.acme = update}));
+    if (update->eab_hmac_key && settings.acme.eab_key_id.empty())
+      return ignored_setting("external account binding");
   }
 
   const AcmeSettings& acme = settings.acme;
@@ -86,6 +99,7 @@ Result<int> configure_acme(Session& session) {
   print_line("Directory: " + acme.directory);
   print_line("Email:     " + (acme.email.empty() ? "none" : acme.email));
   print_line("Challenge: " + (acme.dns_job.empty() ? "HTTP-01" : "DNS-01 with the job " + acme.dns_job));
+  if (!acme.eab_key_id.empty()) print_line("EAB key:   " + acme.eab_key_id);
   return 0;
 }
 

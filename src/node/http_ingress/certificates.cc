@@ -4,6 +4,7 @@
 #include "ca/hosts/user_requests.h"
 #include "node/http_ingress/certificate_events.h"
 #include "store/rules.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -83,12 +84,37 @@ Result<> IngressCertificates::check_owns_settings() const {
   return {};
 }
 
+Result<> IngressCertificates::check_release9(const std::string& feature) const {
+  const ManagerPtr manager = deps_.swarm.manager();
+  return manager ? check_managers_support(manager->store(), feature, kRelease9) : Result<>{};
+}
+
 Task<Result<IngressSettings>> IngressCertificates::settings() {
   CO_TRY(const CertificateStore* store, co_await synced_store());
   co_return store->settings();
 }
 
+// Stores or removes the key of the external account binding. The settings do not carry it to other nodes, so
+// a manager also keeps it for the account of its own standalone containers.
+Task<Result<>> IngressCertificates::store_binding(AcmeSettingsUpdate update) {
+  CO_TRY(CertificateStore * store, co_await synced_store());
+  CO_TRYV(check_owns_settings());
+  CO_TRY(const IngressSettings settings, updated_settings(store->settings(), {.acme = update}, deps_.crypto));
+  CO_TRYV(check_release9(release9_ingress_setting(settings)));
+  const std::optional<AccountBinding> binding = updated_binding(settings.acme, update);
+  if (!binding) co_return Result<>{};
+  const std::array<CertificateStore*, 2> targets = {store, &deps_.local};
+  for (CertificateStore* target : targets) {
+    const auto build = [&] {
+      return binding_changes(*target, *binding, deps_.crypto, deps_.loop.wall_now());
+    };
+    CO_TRYV(co_await commit_with_retry(*target, build));
+  }
+  co_return Result<>{};
+}
+
 Task<Result<>> IngressCertificates::update_settings(IngressSettingsUpdate update) {
+  if (update.acme) CO_TRYV(co_await store_binding(*update.acme));
   for (int attempt = 1;; ++attempt) {
     CO_TRY(const CertificateStore* store, co_await synced_store());
     CO_TRYV(check_owns_settings());

@@ -90,6 +90,7 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
 }
 
 std::string release9_ingress_setting(const IngressSettings& settings) {
+  if (!settings.acme.eab_key_id.empty()) return "external account binding";
   if (!settings.proxy_protocol_ranges.empty()) return "the PROXY protocol";
   if (!settings.traefik_options.empty()) return "Traefik's configuration";
   return settings.access_log ? "the access log of the HTTP ingress" : "";

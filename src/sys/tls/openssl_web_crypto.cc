@@ -1,6 +1,7 @@
 #include "sys/tls/openssl_web_crypto.h"
 
 #include <openssl/core_names.h>
+#include <openssl/hmac.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>
@@ -167,6 +168,14 @@ class OpensslWebCrypto final : public WebCrypto {
   std::string sha256(const std::string& data) override {
     std::string digest(SHA256_DIGEST_LENGTH, '\0');
     SHA256(bytes_of(data), data.size(), writable_bytes(digest));
+    return digest;
+  }
+
+  Result<std::string> hmac_sha256(const std::string& key, const std::string& message) override {
+    std::string digest(SHA256_DIGEST_LENGTH, '\0');
+    if (!HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), bytes_of(message), message.size(),
+              writable_bytes(digest), nullptr))
+      return openssl_error("compute HMAC");
     return digest;
   }
 

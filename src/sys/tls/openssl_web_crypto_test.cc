@@ -85,5 +85,10 @@ AwAbAj2PbgGjHJQkr0oCIE3OB57fu9PYy4l2f98jL663CbyCU3CDh2A4NJ24jESZ
   CHECK(hex(id->serial_number) == "0087654321");
 }
 
+TEST_CASE("the HMAC of an external account binding matches RFC 4231") {
+  CHECK(hex(make_openssl_web_crypto()->hmac_sha256("Jefe", "what do ya want for nothing?").value()) ==
+        "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843");
+}
+
 }  // namespace
 }  // namespace panal
