@@ -49,6 +49,14 @@ static Problem certificate_problem(const RouteReport& route) {
       "the host name leads to port 80 of the nodes, and then order the certificate again.";
   problem.commands = {"panal ingress renew " + shell_quote(route.host)};
   problem.remedy = Remedy::kManual;
+  if (route.certificate != "imported") return problem;
+  problem.message =
+      fmt::format("The certificate of {} is valid until {}, and is not being renewed: {}.", route.host,
+                  route.expires.substr(0, route.expires.find('T')), route.certificate_error);
+  problem.fix =
+      "Turn ACME on with `panal ingress acme`, make sure that the route uses it and that the CA can validate "
+      "the "
+      "host, and then order a certificate. To use your own instead, give the route tls=secret:NAME.";
   return problem;
 }
 

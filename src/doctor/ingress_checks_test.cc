@@ -33,6 +33,15 @@ TEST_CASE("doctor: a route is a problem without a task, a proxy or a certificate
     ingress.proxy_errors = {{"a", "port 80 is in use"}};
     CHECK(objects() == "proxy/a;");
   }
+  SUBCASE("an imported certificate") {
+    route.certificate = "imported";
+    route.expires = "2030-03-04T05:06:07Z";
+    CHECK(objects() == "");
+    route.certificate_error = "ACME is not configured";
+    DoctorReport report;
+    check_http_ingress(ingress, report);
+    CHECK(report.problems.at(0).message.contains("valid until 2030-03-04, and is not being renewed"));
+  }
   SUBCASE("no certificate") {
     route.certificate = "pending";
     CHECK(objects() == "certificate/shop.test;");

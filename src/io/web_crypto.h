@@ -22,6 +22,12 @@ class WebCrypto {
   // Reads a private key and its certificate chain, in any order and with any line endings. The error tells
   // the user why a TLS server could not use them for `host`. It does not check the validity period.
   virtual Result<IssuedCertificate> parse_bundle(const std::string& text, const std::string& host) = 0;
+  // Like parse_bundle(), for any host. `names` are the certificate's DNS names in lowercase, and untrusted.
+  struct NamedBundle {
+    IssuedCertificate certificate;
+    std::vector<std::string> names;
+  };
+  virtual Result<NamedBundle> parse_named_bundle(const std::string& text) = 0;
   // Returns only the certificates in the text. Fails if there are none.
   virtual Result<std::string> parse_certificates(const std::string& text) = 0;
 

@@ -4,7 +4,8 @@
 
 namespace panal {
 
-static constexpr std::array<std::string_view, 3> kCertificateSources = {"internal", "acme", "secret"};
+static constexpr std::array<std::string_view, 4> kCertificateSources = {"internal", "acme", "secret",
+                                                                        "imported"};
 
 std::string_view name_of(CertificateSource source) {
   return kCertificateSources[static_cast<size_t>(source)];
@@ -19,12 +20,19 @@ bool from_name(std::string_view name, CertificateSource& out) {
   return false;
 }
 
+std::string covering_wildcard(const std::string& host) {
+  const size_t dot = host.find('.');
+  return dot == std::string::npos ? host : "*" + host.substr(dot);
+}
+
 static const IssuedCertificate& certificate_from(const HostCertificate& host, CertificateSource source) {
   if (source == CertificateSource::kAcme) return host.acme.certificate;
+  if (source == CertificateSource::kImported) return host.imported;
   return source == CertificateSource::kSecret ? host.from_secret : host.internal;
 }
 
 CertificateSource served_source(const HostCertificate& host) {
+  if (!host.imported.empty()) return CertificateSource::kImported;
   return certificate_from(host, host.source).empty() ? CertificateSource::kInternal : host.source;
 }
 
@@ -33,7 +41,8 @@ const IssuedCertificate& served_certificate(const HostCertificate& host) {
 }
 
 const std::string& certificate_error(const HostCertificate& host) {
-  return host.source == CertificateSource::kAcme ? host.acme.error : host.secret_error;
+  if (host.source == CertificateSource::kAcme) return host.acme.error;
+  return host.source == CertificateSource::kSecret ? host.secret_error : host.import_error;
 }
 
 std::optional<ServedCertificate> as_served(const HostCertificate& host, const CertificateIssuer* issuer) {

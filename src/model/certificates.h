@@ -6,7 +6,8 @@
 
 namespace panal {
 
-enum class CertificateSource { kInternal, kAcme, kSecret };
+// No route requests kImported, so it is never stored. Releases before 0.9.0 could not read it.
+enum class CertificateSource { kInternal, kAcme, kSecret, kImported };
 std::string_view name_of(CertificateSource);
 bool from_name(std::string_view, CertificateSource&);
 
@@ -17,6 +18,10 @@ struct IssuedCertificate {
   bool empty() const { return chain.empty(); }
   bool operator==(const IssuedCertificate&) const = default;
 };
+
+// Returns the wildcard whose certificate covers the host: "*.example.org" for "shop.example.org" and for
+// "*.example.org". A host without a dot is returned unchanged.
+std::string covering_wildcard(const std::string& host);
 
 // An ACME order in progress. The CA knows its status, so a new leader needs only this to resume it.
 struct AcmeOrder {
@@ -34,6 +39,7 @@ struct AcmeState {
   IssuedCertificate certificate = {};
   std::string directory = {};  // of the CA that issued `certificate`
   WallTime renew_at{};
+  bool is_requested = false;  // a user has asked to replace the imported certificate now
   std::optional<AcmeOrder> order = {};
   uint64_t failures = 0;            // consecutive failed orders
   uint64_t transient_failures = 0;  // attempts since then that met an unreachable or busy CA
@@ -45,6 +51,9 @@ struct AcmeState {
 };
 
 // The certificates of one host. `meta.id` is the host name, which may start with "*.".
+//
+// An import is an object of the same table that keeps an imported certificate for present and future routes.
+// It has only `imported` and `imported_names`, and an ID that is no host name.
 struct HostCertificate {
   Meta meta = {};
   CertificateSource source = CertificateSource::kInternal;  // what the host's routes request
@@ -56,9 +65,15 @@ struct HostCertificate {
   std::string secret_error = {};
   IssuedCertificate internal = {};  // also the fallback while the requested source has no certificate
   AcmeState acme = {};
+  IssuedCertificate imported = {};  // A host has a copy of an import only while it serves it.
+  std::vector<std::string> imported_names = {};
+  std::string import_error = {};  // set if `imported` expires soon and the route does not request ACME
+
+  bool is_import() const { return !imported_names.empty(); }
 };
 
-// Returns the source of the certificate that the proxies serve, which is kInternal during a fallback.
+// Returns the source of the certificate that the proxies serve, which is kImported or kInternal during a
+// fallback.
 CertificateSource served_source(const HostCertificate& host);
 // Returns the certificate that the proxies serve. It is empty if there is none yet.
 const IssuedCertificate& served_certificate(const HostCertificate& host);

@@ -26,6 +26,7 @@ void fields(A& a, AcmeState& s) {
   a.opt("Certificate", s.certificate);
   a.opt("Directory", s.directory);
   optional_time_field(a, "RenewAt", s.renew_at);
+  a.opt("Requested", s.is_requested);
   a.opt("Order", s.order);
   a.opt("Failures", s.failures);
   a.opt("TransientFailures", s.transient_failures);
@@ -43,6 +44,9 @@ void fields(A& a, HostCertificate& c) {
   a.opt("SecretError", c.secret_error);
   a.opt("Internal", c.internal);
   a.opt("ACME", c.acme);
+  a.opt("Imported", c.imported);
+  a.opt("ImportedNames", c.imported_names);
+  a.opt("ImportError", c.import_error);
 }
 template <class A>
 void fields(A& a, AccountBinding& b) {

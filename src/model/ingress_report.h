@@ -18,7 +18,7 @@ struct RouteReport {
   uint64_t tasks = 0;           // that receive requests
   // The nodes that serve the route, and the nodes that should.
   uint64_t serving_nodes = 0, expected_nodes = 0;
-  std::string certificate = {};  // "internal", "acme", "secret", "pending" or "off"
+  std::string certificate = {};  // "internal", "acme", "secret", "imported", "pending" or "off"
   std::string expires = {};      // the end of the certificate's validity, in RFC 3339
   std::string error = {};        // why requests fail, on some nodes or on all
   std::string certificate_error = {};

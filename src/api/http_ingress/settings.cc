@@ -34,6 +34,14 @@ static Task<Result<>> handle_renew_certificate(IngressCertificates& certificates
   co_return Result<>{};
 }
 
+static Task<Result<>> handle_import_certificates(IngressCertificates& certificates, Call& call) {
+  CO_TRY(const Json body, co_await read_json_body(call));
+  CO_TRY(CertificateImport request, from_json<CertificateImport>(body));
+  CO_TRY(const CertificateImportResult result, co_await certificates.import_certificates(std::move(request)));
+  co_await call.http.reply(200, encode_json(result));
+  co_return Result<>{};
+}
+
 void add_ingress_settings_routes(Api& api, IngressCertificates& certificates) {
   const auto route = [&](const char* method, const char* path, auto handle) {
     api.route(method, path, [&certificates, handle](Call& call) { return handle(certificates, call); });
@@ -42,6 +50,7 @@ void add_ingress_settings_routes(Api& api, IngressCertificates& certificates) {
   route("POST", "/panal/ingress/settings", handle_update_ingress_settings);
   route("POST", "/panal/ingress/ca", handle_ingress_ca);  // It may create the CA.
   route("POST", "/panal/ingress/renew", handle_renew_certificate);
+  route("POST", "/panal/ingress/certificates", handle_import_certificates);
 }
 
 }  // namespace panal

@@ -32,6 +32,11 @@ class FakeWebCrypto final : public WebCrypto {
     const auto time = [&](size_t word) { return WallTime(1s * *parse_int(split(lines[0], ' ').at(word))); };
     return IssuedCertificate{lines[0], lines[1], time(1), time(2)};
   }
+  // The first word of the chain lists the names, with commas between them.
+  Result<NamedBundle> parse_named_bundle(const std::string& text) override {
+    TRY(IssuedCertificate certificate, parse_bundle(text, ""));
+    return NamedBundle{std::move(certificate), split(split(text, ' ').front(), ',')};
+  }
   Result<std::string> parse_certificates(const std::string& text) override { return text; }
   Result<CertificateId> certificate_id(const std::string& chain) override {
     return CertificateId{"ca", chain};

@@ -264,6 +264,7 @@ Task<Result<>> OrderRunner::store_certificate(std::string url) {
   if (!certificate) co_return fail(wrap("the CA sent an unusable certificate", certificate.error()));
   CO_TRYV(co_await edit([&](HostCertificate& host, AcmeAccount&) {
     record_success(host.acme, *certificate, settings_.directory);
+    host.imported = {};
   }));
   log::info("obtained a certificate", {{"host", host_}, {"expires", rfc3339(certificate->not_after)}});
   co_return Result<>{};

@@ -31,12 +31,18 @@ bool is_wanted(const AcmeSettings& settings, const HostCertificate& host) {
   return requests_acme(host) && settings_error(settings, host.meta.id).empty();
 }
 
+// Returns the certificate that the host's next order replaces, which is empty for the first one.
+static const IssuedCertificate& expiring_certificate(const HostCertificate& host) {
+  return host.imported.empty() ? host.acme.certificate : host.imported;
+}
+
 // ---- The agenda
 
 // Returns the time at which the host needs an order, if no backoff or rate limit applied.
 static WallTime needed_time(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
   const AcmeState& state = host.acme;
   if (state.order) return now;
+  if (!host.imported.empty()) return state.is_requested ? now : default_renewal_time(host.imported);
   return is_renewal(account, host) ? state.renew_at : now;
 }
 
@@ -51,9 +57,10 @@ static bool is_backing_off(const AcmeSettings& settings, const AcmeState& state,
 // have stalled. Hosts that keep failing come last, so that they cannot use up the orders that renewals need.
 static auto urgency(const HostCertificate* host) {
   const AcmeState& state = host->acme;
+  const IssuedCertificate& expiring = expiring_certificate(*host);
   const bool is_in_progress = state.order && state.transient_failures == 0;
-  return std::tuple(!is_in_progress, state.failures, state.transient_failures, state.certificate.empty(),
-                    state.certificate.not_after);
+  return std::tuple(!is_in_progress, state.failures, state.transient_failures, expiring.empty(),
+                    expiring.not_after);
 }
 
 Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
@@ -73,6 +80,8 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
     }
 
     WallTime time = needed_time(account, host, now);
+    // A failure from before the import no longer matters.
+    if (!host.imported.empty() && time > now && !host.acme.error.empty()) agenda.explanations[name] = "";
     if (is_backing_off(account.settings, host.acme, proxy_count, now))
       time = std::max(time, host.acme.retry_at);
     const bool lacks_proxy = time <= now && account.settings.dns_job.empty() && proxy_count == 0;
@@ -147,7 +156,7 @@ void record_failure(HostCertificate& host, const FailedAttempt& attempt, WallTim
     backoff = doubled_backoff(kFirstBackoff, state.failures++, kMaxBackoff);
     state.transient_failures = 0;
   }
-  if (const Duration left = state.certificate.not_after - now; left > 0s)
+  if (const Duration left = expiring_certificate(host).not_after - now; left > 0s)
     backoff = std::min({backoff, std::max(left / 2, kMinBackoffBeforeExpiry), left});
   state.retry_at = now + backoff;
   state.proxy_count = attempt.proxy_count;

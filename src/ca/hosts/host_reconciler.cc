@@ -20,6 +20,8 @@ static constexpr Duration kCommitFailureDelay = 5s;
 static constexpr Duration kMaxReconcilerSleep = 1h;
 // How long the failures of a host without a route are remembered after its backoff has ended.
 static constexpr Duration kFailureMemory = 24h;
+// An imported certificate that nothing renews is reported this early, or in the last third of a shorter life.
+static constexpr Duration kImportExpiryNotice = 30 * 24h;
 
 Result<CertificateIssuer> find_or_create_issuer(const CertificateStore& store, WebCrypto& crypto,
                                                 WallTime now) {
@@ -41,7 +43,8 @@ Result<IssuedCertificate> issue_internal_certificate(const CertificateIssuer& is
 
 static bool has_same_content(const HostCertificate& a, const HostCertificate& b) {
   const auto content = [](const HostCertificate& h) {
-    return std::tie(h.source, h.is_routed, h.secret, h.from_secret, h.secret_error, h.internal, h.acme);
+    return std::tie(h.source, h.is_routed, h.secret, h.from_secret, h.secret_error, h.internal, h.acme,
+                    h.imported, h.import_error);
   };
   return content(a) == content(b);
 }
@@ -113,11 +116,12 @@ Result<HostReconciler::Plan> HostReconciler::reconcile(WallTime now) {
   TRY(CertificateIssuer issuer, find_or_create_issuer(store_, crypto_, now));
   if (!store_.issuer()) plan.changes.issuer = issuer;
 
+  const ImportIndex imports(store_, now);
   std::set<std::string> routed;
   for (const CertificateRequest& request : requests) {
     if (!routed.insert(request.host).second) continue;
     // One host that cannot be certified must not hold up the others.
-    if (const auto done = reconcile_routed(request, issuer, now, plan); !done)
+    if (const auto done = reconcile_routed(request, issuer, imports, now, plan); !done)
       log::warn("failed to issue a certificate", {{"host", request.host}, {"error", done.error().message}});
     if (plan.is_full()) return plan;
   }
@@ -143,13 +147,14 @@ Result<HostReconciler::Plan> HostReconciler::reconcile(WallTime now) {
 // Adds the changes for a host that a route serves to the plan, and issues its internal certificate if one is
 // due.
 Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, const CertificateIssuer& issuer,
-                                          WallTime now, Plan& plan) {
+                                          const ImportIndex& imports, WallTime now, Plan& plan) {
   const HostCertificate* stored = store_.find_host(request.host);
   HostCertificate host = stored ? *stored : HostCertificate{.meta = {.id = request.host}};
   host.is_routed = true;
   host.source = effective_source(request, host.acme, store_.settings().acme);
   forget_old_settings(host);
   read_secret(request, host, now, plan);
+  apply_import(imports.find(request.host), host, now, plan);
 
   // A certificate from Panal's internal CA is kept only while the host serves it. One that is not valid yet
   // was issued while the clock was wrong, and is replaced.
@@ -160,6 +165,21 @@ Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, con
   }
   if (!stored || !has_same_content(host, *stored)) plan.changes.hosts.push_back(std::move(host));
   return {};
+}
+
+// Makes the host serve the imported certificate, which may be null, unless it has a better one.
+void HostReconciler::apply_import(const IssuedCertificate* certificate, HostCertificate& host, WallTime now,
+                                  Plan& plan) {
+  host.imported = {};
+  host.import_error.clear();
+  if (!certificate || host.source == CertificateSource::kSecret) return;
+  const bool uses_acme = host.source == CertificateSource::kAcme;
+  if (uses_acme && !plan.is_due(host.acme.certificate.not_after, now)) return;
+  host.imported = *certificate;
+  const WallTime notice_at =
+      std::max(acme::default_renewal_time(*certificate), certificate->not_after - kImportExpiryNotice);
+  if (!uses_acme && plan.is_due(notice_at, now))
+    host.import_error = "the imported certificate expires soon, and the route does not use ACME";
 }
 
 // Sets the host's certificate from the request's secret, or records why that secret is unusable. If the
@@ -195,8 +215,12 @@ void HostReconciler::read_secret(const CertificateRequest& request, HostCertific
 }
 
 // Plans to strip or remove the object of a host that no route serves any more. Only the ACME state is worth
-// keeping, for as long as it can save a request to the CA.
+// keeping, for as long as it can save a request to the CA. An import stays until it expires.
 void HostReconciler::reconcile_unrouted(const HostCertificate& stored, WallTime now, Plan& plan) const {
+  if (stored.is_import()) {
+    if (plan.is_due(stored.imported.not_after, now)) plan.changes.removed_hosts.push_back(stored.meta.id);
+    return;
+  }
   const AcmeState& acme = stored.acme;
   const WallTime useful_until = std::max(acme.certificate.not_after, acme.retry_at + kFailureMemory);
   // The object stays while it has an ACME order, an unexpired certificate or a recent failure.

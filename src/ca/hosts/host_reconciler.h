@@ -1,7 +1,8 @@
-// Keeps one stored object for each host that a route serves over HTTPS. It reads certificates from secrets,
-// and issues and renews those of the internal CA, so that every host has a certificate at once. It never
-// waits for an ACME server: acme::Issuer works on the same objects.
+// Keeps one stored object for each host that a route serves over HTTPS. It reads certificates from secrets
+// and imports, and issues and renews those of the internal CA, so that every host has a certificate at once.
+// It never waits for an ACME server: acme::Issuer works on the same objects.
 #pragma once
+#include "ca/hosts/imports.h"
 #include "ca/http_ingress/certificate_store.h"
 #include "io/loop.h"
 #include "io/web_crypto.h"
@@ -37,8 +38,10 @@ class HostReconciler {
   };
   Task<void> run();
   Result<Plan> reconcile(WallTime now);
-  Result<> reconcile_routed(const CertificateRequest& request, const CertificateIssuer& issuer, WallTime now,
-                            Plan& plan);
+  Result<> reconcile_routed(const CertificateRequest& request, const CertificateIssuer& issuer,
+                            const ImportIndex& imports, WallTime now, Plan& plan);
+  static void apply_import(const IssuedCertificate* certificate, HostCertificate& host, WallTime now,
+                           Plan& plan);
   void read_secret(const CertificateRequest& request, HostCertificate& host, WallTime now, Plan& plan);
   void reconcile_unrouted(const HostCertificate& stored, WallTime now, Plan& plan) const;
   // Ends the host's backoff if the ACME settings have changed, and its order if the CA has.

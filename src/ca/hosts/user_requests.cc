@@ -164,6 +164,11 @@ Result<CertificateChanges> renewal_changes(const CertificateStore& store, const 
   if (host.source == CertificateSource::kSecret)
     return fail(Code::kConflict, "the certificate of " + name +
                                      " comes from a secret: run panal secret update " + host.secret);
+  // Visitors would not trust the certificate from the internal CA.
+  if (host.source == CertificateSource::kInternal && !host.imported.empty())
+    return fail(Code::kConflict, "the certificate of " + name +
+                                     " is imported: to replace it, run panal ingress acme, or give the route "
+                                     "tls=acme or tls=secret:NAME");
   TRY(const CertificateIssuer issuer, find_or_create_issuer(store, crypto, now));
   HostCertificate renewed = host;
   if (host.source == CertificateSource::kInternal) {
@@ -180,6 +185,7 @@ Result<CertificateChanges> renewal_changes(const CertificateStore& store, const 
   // The renewal becomes due at once, because the start of the validity lies in the past on every manager's
   // clock.
   renewed.acme.renew_at = host.acme.certificate.not_before;
+  renewed.acme.is_requested = !host.imported.empty();
   renewed.acme.retry_at = {};
   renewed.acme.error.clear();
   return CertificateChanges{.hosts = {std::move(renewed)}};

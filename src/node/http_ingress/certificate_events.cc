@@ -20,6 +20,8 @@ std::vector<EngineEvent> certificate_events(const HostCertificate* before, const
     add("fail", CertificateSource::kAcme, "error", after.acme.error);
   if (!after.secret_error.empty() && after.secret_error != old.secret_error)
     add("fail", CertificateSource::kSecret, "error", after.secret_error);
+  if (!after.import_error.empty() && old.import_error.empty())
+    add("fail", CertificateSource::kImported, "error", after.import_error);
   return events;
 }
 

@@ -1,6 +1,7 @@
 #include "node/http_ingress/certificates.h"
 
 #include "base/text.h"
+#include "ca/hosts/imports.h"
 #include "ca/hosts/user_requests.h"
 #include "node/http_ingress/certificate_events.h"
 #include "store/rules.h"
@@ -170,6 +171,22 @@ Task<Result<CertificateSource>> IngressCertificates::renew(std::string host) {
     return renewal_changes(*store, *found, deps_.crypto, deps_.loop.wall_now());
   }));
   co_return source;
+}
+
+Task<Result<CertificateImportResult>> IngressCertificates::import_certificates(CertificateImport request) {
+  if (request.certificates.size() > kMaxImportedCertificates) co_return fail(Code::kInvalid, kTooManyImports);
+  const std::vector<HostCertificate> imports =
+      co_await parse_imports(deps_.loop, deps_.crypto, std::move(request.certificates));
+  CO_TRY(CertificateStore * store, co_await synced_store());
+  CO_TRYV(check_owns_settings());
+  if (!imports.empty()) CO_TRYV(check_release9(kImportedCertificatesFeature));
+  // Outside a swarm, both are the local store, and the second round changes nothing.
+  const std::array<CertificateStore*, 2> targets = {store, &deps_.local};
+  for (const CertificateStore* target : targets) CO_TRYV(check_imports_fit(*target, imports));
+  if (!request.is_dry_run)
+    for (CertificateStore* target : targets)
+      CO_TRYV(co_await store_imports(*target, deps_.crypto, imports, deps_.loop.wall_now()));
+  co_return CertificateImportResult{covered_names(imports)};
 }
 
 }  // namespace panal

@@ -4,6 +4,7 @@
 #pragma once
 #include "ca/acme/issuer.h"
 #include "ca/hosts/host_reconciler.h"
+#include "model/certificate_import.h"
 #include "model/ingress_settings_update.h"
 #include "node/http_ingress/dns_jobs.h"
 #include "node/http_ingress/swarm_store.h"
@@ -37,6 +38,9 @@ class IngressCertificates {
   Task<Result<std::string>> internal_roots();
   // See renewal_changes(). Returns the source of the host's certificate.
   Task<Result<CertificateSource>> renew(std::string host);
+  // Stores the usable certificates, on a manager both for the swarm and for this node's standalone
+  // containers.
+  Task<Result<CertificateImportResult>> import_certificates(CertificateImport request);
 
  private:
   // The two issuers that work on one store.

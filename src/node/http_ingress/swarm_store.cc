@@ -1,6 +1,7 @@
 #include "node/http_ingress/swarm_store.h"
 
 #include "base/log.h"
+#include "ca/hosts/imports.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/feature_gates.h"
@@ -57,15 +58,15 @@ void SwarmCertificateStore::on_applied(const Store& store) {
 }
 
 // Runs until this node stops being a manager. On the leader, it copies this node's standalone ingress state
-// to the swarm (see make_import_command()), and calls `on_changed` after an election and after each relevant
-// change.
+// to the swarm (see make_inheritance_command()), and calls `on_changed` after an election and after each
+// relevant change.
 Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
   followed_ = manager.get();
   manager->ingress_statuses().on_proxy_started = [this] { loop_.post([this] { on_proxy_started(); }); };
   co_await loop_.yield();  // The manager is in the middle of applying a command.
   for (bool was_active = false; !stopping_ && swarm_.manager() == manager;) {
     if (manager->is_leader() && can_inherit()) {
-      if (const auto inherited = co_await propose(make_import_command()); !inherited) {
+      if (const auto inherited = co_await propose(make_inheritance_command()); !inherited) {
         log::warn("failed to copy this node's ingress settings to the swarm",
                   {{"error", inherited.error().message}});
         co_await loop_.sleep(kInheritanceRetryDelay);
@@ -85,16 +86,33 @@ Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
 
 // ---- Inheriting from the node
 
-// Returns true if this node is alone in the swarm, and has settings or an issuer that the swarm lacks.
+// Returns true if this node is alone in the swarm, and has settings, an issuer or imports that the swarm
+// lacks.
 bool SwarmCertificateStore::can_inherit() const {
-  return store().nodes.size() == 1 &&
-         ((local_.settings().is_configured && !settings().is_configured) || (local_.issuer() && !issuer()));
+  return store().nodes.size() == 1 && ((local_.settings().is_configured && !settings().is_configured) ||
+                                       (local_.issuer() && !issuer()) || !missing_imports().empty());
+}
+
+// Returns as many of the node's unexpired imports that the swarm lacks as fit into one command.
+std::vector<const HostCertificate*> SwarmCertificateStore::missing_imports() const {
+  std::vector<const HostCertificate*> missing;
+  const WallTime now = loop_.wall_now();
+  for (const auto& [id, stored] : local_.hosts())
+    if (missing.size() < kMaxImportsPerCommit && stored.is_import() && stored.imported.not_after > now &&
+        !find_host(id))
+      missing.push_back(&stored);
+  return missing;
 }
 
 // Returns the command that copies the settings, the issuer and the ACME certificates of the local store to
-// the swarm, as far as the swarm lacks its own.
-Command SwarmCertificateStore::make_import_command() const {
+// the swarm, as far as the swarm lacks its own. It also copies the next of the missing imports.
+Command SwarmCertificateStore::make_inheritance_command() const {
   Command command;
+  for (const HostCertificate* stored : missing_imports()) {
+    HostCertificate copy = *stored;
+    copy.meta = {.id = stored->meta.id};
+    command.put(Kind::kCertificate, std::move(copy));
+  }
   if (local_.settings().is_configured && !settings().is_configured) {
     ClusterSettings cluster = store().cluster;
     cluster.ingress = local_.settings();

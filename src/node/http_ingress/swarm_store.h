@@ -12,8 +12,9 @@ namespace panal {
 
 class SwarmCertificateStore final : public CertificateStore {
  public:
-  // A swarm in which this node is alone inherits the settings, the issuer and the ACME certificates of
-  // `local`, unless it has its own. `docker swarm init` therefore changes nothing for a site's visitors.
+  // A swarm in which this node is alone inherits the settings, the issuer, the ACME certificates and the
+  // imports of `local`, unless it has its own. `docker swarm init` therefore changes nothing for a site's
+  // visitors.
   SwarmCertificateStore(Loop& loop, SwarmNode& swarm, const LocalCertificateStore& local)
       : loop_(loop), swarm_(swarm), local_(local) {}
 
@@ -42,7 +43,8 @@ class SwarmCertificateStore final : public CertificateStore {
   const Store& store() const;
   Task<void> follow(ManagerPtr manager);
   bool can_inherit() const;
-  Command make_import_command() const;
+  std::vector<const HostCertificate*> missing_imports() const;
+  Command make_inheritance_command() const;
   Task<Result<>> propose(Command command);
 
   Loop& loop_;

@@ -109,6 +109,8 @@ static std::string release9_feature(const Store& store) {
     if (volume.options.size_bytes != 0) return kVolumeSizeFeature;
     if (volume.options.max_lag != Duration{}) return kVolumeMaxLagFeature;
   }
+  for (const auto& [id, certificate] : store.certificates)
+    if (certificate.is_import()) return kImportedCertificatesFeature;
   return release9_ingress_setting(store.cluster.ingress);
 }
 

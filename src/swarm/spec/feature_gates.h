@@ -17,6 +17,7 @@ constexpr const char* kVolumeSizeFeature = "the volume option size";
 constexpr const char* kVolumeMaxLagFeature = "the volume option max-lag";
 constexpr const char* kDelayedRemovalFeature = "the delayed removal of volumes";
 constexpr const char* kHttpIngressFeature = "the HTTP ingress";
+constexpr const char* kImportedCertificatesFeature = "imported certificates";
 constexpr const char* kWireGuardFeature = "the WireGuard transport";
 
 // Whether `version` is later than this daemon's release. A restore rejects a swarm backup from such a

@@ -122,6 +122,9 @@ class OpensslWebCrypto final : public WebCrypto {
   Result<IssuedCertificate> parse_bundle(const std::string& text, const std::string& host) override {
     return parse_pem_bundle(text, host);
   }
+  Result<NamedBundle> parse_named_bundle(const std::string& text) override {
+    return parse_named_pem_bundle(text);
+  }
   Result<std::string> parse_certificates(const std::string& text) override {
     return parse_pem_certificates(text);
   }

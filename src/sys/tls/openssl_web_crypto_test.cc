@@ -54,6 +54,8 @@ TEST_CASE_FIXTURE(TestCertificate, "the error for an unusable PEM bundle names i
             .contains("passphrase"));
   CHECK(error_of(ca.certificate + ca.key).contains("no DNS name"));
   CHECK(error_of(plain, "*.example.org").empty());
+  CHECK(crypto->parse_named_bundle(plain).value().names == std::vector<std::string>{"*.example.org"});
+  CHECK(!crypto->parse_named_bundle(leaf.chain + other_key));
   for (const std::string host : {"example.org", "a.b.example.org", "*.b.example.org"})
     CHECK(error_of(plain, host) == "the certificate is for *.example.org, not for " + host);
 }

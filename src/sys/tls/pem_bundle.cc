@@ -108,27 +108,34 @@ std::vector<X509*> build_chain(const std::vector<Cert>& certificates, EVP_PKEY* 
   return chain;
 }
 
-// Fails unless a DNS name in the subjectAltName matches `host`, exactly or as a wildcard for its first label.
-// Like browsers, this ignores the common name.
-Result<> check_covers_host(X509* certificate, const std::string& host) {
+// Returns the DNS names in the subjectAltName, and fails if there are none. Like browsers, this ignores the
+// common name.
+Result<std::vector<std::string>> read_dns_names(X509* certificate) {
   const std::unique_ptr<GENERAL_NAMES, Free<GENERAL_NAMES, GENERAL_NAMES_free>> entries(
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
-  const size_t dot = host.find('.');
-  const std::string wildcard = dot == std::string::npos ? host : "*" + host.substr(dot);
   std::vector<std::string> names;
   for (int i = 0; i < sk_GENERAL_NAME_num(entries.get()); ++i) {
     const GENERAL_NAME* entry = sk_GENERAL_NAME_value(entries.get(), i);
     if (entry->type != GEN_DNS) continue;
-    const std::string name = lower({reinterpret_cast<const char*>(ASN1_STRING_get0_data(entry->d.dNSName)),
-                                    static_cast<size_t>(ASN1_STRING_length(entry->d.dNSName))});
-    if (name == host || name == wildcard) return {};
-    constexpr size_t kMaxListedNames = 3;
-    // The names appear in the error, so sanitize_pem() reduces them to ASCII.
-    if (names.size() < kMaxListedNames) names.push_back(sanitize_pem(name));
+    names.push_back(lower({reinterpret_cast<const char*>(ASN1_STRING_get0_data(entry->d.dNSName)),
+                           static_cast<size_t>(ASN1_STRING_length(entry->d.dNSName))}));
   }
   if (names.empty())
     return invalid_bundle("the certificate has no DNS name in its subjectAltName, which browsers require");
-  return invalid_bundle("the certificate is for " + join(names, ", ") + ", not for " + host);
+  return names;
+}
+
+// Fails unless one of the names matches `host`, exactly or as a wildcard for its first label.
+Result<> check_covers_host(const std::vector<std::string>& names, const std::string& host) {
+  constexpr size_t kMaxListedNames = 3;
+  const std::string wildcard = covering_wildcard(host);
+  std::vector<std::string> listed;
+  for (const std::string& name : names) {
+    if (name == host || name == wildcard) return {};
+    // The names appear in the error, so sanitize_pem() reduces them to ASCII.
+    if (listed.size() < kMaxListedNames) listed.push_back(sanitize_pem(name));
+  }
+  return invalid_bundle("the certificate is for " + join(listed, ", ") + ", not for " + host);
 }
 
 // Loads the chain and its key into a TLS context with HAProxy's security level, and fails if OpenSSL refuses.
@@ -150,7 +157,7 @@ Result<> check_server_accepts(const std::vector<X509*>& chain, EVP_PKEY* key) {
 
 }  // namespace
 
-Result<IssuedCertificate> parse_pem_bundle(const std::string& text, const std::string& host) {
+Result<WebCrypto::NamedBundle> parse_named_pem_bundle(const std::string& text) {
   TRY(const auto blocks, split_pem_blocks(text));
   if (std::ranges::count(blocks, "CERTIFICATE", &PemBlock::label) > std::ptrdiff_t{kMaxBundleCertificates})
     return invalid_bundle("it contains more than " + std::to_string(kMaxBundleCertificates) +
@@ -159,14 +166,20 @@ Result<IssuedCertificate> parse_pem_bundle(const std::string& text, const std::s
   TRY(const Key key, read_key_block(blocks));
   const std::vector<X509*> chain = build_chain(certificates, key.get());
   if (chain.empty()) return invalid_bundle("the private key belongs to none of the certificates");
-  TRYV(check_covers_host(chain.front(), host));
+  TRY(std::vector<std::string> names, read_dns_names(chain.front()));
   TRYV(check_server_accepts(chain, key.get()));
 
   IssuedCertificate out{.key = pem(key.get()),
                         .not_before = time_of(X509_get0_notBefore(chain.front())),
                         .not_after = time_of(X509_get0_notAfter(chain.front()))};
   for (X509* certificate : chain) out.chain += pem(certificate);
-  return out;
+  return WebCrypto::NamedBundle{std::move(out), std::move(names)};
+}
+
+Result<IssuedCertificate> parse_pem_bundle(const std::string& text, const std::string& host) {
+  TRY(WebCrypto::NamedBundle bundle, parse_named_pem_bundle(text));
+  TRYV(check_covers_host(bundle.names, host));
+  return std::move(bundle.certificate);
 }
 
 Result<std::string> parse_pem_certificates(const std::string& text) {

@@ -17,6 +17,7 @@ const msg = defineMessages({
   internal: ['Internal CA', 'CA interna'],
   acme: ['ACME', 'ACME'],
   secret: ['Secret', 'Secreto'],
+  imported: ['Imported', 'Importado'],
   pending: ['Pending', 'Pendiente'],
   off: ['None', 'Ninguno'],
   expires: ['expires {date}', 'caduca el {date}'],
@@ -33,7 +34,7 @@ export interface HttpRoute {
   Tasks: number;
   ServingNodes: number;
   ExpectedNodes: number;
-  Certificate: 'internal' | 'acme' | 'secret' | 'pending' | 'off';
+  Certificate: 'internal' | 'acme' | 'secret' | 'imported' | 'pending' | 'off';
   Expires: string;
   Error: string;
   CertificateError: string;
@@ -64,7 +65,7 @@ const nameOf = ({ Host, Path, Label }: HttpRoute): string => (Host ? Host + (Pat
 function urlOf({ Host, Path, Certificate }: HttpRoute, forwarded: ForwardedPorts): string {
   const localPort = forwarded.get(httpPort);
   if (localPort) return `http://${/(^|\.)localhost$/.test(Host) ? Host : `${Host}.lab.localhost`}:${localPort}${Path}`;
-  return `${Certificate === 'acme' || Certificate === 'secret' ? 'https' : 'http'}://${Host}${Path}`;
+  return `${['acme', 'secret', 'imported'].includes(Certificate) ? 'https' : 'http'}://${Host}${Path}`;
 }
 
 function RouteName({ route, forwarded }: { route: HttpRoute; forwarded: ForwardedPorts }) {
