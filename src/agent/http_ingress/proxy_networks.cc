@@ -7,12 +7,23 @@ namespace panal {
 static constexpr Duration kProxyConnectRetryDelay = 3s;
 // In a large swarm, the leader may refuse thousands of proxies for lack of addresses.
 static constexpr Duration kProxyRefusedRetryDelay = 60s;
+// Assignments that were sent before a new attachment may still arrive for this long.
+static constexpr Duration kAttachmentGracePeriod = 10s;
 
 void ProxyNetworks::reconcile(Names desired, std::set<std::string> kept) {
   desired_ = std::move(desired);
   kept_ = std::move(kept);
   std::erase_if(failures_, [this](const auto& failure) { return !desired_.contains(failure.first); });
   if (is_settled()) scope_.spawn(run());
+}
+
+void ProxyNetworks::set_assigned_tasks(const std::set<std::string_view>& ids) {
+  lost_attachments_.clear();
+  if (!proxy_.is_running() || (connected_at_ && loop_.now() < *connected_at_ + kAttachmentGracePeriod))
+    return;
+  for (const auto& [name, endpoint] : proxy_.live()->record.networks)
+    if (!endpoint.attachment.empty() && !ids.contains(endpoint.attachment))
+      lost_attachments_.insert(endpoint.attachment);
 }
 
 std::set<std::string> ProxyNetworks::connected() const {
@@ -30,8 +41,9 @@ std::string ProxyNetworks::error(const std::string& network_id) const {
 // Returns the name of a network that the proxy is on and no longer needs, if there is one.
 std::optional<std::string> ProxyNetworks::next_to_disconnect() const {
   for (const auto& [name, endpoint] : proxy_.live()->record.networks)
-    if (name != kProxyBridge && !desired_.contains(endpoint.network_id) &&
-        !kept_.contains(endpoint.network_id))
+    if (lost_attachments_.contains(endpoint.attachment) ||
+        (name != kProxyBridge && !desired_.contains(endpoint.network_id) &&
+         !kept_.contains(endpoint.network_id)))
       return name;
   return std::nullopt;
 }
@@ -64,7 +76,9 @@ Task<void> ProxyNetworks::run() {
     const auto id = next_to_connect();
     if (!id) co_return;
     const std::string name = desired_.at(*id);
+    connected_at_ = loop_.now();
     const auto joined = co_await connect(*id, name);
+    connected_at_ = loop_.now();
     // A failure because the proxy has exited says nothing about the network.
     if (joined || !proxy_.is_running()) {
       failures_.erase(*id);

@@ -24,6 +24,10 @@ class ProxyNetworks {
   // The proxy neither joins nor leaves the networks whose IDs are only in `kept`. Also call this with the
   // same networks after the container has changed.
   void reconcile(Names desired, std::set<std::string> kept);
+  // Takes the IDs of the tasks that the leader has assigned to this node. The proxy joins a network again if
+  // they lack its attachment, as after a restore of the swarm, because its address may then belong to
+  // something else.
+  void set_assigned_tasks(const std::set<std::string_view>& ids);
   void stop() { stopping_ = true; }
 
   std::set<std::string> connected() const;
@@ -52,6 +56,8 @@ class ProxyNetworks {
   Names desired_;
   std::set<std::string> kept_;
   std::map<std::string, Failure> failures_;  // By network ID.
+  std::set<std::string> lost_attachments_;
+  std::optional<MonoTime> connected_at_;  // When the last connection began or ended.
   bool stopping_ = false;
   Scope scope_;
 };
