@@ -146,7 +146,7 @@ void AssignmentCache::rebuild(const Store& store) {
   subscriptions_.clear();
   subscribers_.clear();
   nodes_without_http_.clear();
-  reads_traefik_labels_ = store.cluster.ingress.traefik_labels;
+  ingress_settings_ = store.cluster.ingress;
   global_rows_.clear();
   global_changes_.reset();
   ++generation_;
@@ -178,11 +178,10 @@ void AssignmentCache::update_cluster_rows(const Store& store, std::set<std::stri
 // Updates the rows of the services whose HTTP routes a write to another object may have changed. Routes also
 // depend on the swarm's settings, on secrets and on the network of the HTTP ingress.
 void AssignmentCache::update_dependent_routes(const Store& store, const Touched& touched) {
-  const bool reads_traefik_labels = store.cluster.ingress.traefik_labels;
-  // Turning Traefik labels on or off changes the routes of every service that has them.
-  if (std::exchange(reads_traefik_labels_, reads_traefik_labels) != reads_traefik_labels)
-    for (const auto& id : store.indexes.services_by_label(kTraefikEnableLabel))
-      update_rows(store, Kind::kService, id);
+  // The settings decide which of Traefik's labels apply.
+  if (touched.contains(Kind::kCluster) &&
+      std::exchange(ingress_settings_, store.cluster.ingress) != store.cluster.ingress)
+    for (const auto& id : services_with_traefik_labels(store)) update_rows(store, Kind::kService, id);
   // A service's rows depend on secrets only if its routes have password authentication.
   if (touched.contains(Kind::kSecret))
     for (const auto& id : routed_services(store))

@@ -81,7 +81,7 @@ class AssignmentCache {
       subscriptions_;  // By node scope: how many of its tasks need each scope.
   std::map<std::string, std::set<std::string>> subscribers_;  // The node IDs by scope.
   std::set<std::string> nodes_without_http_;                  // These must not receive its private keys.
-  bool reads_traefik_labels_ = false;
+  IngressSettings ingress_settings_;
   Affected affected_;
   // Caches for the "all" scope, which is the same for every node: all its rows, and the changes since one
   // index.

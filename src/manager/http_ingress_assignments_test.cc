@@ -246,7 +246,7 @@ TEST_CASE("http ingress: the report counts a node only for the routes that its p
   REQUIRE(c.create("shop", {{"panal.ingress.a", "a.org"}, {"panal.ingress.b", "b.org"}}) == "");
   const std::vector<RouteSource> sources = c.table()->sources;
   const IngressStatus status{.is_serving = true,
-                             .applied_routes = route_digests(sources, resolve_routes(sources, {}))};
+                             .applied_routes = route_digests(sources, resolve_routes(sources, {}), {})};
   Service service = c.service_named("shop");
   service.spec.labels["panal.ingress.b"] = "b.org allow=::1";
   service.spec.labels["panal.ingress.c"] = "c.org";

@@ -9,7 +9,7 @@ namespace panal {
 
 // One host and path. A route with several of them has one entry for each.
 struct RouteReport {
-  std::string host = {};  // "*" for any host; empty if the label names no usable one
+  std::string host = {};  // "*" for any host, "~REGEX" for a pattern; empty if the label names no usable one
   std::string path = {};
   // The key of the label that defines the route, such as "panal.ingress.api".
   std::string label = {};
@@ -22,7 +22,10 @@ struct RouteReport {
   std::string expires = {};      // the end of the certificate's validity, in RFC 3339
   std::string error = {};        // why requests fail, on some nodes or on all
   std::string certificate_error = {};
-  bool is_rejected = false;  // IngressReport::rejected_routes has the error. Not in the JSON.
+  std::vector<std::string> warnings =
+      {};                     // about options that are ignored, or work differently than in Traefik
+  uint64_t restrictions = 0;  // its allowlists, passwords and forward authentications; only in a preview
+  bool is_rejected = false;   // IngressReport::rejected_routes has the error. Not in the JSON.
 };
 
 // A node whose proxy does not run or is outdated.
@@ -58,6 +61,8 @@ void fields(A& a, RouteReport& route) {
   a("Expires", route.expires);
   a("Error", route.error);
   a("CertificateError", route.certificate_error);
+  a.opt("Warnings", route.warnings);
+  a.opt("Restrictions", route.restrictions);
 }
 template <class A>
 void fields(A& a, ProxyReport& proxy) {

@@ -106,7 +106,7 @@ class WrittenLabelsTest(RoutesCase):
         self.assertIn("Welcome to nginx!", self.client.wait("webapp.local").text)
 
         self.echo("sso", *traefik({"routers.sso.rule": "PathPrefix(`/private/`)", "routers.sso.middlewares": "sso",
-                                   "middlewares.sso.forwardauth.address": "http://sso"})).check()
+                                   "middlewares.sso.forwardauth.address": "http://missing"})).check()
         self.client.wait("webapp.local", 503, "/private/")
         self.assertEqual(self.send("webapp.local").status, 200)
         self.assertIn("forwardauth", self.routes()["*/private/"]["Error"])

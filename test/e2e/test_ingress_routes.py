@@ -119,7 +119,7 @@ class LabelTest(RoutesCase):
             forged = {"X-Forwarded-For": "192.0.2.77, 198.51.100.1", "X_Forwarded_For": "198.51.100.1", "X-Forwarded-Proto": "https", "X-Forwarded-Port": "1"}
             reply = self.client.get("shop.test", headers=forged)
             [address] = reply.seen("X-Real-IP")
-            self.assertEqual([reply.seen(name) for name in forged], [[address], [], ["http"], []])
+            self.assertEqual([reply.seen(name) for name in forged], [[address], [], ["http"], ["80"]])
             self.setting("trust", address, "none")
             until(lambda: self.send("ops.shop.test", headers=forged).status == 200, "the allowlist applies to the forwarded address")
             reply = self.client.get("shop.test", headers=forged)

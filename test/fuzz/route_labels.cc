@@ -23,17 +23,29 @@ static std::vector<RouteSource> read_sources(std::string_view text) {
   return sources;
 }
 
-// Label text reaches only the backends of routes, where nothing but the renderer's own two templates has a
-// quote. They follow the backend for unrouted requests, which is the same for every input.
+// Label text reaches only the rules with conditions and the backends of routes, where nothing but the
+// renderer's own two templates has a quote. The backends follow that for unrouted requests, which is the same
+// for every input.
 static void check_backends(const std::string& config) {
-  const std::set<std::string> keywords = {
-      "",    "backend",      "userlist",      "user",        "stick-table",
-      "acl", "http-request", "http-response", "compression", "server"};
-  const size_t unrouted_end = config.find("\n\n", config.find("\nbackend "));
-  for (const std::string& line : split(config.substr(std::min(unrouted_end, config.size())), '\n')) {
+  const std::set<std::string> keywords = {"",
+                                          "backend",
+                                          "userlist",
+                                          "user",
+                                          "stick-table",
+                                          "acl",
+                                          "http-request",
+                                          "http-response",
+                                          "http-after-response",
+                                          "compression",
+                                          "server",
+                                          "use-server"};
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '#' && c != '"' && c != '$'; };
+  const size_t unrouted_end = std::min(config.size(), config.find("\n\n", config.find("\nbackend ")));
+  for (const std::string& line : split(config.substr(0, unrouted_end), '\n'))
+    MUST(!line.starts_with("  acl rule") || (std::ranges::all_of(line, is_plain) && !line.contains('\'')));
+  for (const std::string& line : split(config.substr(unrouted_end), '\n')) {
     MUST(keywords.contains(split(trim(line), ' ').front()));
-    MUST(std::ranges::all_of(
-        line, [](char c) { return c >= ' ' && c <= '~' && c != '#' && c != '"' && c != '$'; }));
+    MUST(std::ranges::all_of(line, is_plain));
     MUST(!line.contains('\'') || line.contains(" '\\1' ") || line.ends_with(" '/\\2'"));
   }
 }
@@ -53,6 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       check_backends(text);
       continue;
     }
+    if (name == kHaproxyLuaFile) continue;
     for (const std::string& line : split(text, '\n')) MUST(line.empty() || split(line, ' ').size() == 2);
   }
   return 0;

@@ -26,7 +26,19 @@ std::map<std::string, std::string> valid_labels() {
       {"panal.ingress", "NAME.org,*.NAME.org port=80 allow=10.0.0.0/8,fd00::/8 auth=users tls=acme"},
       {"panal.ingress.api", "NAME.org/a+p$i/v1.0 strip=yes protocol=h2c"},
       {"panal.ingress.www", "www.NAME.net redirect=NAME.org"},
+      {"panal.ingress.sso",
+       "sso.NAME.net forward-auth=http://NAME:9091/a?b=%20 auth-headers=Remote-User sticky=yes rate=5/m "
+       "hsts=365d cors=https://a.org header.X-A=a%20b prefix=/p protocol=https"},
       {"traefik.enable", "true"},
+      {"traefik.http.routers.c.rule",
+       R"(HostRegexp(`^[a-z]+\.NAME\.io$`) && !(PathPrefix(`/x`) || ClientIP(`10.0.0.0/8`)) && Method(`GET`) && Header(`X-A`, `b c`))"},
+      {"traefik.http.routers.c.middlewares", "h,i,j,k,f"},
+      {middleware + "h.headers.accessControlAllowOriginList", "https://a.org,*"},
+      {middleware + "h.headers.contentSecurityPolicy", "default-src 'self'"},
+      {middleware + "i.replacePathRegex.regex", "^/a/(.*)"},
+      {middleware + "i.replacePathRegex.replacement", "/b/$1"},
+      {middleware + "j.basicauth.users", "bo:$apr1$H6uskkkW$IgXLP6ewTrSuBkTrqE8wj/"},
+      {middleware + "k.buffering.maxRequestBodyBytes", "1000"},
       {"traefik.http.routers.r.rule",
        "Host(`t.NAME.net`) && (PathPrefix(`/x`) || Path(`/y`)) || Path(`/NAME`)"},
       {"traefik.http.routers.r.middlewares", "a,b,c,d,e,f,g,g"},
@@ -111,8 +123,8 @@ TEST_CASE("haproxy accepts the configuration of any labels" * doctest::skip(!exi
     const auto routes = resolve_routes(sources, {.traefik_labels = true});
     // Most routes must be valid, or their rules would not be rendered.
     CHECK(std::ranges::count(routes, "", &HttpRoute::error) > std::ssize(routes) / 2);
-    HaproxyOptions options{.listens_on_ipv6 = true};
-    if (seed % 2 == 0) options.trusted_ranges = {"192.0.2.0/24", "fd00::/8"};
+    HaproxyOptions options{.listens_on_ipv6 = true, .writes_access_log = true};
+    if (seed % 2 == 0) options.proxy_protocol_ranges = options.trusted_ranges = {"192.0.2.0/24", "fd00::/8"};
     CHECK(check_with_haproxy(routes, options) == "");
   }
 }

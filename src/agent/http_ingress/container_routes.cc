@@ -24,7 +24,7 @@ static std::string source_name_of(const Container& container) {
 }
 
 static std::string source_id_of(const Container& container) {
-  return "container/" + source_name_of(container);
+  return kContainerSourcePrefix + source_name_of(container);
 }
 
 // Returns true for a user's standalone container that is not being removed. The container of `compose run` is
@@ -36,7 +36,8 @@ static bool can_have_routes(const Container& container) {
 }
 
 bool has_container_routes(const Container& container, const IngressSettings& settings) {
-  return can_have_routes(container) && !routing_labels(container.config.labels, settings).empty();
+  return can_have_routes(container) &&
+         !routing_labels(container.config.labels, settings, TraefikProvider::kDocker).empty();
 }
 
 static bool accepts_requests(const Container& container) {
@@ -59,6 +60,13 @@ static std::vector<RouteNetwork> joinable_networks(const Container& container, c
   return joinable;
 }
 
+static std::vector<std::string> aliases_of(const Container& container) {
+  std::vector<std::string> aliases = {container.name, container.config.hostname};
+  for (const auto& [name, endpoint] : container.networks)
+    aliases.insert(aliases.end(), endpoint.aliases.begin(), endpoint.aliases.end());
+  return aliases;
+}
+
 static std::optional<std::string> read_mounted_secret(HostFiles& files, const Container& container,
                                                       const std::string& name) {
   for (const MountPoint& mount : container.mounts) {
@@ -75,8 +83,10 @@ RouteSource container_route_source(Containers& containers, const Networks& netwo
   RouteSource source{.id = source_id_of(container),
                      .name = source_name_of(container),
                      .rank = static_cast<uint64_t>(container.created.time_since_epoch() / 1ns),
-                     .labels = routing_labels(container.config.labels, settings),
-                     .networks = joinable_networks(containers.records().network_owner(container), networks)};
+                     .labels = routing_labels(container.config.labels, settings, TraefikProvider::kDocker),
+                     .networks = joinable_networks(containers.records().network_owner(container), networks),
+                     .aliases = aliases_of(container),
+                     .lowest_port = lowest_exposed_port(container.config)};
   for (const std::string& name : password_secrets(source.labels))
     if (auto secret = read_mounted_secret(containers.host_files(), container, name))
       source.secrets[name] = std::move(*secret);

@@ -89,6 +89,11 @@ void NodeIngress::on_tables_changed(const RouteTables& tables) {
   if (tables.assignments.index == 0 && deps_.networks.is_in_swarm()) return;
   tables_index_ = tables.assignments.index;
   lacks_routes_ = false;
+  if (proxy_.container().is_running()) {
+    std::set<std::string_view> task_ids;
+    for (const ClusterTask& task : tables.assignments.tasks) task_ids.insert(task.meta.id);
+    networks_.set_assigned_tasks(task_ids);
+  }
   // A proxy needs a pass even if its routes are the same, because ack_limit() must follow the new index.
   if (routes_.set_tables(tables) || proxy_.container().live()) wake();
 }
@@ -146,8 +151,9 @@ Task<Result<>> NodeIngress::reconcile() {
   // Saving comes first, so that the next daemon never takes the proxy back to older routes.
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
     log::debug("failed to save the ingress routes", {{"error", saved.error().message}});
-  proxy_.config().set_desired(
-      {routes_.routes(), routes_.certificates(), deps_.certificates.settings().trusted_ranges});
+  const IngressSettings& settings = deps_.certificates.settings();
+  proxy_.config().set_desired({routes_.backends(), routes_.certificates(), settings.trusted_ranges,
+                               settings.proxy_protocol_ranges, settings.access_log});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -171,7 +177,7 @@ Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   auto refreshed = co_await filter_.install();
   if (refreshed) refreshed = co_await proxy_.refresh_servers();
   targets_ =
-      find_route_targets(routes_.routes(), routes_.endpoints(), networks_.connected(), servers_in_use());
+      find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(), servers_in_use());
   if (!refreshed) co_return refreshed;
 
   // While a removed task still serves, the index stays behind, so the node does not acknowledge its removal.
@@ -236,6 +242,7 @@ std::optional<Duration> NodeIngress::time_to_next_pass() const {
 // Rebuilds status() from the result of a pass and the problems of the routes, and logs each new error.
 void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
+  deps_.certificates.set_proxy_serving(status.is_serving);
   if (status.is_serving) status.applied_routes = applied_routes_;
   if (!result) status.error = result.error().message;
   if (proxy_.container().is_running()) status.problems = proxy_.config().problems();

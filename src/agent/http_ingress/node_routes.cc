@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "swarm/assignments.h"
+#include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
@@ -47,6 +48,7 @@ void NodeRoutes::update() {
   running_source_ids_ = local.running_sources;
   local_source_ids_.clear();
   for (const RouteSource& source : local.sources) local_source_ids_.insert(source.id);
+  if (!swarm_.table || swarm_.table->sources.empty()) local_source_ids_.insert(kTraefikSource);
   reads_secret_files_ = std::ranges::any_of(local.sources, [](const RouteSource& source) {
     return !password_secrets(source.labels).empty() || !certificate_secrets(source.labels).empty();
   });
@@ -57,7 +59,9 @@ void NodeRoutes::update() {
   if (IngressSettings settings = label_settings(); sources != sources_ || settings != settings_) {
     sources_ = std::move(sources);
     settings_ = std::move(settings);
-    routes_ = resolve_routes(sources_, settings_);
+    backends_ = resolve_routes(sources_, settings_);
+    route_count_ = backends_.size();
+    std::ranges::move(auth_backends(backends_), std::back_inserter(backends_));
     update_digests();
   }
 
@@ -69,17 +73,17 @@ void NodeRoutes::update() {
 }
 
 void NodeRoutes::update_digests() {
-  const std::vector<uint32_t> all = route_digests(sources_, routes_);
+  const std::vector<uint32_t> all = route_digests(sources_, routes(), settings_);
   digests_.clear();
-  for (size_t i = 0; i < routes_.size(); ++i)
-    if (!is_local(routes_[i])) digests_.push_back(all[i]);
+  for (size_t i = 0; i < route_count_; ++i)
+    if (!is_local(backends_[i])) digests_.push_back(all[i]);
   std::ranges::sort(digests_);
 }
 
 // Recomputes networks(). The proxy leaves the network of stopped containers, so that the user can remove it.
 void NodeRoutes::update_networks() {
   std::set<std::string> needed;
-  for (const HttpRoute& route : routes_)
+  for (const HttpRoute& route : backends_)
     if (route.error.empty() && (!is_local(route) || has_running_standalone_container(route)))
       needed.insert(route.network_id);
   route_networks_.clear();
@@ -98,13 +102,14 @@ static CertificateSource as_certificate_source(RouteTls tls) {
 void NodeRoutes::update_certificates() {
   certificates_ = swarm_.table ? swarm_.table->certificates : std::vector<ServedCertificate>{};
   std::vector<HttpRoute> local_routes;
-  std::ranges::copy_if(routes_, std::back_inserter(local_routes),
+  std::ranges::copy_if(routes(), std::back_inserter(local_routes),
                        [this](const HttpRoute& route) { return is_local(route); });
 
   std::vector<CertificateRequest> requests;
   for (const auto& [host, tls] : tls_requests(local_routes)) {
     if (std::ranges::binary_search(certificates_, host, {}, &ServedCertificate::host)) continue;
     CertificateRequest request{host, as_certificate_source(tls.source), tls.secret};
+    request.keeps_acme = tls.keeps_acme;
     // A certificate from a secret is read from the first container that routes the host with it and has the
     // file.
     for (const HttpRoute& route : local_routes)
@@ -123,11 +128,11 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
                                                    const std::map<std::string, Endpoint>& endpoints) const {
   for (const auto& [key, value] : config.labels) TRYV(check_route_label_spelling(key, config.labels));
   const IngressSettings& settings = local_store_.settings();
-  if (routing_labels(config.labels, settings).empty()) return {};
+  if (routing_labels(config.labels, settings, TraefikProvider::kDocker).empty()) return {};
   const Container container = preview_container(name, config, host, endpoints);
   if (!has_container_routes(container, settings)) return {};
   RouteSource source = container_route_source(containers_, networks_, container, settings);
-  TRYV(check_route_limit(count_routes(source.labels, settings)));
+  TRYV(check_route_limit(count_routes(source.labels, settings, TraefikProvider::kDocker)));
   source.rank = UINT64_MAX;  // The new container loses every conflict.
 
   std::vector<RouteSource> others = swarm_.table ? swarm_.table->sources : std::vector<RouteSource>{};

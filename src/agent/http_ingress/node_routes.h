@@ -32,7 +32,9 @@ class NodeRoutes {
   // Returns the state that SavedRoutes keeps for the next daemon. Unlike the other results, it changes with
   // the tables.
   const SwarmRoutes& swarm() const { return swarm_; }
-  const std::vector<HttpRoute>& routes() const { return routes_; }
+  std::span<const HttpRoute> routes() const { return std::span(backends_).first(route_count_); }
+  // routes(), followed by the backends of their authentication services.
+  const std::vector<HttpRoute>& backends() const { return backends_; }
   // The route_digests() of the services' routes, sorted.
   const std::vector<uint32_t>& digests() const { return digests_; }
   const RouteEndpoints& endpoints() const { return endpoints_; }
@@ -65,10 +67,11 @@ class NodeRoutes {
   std::set<std::string> routed_containers_;  // Their IDs, as of the last update().
   bool reads_secret_files_ = false;
 
-  // `routes_` is derived from these two.
+  // `backends_` is derived from these two.
   std::vector<RouteSource> sources_;
   IngressSettings settings_;
-  std::vector<HttpRoute> routes_;
+  std::vector<HttpRoute> backends_;
+  size_t route_count_ = 0;
   std::vector<uint32_t> digests_;
   std::set<std::string> local_source_ids_, running_source_ids_;  // Of standalone containers.
   RouteEndpoints endpoints_;

@@ -116,7 +116,9 @@ std::vector<RouteProblem> ProxyConfig::problems() const {
 HaproxyOptions ProxyConfig::options(const std::string& dir) const {
   return {.directory = dir.empty() ? kProxyConfigMount : path_in_proxy(dir),
           .listens_on_ipv6 = proxy_.has_ipv6(),
-          .trusted_ranges = desired_->trusted_ranges};
+          .trusted_ranges = desired_->trusted_ranges,
+          .proxy_protocol_ranges = desired_->proxy_protocol_ranges,
+          .writes_access_log = desired_->writes_access_log};
 }
 
 // Writes `contents` and the certificates to `dir`, which is relative to the configuration directory. It also

@@ -18,7 +18,8 @@ class ProxyConfig {
   struct Desired {
     std::vector<HttpRoute> routes;
     std::vector<ServedCertificate> certificates;
-    std::vector<std::string> trusted_ranges;
+    std::vector<std::string> trusted_ranges, proxy_protocol_ranges;
+    bool writes_access_log = false;
     bool operator==(const Desired&) const = default;
   };
   ProxyConfig(ProxyContainer& proxy, HaproxyClient& haproxy) : proxy_(proxy), haproxy_(haproxy) {}

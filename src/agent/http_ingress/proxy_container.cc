@@ -144,7 +144,7 @@ HostConfig ProxyContainer::host_config(const std::string& program_dir) {
   host.userns_mode = "host";
   host.runtime = "crun";
   host.init = false;
-  host.log_config = {"json-file", {{"max-size", "1m"}}};
+  host.log_config = {"json-file", {{"max-size", "10m"}, {"max-file", "2"}}};
 
   // A reload executes the program again. Because directories are mounted instead of files, it then finds the
   // versions that a package upgrade has installed.

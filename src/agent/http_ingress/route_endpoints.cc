@@ -109,7 +109,11 @@ RouteTargets find_route_targets(std::span<const HttpRoute> routes, const RouteEn
                                 const std::set<std::string>& networks, const std::set<ProxyServer>& in_use) {
   TargetFinder finder(endpoints, networks, in_use);
   for (const HttpRoute& route : routes) finder.add_route(route);
-  return std::move(finder).finish();
+  RouteTargets targets = std::move(finder).finish();
+  for (const HttpRoute& route : routes)
+    if (!route.balanced_by.empty())
+      targets.servers[route.balanced_by].merge(std::set(targets.servers[route.id]));
+  return targets;
 }
 
 std::set<std::string> occupied_networks(const RouteEndpoints& endpoints) {

@@ -11,26 +11,27 @@ namespace panal {
 // HAProxy 2.6 can crash if a server is deleted while a finished request still refers to it.
 static constexpr Duration kServerDeleteDelay = 60s;
 static constexpr size_t kMaxUnusedBackendChanges = 32;
-static constexpr std::string_view kH2cSuffix = "_h2c";
+static constexpr std::string_view kH2cSuffix = "_h2c", kHttpsSuffix = "_tls";
 
 std::string server_name(const ProxyServer& server) {
   std::string name = server.task_id + "_" + server.target.address + "_" + std::to_string(server.target.port);
   if (server.protocol == RouteProtocol::kH2c) name += kH2cSuffix;
+  if (server.protocol == RouteProtocol::kHttps) name += kHttpsSuffix;
   return name;
 }
 
-// The format is TASK_ADDRESS_PORT, with the suffix "_h2c" for HTTP/2 without TLS.
+// The format is TASK_ADDRESS_PORT, with a suffix for any protocol but HTTP/1.1.
 std::optional<ProxyServer> parse_server_name(const std::string& name) {
-  const bool is_h2c = name.ends_with(kH2cSuffix);
-  const std::vector<std::string> parts =
-      split(name.substr(0, name.size() - (is_h2c ? kH2cSuffix.size() : 0)), '_');
+  const RouteProtocol protocol = name.ends_with(kH2cSuffix)     ? RouteProtocol::kH2c
+                                 : name.ends_with(kHttpsSuffix) ? RouteProtocol::kHttps
+                                                                : RouteProtocol::kHttp1;
+  std::vector<std::string> parts = split(name, '_');
+  if (protocol != RouteProtocol::kHttp1) parts.pop_back();
   if (parts.size() != 3 || !parse_ip4(parts[1])) return std::nullopt;
   const int64_t port = parse_int(parts[2]).value_or(0);
   const auto is_alphanumeric = [](unsigned char c) { return std::isalnum(c) != 0; };
   if (port < 1 || port > UINT16_MAX || !std::ranges::all_of(parts[0], is_alphanumeric)) return std::nullopt;
-  return ProxyServer{parts[0],
-                     {parts[1], static_cast<uint16_t>(port)},
-                     is_h2c ? RouteProtocol::kH2c : RouteProtocol::kHttp1};
+  return ProxyServer{parts[0], {parts[1], static_cast<uint16_t>(port)}, protocol};
 }
 
 // ---- What the proxy has

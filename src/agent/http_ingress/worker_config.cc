@@ -17,7 +17,7 @@ static constexpr size_t kRoutesPerSpare = 8;
 static constexpr size_t kMaxMiddlewareKinds = 16;
 static constexpr std::string_view kBackendHeader = "backend ";
 // The maps that can change without a reload. An entry refers only to the maps before its own.
-static constexpr std::array kChangeableMaps = {kPathsMap, kThumbprintsMap, kSitesMap};
+static constexpr std::array kChangeableMaps = {kPrioritiesMap, kPathsMap, kThumbprintsMap, kSitesMap};
 
 // Returns a route that has only the rules of `route`.
 static HttpRoute rules_of(const HttpRoute& route) {
@@ -28,7 +28,7 @@ static HttpRoute rules_of(const HttpRoute& route) {
 // spares. If two kinds had the same hash, plan_changes() would notice the different rules and ask for a
 // reload.
 static std::string spare_kind(const HttpRoute& route) {
-  if (route.middlewares.empty()) return route.plain_http == PlainHttp::kRedirect ? "redirect" : "serve";
+  if (route.middlewares.empty()) return route.plain_http != PlainHttp::kServe ? "redirect" : "serve";
   const std::array rules = {rules_of(route)};
   return fmt::format("{:016x}", std::hash<std::string>()(render_haproxy_backends(rules, {}, {})));
 }
@@ -103,11 +103,13 @@ static std::map<std::string, std::string> parse_map_entries(const std::string& t
 }
 
 WorkerConfig::WorkerConfig(const std::map<std::string, std::string>& files) {
-  // The certificate list is left out, because certificates change through the socket. Other files are maps.
+  // The certificate list is left out, because certificates change through the socket.
   for (const auto& [name, text] : files) {
     if (name == kHaproxyConfigFile)
       sections_ = parse_config_sections(text);
-    else if (name != kHaproxyCertificateList)
+    else if (name == kHaproxyLuaFile && !text.empty())
+      sections_[name] = text;
+    else if (name.ends_with(".map"))
       maps_[name] = parse_map_entries(text);
   }
 }
@@ -134,7 +136,8 @@ void WorkerConfig::assign_spares(std::span<const HttpRoute> routes) {
 
   std::map<std::string, size_t> next_number;  // By kind.
   for (const HttpRoute& route : routes) {
-    if (!route.error.empty() || has_backend(backend_of(route.id))) continue;
+    // The rules of other routes name the backend of an authentication service, which has no matches.
+    if (!route.error.empty() || route.matches.empty() || has_backend(backend_of(route.id))) continue;
     const std::string kind = spare_kind(route);
     size_t& number = next_number[kind];
     while (taken.contains(spare_name(kind, number))) ++number;

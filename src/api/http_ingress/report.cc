@@ -4,6 +4,7 @@
 
 #include "agent/http_ingress/node_ingress.h"
 #include "node/swarm_node.h"
+#include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/sources.h"
 
@@ -47,6 +48,8 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
                        .expected_nodes = 1,
                        .error = has_problem ? problem->error : "",
                        .is_rejected = has_problem};
+    for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
+      if (!has_problem && ingress.server_count(auth.id) == 0) common.error = kAuthServiceNotReady;
     add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), deps.loop.wall_now(),
                       report);
   }

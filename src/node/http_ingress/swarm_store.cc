@@ -141,7 +141,10 @@ std::vector<CertificateRequest> SwarmCertificateStore::requests() const {
   if (!requests_) {
     requests_.emplace();
     for (const auto& [host, tls] : tls_requests(resolve_routes(route_sources(store()), settings())))
-      requests_->push_back({.host = host, .source = source_of(tls.source), .secret = tls.secret});
+      requests_->push_back({.host = host,
+                            .source = source_of(tls.source),
+                            .secret = tls.secret,
+                            .keeps_acme = tls.keeps_acme});
   }
   // The cache omits the contents of secrets, so each call adds the current ones.
   std::vector<CertificateRequest> requests = *requests_;

@@ -115,7 +115,10 @@ static std::set<std::pair<std::string, std::string>> tolerated_rejections(
 
 // Returns a warning if Traefik's routers in the spec are ignored although the swarm reads such labels.
 static std::string ignored_routers_warning(const Store& store, const ServiceSpec& spec) {
-  if (!store.cluster.ingress.traefik_labels || spec.labels.contains(kTraefikEnableLabel)) return {};
+  const IngressSettings& settings = store.cluster.ingress;
+  if (!settings.traefik_labels || spec.labels.contains(kTraefikEnableLabel) ||
+      is_traefik_enabled(spec.labels, settings, TraefikProvider::kSwarm))
+    return {};
   if (!group_traefik_labels(spec.labels).routers.empty())
     return "Traefik's routers have no effect without the label traefik.enable=true";
   if (!group_traefik_labels(spec.task.container.labels).routers.empty())

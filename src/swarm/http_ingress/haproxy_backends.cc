@@ -2,113 +2,66 @@
 
 #include <fmt/core.h>
 
+#include <ranges>
+
 #include "base/text.h"
 #include "network/subnet.h"
-#include "swarm/http_ingress/redirect_regex.h"
-#include "swarm/http_ingress/values.h"
+#include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/haproxy_passwords.h"
+#include "swarm/http_ingress/route_regex.h"
 
 namespace panal {
-
-// Applies `escape` to each byte that is neither a letter, a digit, nor in `plain`.
-template <class Escape>
-static std::string escape_bytes(std::string_view text, std::string_view plain, const Escape& escape) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const std::string byte(text.substr(i, 1));
-    out += is_alphanumeric_or(byte, plain) ? byte : escape(byte);
-  }
-  return out;
-}
-
-std::string haproxy_word(std::string_view text) {
-  if (text.empty()) return "''";
-  return escape_bytes(text, "._-/:@+=*^()|?%", [](const std::string& byte) { return "\\x" + hex(byte); });
-}
-
-// Like haproxy_word(), for the arguments in which "%" starts an expression.
-static std::string haproxy_format_word(std::string_view text) {
-  const auto double_percent = [](const std::string& byte) { return byte == "%" ? "%%" : byte; };
-  return haproxy_word(escape_bytes(text, "", double_percent));
-}
 
 // Behind a trusted proxy, the frontend stores the client's address in txn.client.
 std::string client_address_sample(const HaproxyOptions& options) {
   return options.trusted_ranges.empty() ? "src" : "var(txn.client)";
 }
 
-// Escapes text so that a regular expression matches it literally.
-static std::string regex_literal(std::string_view text) {
-  return escape_bytes(text, "/_-", [](const std::string& byte) { return "\\" + byte; });
-}
-
 namespace {
 
-constexpr std::string_view kIsHttps = "{ var(txn.scheme) -m str https }";
 constexpr std::string_view kCompressedTypes =
     "text/html text/plain text/css text/javascript text/xml text/csv application/javascript application/json "
     "application/xml application/wasm image/svg+xml";
 
-using PasswordUsers = std::map<std::string, std::string>;
-
-// Appends the sections of one route after the other. Routes with the same users share a userlist, because
-// HAProxy computes a hash for each user when it starts.
-class BackendWriter {
+// Writes the rules of one route.
+class RuleWriter {
  public:
-  explicit BackendWriter(const HaproxyOptions& options) : client_(client_address_sample(options)) {}
+  RuleWriter(const std::string& client, PasswordWriter& passwords) : client_(client), passwords_(passwords) {}
 
-  void add(const HttpRoute& route, std::span<const RouteServer> servers) {
-    out_ += "\nbackend " + haproxy_word(route.id) + "\n";
-    // A route with an error keeps its backend, so that its requests cannot fall through to an unprotected
-    // route.
-    if (route.error.empty())
-      add_rules(route);
-    else
-      line("http-request deny deny_status 503");
-    for (const RouteServer& server : servers)
-      line("server " + haproxy_word(server.name) + " " + server_arguments(server));
-  }
-
-  // Appends the sections that password checks share, if there are any, and returns the whole text.
-  std::string finish() && {
-    if (userlists_.empty()) return std::move(out_);
-    // This backend has no servers. It only holds the table of accepted credentials that BasicAuth steps use.
-    out_ += "\nbackend credentials\n";
-    line("stick-table type binary len 32 size 4096 expire 10m");
-    for (const auto& [name, users] : userlists_) {
-      out_ += "\nuserlist " + name + "\n";
-      for (const auto& [user, hash] : users)
-        line("user " + haproxy_word(user) + " password " + haproxy_word(hash));
-    }
-    return std::move(out_);
-  }
-
- private:
-  void line(std::string_view text) { out_.append("  ").append(text).append("\n"); }
-
-  // Registers a userlist for these users unless there is one, and returns its name. The name is derived from
-  // the users, so that other routes do not change it, which would take a reload.
-  std::string add_userlist(const PasswordUsers& users) {
-    std::string text;
-    for (const auto& [user, hash] : users) text.append(user).append(":").append(hash).append("\n");
-    // If other users already have the name, the next number is tried.
-    for (size_t number = std::hash<std::string>()(text);; ++number) {
-      std::string name = fmt::format("users-{:x}", number);
-      if (userlists_.try_emplace(name, users).first->second == users) return name;
-    }
-  }
-
-  void add_rules(const HttpRoute& route) {
-    if (route.plain_http == PlainHttp::kRedirect)
+  std::string write(const HttpRoute& route) && {
+    if (route.plain_http != PlainHttp::kServe)
       line(fmt::format("http-request redirect prefix https://%[var(txn.host)] code 308 unless {}", kIsHttps));
-    compresses_ = false;
-    for (size_t i = 0; i < route.middlewares.size(); ++i) {
-      acl_ = "step" + std::to_string(i);
-      std::visit([this](const auto& step) { add_step(step); }, route.middlewares[i]);
+    for (const Middleware& step : route.middlewares) {
+      step_ = "step" + std::to_string(response_rules_.size());
+      response_rules_.emplace_back();
+      std::visit([this](const auto& options) { add_step(options); }, step);
     }
-    if (compresses_) {
+    if (has_step<middleware::Compress>(route)) {
       line("compression algo gzip");
       line(fmt::format("compression type {}", kCompressedTypes));
     }
+    // A response passes the steps in reverse order.
+    std::string text = rules_.text();
+    for (const HaproxyLines& lines : std::views::reverse(response_rules_)) text += lines.text();
+    return text;
+  }
+
+ private:
+  void line(std::string_view text) { rules_.add(text); }
+
+  // Records that the request has come this far, and returns the condition for that.
+  std::string mark_reached(std::string_view stage = "reached") {
+    line(fmt::format("http-request set-var(txn.{}) str({})", step_, stage));
+    return fmt::format("{{ var(txn.{}) -m str {} }}", step_, stage);
+  }
+  // Adds a rule that also applies to the responses of later steps, such as a 401.
+  void on_response(const std::string& action, const std::string& condition) {
+    response_rules_.back().add("http-after-response " + action + " if " + condition);
+  }
+  // An empty value removes the header.
+  static std::string header_action(const std::string& name, const std::string& value) {
+    return value.empty() ? "del-header " + haproxy_word(name)
+                         : "set-header " + haproxy_word(name) + " " + haproxy_format_word(value);
   }
 
   // Adds the rules that redirect a request if `condition` holds. Like Traefik, this uses the older status
@@ -121,23 +74,38 @@ class BackendWriter {
 
   void add_step(const middleware::AllowList& allow) {
     for (const std::string& subnet : allow.subnets)
-      line(fmt::format("acl {} {} -m ip {}", acl_, client_, haproxy_word(subnet)));
-    line("http-request deny unless " + acl_);
+      line(fmt::format("acl {} {} -m ip {}", step_, allow.checks_peer ? "src" : client_,
+                       haproxy_word(subnet)));
+    line("http-request deny unless " + step_);
   }
 
-  // Requires a password. A password hash takes milliseconds, so the stick table "credentials" remembers a
-  // digest of the credentials that have passed. A reload clears it.
-  void add_step(const middleware::BasicAuth& auth) {
-    const std::string list = add_userlist(auth.users);
-    line("http-request unset-var(txn.credentials)");
-    line(fmt::format("http-request set-var(txn.credentials) req.fhdr(authorization,1),concat(@{}),sha2(256)",
-                     list));
-    line(
-        fmt::format("http-request auth realm {} unless {{ var(txn.credentials),in_table(credentials) }} || "
-                    "{{ http_auth({}) }}",
-                    haproxy_word(auth.realm), list));
-    line("http-request track-sc0 var(txn.credentials) table credentials");
-    if (auth.removes_header) line("http-request del-header authorization");
+  void add_step(const middleware::BasicAuth& auth) { passwords_.add_rules(auth, rules_); }
+
+  // If the action fails in any way, the variable stays unset.
+  void add_step(const middleware::ForwardAuth& auth) {
+    const auto optional = [](const std::string& text) { return text.empty() ? "-" : haproxy_word(text); };
+    line("http-request unset-var(txn.authorized)");
+    line(fmt::format("http-request lua.forward_auth {} {} {} {} {} {} {}",
+                     haproxy_word(auth_backend_id(auth)), auth.keeps_method ? "-" : "GET",
+                     haproxy_word(auth.authority), haproxy_word(auth.target),
+                     optional(join(auth.request_headers, ",")), optional(join(auth.response_headers, ",")),
+                     optional(auth.sign_in_url)));
+    line("http-request deny deny_status 500 unless { var(txn.authorized) -m found }");
+  }
+
+  // A backend has one table, so a route has at most one such step. Rejected requests do not count.
+  void add_step(const middleware::RateLimit& limit) {
+    line(fmt::format("stick-table type ipv6 size 65536 expire {}ms store gpc0_rate({}ms)",
+                     2 * limit.window_ms, limit.window_ms));
+    line("http-request track-sc1 " + client_);
+    line(fmt::format("http-request deny deny_status 429 if {{ sc1_gpc0_rate ge {} }}", limit.requests));
+    line("http-request sc-inc-gpc0(1)");
+  }
+
+  // The proxy does not hold a body back, so it cannot check one of unknown length.
+  void add_step(const middleware::BodyLimit& limit) {
+    line(fmt::format("http-request deny deny_status 413 if {{ req.hdr_val(content-length) gt {} }}",
+                     limit.size_bytes));
   }
 
   void add_step(const middleware::RedirectToHttps& redirect) {
@@ -154,7 +122,7 @@ class BackendWriter {
   // Redirects a request if the regular expression changes its URL. The URL passes through a temporary header,
   // because only in `replace-header` is the expression a word of its own.
   void add_step(const middleware::RedirectRegex& redirect) {
-    const auto rewrite = translate_redirect_regex(redirect);
+    const auto rewrite = translate_rewrite(redirect.regex, redirect.replacement);
     // An expression that cannot be translated for HAProxy makes the route reject all requests.
     if (!rewrite) return line("http-request deny deny_status 503");
     line("http-request set-header x-panal-url %[var(txn.scheme)]://%[req.fhdr(host)]%[pathq]");
@@ -174,9 +142,9 @@ class BackendWriter {
       if (prefix != "/") alternatives.push_back(regex_literal(prefix));
     if (alternatives.empty()) return;
     const std::string pattern = haproxy_word("^(" + join(alternatives, "|") + ")(?:/(.*))?$");
-    line(fmt::format("acl {} path -m reg {}", acl_, pattern));
-    line("http-request set-header x-forwarded-prefix %[path] if " + acl_);
-    line(fmt::format("http-request replace-header x-forwarded-prefix {} '\\1' if {}", pattern, acl_));
+    line(fmt::format("acl {} path -m reg {}", step_, pattern));
+    line("http-request set-header x-forwarded-prefix %[path] if " + step_);
+    line(fmt::format("http-request replace-header x-forwarded-prefix {} '\\1' if {}", pattern, step_));
     line(fmt::format("http-request replace-path {} '/\\2'", pattern));
   }
 
@@ -184,25 +152,84 @@ class BackendWriter {
     if (!add.prefix.empty()) line("http-request set-path " + haproxy_format_word(add.prefix) + "%[path]");
   }
 
-  void add_step(const middleware::Headers& headers) {
-    // An empty value removes the header.
-    const auto add_headers = [this](std::string_view phase, const std::map<std::string, std::string>& list) {
-      for (const auto& [name, value] : list)
-        line(value.empty()
-                 ? fmt::format("{} del-header {}", phase, haproxy_word(name))
-                 : fmt::format("{} set-header {} {}", phase, haproxy_word(name), haproxy_format_word(value)));
-    };
-    add_headers("http-request", headers.request);
-    add_headers("http-response", headers.response);
+  // Like Traefik, this rejects a result with an empty segment or a dot segment.
+  void add_step(const middleware::ReplacePath& replace) {
+    const auto rewrite = translate_rewrite(replace.regex, replace.replacement);
+    if (!rewrite) return line("http-request deny deny_status 503");
+    const std::string pattern = haproxy_word(rewrite->pattern);
+    line(fmt::format("acl {} var(txn.old_path) -m reg {}", step_, pattern));
+    line("http-request set-var(txn.old_path) path");
+    line("http-request set-header x-replaced-path %[path] if " + step_);
+    line(fmt::format("http-request replace-path {} {}", pattern,
+                     haproxy_format_word("/" + rewrite->replacement)));
+    line(fmt::format("http-request set-path %[path,bytes(1)] if {} {{ path -m beg // }}", step_));
+    line(fmt::format("http-request deny deny_status 400 if {} {{ path,url_dec -m reg {} }}", step_,
+                     haproxy_word("//|/[.][.]?(/|$)")));
   }
 
-  void add_step(const middleware::Compress&) { compresses_ = true; }
+  void add_step(const middleware::Headers& headers) {
+    for (const auto& [name, value] : headers.request) line("http-request " + header_action(name, value));
+    if (headers.response.empty() && headers.https_response.empty()) return;
+    const std::string reached = mark_reached();
+    for (const auto& [name, value] : headers.response) on_response(header_action(name, value), reached);
+    for (const auto& [name, value] : headers.https_response)
+      on_response(header_action(name, value), fmt::format("{} {}", reached, kIsHttps));
+  }
 
-  std::string client_;  // the expression for the client's address
-  std::string out_;
-  std::map<std::string, PasswordUsers> userlists_;  // by name
-  std::string acl_;                                 // a name for the current step's ACL
-  bool compresses_ = false;                         // true if the current route has a Compress step
+  void add_step(const middleware::Cors& cors) {
+    line("http-request set-var(txn.origin) req.fhdr(origin)");
+    if (cors.allows_any_request)
+      for (const char* part : {"method", "headers"})
+        line(fmt::format("http-request set-var(txn.cors_{0}) req.fhdr(access-control-request-{0})", part));
+    const std::string is_preflight = mark_reached("preflight");
+    line(
+        "http-request return status 200 if METH_OPTIONS { req.fhdr(origin) -m found } { "
+        "req.fhdr(access-control-request-method) -m found }");
+    const std::string is_passed = mark_reached();
+
+    for (const auto& [name, value] : cors.preflight) on_response(header_action(name, value), is_preflight);
+    for (const auto& [name, value] : cors.response) on_response(header_action(name, value), is_passed);
+    if (cors.allows_any_request) {
+      on_response("set-header access-control-allow-methods %[var(txn.cors_method)]", is_preflight);
+      on_response("set-header access-control-allow-headers %[var(txn.cors_headers)]",
+                  is_preflight + " { var(txn.cors_headers) -m found }");
+    }
+    if (cors.adds_vary)
+      on_response("add-header vary Origin", is_passed + " !{ res.hdr(vary) -m str Origin }");
+    add_allowed_origin(cors);
+  }
+
+  void add_allowed_origin(const middleware::Cors& cors) {
+    const std::string is_reached = fmt::format("{{ var(txn.{}) -m found }}", step_);
+    const auto any = std::ranges::find(cors.origins, "*");
+    std::vector<std::string> regexes =
+        any == cors.origins.end() ? cors.origin_regexes : std::vector<std::string>{};
+    for (const std::string& origin : std::ranges::subrange(cors.origins.begin(), any))
+      regexes.push_back("^" + regex_literal(origin) + "$");
+    if (any != cors.origins.end()) on_response("set-header access-control-allow-origin *", is_reached);
+    for (const std::string& regex : regexes)
+      line(fmt::format("acl {} var(txn.origin) -m reg -- {}", step_, haproxy_word(regex)));
+    if (!regexes.empty())
+      on_response("set-header access-control-allow-origin %[var(txn.origin)]", is_reached + " " + step_);
+  }
+
+  // The cookie is the server's name, which is the same on all nodes. If that server is gone, the balancer
+  // chooses.
+  void add_step(const middleware::StickyCookie& cookie) {
+    line(fmt::format("http-request set-var(txn.sticky) req.cook({})", haproxy_word(cookie.name)));
+    line("use-server %[var(txn.sticky)] if { var(txn.sticky) -m found }");
+    line(fmt::format(
+        "http-response add-header set-cookie {}=%[srv_name]{} unless {{ srv_name,strcmp(txn.sticky) eq 0 }}",
+        haproxy_format_word(cookie.name), haproxy_format_word(cookie.attributes)));
+  }
+
+  void add_step(const middleware::Compress&) {}  // A backend has one setting for all such steps.
+
+  const std::string& client_;  // the expression for the client's address
+  PasswordWriter& passwords_;
+  HaproxyLines rules_;
+  std::vector<HaproxyLines> response_rules_;  // by step
+  std::string step_;                          // a name for the current step's ACL and variable
 };
 
 }  // namespace
@@ -210,17 +237,27 @@ class BackendWriter {
 std::string server_arguments(const RouteServer& server) {
   const std::string family = is_ipv6_address(server.address) ? "ipv6@" : "";
   return family + haproxy_word(server.address) + ":" + std::to_string(server.port) +
-         (server.protocol == RouteProtocol::kH2c ? " proto h2" : "");
+         (server.protocol == RouteProtocol::kH2c     ? " proto h2"
+          : server.protocol == RouteProtocol::kHttps ? " ssl verify none"
+                                                     : "");
 }
 
 std::string render_haproxy_backends(std::span<const HttpRoute> routes, const RouteServers& servers,
                                     const HaproxyOptions& options) {
-  BackendWriter writer(options);
+  const std::string client = client_address_sample(options);
+  PasswordWriter passwords(client);
+  std::string out;
   for (const HttpRoute& route : routes) {
-    const auto found = servers.find(route.id);
-    writer.add(route, found == servers.end() ? std::span<const RouteServer>() : found->second);
+    out += "\nbackend " + haproxy_word(route.id) + "\n";
+    // A route with an error keeps its backend, so that its requests cannot fall through to an unprotected
+    // route.
+    out += route.error.empty() ? RuleWriter(client, passwords).write(route)
+                               : "  http-request deny deny_status 503\n";
+    if (const auto found = servers.find(route.id); found != servers.end())
+      for (const RouteServer& server : found->second)
+        out += "  server " + haproxy_word(server.name) + " " + server_arguments(server) + "\n";
   }
-  return std::move(writer).finish();
+  return out + passwords.shared_sections();
 }
 
 }  // namespace panal

@@ -5,7 +5,9 @@
 #include <array>
 
 #include "swarm/http_ingress/haproxy_backends.h"
-#include "swarm/http_ingress/route_maps.h"
+#include "swarm/http_ingress/haproxy_lua.h"
+#include "swarm/http_ingress/haproxy_routing.h"
+#include "swarm/http_ingress/haproxy_text.h"
 #include "swarm/http_ingress/values.h"
 
 // The frontend sets these variables for each request:
@@ -14,6 +16,7 @@
 //   only the certificate, and every restriction belongs to a backend, so another name gains nothing.
 // - txn.client is the client's address behind trusted proxies. It is set only if there are any.
 //   If the client is unknown, it is unset or is no address.
+// - txn.has_port is set if a trusted proxy has sent X-Forwarded-Port.
 // - txn.route is the name of the backend.
 // It also sets sess.peer to the peer's address as text. It does so once for each connection,
 // because formatting an address is slow.
@@ -21,22 +24,27 @@
 
 namespace panal {
 
-// The backend of the requests that have no route.
-static constexpr const char* kUnroutedBackend = "unrouted";
 // The client's address is found behind this many trusted proxies.
 static constexpr int kMaxTrustedProxies = 4;
 
 // Renders the `global` and `defaults` sections. The keep-alive timeout also bounds how long an old worker
 // forwards requests after a reload. The other timeouts are long, because gRPC streams, server-sent events and
-// WebSockets may be idle. TCP keepalives end the requests to a node that has died. `tune.maxrewrite` reserves
-// buffer space for added headers, and `redispatch 1` lets each retry choose another server.
-static std::string render_haproxy_globals(const HaproxyOptions& options) {
+// WebSockets may be idle. TCP keepalives end the requests to a node that has died, and those of a client
+// that has vanished. A buffer holds 32 KiB of headers, and `tune.maxrewrite` reserves space in it for added
+// ones. HTTP/2 uploads at most one window in each round trip. `redispatch 1` lets each retry choose another
+// server.
+static std::string render_haproxy_globals(const HaproxyOptions& options, bool uses_lua) {
   std::string out = fmt::format("global\n  maxconn {}\n", options.max_connections);
   if (options.threads > 0) out += fmt::format("  nbthread {}\n", options.threads);
   if (options.max_worker_reloads > 0)
     out += fmt::format("  mworker-max-reloads {}\n", options.max_worker_reloads);
+  if (uses_lua)
+    out += fmt::format("  lua-load-per-thread {}/{}\n", haproxy_word(options.directory), kHaproxyLuaFile);
   return out + R"(  hard-stop-after 24h
-  tune.maxrewrite 4096
+  tune.bufsize 49152
+  tune.maxrewrite 8192
+  tune.http.maxhdr 200
+  tune.h2.initial-window-size 4194304
   ssl-default-bind-options ssl-min-ver TLSv1.2
   ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20
   ssl-default-bind-ciphersuites TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256
@@ -45,8 +53,13 @@ static std::string render_haproxy_globals(const HaproxyOptions& options) {
 defaults
   mode http
   balance roundrobin
+  option abortonclose
   option idle-close-on-response
   option redispatch 1
+  option clitcpka
+  clitcpka-idle 60s
+  clitcpka-intvl 15s
+  clitcpka-cnt 4
   option srvtcpka
   srvtcpka-idle 10s
   srvtcpka-intvl 5s
@@ -84,6 +97,7 @@ static std::string render_forwarding_headers() {
   http-request add-header x-real-ip %[var(sess.peer)]
   http-request add-header x-forwarded-proto %[var(txn.scheme)]
   http-request add-header x-forwarded-host %[req.fhdr(host)]
+  http-request add-header x-forwarded-port %[ssl_fc,iif(443,80)]
 )",
                      kDeleteForwardingHeaders);
 }
@@ -132,43 +146,38 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
   http-request add-header x-real-ip %[var(txn.client)] if !{ req.fhdr(x-real-ip) -m found } { var(txn.client) -m ip 0.0.0.0/0 ::/0 }
   http-request add-header x-forwarded-proto %[var(txn.scheme)] unless { req.fhdr(x-forwarded-proto) -m found }
   http-request add-header x-forwarded-host %[req.fhdr(host)] unless { req.fhdr(x-forwarded-host) -m found }
+  http-request set-var(txn.has_port) req.fhdr(x-forwarded-port)
+  http-request add-header x-forwarded-port 80 unless { var(txn.has_port) -m found }
+  http-request set-header x-forwarded-port 443 if { var(txn.scheme) -m str https } !{ var(txn.has_port) -m found }
 )";
+}
+
+static std::string render_proxy_protocol(const std::vector<std::string>& ranges) {
+  if (ranges.empty()) return "";
+  HaproxyLines lines;
+  for (const std::string& range : ranges) lines.add("acl via_balancer src -m ip " + haproxy_word(range));
+  lines.add("tcp-request connection expect-proxy layer4 if via_balancer");
+  return lines.text();
+}
+
+// The line starts like the Common Log Format. HAProxy escapes the text of the request.
+static std::string render_access_log(const HaproxyOptions& options) {
+  if (!options.writes_access_log) return "";
+  return fmt::format(R"(  log stdout len 4096 format raw daemon info
+  option dontlognull
+  log-format '%[{}] - - [%trg] %{{+Q,+E}}r %ST %B %{{+Q}}[var(txn.host),json(utf8s)] %s %Ta'
+)",
+                     options.trusted_ranges.empty() ? "var(sess.peer)" : "var(txn.client)");
 }
 
 // Accepts the clients' connections, and sets txn.scheme and the forwarding headers.
 static std::string render_entry(const HaproxyOptions& options, const std::string& directory) {
-  return render_binds(options, directory) +
+  return render_binds(options, directory) + render_proxy_protocol(options.proxy_protocol_ranges) +
+         render_access_log(options) +
          "  tcp-request session set-var-fmt(sess.peer) %[src]\n"
          "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
          (options.trusted_ranges.empty() ? render_forwarding_headers()
                                          : render_trusted_forwarding_headers(options.trusted_ranges));
-}
-
-// Looks up "SCHEME:HOST" in the map of sites until one form matches: the Host header as it was sent, without
-// its port and trailing dots, as a wildcard, and finally "*".
-// A malformed host must not reach a wildcard, because the application might read it as a protected one.
-static std::string render_site_lookup(const RouteMaps& maps, const std::string& directory) {
-  const auto lookup = [&](std::string_view host) {
-    return fmt::format("  http-request set-var(txn.route) var(txn.scheme),concat({}),map_str({}/{})", host,
-                       directory, kSitesMap);
-  };
-  std::string out = "  acl routed var(txn.route) -m found\n";
-  out += "  http-request set-var(txn.host) req.fhdr(host),lower\n";
-  out += lookup(":,txn.host") + "\n";
-  out += R"(  http-request set-var(txn.host) 'var(txn.host),regsub("[.]*(:[0-9]*)?$",)' unless routed)"
-         "\n";
-  out += lookup(":,txn.host") + " unless routed\n";
-  if (maps.has_wildcard_hosts || maps.has_any_host)
-    out +=
-        R"(  http-request deny deny_status 400 unless routed || { var(txn.host) -m reg '^([a-z0-9_-][a-z0-9_.-]*|\[[0-9a-f:.]+\])$' })"
-        "\n";
-  if (maps.has_wildcard_hosts) {
-    out += R"(  http-request set-var(txn.wildcard) 'var(txn.host),regsub("^[^.]+[.]",*.)' unless routed)"
-           "\n";
-    out += lookup(":,txn.wildcard") + " unless routed\n";
-  }
-  if (maps.has_any_host) out += lookup(":*") + " unless routed\n";
-  return out;
 }
 
 // Responds to an ACME challenge with "TOKEN.THUMBPRINT", where the token is the last segment of the path.
@@ -181,46 +190,19 @@ static std::string render_acme_response(const std::string& directory) {
       fmt::format("var(txn.host),map_str({}/{})", directory, kThumbprintsMap));
 }
 
-// Renders the second lookup, by "SITE/PATH?", for the sites whose host lookup yields "@SITE" instead of a
-// route. The proxy routes by the path as it was sent, and forwards it unchanged. Browsers resolve dot
-// segments themselves, so a request that has one in any encoding is rejected: the application might resolve
-// it to another route's path.
-static std::string render_path_lookup(const std::string& directory) {
-  return fmt::format(R"(  acl by_path var(txn.site) -m found
-  acl ambiguous path -m sub %00 '#'
-  acl ambiguous var(txn.decoded) -m reg '\x00|[/\x5c][.][.]?([/\x5c;?#[:space:]]|$)'
-  http-request set-var(txn.site) var(txn.route),bytes(1) if {{ var(txn.route) -m beg @ }}
-  http-request set-var(txn.path) path if by_path
-  http-request set-var(txn.decoded) path,url_dec if by_path
-  http-request set-var(txn.decoded) var(txn.decoded),url_dec if by_path
-  http-request deny deny_status 400 if by_path ambiguous || by_path !{{ var(txn.decoded) -m found }} || by_path !{{ url -m beg -i / http:// https:// }}
-  http-request set-var(txn.route) var(txn.site),concat(,txn.path,?),map_beg({}/{},{}) if by_path
-)",
-                     directory, kPathsMap, kUnroutedBackend);
-}
-
-// Renders the rules that reject a request if an application could read its path as one in another zone, and
-// so bypass a password or an allowlist. RouteMaps::zones defines zones. On a site with a protected route, the
-// path lookup yields "ROUTE:ZONE". The rules compare that zone with the one of the most lenient reading of
-// the path: decoded twice, with backslashes as slashes, in lowercase, and without parameters, white space and
-// repeated slashes. They also reject a parameter with an encoded slash, which has no single such reading, and
-// delete X-Original-URL and X-Rewrite-URL, from which some frameworks take the path.
-static std::string render_zone_check(const std::string& directory) {
-  return fmt::format(R"(  acl has_zones var(txn.zone) -m found
-  http-request set-var(txn.zone) var(txn.route),field(2,:) if {{ var(txn.route) -m sub : }}
-  http-request set-var(txn.route) var(txn.route),field(1,:) if has_zones
-  http-request set-var(txn.lenient) 'var(txn.decoded),regsub("\x5c",/,g),regsub("[;#][^/]*|[[:space:][:cntrl:]]",,g),regsub(//+,/,g),lower' if has_zones
-  http-request deny deny_status 400 if has_zones !{{ var(txn.site),concat(,txn.lenient,?),map_beg({}/{},0),strcmp(txn.zone) eq 0 }}
-  http-request deny deny_status 400 if has_zones {{ path -m reg -i '(;|%3b)[^/]*(%2f|%5c|%25|\x5c)' }}
-  http-request del-header '^x[-_](original|rewrite)[-_]url$' -m reg if has_zones
-)",
-                     directory, kZonesMap);
-}
-
 static std::string render_map(const std::map<std::string, std::string>& entries) {
   std::string out;
   for (const auto& [key, value] : entries) out.append(key).append(" ").append(value).append("\n");
   return out;
+}
+
+static bool needs_lua(const HttpRoute& route) {
+  return route.error.empty() && std::ranges::any_of(route.middlewares, [](const Middleware& step) {
+           const auto* auth = std::get_if<middleware::BasicAuth>(&step);
+           return std::holds_alternative<middleware::ForwardAuth>(step) ||
+                  (auth && std::ranges::any_of(auth->users,
+                                               [](const auto& user) { return is_apache_hash(user.second); }));
+         });
 }
 
 // Returns true if the host is valid and in its canonical form, so that it needs no escaping.
@@ -250,24 +232,31 @@ std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> rou
   }
 
   const RouteMaps maps = build_route_maps(routes);
+  const RouteRules rules = build_route_rules(routes);
   const std::string directory = haproxy_word(options.directory);
-  std::string config = render_haproxy_globals(options) + "\nfrontend ingress\n";
-  config += render_entry(options, directory);
-  config += render_site_lookup(maps, directory);
+  const bool uses_lua = std::ranges::any_of(routes, needs_lua);
+  std::string config =
+      render_haproxy_globals(options, uses_lua) + (uses_lua ? std::string(kAuthFrontend) : "");
+  config +=
+      "\nfrontend ingress\n" + render_entry(options, directory) + render_site_lookup(maps, rules, directory);
   if (!thumbprints.empty()) config += render_acme_response(directory);
-  if (!maps.paths.empty()) config += render_path_lookup(directory);
-  if (!maps.zones.empty()) config += render_zone_check(directory);
+  config += render_path_routing(maps, rules, directory);
   config += fmt::format("  use_backend %[var(txn.route)]\n  default_backend {}\n", kUnroutedBackend);
   config += fmt::format("\nbackend {}\n  http-request deny deny_status 404\n", kUnroutedBackend);
-  if (maps.has_https_redirect) {
+  if (maps.has_https_redirect || rules.has_https_redirect) {
     const std::array redirect = {HttpRoute{.id = kHttpsRedirectBackend, .plain_http = PlainHttp::kRedirect}};
     config += render_haproxy_backends(redirect, {}, options);
   }
   config += render_haproxy_backends(routes, servers, options);
 
-  return {{kHaproxyConfigFile, std::move(config)}, {kHaproxyCertificateList, std::move(certificate_list)},
-          {kSitesMap, render_map(maps.sites)},     {kPathsMap, render_map(maps.paths)},
-          {kZonesMap, render_map(maps.zones)},     {kThumbprintsMap, render_map(thumbprints)}};
+  return {{kHaproxyConfigFile, std::move(config)},
+          {kHaproxyCertificateList, std::move(certificate_list)},
+          {kSitesMap, render_map(maps.sites)},
+          {kPathsMap, render_map(maps.paths)},
+          {kZonesMap, render_map(maps.zones)},
+          {kThumbprintsMap, render_map(thumbprints)},
+          {kPrioritiesMap, render_map(rules.priorities)},
+          {kHaproxyLuaFile, uses_lua ? std::string(kIngressLua) : ""}};
 }
 
 }  // namespace panal

@@ -1,6 +1,6 @@
 // Renders routes as the configuration of HAProxy 2.6 or later. Every value from a label is escaped, so it
-// cannot become syntax. The cost of routing a request does not depend on the number of routes. This code does
-// no I/O.
+// cannot become syntax. The cost of routing a request grows only with the number of Traefik rules that have
+// conditions. This code does no I/O.
 #pragma once
 #include <span>
 
@@ -12,6 +12,8 @@ namespace panal {
 // The names of the files in HaproxyOptions::directory.
 constexpr const char* kHaproxyConfigFile = "haproxy.cfg";
 constexpr const char* kHaproxyCertificateList = "certificates.list";
+constexpr const char* kHaproxyLuaFile = "ingress.lua";
+constexpr const char* kPrioritiesMap = "priorities.map";
 constexpr const char* kSitesMap = "sites.map";
 constexpr const char* kPathsMap = "paths.map";
 constexpr const char* kZonesMap = "zones.map";
@@ -25,6 +27,8 @@ struct HaproxyOptions {
   int max_connections = 4096;
   int threads = 0;                               // 0: one for each CPU
   std::vector<std::string> trusted_ranges = {};  // see IngressSettings
+  std::vector<std::string> proxy_protocol_ranges = {};
+  bool writes_access_log = false;
   int max_worker_reloads = 0;  // Old workers that have outlived more reloads are stopped. 0: no limit
 };
 

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <span>
 
 #include "base/suggest.h"
 #include "base/text.h"
+#include "swarm/http_ingress/panal_middlewares.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -17,8 +17,6 @@ static constexpr std::string_view kNamedRoutePrefix = "panal.ingress.";
 static constexpr std::string_view kTlsSecretPrefix = "secret:";
 static constexpr std::string_view kPasswordSecretField = "auth=";
 static constexpr std::string_view kCertificateSecretField = "tls=secret:";
-
-using RouteFields = std::map<std::string, std::string>;
 
 bool is_http_route_label(std::string_view key) {
   return key == kHttpIngressLabel || key.starts_with(kNamedRoutePrefix);
@@ -86,8 +84,10 @@ static Result<std::vector<RouteMatch>> parse_route_targets(const std::vector<std
 }
 
 static const std::vector<std::string>& route_field_names() {
-  static const std::vector<std::string> kNames = {"port",  "network",  "protocol", "tls",
-                                                  "strip", "redirect", "allow",    "auth"};
+  static const std::vector<std::string> kNames = {
+      "port", "network",      "protocol",           "tls",    "strip",  "redirect", "allow",
+      "auth", "forward-auth", "auth-headers",       "prefix", "sticky", "rate",     "hsts",
+      "cors", "header.NAME",  "request-header.NAME"};
   return kNames;
 }
 
@@ -100,21 +100,16 @@ static Result<RouteFields> parse_route_fields(std::span<const std::string> words
       return fail(Code::kInvalid,
                   "expected FIELD=VALUE, not " + quote_label_text(word) + "; separate hosts with commas");
     const std::string name = word.substr(0, equals);
-    if (!std::ranges::count(names, name))
+    if (!std::ranges::count(names, name.contains('.') ? name.substr(0, name.find('.')) + ".NAME" : name))
       return fail(Code::kInvalid, "unknown field " + quote_label_text(name) +
                                       did_you_mean(name.substr(0, kMaxRouteNameBytes), names) +
                                       ": the fields are " + join(names, ", "));
-    if (equals + 1 == word.size()) return fail(Code::kInvalid, name + "= needs a value");
+    if (equals + 1 == word.size() && !name.contains('.'))
+      return fail(Code::kInvalid, name + "= needs a value");
     if (!fields.emplace(name, word.substr(equals + 1)).second)
       return fail(Code::kInvalid, name + "= is given twice");
   }
   return fields;
-}
-
-// Returns an empty string if the field is absent.
-static std::string route_field(const RouteFields& fields, const std::string& name) {
-  const auto field = fields.find(name);
-  return field == fields.end() ? "" : field->second;
 }
 
 // Sets the source of the route's certificate, and whether plain HTTP is redirected, from the value of tls=.
@@ -151,10 +146,11 @@ static Result<> apply_server_fields(const RouteFields& fields, const RouteSource
     TRY(route.port, parse_route_port(port));
   }
   const std::string protocol = route_field(fields, "protocol");
-  if (!protocol.empty() && protocol != "http" && protocol != "h2c")
+  if (!protocol.empty() && protocol != "http" && protocol != "h2c" && protocol != "https")
     return fail(Code::kInvalid,
-                "invalid protocol=" + quote_label_text(protocol) + ": use http, or h2c for gRPC");
+                "invalid protocol=" + quote_label_text(protocol) + ": use http, https, or h2c for gRPC");
   if (protocol == "h2c") route.protocol = RouteProtocol::kH2c;
+  if (protocol == "https") route.protocol = RouteProtocol::kHttps;
 
   route.has_servers = !fields.contains("redirect");
   if (!route.has_servers) return {};
@@ -171,69 +167,13 @@ static Result<> apply_server_fields(const RouteFields& fields, const RouteSource
   return {};
 }
 
-static Result<middleware::BasicAuth> parse_auth_field(const std::string& name, const RouteSource& source) {
-  const auto secret = source.secrets.find(name);
-  if (secret == source.secrets.end())
-    return fail(Code::kInvalid, "secret " + quote_label_text(name) + " not found");
-  auto users = parse_password_entries(split(secret->second, '\n'));
-  if (!users) return fail(wrap("secret " + name, users.error()));
-  return middleware::BasicAuth{.secret = name, .users = std::move(*users)};
-}
-
-static Result<middleware::RedirectToHost> parse_redirect_field(const std::string& value,
-                                                               const HttpRoute& route) {
-  TRY(std::string host, parse_route_host(value));
-  if (host.starts_with('*')) return fail(Code::kInvalid, "redirect= cannot be a wildcard");
-  if (std::ranges::count(route.matches, host, &RouteMatch::host))
-    return fail(Code::kInvalid, "redirect=" + host + " would redirect the host to itself");
-  return middleware::RedirectToHost{std::move(host)};
-}
-
-// Builds the middleware for strip=yes from the route's paths. The proxy strips by the path alone, so a
-// request must not start with two of the prefixes.
-static Result<middleware::StripPrefix> prefixes_to_strip(const HttpRoute& route) {
-  std::set<std::string> directories;
-  for (const RouteMatch& match : route.matches) {
-    if (match.path == "/")
-      return fail(Code::kInvalid, "strip=yes needs a path after every host, as in example.org/api");
-    directories.insert(match.path + "/");
-  }
-  // In sorted order, a directory is directly followed by one below it, if there is any.
-  const auto is_parent = [](const std::string& a, const std::string& b) { return b.starts_with(a); };
-  if (std::ranges::adjacent_find(directories, is_parent) != directories.end())
-    return fail(Code::kInvalid, "strip=yes needs a separate label for a path that lies below another one");
-  middleware::StripPrefix strip;
-  for (const std::string& directory : directories)
-    strip.prefixes.push_back(without_trailing_slash(directory));
-  return strip;
-}
-
-// Appends the middlewares in the order in which they run. `route.matches` must already be set.
-static Result<> apply_middleware_fields(const RouteFields& fields, const RouteSource& source,
-                                        HttpRoute& route) {
-  if (fields.contains("allow")) {
-    TRY(route.middlewares.emplace_back(), parse_allow_list(fields.at("allow")));
-  }
-  if (fields.contains("auth")) {
-    TRY(route.middlewares.emplace_back(), parse_auth_field(fields.at("auth"), source));
-  }
-  const std::string strip = route_field(fields, "strip");
-  if (strip == "yes" || strip == "true") {
-    TRY(route.middlewares.emplace_back(), prefixes_to_strip(route));
-  } else if (!strip.empty() && strip != "no" && strip != "false") {
-    return fail(Code::kInvalid, "invalid strip=" + quote_label_text(strip) + ": use yes or no");
-  }
-  if (fields.contains("redirect")) {
-    TRY(route.middlewares.emplace_back(), parse_redirect_field(fields.at("redirect"), route));
-  }
-  return {};
-}
-
 // Fails if a label such as "panal.ingress.auth=admins" may be meant as a field. It would otherwise be a route
 // for the host "admins", and protect nothing.
 static Result<> check_not_a_field(const std::string& name, const std::vector<std::string>& words) {
   constexpr std::array kRestrictions = {"allow",    "allowlist", "auth",     "basicauth",
                                         "htpasswd", "password",  "whitelist"};
+  // A route may have the name of a field that release 0.8.0 did not have.
+  constexpr std::array kFields = {"network", "port", "protocol", "redirect", "strip", "tls"};
   const std::string advice = "write FIELD=VALUE after the host, in the same label; if this is a route, ";
   const std::vector<std::string> segments = split(lower(name), '.');
   if (std::ranges::find_first_of(segments, kRestrictions) != segments.end())
@@ -242,8 +182,7 @@ static Result<> check_not_a_field(const std::string& name, const std::vector<std
   // field's name, or if the word has no dot or is an IP address.
   if (words.size() != 1) return {};
   const std::string host = first_route_host(words);
-  if (std::ranges::count(route_field_names(), segments.back()) || !host.contains('.') ||
-      is_address_host(host))
+  if (std::ranges::count(kFields, segments.back()) || !host.contains('.') || is_address_host(host))
     return fail(Code::kInvalid, advice + "add a field such as port=");
   return {};
 }

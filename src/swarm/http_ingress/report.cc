@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "base/text.h"
 #include "base/time.h"
 #include "model/cluster_state.h"
+#include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
@@ -35,6 +37,8 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
   common.service = route.source_name;
   common.certificate = "off";
   if (!route.error.empty()) common.error = route.error;
+  for (const std::string& warning : route.warnings)
+    if (std::ranges::count(common.warnings, warning) == 0) common.warnings.push_back(warning);
   // A route without a service ID belongs to standalone containers.
   if (common.error.empty() && route.has_servers && common.tasks == 0)
     common.error = common.service_id.empty() ? "no container is ready" : "no task is ready";
@@ -43,13 +47,39 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
 
   for (const RouteMatch& match : route.matches) {
     RouteReport& entry = report.routes.emplace_back(common);
-    entry.host = match.host.empty() ? "*" : match.host;
+    entry.host = describe_host(match);
     entry.path = match.path;
-    // Only a host name with TLS has a certificate. The other entries keep "off".
-    if (route.tls == RouteTls::kOff || match.host.empty() || is_address_host(match.host)) continue;
-    const auto certificate = certificates.find(match.host);
+    if (!match.closed_by.empty()) entry.error = "the unsupported router " + match.closed_by + " outranks it";
+    // A pattern shows its first certificate. An entry without one keeps "off".
+    const bool is_pattern = match.host.empty() && !route.pattern_certificates.empty();
+    const std::string name =
+        is_pattern ? route.pattern_certificates.begin()->first : certificate_name(route, match.host);
+    if (route.tls == RouteTls::kOff || name.empty() || is_address_host(name)) continue;
+    const auto certificate = certificates.find(name);
     describe_certificate(certificate == certificates.end() ? nullptr : &certificate->second, now, entry);
   }
+}
+
+IngressReport preview_routes(std::span<const HttpRoute> routes) {
+  IngressReport report;
+  for (const HttpRoute& route : routes) {
+    const size_t first = report.routes.size();
+    add_route_reports(route, {.tasks = 1}, {}, {}, report);
+    for (RouteReport& entry : std::span(report.routes).subspan(first)) {
+      entry.tasks = 0;
+      entry.restrictions =
+          route.error.empty()
+              ? static_cast<uint64_t>(std::ranges::count_if(route.middlewares, restricts_access))
+              : 0;
+      if (entry.certificate != "off")
+        entry.certificate = route.tls == RouteTls::kAcme     ? "acme"
+                            : route.tls == RouteTls::kSecret ? "secret"
+                                                             : "internal";
+      if (route.error.empty() && route.has_servers && route.port == 0 && !is_http_route_label(route.label))
+        entry.warnings.emplace_back("it names no port, so its image must expose exactly one");
+    }
+  }
+  return report;
 }
 
 // Counts the tasks that can receive the route's requests, and sets an error if the port of one is unknown.
@@ -116,25 +146,47 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
   return summary;
 }
 
+// Traefik reads the routers of such services by default, and only its own configuration shows whether it did.
+static void note_disabled_services(const Store& store, IngressReport& report) {
+  const IngressSettings& settings = store.cluster.ingress;
+  if (!settings.traefik_labels || settings.traefik_options.contains("providers.swarm.exposedbydefault"))
+    return;
+  std::vector<std::string> names;
+  for (const std::string& id : services_with_traefik_labels(store))
+    if (const ServiceSpec& spec = store.service(id)->spec;
+        !spec.labels.contains(kTraefikEnableLabel) && !group_traefik_labels(spec.labels).routers.empty())
+      names.push_back(spec.name);
+  if (names.empty()) return;
+  report.notes.push_back(
+      "These services have routers, but no label traefik.enable=true: " + join(names, ", ") +
+      ". To serve them, run `panal ingress traefik on --set providers.swarm.exposedbydefault=true`.");
+}
+
 IngressReport report_service_routes(const Store& store, const IngressStatusMap& statuses, WallTime now) {
   IngressReport report;
   ProxySummary proxies = summarize_proxies(store, statuses, report);
   const std::vector<RouteSource> sources = route_sources(store);
   const std::vector<HttpRoute> routes = resolve_routes(sources, store.cluster.ingress);
-  const std::vector<uint32_t> digests = route_digests(sources, routes);
+  const std::vector<uint32_t> digests = route_digests(sources, routes, store.cluster.ingress);
   for (size_t i = 0; i < routes.size(); ++i) {
     const HttpRoute& route = routes[i];
     const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]] + proxies.unreporting_nodes;
     const auto& failures = proxies.by_route[route.id];
-    RouteReport common{.service_id = route.source_id,
+    RouteReport common{.service_id = store.service(route.source_id) ? route.source_id : "",
                        .serving_nodes = applied_nodes - std::min(applied_nodes, failures.node_count),
                        .expected_nodes = proxies.expected_nodes,
                        .error = failures.first_error};
     if (proxies.expected_nodes == 0)
       common.error = "no node runs the proxy: check the node labels panal.ingress and panal.publish";
     count_route_tasks(store, route, common);
+    for (const HttpRoute& auth : auth_backends(std::span(&route, 1))) {
+      RouteReport counted;
+      count_route_tasks(store, auth, counted);
+      if (counted.tasks == 0) common.error = kAuthServiceNotReady;
+    }
     add_route_reports(route, std::move(common), store.certificates, now, report);
   }
+  note_disabled_services(store, report);
   if (!report.routes.empty() && proxies.older_nodes > 0)
     report.notes.push_back("Nodes with a release before 0.8.0 serve no routes. The swarm has " +
                            std::to_string(proxies.older_nodes) + " of them.");

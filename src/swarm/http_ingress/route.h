@@ -2,12 +2,14 @@
 // network of the routing mesh. Routes are never stored or sent: each node derives them from labels, so an
 // option of a newer release makes a route fail instead of being dropped.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
+
+#include "swarm/http_ingress/middlewares.h"
 
 namespace panal {
 
@@ -17,6 +19,10 @@ struct ContainerConfig;
 // turns the proxy off.
 constexpr const char* kHttpIngressLabel = "panal.ingress";
 constexpr const char* kTraefikEnableLabel = "traefik.enable";
+// The ID of a standalone container's source starts with this.
+constexpr const char* kContainerSourcePrefix = "container/";
+// The ID and the name of the source that stands for the routers in Traefik's own configuration.
+constexpr const char* kTraefikSource = "traefik";
 
 struct RouteNetwork {
   std::string id, name;
@@ -32,6 +38,9 @@ struct RouteSource {
   std::map<std::string, std::string> labels = {};
   std::vector<RouteNetwork> networks = {};          // those that the proxy can join; the default comes first
   std::map<std::string, std::string> secrets = {};  // the contents of the password_secrets(), by name
+  std::vector<std::string> aliases = {};            // its other names on its networks
+  uint16_t lowest_port = 0;                         // that a standalone container exposes
+  bool is_container() const { return id.starts_with(kContainerSourcePrefix); }
   bool operator==(const RouteSource&) const = default;
 };
 
@@ -41,71 +50,36 @@ enum class PathMatch {
   kExact,     // Traefik's Path
 };
 
+// A part of a Traefik rule that is neither a literal host nor a literal path.
+struct RouteCondition {
+  enum class Kind { kHost, kPath, kHeader, kMethod, kPeer };
+  Kind kind = Kind::kHost;
+  std::string value = {};  // a subnet for kPeer, and otherwise a regular expression
+  std::string header = {};
+  bool is_negated = false;
+  bool operator==(const RouteCondition&) const = default;
+};
+
 struct RouteMatch {
   std::string host = {};  // lowercase; "*.example.org" stands for one label; empty: any host
   std::string path = "/";
   PathMatch kind = PathMatch::kSegments;
   int64_t priority = 0;   // only among Traefik's rules, where the highest one wins
   bool is_taken = false;  // a source of a lower rank has the same host and path, and receives their requests
+  std::vector<RouteCondition> conditions = {};  // all of them must hold, too
+  std::string closed_by =
+      {};  // names a failed router that outranks it, and so responds to its requests with 503
   bool operator==(const RouteMatch&) const = default;
 };
 
-// The steps that a request passes before it reaches a task.
-namespace middleware {
-
-struct AllowList {
-  std::vector<std::string> subnets;  // in canonical CIDR notation
-  bool operator==(const AllowList&) const = default;
-};
-struct BasicAuth {
-  std::string secret = {};                        // the source of `users`, if they are not in a label
-  std::map<std::string, std::string> users = {};  // crypt(3) hashes by user name
-  std::string realm = "restricted";
-  bool removes_header = false;
-  bool operator==(const BasicAuth&) const = default;
-};
-struct RedirectToHttps {
-  uint16_t port = 443;
-  bool is_permanent = false;
-  bool operator==(const RedirectToHttps&) const = default;
-};
-struct RedirectToHost {
-  std::string host;
-  bool operator==(const RedirectToHost&) const = default;
-};
-struct RedirectRegex {
-  std::string regex = {}, replacement = {};  // in Go's syntax
-  bool is_permanent = false;
-  bool operator==(const RedirectRegex&) const = default;
-};
-struct StripPrefix {
-  std::vector<std::string> prefixes;  // only the first one that matches is removed
-  bool operator==(const StripPrefix&) const = default;
-};
-struct AddPrefix {
-  std::string prefix;
-  bool operator==(const AddPrefix&) const = default;
-};
-struct Headers {
-  std::map<std::string, std::string> request, response;  // an empty value removes the header
-  bool operator==(const Headers&) const = default;
-};
-struct Compress {
-  bool operator==(const Compress&) const = default;
-};
-
-}  // namespace middleware
-
-using Middleware =
-    std::variant<middleware::AllowList, middleware::BasicAuth, middleware::RedirectToHttps,
-                 middleware::RedirectToHost, middleware::RedirectRegex, middleware::StripPrefix,
-                 middleware::AddPrefix, middleware::Headers, middleware::Compress>;
-
 // The source of a route's certificate.
 enum class RouteTls { kOff, kInternal, kAcme, kSecret };
-enum class RouteProtocol { kHttp1, kH2c };
 // What a route does with a request over plain HTTP.
-enum class PlainHttp { kServe, kRedirect };
+enum class PlainHttp {
+  kServe,
+  kRedirect,
+  kRedirectIfUnrouted,  // Any other route for the request comes first.
+};
 
 struct HttpRoute {
   // Unique, stable while the source and the label's key stay the same, and valid as an HAProxy backend name.
@@ -120,26 +94,59 @@ struct HttpRoute {
   RouteTls tls = RouteTls::kOff;
   bool has_explicit_tls = false;  // a label has chosen `tls`, so it wins over another route's default
   std::string tls_secret = {};
+  std::vector<std::string> wildcard_certificates = {};        // Each serves the hosts that it covers.
+  std::map<std::string, RouteTls> pattern_certificates = {};  // for the hosts that no match names, by name
+  // A Traefik router whose entry points are known only by their names. Traefik may have redirected them.
+  bool has_guessed_schemes = false;
   std::vector<Middleware> middlewares = {};  // in the order in which they run
 
   bool has_servers = true;  // false if the route only redirects; it then has no network and no port
   std::string network_id = {};
   uint16_t port = 0;  // 0: the only port that each container exposes
   RouteProtocol protocol = RouteProtocol::kHttp1;
+  std::string traefik_service = {};  // its name, if the labels define one
+  std::string balanced_by =
+      {};  // the ID of an identical route of another source, which also uses these servers
 
+  std::vector<std::string> warnings =
+      {};                  // about options that have no effect, or another one than in Traefik
   std::string error = {};  // if set, all matching requests receive 503
   bool operator==(const HttpRoute&) const = default;
 };
 
-// Returns true if the route rejects some requests or all of them: it has an allowlist, a password or an
-// error.
+template <class Step>
+bool has_step(const HttpRoute& route) {
+  return std::ranges::any_of(route.middlewares,
+                             [](const Middleware& step) { return std::holds_alternative<Step>(step); });
+}
+// Returns true for an allowlist, a password and forward authentication.
+bool restricts_access(const Middleware& step);
+// Returns true if the route rejects some requests or all of them: it restricts access or has an error.
 bool is_protected(const HttpRoute& route);
+// Returns true if the route passes no request on and sends none elsewhere. A router for Traefik's
+// "noop@internal" without middlewares exists only to block its requests.
+bool rejects_all(const HttpRoute& route);
+// Returns true if `plain` forwards a request over HTTP that `secure` would reject.
+bool bypasses(const HttpRoute& plain, const HttpRoute& secure);
+// Returns true if the route builds the path for its tasks from the request's, so a dot segment could escape.
+bool rewrites_path(const HttpRoute& route);
 
+// Returns "*.example.org" for "www.example.org", and an empty string for a name without a dot.
+std::string wildcard_of(const std::string& host);
+// Returns nullopt if no request can match both. The result has the conditions of both.
+std::optional<RouteMatch> intersect_matches(const RouteMatch& a, const RouteMatch& b);
+// Returns the name of the certificate that serves one of the route's hosts.
+std::string certificate_name(const HttpRoute& route, const std::string& host);
+
+// Returns "*" for any host, and "~" followed by the expression for a pattern.
+std::string describe_host(const RouteMatch& match);
 // Returns the route's hosts and paths for messages, such as "example.org/api, www.example.org".
 std::string describe_route(const HttpRoute& route);
 std::string describe_match(const RouteMatch& match);
 
 // Returns the container's only exposed TCP port, or 0 if it has none or several.
 uint16_t only_exposed_port(const ContainerConfig& config);
+// Returns 0 if it exposes no TCP port.
+uint16_t lowest_exposed_port(const ContainerConfig& config);
 
 }  // namespace panal

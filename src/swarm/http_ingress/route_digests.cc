@@ -13,14 +13,18 @@ static uint32_t extend_digest(uint32_t digest, std::string_view text) {
   return digest * kPrime;
 }
 
-std::vector<uint32_t> route_digests(std::span<const RouteSource> sources, std::span<const HttpRoute> routes) {
+std::vector<uint32_t> route_digests(std::span<const RouteSource> sources, std::span<const HttpRoute> routes,
+                                    const IngressSettings& settings) {
+  uint32_t options_digest = kEmptyRouteDigest;
+  for (const auto& [key, value] : settings.traefik_options)
+    options_digest = extend_digest(extend_digest(options_digest, key), value);
   struct Source {
     const std::map<std::string, std::string>* labels = nullptr;
-    uint32_t traefik_digest = kEmptyRouteDigest;  // A router may depend on any of Traefik's labels.
+    uint32_t traefik_digest = 0;  // A router may depend on any of Traefik's labels.
   };
-  std::map<std::string_view, Source> by_id;
+  std::map<std::string_view, Source> by_id = {{kTraefikSource, {nullptr, options_digest}}};
   for (const RouteSource& source : sources) {
-    Source& entry = by_id[source.id] = {&source.labels};
+    Source& entry = by_id[source.id] = {&source.labels, options_digest};
     for (const auto& [key, value] : source.labels)
       if (!is_http_route_label(key))
         entry.traefik_digest = extend_digest(extend_digest(entry.traefik_digest, key), value);

@@ -5,10 +5,12 @@
 #include <set>
 
 #include "swarm/http_ingress/panal_labels.h"
-#include "swarm/http_ingress/traefik_labels.h"
 #include "swarm/http_ingress/traefik_rule.h"
 
 namespace panal {
+
+// The proxy tries such matches one after the other.
+static constexpr size_t kRoutesPerConditionalMatch = 20;
 
 // A rule without a host applies to each host of the other routers, too, so it counts once for each of them.
 static size_t count_traefik_routes(const TraefikLabels& labels) {
@@ -17,6 +19,7 @@ static size_t count_traefik_routes(const TraefikLabels& labels) {
   for (const auto& [name, options] : labels.routers) {
     const auto rule = options.find("rule");
     for (RouteMatch& match : parse_traefik_rule(rule == options.end() ? "" : rule->second).matches) {
+      if (!match.conditions.empty()) with_host += kRoutesPerConditionalMatch - 1;
       ++(match.host.empty() ? without_host : with_host);
       if (!match.host.empty()) hosts.insert(std::move(match.host));
     }
@@ -24,11 +27,12 @@ static size_t count_traefik_routes(const TraefikLabels& labels) {
   return with_host + without_host * (hosts.size() + 1);
 }
 
-size_t count_routes(const std::map<std::string, std::string>& labels, const IngressSettings& settings) {
+size_t count_routes(const std::map<std::string, std::string>& labels, const IngressSettings& settings,
+                    TraefikProvider provider) {
   size_t count = 0;
   for (const auto& [key, value] : labels)
     if (is_http_route_label(key)) count += count_route_targets(value);
-  if (settings.traefik_labels && is_traefik_enabled(labels))
+  if (is_traefik_enabled(labels, settings, provider))
     count += count_traefik_routes(group_traefik_labels(labels));
   return count;
 }

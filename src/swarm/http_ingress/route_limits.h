@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "model/ingress_settings.h"
+#include "swarm/http_ingress/traefik_labels.h"
 
 namespace panal {
 
@@ -14,7 +14,8 @@ constexpr size_t kMaxRoutesPerSource = 5'000, kMaxRoutesPerSwarm = 20'000;
 
 // Counts the routes in the labels of one service or container. Unlike parsing them, this takes no more than
 // linear time and memory.
-size_t count_routes(const std::map<std::string, std::string>& labels, const IngressSettings& settings);
+size_t count_routes(const std::map<std::string, std::string>& labels, const IngressSettings& settings,
+                    TraefikProvider provider = TraefikProvider::kSwarm);
 
 // These take the number of routes of one source, and of all services.
 Result<> check_route_limit(size_t count);

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/text.h"
-#include "swarm/http_ingress/panal_labels.h"
 
 namespace panal {
 
@@ -14,6 +13,7 @@ struct RouteCandidate {
   const HttpRoute* route = nullptr;
   const RouteMatch* match = nullptr;
   bool only_redirects = false;  // It sends the request on to HTTPS.
+  bool is_last_resort = false;  // It loses to every other rule.
 };
 using RouteCandidates = std::vector<RouteCandidate>;
 
@@ -46,7 +46,7 @@ auto specificity_order(const RouteCandidate& c) {
                     is_protected(*c.route));
 }
 auto priority_order(const RouteCandidate& c) {
-  return std::tuple(c.match->priority, !c.only_redirects, is_protected(*c.route));
+  return std::tuple(!c.is_last_resort, c.match->priority, !c.only_redirects, is_protected(*c.route));
 }
 
 // Returns the winner among candidates that all match a request. Traefik's rules first compete by priority.
@@ -82,33 +82,6 @@ const HttpRoute* select_route(const RouteCandidates& matching) {
   for (const RouteCandidate& candidate : yielding)
     if (candidate.route->source_id == winner->source_id) competing.push_back(candidate);
   return best_route(competing);
-}
-
-template <class Step>
-bool has_step(const HttpRoute& route) {
-  return std::ranges::any_of(route.middlewares,
-                             [](const Middleware& step) { return std::holds_alternative<Step>(step); });
-}
-
-bool restricts_access(const Middleware& step) {
-  return std::holds_alternative<middleware::AllowList>(step) ||
-         std::holds_alternative<middleware::BasicAuth>(step);
-}
-
-// Returns true if the route passes no request on and sends none elsewhere. A router for Traefik's
-// "noop@internal" without middlewares exists only to block its requests.
-bool rejects_all(const HttpRoute& route) {
-  return !route.error.empty() || (!route.has_servers && route.middlewares.empty());
-}
-
-// Returns true if `plain` forwards a request over HTTP that `secure` would reject.
-bool bypasses(const HttpRoute& plain, const HttpRoute& secure) {
-  if (!plain.has_servers || !plain.error.empty() || plain.plain_http == PlainHttp::kRedirect ||
-      has_step<middleware::RedirectToHttps>(plain))
-    return false;
-  return rejects_all(secure) || std::ranges::any_of(secure.middlewares, [&plain](const Middleware& step) {
-           return restricts_access(step) && std::ranges::count(plain.middlewares, step) == 0;
-         });
 }
 
 // The winners over HTTPS whose protection must also hold for a Traefik router over HTTP. Either may be null.
@@ -173,7 +146,7 @@ class HttpSelector {
     for_each_path(candidates, {}, [this](const std::string& key, const RouteCandidates& matching) {
       for (const RouteCandidate& candidate : matching) {
         const HttpRoute& plain = *candidate.route;
-        if (plain.serves_https || is_http_route_label(plain.label)) continue;
+        if (plain.serves_https || !plain.has_guessed_schemes) continue;
         const HttpRoute* secure = find_https_counterparts(plain, matching).of_same_source;
         if (secure && bypasses(plain, *secure)) bypassed_keys_[&plain].insert(key);
       }
@@ -196,7 +169,7 @@ class HttpSelector {
   Winner select_winner(const std::string& key, const RouteCandidates& matching) const {
     const HttpRoute& plain = *select_route(matching);
     Winner winner{&plain, is_protected(plain)};
-    if (is_http_route_label(plain.label)) return winner;
+    if (!plain.has_guessed_schemes) return winner;
     const HttpsCounterparts counterparts = find_https_counterparts(plain, matching);
     for (const HttpRoute* secure : {counterparts.of_all_sources, counterparts.of_same_source}) {
       if (!secure) continue;
@@ -243,17 +216,13 @@ std::map<std::string, size_t> assign_zones(const WinnersByKey& winners) {
   return zones;
 }
 
-// Returns true if the route prepends a prefix to the path. Its site always needs the lookup by path: a dot
-// segment in a request could escape from the prefix, and the proxy checks only the paths that it looks up.
-bool adds_prefix(const Winner& winner) {
-  return winner.route && has_step<middleware::AddPrefix>(*winner.route);
-}
-
 // Adds the site's entries to the maps, in the formats that RouteMaps describes.
 void add_site(const std::string& site, const WinnersByKey& winners, RouteMaps& maps) {
   for (const auto& [key, winner] : winners) maps.has_https_redirect |= !winner.route;
-  // One route serves the whole site, so the proxy can skip the lookup by path.
-  if (winners.size() == 1 && winners.contains("/") && !adds_prefix(winners.at("/"))) {
+  // If one route serves the whole site, the proxy can skip the lookup by path, and with it the check for dot
+  // segments.
+  const auto needs_check = [](const Winner& winner) { return winner.route && rewrites_path(*winner.route); };
+  if (winners.size() == 1 && winners.contains("/") && !needs_check(winners.at("/"))) {
     maps.sites[site] = winners.at("/").backend();
     return;
   }
@@ -275,7 +244,7 @@ void for_each_host(const std::map<std::string, RouteCandidates>& by_host, const 
       if (const auto more = by_host.find(pattern); pattern != host && more != by_host.end())
         candidates.insert(candidates.end(), more->second.begin(), more->second.end());
     };
-    if (host.contains('.')) inherit("*" + host.substr(host.find('.')));
+    if (host.contains('.')) inherit(wildcard_of(host));
     inherit("");
     visit(host.empty() ? "*" : host, candidates);
   }
@@ -288,7 +257,9 @@ RouteMaps build_route_maps(std::span<const HttpRoute> routes) {
   std::map<std::string, RouteCandidates> http, https;  // by host
   for (const HttpRoute& route : routes)
     for (const RouteMatch& match : route.matches) {
-      http[match.host].push_back({&route, &match, route.plain_http == PlainHttp::kRedirect});
+      if (!match.conditions.empty()) continue;
+      http[match.host].push_back({&route, &match, route.plain_http != PlainHttp::kServe,
+                                  route.plain_http == PlainHttp::kRedirectIfUnrouted});
       if (route.serves_https) https[match.host].push_back({.route = &route, .match = &match});
       maps.has_wildcard_hosts |= match.host.starts_with('*');
       maps.has_any_host |= match.host.empty();

@@ -1,7 +1,8 @@
 // Decides ahead of time which route serves each host and path, so that the proxy needs one lookup by host
 // and, only if the host's routes differ by path, a second one by the longest prefix. This code does no I/O.
 //
-// A protected route rejects some or all requests: it has an allowlist, a password or an error.
+// A protected route rejects some or all requests: it restricts access or has an error. Matches with
+// conditions are left to route_rules.h.
 #pragma once
 #include <span>
 

@@ -1,9 +1,13 @@
 #include "swarm/http_ingress/routes.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "base/text.h"
-#include "swarm/http_ingress/traefik_labels.h"
+#include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/traefik_routers.h"
+#include "swarm/http_ingress/traefik_services.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -13,11 +17,12 @@ namespace {
 // Derives the routes of any of a set of sources, which share their Traefik middlewares.
 class RouteParser {
  public:
-  explicit RouteParser(const IngressSettings& settings) : settings_(settings) {}
+  explicit RouteParser(const IngressSettings& settings)
+      : settings_(settings), instance_(settings.traefik_options), middlewares_(instance_) {}
 
   // Registers the source's Traefik labels and middlewares. Call it before parse(), and keep the source alive.
   void add(const RouteSource& source) {
-    if (!settings_.traefik_labels || !is_traefik_enabled(source.labels)) return;
+    if (!is_traefik_enabled(source.labels, settings_, provider_of(source))) return;
     middlewares_.add(traefik_labels_[&source] = group_traefik_labels(source.labels));
   }
   // Returns null unless the source uses Traefik's labels.
@@ -28,24 +33,63 @@ class RouteParser {
   std::vector<HttpRoute> parse(const RouteSource& source) const {
     std::vector<HttpRoute> routes = parse_panal_routes(source, settings_);
     if (const TraefikLabels* labels = traefik_labels(source))
-      std::ranges::move(parse_traefik_routes(source, *labels, middlewares_, settings_),
+      std::ranges::move(parse_traefik_routes(source, *labels, {settings_, instance_, middlewares_}),
                         std::back_inserter(routes));
-    // A route with an error only responds with 503, so it needs no servers.
+    return without_failed_servers(std::move(routes));
+  }
+  // Returns the routes of Traefik's own configuration, if any source uses its labels. While Traefik's service
+  // exists, its routers take the place of their stored copies.
+  std::vector<HttpRoute> parse_own() const {
+    if (traefik_labels_.empty()) return {};
+    const RouteSource source = instance_.own_source();
+    TraefikLabels own = group_traefik_labels(source.labels);
+    std::erase_if(own.routers, [this](const auto& copy) {
+      return std::ranges::any_of(traefik_labels_, [&copy](const auto& entry) {
+        const auto router = entry.second.routers.find(copy.first);
+        return router != entry.second.routers.end() &&
+               traefik_option(router->second, "rule") == traefik_option(copy.second, "rule");
+      });
+    });
+    std::vector<HttpRoute> routes = parse_traefik_routes(source, own, {settings_, instance_, middlewares_});
+    for (HttpRoute& route : routes)
+      if (!route.error.empty())
+        route.error += "; it is stored as " + stored_router_key(route.label) +
+                       ", and removing it lets other routers have its requests";
+    return without_failed_servers(std::move(routes));
+  }
+
+ private:
+  // A route with an error only responds with 503, so it needs no servers.
+  static std::vector<HttpRoute> without_failed_servers(std::vector<HttpRoute> routes) {
     for (HttpRoute& route : routes) route.has_servers &= route.error.empty();
     return routes;
   }
 
- private:
   const IngressSettings& settings_;
+  const TraefikInstance instance_;
   std::map<const RouteSource*, TraefikLabels> traefik_labels_;
   TraefikMiddlewares middlewares_;
 };
 
-// Records which route has each host and path.
+// Returns true if two sources define the same Traefik router and service, as those of a blue-green deployment
+// do.
+bool is_same_router(const HttpRoute& a, const HttpRoute& b) {
+  const auto definition = [](const HttpRoute& r) {
+    return std::tie(r.label, r.traefik_service, r.matches, r.middlewares, r.plain_http, r.serves_https, r.tls,
+                    r.error);
+  };
+  return !a.traefik_service.empty() && a.error.empty() && definition(a) == definition(b);
+}
+
+// Records which route has each host and path. The routes must stay where they are.
 class RouteClaims {
  public:
   // Adds the route, and marks the matches that an earlier route has. Returns the conflicts.
   std::vector<std::string> add(HttpRoute& route) {
+    if (const HttpRoute* twin = find_twin(route)) {
+      route.balanced_by = twin->id;
+      for (RouteMatch& match : route.matches) match.is_taken = true;
+    }
     std::vector<std::string> conflicts;
     for (RouteMatch& match : route.matches) {
       // The Traefik parser marks the matches that it could only estimate for an invalid router as taken, so
@@ -53,9 +97,7 @@ class RouteClaims {
       if (match.is_taken) continue;
       std::string conflict;
       for (std::string& key : keys_of(route, match)) {
-        const auto claim =
-            claims_.try_emplace(std::move(key), route.source_id, route.source_name, route.label);
-        const Claim& first = claim.first->second;
+        const HttpRoute& first = *claims_.try_emplace(std::move(key), &route).first->second;
         if (first.source_id != route.source_id) {
           conflict = describe_match(match) + " is already routed to " + first.source_name;
           match.is_taken = true;
@@ -71,48 +113,78 @@ class RouteClaims {
   }
 
  private:
-  struct Claim {
-    std::string source_id, source_name, label;
-  };
+  const HttpRoute* find_twin(const HttpRoute& route) const {
+    if (route.traefik_service.empty() || route.matches.empty()) return nullptr;
+    for (const std::string& key : keys_of(route, route.matches.front()))
+      if (const auto claim = claims_.find(key);
+          claim != claims_.end() && is_same_router(*claim->second, route))
+        return claim->second;
+    return nullptr;
+  }
 
   // Returns the keys that the match claims, one for each scheme that the route serves. Two matches conflict
   // if they share a key. An explicit priority lets a router share a host and path.
   static std::vector<std::string> keys_of(const HttpRoute& route, const RouteMatch& match) {
-    const std::string key = match.host + match.path + (match.kind == PathMatch::kExact ? " exact" : "") +
-                            (route.has_explicit_priority ? " " + std::to_string(match.priority) : "");
+    std::string key = match.host + match.path + (match.kind == PathMatch::kExact ? " exact" : "") +
+                      (route.has_explicit_priority ? " " + std::to_string(match.priority) : "");
+    for (const RouteCondition& c : match.conditions)
+      key += fmt::format(" {} {} {} {}", static_cast<int>(c.kind), c.is_negated, c.header, c.value);
     std::vector<std::string> keys;
     if (route.plain_http == PlainHttp::kServe) keys.push_back("http " + key);
     if (route.serves_https) keys.push_back("https " + key);
     return keys;
   }
 
-  std::map<std::string, Claim> claims_;
+  std::map<std::string, const HttpRoute*> claims_;
 };
 
 }  // namespace
 
 std::map<std::string, std::string> routing_labels(const std::map<std::string, std::string>& labels,
-                                                  const IngressSettings& settings) {
-  const bool uses_traefik = settings.traefik_labels && is_traefik_enabled(labels);
+                                                  const IngressSettings& settings, TraefikProvider provider) {
+  const bool uses_traefik = is_traefik_enabled(labels, settings, provider);
+  const std::string selector =
+      uses_traefik ? traefik_constraint(settings.traefik_options, provider).value_or(TraefikConstraint{}).key
+                   : "";
   std::map<std::string, std::string> out;
   for (const auto& [key, value] : labels)
-    if (is_http_route_label(key) || (uses_traefik && is_traefik_label(key))) out.emplace(key, value);
+    if (is_http_route_label(key) || (uses_traefik && is_traefik_label(key)) ||
+        (!selector.empty() && key == selector))
+      out.emplace(key, value);
   return out;
 }
 
-// Redirects a route without tls= to HTTPS if all its hosts get a certificate from ACME or from a secret, even
-// through another label. Otherwise, a path with a password would stay on plain HTTP while the rest of its
-// host is redirected.
-static void inherit_https_redirects(std::vector<HttpRoute>& routes) {
-  const auto requests = tls_requests(routes);
-  const auto has_trusted_certificate = [&requests](const RouteMatch& match) {
-    const auto request = requests.find(match.host);
-    return request != requests.end() && request->second.source != RouteTls::kInternal;
-  };
-  for (HttpRoute& route : routes)
-    if (is_http_route_label(route.label) && !route.has_explicit_tls &&
-        std::ranges::all_of(route.matches, has_trusted_certificate))
-      route.plain_http = PlainHttp::kRedirect;
+// Returns true if the failed router receives all requests that the other one would serve.
+static bool closes(const HttpRoute& failed, const RouteMatch& wide, const HttpRoute& route,
+                   const RouteMatch& match) {
+  const auto both = intersect_matches(wide, match);
+  const bool shares_scheme =
+      route.serves_https ? failed.serves_https : failed.plain_http == PlainHttp::kServe;
+  // A taken match yields to another source with the same host and path.
+  const bool yields = wide.is_taken && failed.source_id != route.source_id && wide.host == match.host &&
+                      wide.path == match.path;
+  return shares_scheme && !yields && wide.priority >= match.priority && both && both->host == match.host &&
+         both->path == match.path && both->kind == match.kind &&
+         std::ranges::all_of(wide.conditions, [&match](const RouteCondition& c) {
+           return std::ranges::count(match.conditions, c) > 0;
+         });
+}
+
+// Sets `closed_by`, so that no report calls such a site healthy.
+static void mark_closed_matches(std::vector<HttpRoute>& routes) {
+  std::multimap<std::string, std::pair<const HttpRoute*, const RouteMatch*>> failed;  // by host
+  for (const HttpRoute& route : routes)
+    for (const RouteMatch& match : route.matches)
+      if (!route.error.empty() && match.kind != PathMatch::kSegments)
+        failed.insert({match.host, {&route, &match}});
+  for (HttpRoute& route : routes) {
+    if (failed.empty() || !route.error.empty() || is_http_route_label(route.label)) continue;
+    for (RouteMatch& match : route.matches)
+      for (const std::string& host : {match.host, wildcard_of(match.host), std::string()})
+        for (auto [it, end] = failed.equal_range(host); it != end && match.closed_by.empty(); ++it)
+          if (const auto [other, wide] = it->second; closes(*other, *wide, route, match))
+            match.closed_by = other->label + " of " + other->source_name;
+  }
 }
 
 std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, const IngressSettings& settings) {
@@ -125,15 +197,19 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
   std::ranges::sort(by_rank, {},
                     [](const RouteSource* source) { return std::tie(source->rank, source->id); });
 
-  RouteClaims claims;
   std::vector<HttpRoute> routes;
   for (const RouteSource* source : by_rank)
-    for (HttpRoute& route : parser.parse(*source)) {
-      const std::vector<std::string> conflicts = claims.add(route);
-      if (route.error.empty() && !conflicts.empty()) route.error = conflicts.front();
-      routes.push_back(std::move(route));
-    }
-  inherit_https_redirects(routes);
+    std::ranges::move(parser.parse(*source), std::back_inserter(routes));
+  std::ranges::move(parser.parse_own(), std::back_inserter(routes));
+
+  RouteClaims claims;
+  for (HttpRoute& route : routes)
+    if (const auto conflicts = claims.add(route); route.error.empty() && !conflicts.empty())
+      route.error = conflicts.front();
+  link_auth_services(by_rank, routes);
+  offer_https(routes, settings);
+  settle_https_redirects(routes);
+  mark_closed_matches(routes);
   return routes;
 }
 
@@ -174,7 +250,9 @@ static void review_certificates(std::span<const HttpRoute> routes, std::span<con
 // Returns a warning if the route has an error or cannot get the ACME certificate that it asks for, or an
 // empty string.
 static std::string route_warning(const HttpRoute& route, const IngressSettings& settings) {
-  const auto is_wildcard = [](const RouteMatch& match) { return match.host.starts_with('*'); };
+  const auto is_wildcard = [](const RouteMatch& match) {
+    return match.host.starts_with('*') && !is_private_host(match.host);
+  };
   if (!route.error.empty())
     return describe_route(route) + (route.matches.empty() ? " is not served: " : " returns 503: ") +
            route.error;
@@ -185,6 +263,28 @@ static std::string route_warning(const HttpRoute& route, const IngressSettings& 
     return describe_route(route) +
            " uses the internal CA, because a wildcard needs `panal ingress acme --dns-job`";
   return {};
+}
+
+// Warns of the ignored options of `routes`, and of a missing authentication service, which may be deployed
+// next.
+static void review_options(const RouteSource& source, std::span<const RouteSource> others,
+                           std::vector<HttpRoute> routes, RouteReview& review) {
+  std::erase_if(routes, [](const HttpRoute& route) { return !route.error.empty(); });
+  const size_t own_count = routes.size();
+  std::vector<const RouteSource*> sources = {&source};
+  for (const RouteSource& other : others) {
+    if (other.id == source.id) continue;
+    sources.push_back(&other);
+    // Any network of another source may be routed. Parsing all of them would be slow.
+    for (const RouteNetwork& network : other.networks) routes.push_back({.network_id = network.id});
+  }
+  link_auth_services(sources, routes);
+  for (const HttpRoute& route : std::span(routes).first(own_count)) {
+    if (!route.error.empty())
+      review.warnings.push_back(describe_route(route) + " returns 503: " + route.error);
+    for (const std::string& warning : route.warnings)
+      review.warnings.push_back(describe_route(route) + ": " + warning);
+  }
 }
 
 RouteReview review_routes(const RouteSource& source, std::span<const RouteSource> others,
@@ -204,6 +304,7 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
       review.rejections.push_back({route.label, {Code::kInvalid, route.error}});
     else
       review.warnings.push_back(route_warning(route, settings));
+  review_options(source, others, routes, review);
 
   RouteClaims claims;
   std::vector<HttpRoute> neighbors;
@@ -219,7 +320,8 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
       review.rejections.push_back({route.label, {Code::kConflict, "label " + route.label + ": " + conflict}});
 
   const TraefikLabels* labels = parser.traefik_labels(source);
-  if (labels && labels->routers.empty()) review.warnings.push_back(labels->error);  // No route reports it.
+  if (labels && labels->routers.empty())  // No route reports these.
+    review.warnings.insert(review.warnings.end(), {labels->error, labels->foreign_error});
   if (labels && labels->has_tcp_or_udp)
     review.warnings.emplace_back("Traefik's TCP and UDP routers are ignored: publish the port instead");
   // The steps above add an empty string if they have nothing to report.
@@ -232,23 +334,6 @@ Result<std::vector<std::string>> check_routes(const RouteSource& source, std::sp
   RouteReview review = review_routes(source, others, settings);
   if (!review.rejections.empty()) return fail(review.rejections.front().error);
   return std::move(review.warnings);
-}
-
-std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes) {
-  std::map<std::string, TlsRequest> requests;
-  // An explicit choice wins over a default. RouteTls is ordered by precedence.
-  std::map<std::string, std::pair<bool, RouteTls>> precedences;
-  for (const HttpRoute& route : routes)
-    for (const RouteMatch& match : route.matches) {
-      const std::pair precedence(route.has_explicit_tls, route.tls);
-      // Clients send no server name for an IP address, so the proxy could not select a certificate for one.
-      if (route.tls == RouteTls::kOff || match.host.empty() || is_address_host(match.host) ||
-          precedence <= precedences[match.host])
-        continue;
-      precedences[match.host] = precedence;
-      requests[match.host] = {route.tls, route.tls_secret};
-    }
-  return requests;
 }
 
 }  // namespace panal

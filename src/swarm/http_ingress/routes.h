@@ -10,16 +10,19 @@
 #include "base/result.h"
 #include "model/ingress_settings.h"
 #include "swarm/http_ingress/panal_labels.h"
-#include "swarm/http_ingress/route.h"
+#include "swarm/http_ingress/route_schemes.h"
+#include "swarm/http_ingress/traefik_labels.h"
 
 namespace panal {
 
 // Returns the labels that define routes under these settings. If there are none, the object is no source.
 std::map<std::string, std::string> routing_labels(const std::map<std::string, std::string>& labels,
-                                                  const IngressSettings& settings);
+                                                  const IngressSettings& settings,
+                                                  TraefikProvider provider = TraefikProvider::kSwarm);
 
 // Returns the routes of all sources, ordered by rank. A route has an error if a source of a lower rank has
 // one of its hosts and paths. That can happen after a rollback, or when Traefik's labels are turned on.
+// Routes of the source kTraefikSource follow if the settings have routers of their own.
 std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, const IngressSettings& settings);
 
 // The findings about a source that a user is about to write.
@@ -39,14 +42,5 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
 // Fails with the first rejection of review_routes(), and otherwise returns its warnings.
 Result<std::vector<std::string>> check_routes(const RouteSource& source, std::span<const RouteSource> others,
                                               const IngressSettings& settings);
-
-struct TlsRequest {
-  RouteTls source = RouteTls::kInternal;  // never kOff
-  std::string secret = {};
-  bool operator==(const TlsRequest&) const = default;
-};
-// Returns the certificate that each host needs. If its routes differ, an explicit choice wins over a
-// default. Routes with an error count, too, so that they can send their 503.
-std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes);
 
 }  // namespace panal

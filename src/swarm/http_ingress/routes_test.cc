@@ -2,8 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "swarm/http_ingress/redirect_regex.h"
 #include "swarm/http_ingress/route_maps.h"
+#include "swarm/http_ingress/route_regex.h"
 
 namespace panal {
 namespace {
@@ -20,7 +20,7 @@ RouteSource labeled(const std::string& name, RouteLabels labels, uint64_t rank =
           rank,
           std::move(labels),
           {{"n1", "front"}, {"n2", "shop_back"}},
-          {{"admins", kBcryptEntry}, {"old", "ana:$apr1$H6uskkkW$IgXLP6ewTrSuBkTrqE8wj/"}}};
+          {{"admins", kBcryptEntry}, {"old", "ana:plain"}}};
 }
 
 RouteSource routed(const std::string& name, const std::string& label, uint64_t rank = 1) {
@@ -132,7 +132,16 @@ TEST_CASE("http routes: an invalid label is rejected with the reason") {
       {"a.org network=other", "not attached"},
       {"a.org protocol=tcp", "invalid protocol"},
       {"a.org auth=nobody", "not found"},
-      {"a.org auth=old", "$apr1$"},
+      {"a.org auth=old", "htpasswd -B"},
+      {"a.org forward-auth=sso:9091", "write a URL"},
+      {"a.org auth-headers=Remote-User", "needs forward-auth"},
+      {"a.org rate=10", "100/s"},
+      {"a.org rate=0/s", "1 to 1000000"},
+      {"a.org hsts=yes", "365d"},
+      {"a.org cors=a.org", "origins such as"},
+      {"a.org header.X=a%0Ab", "control character"},
+      {"a.org header.Content-Length=1", "cannot be changed"},
+      {"a.org headers.X=1", "unknown field"},
       {"a.org strip=yes", "needs a path"},
       {"a.org/x,b.org/x/y strip=yes", "separate label"},
       {"a.org redirect=A.org", "to itself"},
@@ -217,7 +226,7 @@ TEST_CASE("traefik labels: they apply only if both the swarm and the service ena
   const HttpRoute route = only_route(source);
   CHECK(route.error == "");
   CHECK(route.port == 80);
-  CHECK(route.tls == RouteTls::kOff);
+  CHECK(route.plain_http == PlainHttp::kServe);
   CHECK(resolve_routes(std::array{source}, {}).empty());
   source.labels["traefik.enable"] = "false";
   CHECK(resolve_routes(std::array{source}, with_traefik()).empty());
@@ -265,12 +274,12 @@ TEST_CASE("traefik labels: whatever is not understood returns 503 and warns") {
       {{"routers.admin.entrypoints", "private"}},
       {{"routers.admin.service", "api@internal"}},
       {{"routers.admin.priority", "high"}},
-      {{"routers.admin.rule", admin + " && ClientIP(`10.0.0.0/8`)"}},
-      {{"routers.admin.rule", admin + " && !Path(`/admin/x`)"}},
-      {{"routers.admin.rule", "HostRegexp(`.+`) && PathPrefix(`/admin`)"}},
-      {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/{page:admin}`)"}},
+      {{"routers.admin.rule", admin + " && Query(`a`, `b`)"}},
+      {{"routers.admin.rule", admin + " && !Query(`a`, `b`)"}},
+      {{"routers.admin.rule", "HostRegexp(`(a+)+`) && PathPrefix(`/admin`)"}},
+      {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/{page:a{2}}`)"}},
       {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/admin`"}},
-      {{"services.s.loadbalancer.server.scheme", "https"}},
+      {{"services.s.loadbalancer.server.scheme", "ftp"}},
   };
   for (RouteLabels labels : cases) {
     const std::string what = labels.rbegin()->first + "=" + labels.rbegin()->second;
@@ -289,7 +298,7 @@ TEST_CASE("traefik labels: a failed router protects its own tasks on the host of
       traefik("front", {{"routers.site.rule", "Host(`a.org`)"}}, 1),
       traefik("back",
               {{"routers.api.rule", "Host(`a.org`) && PathPrefix(`/api`)"},
-               {"routers.admin.rule", "Host(`a.org`) && PathRegexp(`^/api/(admin|internal)`)"}},
+               {"routers.admin.rule", "Host(`a.org`) && PathRegexp(`^/api/(admin|internal)+`)"}},
               2)};
   CHECK(served_by(sources, "http:a.org", "/api/admin") == "503");
   CHECK(served_by(sources, "http:a.org", "/") == "front site");
@@ -301,19 +310,18 @@ TEST_CASE("traefik labels: a failed router that may guard the routers of other s
     labels["routers.guard.rule"] = rule;
     return std::vector{front, traefik("guard", labels, 2)};
   };
-  const RouteLabels sso = {{"routers.guard.middlewares", "m"},
-                           {"middlewares.m.forwardauth.address", "http://sso"}};
+  const RouteLabels sso = {{"routers.guard.middlewares", "m"}, {"middlewares.m.plugin.sso", "true"}};
   for (const std::string rule : {"PathPrefix(`/admin`)", "HostRegexp(`.+`) && PathPrefix(`/admin`)",
-                                 "PathRegexp(`^/admin`)", "Host(`a.org`) && PathRegexp(`^/admin`)"}) {
+                                 "PathRegexp(`^(/admin)+`)", "Host(`a.org`) && PathRegexp(`^(/admin)+`)"}) {
     CHECK_MESSAGE(served_by(with_router(rule, sso), "http:a.org", "/admin") == "503", rule);
     CHECK_MESSAGE(rejection(with_router(rule, sso).back(), {front}) == "", rule);
   }
   CHECK(served_by(with_router("PathPrefix(`/admin`)", sso), "http:a.org", "/") == "front site");
   const RouteLabels noop = {{"routers.guard.service", "noop@internal"}};
-  CHECK(served_by(with_router("Path(`/admin`) && !ClientIP(`::1`)", noop), "http:a.org", "/admin") == "503");
+  CHECK(served_by(with_router("Path(`/admin`) && !Query(`a`)", noop), "http:a.org", "/admin") == "503");
 
   // In Traefik, none of these keeps a request from the other router.
-  for (const std::string rule : {"HostRegexp(`.+[.]b[.]org`)", "Host(`b.org`) && PathPrefix(`/admin`"})
+  for (const std::string rule : {"HostRegexp(`(.+[.])+b[.]org`)", "Host(`b.org`) && PathPrefix(`/admin`"})
     CHECK_MESSAGE(served_by(with_router(rule, sso), "http:a.org", "/admin") == "front site", rule);
   const RouteLabels dashboard = {{"routers.guard.entrypoints", "traefik"}};
   CHECK(served_by(with_router("PathPrefix(`/admin`)", dashboard), "http:a.org", "/admin") == "front site");
@@ -327,7 +335,7 @@ TEST_CASE("traefik labels: a failed router that may guard the routers of other s
 
 TEST_CASE("traefik labels: a failed router does not take the host of a newer service") {
   const RouteSource newer = routed("new", "a.org", 2);
-  const RouteSource estimate = traefik("old", {{"routers.r.rule", "Host(`a.org`) && Method(`POST`)"}}, 1);
+  const RouteSource estimate = traefik("old", {{"routers.r.rule", "Host(`a.org`) && Query(`a`)"}}, 1);
   CHECK(served_by({estimate, newer}, "http:a.org", "/") == "new ingress");
   const RouteSource exact =
       traefik("old", {{"routers.r.rule", "Host(`a.org`)"}, {"routers.r.middlewares", "m@file"}}, 1);
@@ -382,7 +390,7 @@ RouteLabels router_labels(const std::string& name, const std::string& rule, cons
   RouteLabels labels = {{"routers." + name + ".rule", rule},
                         {"middlewares.password.basicauth.users", kBcryptEntry},
                         {"middlewares.lan.ipallowlist.sourcerange", "10.0.0.0/8"},
-                        {"middlewares.sso.forwardauth.address", "http://sso"},
+                        {"middlewares.sso.plugin.sso", "true"},
                         {"middlewares.gzip.compress", "true"},
                         {"middlewares.https.redirectscheme.scheme", "https"}};
   for (const auto& [key, value] : options) labels["routers." + name + "." + key] = value;
@@ -414,7 +422,7 @@ TEST_CASE("traefik labels: a router for HTTP does not open what HTTPS protects")
       on_websecure(host, "chain@file"),
       on_websecure(admin, "password"),
       on_websecure(host + " && Path(`/admin`)", "password"),
-      on_websecure(host + " && PathRegexp(`^/admin`)", "password"),
+      on_websecure(host + " && PathRegexp(`^(/admin)+`)", "password"),
       on_websecure("Host(`*.a.org`)", "password"),
       router_labels("tls", host, {{"tls", "true"}, {"priority", "1"}, {"middlewares", "password"}}),
       router_labels("tls", host, {{"entrypoints", "web,websecure"}, {"middlewares", "password"}}),
@@ -528,15 +536,14 @@ TEST_CASE("traefik labels: a router may use the middleware of another service") 
 }
 
 TEST_CASE("traefik labels: redirectregex accepts only expressions without exponential backtracking") {
-  const auto rewrite =
-      translate_redirect_regex({R"(^https?://(?:www\.)?([a-z0-9.-]+)/(.*))", "https://${1}/$2"});
+  const auto rewrite = translate_rewrite(R"(^https?://(?:www\.)?([a-z0-9.-]+)/(.*))", "https://${1}/$2");
   REQUIRE(rewrite);
   CHECK(rewrite->replacement == R"(\1https://\2/\3\4)");
   for (const char* regex :
        {"(a+)+", "(a|aa)*", "(?i)a", "a{9}", "(a", "a)", "*a", "[z-a]", "[a", "\\", "\\1", "a++", "(*UTF)"})
-    CHECK_MESSAGE(!translate_redirect_regex({regex, "x"}), std::string(regex));
+    CHECK_MESSAGE(!translate_rewrite(regex, "x"), std::string(regex));
   for (const char* replacement : {"$2", "$1x", "${name}", "\\1", "a b", "$"})
-    CHECK_MESSAGE(!translate_redirect_regex({"(a)", replacement}), std::string(replacement));
+    CHECK_MESSAGE(!translate_rewrite("(a)", replacement), std::string(replacement));
 }
 
 }  // namespace panal

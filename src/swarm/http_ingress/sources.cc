@@ -5,23 +5,37 @@
 #include "store/rules.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
-#include "swarm/http_ingress/traefik_labels.h"
 #include "swarm/spec/closed_ports.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
-std::set<std::string> routed_services(const Store& store) {
+std::set<std::string> services_with_traefik_labels(const Store& store) {
+  constexpr const char* kPrefix = "traefik.";
+  std::set<std::string> ids;
+  const auto& by_label = store.indexes.services_by_label.all();
+  for (auto entry = by_label.lower_bound(kPrefix);
+       entry != by_label.end() && entry->first.starts_with(kPrefix); ++entry)
+    ids.insert(entry->second.begin(), entry->second.end());
+  return ids;
+}
+
+static std::set<std::string> routed_services(const Store& store, const IngressSettings& settings) {
   std::set<std::string> ids;
   const auto& by_label = store.indexes.services_by_label.all();
   // The index is sorted by label name, so the labels with the ingress prefix are adjacent.
   for (auto entry = by_label.lower_bound(kHttpIngressLabel);
        entry != by_label.end() && entry->first.starts_with(kHttpIngressLabel); ++entry)
     if (is_http_route_label(entry->first)) ids.insert(entry->second.begin(), entry->second.end());
-  if (store.cluster.ingress.traefik_labels)
-    for (const std::string& id : store.indexes.services_by_label(kTraefikEnableLabel))
-      if (is_traefik_enabled(store.service(id)->spec.labels)) ids.insert(id);
+  if (settings.traefik_labels)
+    for (const std::string& id : services_with_traefik_labels(store))
+      if (is_traefik_enabled(store.service(id)->spec.labels, settings, TraefikProvider::kSwarm))
+        ids.insert(id);
   return ids;
+}
+
+std::set<std::string> routed_services(const Store& store) {
+  return routed_services(store, store.cluster.ingress);
 }
 
 static std::vector<RouteNetwork> overlay_networks_of(const Store& store, const TaskSpec& task) {
@@ -37,8 +51,9 @@ static std::vector<RouteNetwork> overlay_networks_of(const Store& store, const T
 
 // Returns the routing labels with the names of secrets resolved. A stack's own secret, which has the stack's
 // name as a prefix, comes before one with the exact name.
-static Labels labels_with_full_secret_names(const Store& store, const ServiceSpec& spec) {
-  Labels labels = routing_labels(spec.labels, store.cluster.ingress);
+static Labels labels_with_full_secret_names(const Store& store, const ServiceSpec& spec,
+                                            const IngressSettings& settings) {
+  Labels labels = routing_labels(spec.labels, settings);
   if (const auto stack = spec.labels.find("com.docker.stack.namespace"); stack != spec.labels.end())
     rename_route_secrets(labels, [&](const std::string& name) {
       const std::string scoped = stack->second + "_" + name;
@@ -47,25 +62,37 @@ static Labels labels_with_full_secret_names(const Store& store, const ServiceSpe
   return labels;
 }
 
-std::optional<RouteSource> route_source(const Store& store, const Service& service) {
-  RouteSource source{.labels = labels_with_full_secret_names(store, service.spec)};
+static std::optional<RouteSource> route_source(const Store& store, const Service& service,
+                                               const IngressSettings& settings) {
+  RouteSource source{.labels = labels_with_full_secret_names(store, service.spec, settings)};
   if (source.labels.empty()) return std::nullopt;
   source.id = service.meta.id;
   source.name = service.spec.name;
   // If two services claim the same route, the lower rank wins, which is the older service.
   source.rank = service.meta.create_index;
   source.networks = overlay_networks_of(store, service.spec.task);
+  for (const NetworkAttachment& attachment : service.spec.task.networks)
+    source.aliases.insert(source.aliases.end(), attachment.aliases.begin(), attachment.aliases.end());
   for (const std::string& name : password_secrets(source.labels))
     for (const std::string& id : store.indexes.secrets_by_name(name))
       source.secrets[name] = store.secrets.at(id).data;
   return source;
 }
 
-std::vector<RouteSource> route_sources(const Store& store) {
+std::optional<RouteSource> route_source(const Store& store, const Service& service) {
+  return route_source(store, service, store.cluster.ingress);
+}
+
+std::vector<RouteSource> route_sources(const Store& store, const IngressSettings& settings) {
   std::vector<RouteSource> sources;
-  for (const std::string& id : routed_services(store))
-    if (auto source = route_source(store, *store.service(id))) sources.push_back(std::move(*source));
+  for (const std::string& id : routed_services(store, settings))
+    if (auto source = route_source(store, *store.service(id), settings))
+      sources.push_back(std::move(*source));
   return sources;
+}
+
+std::vector<RouteSource> route_sources(const Store& store) {
+  return route_sources(store, store.cluster.ingress);
 }
 
 bool needs_http_network(const Store& store, const ServiceSpec& spec) {
@@ -81,7 +108,7 @@ std::vector<std::string> services_routing_with_secret(const Store& store, const 
   std::vector<std::string> names;
   for (const std::string& id : routed_services(store)) {
     const ServiceSpec& spec = store.service(id)->spec;
-    const Labels labels = labels_with_full_secret_names(store, spec);
+    const Labels labels = labels_with_full_secret_names(store, spec, store.cluster.ingress);
     if (std::ranges::count(password_secrets(labels), secret_name) ||
         std::ranges::count(certificate_secrets(labels), secret_name))
       names.push_back(spec.name);
@@ -90,13 +117,13 @@ std::vector<std::string> services_routing_with_secret(const Store& store, const 
 }
 
 Result<> check_traefik_routes_fit(const Store& store, const IngressSettings& settings) {
-  if (!settings.traefik_labels || store.cluster.ingress.traefik_labels) return {};
+  if (!settings.traefik_labels) return {};
   size_t total = 0;
   bool adds_routes = false;
   for (const auto& [id, service] : store.services) {
     const size_t count = count_routes(service.spec.labels, settings);
     total += count;
-    if (count == count_routes(service.spec.labels, store.cluster.ingress)) continue;
+    if (count <= count_routes(service.spec.labels, store.cluster.ingress)) continue;
     adds_routes = true;
     if (const auto checked = check_route_limit(count); !checked)
       return fail(wrap("service " + service.spec.name, checked.error()));

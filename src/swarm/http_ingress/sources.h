@@ -10,9 +10,13 @@ namespace panal {
 
 // Returns the IDs of the services that have routing labels. It does not scan the other services.
 std::set<std::string> routed_services(const Store& store);
+// Returns the IDs of the services with any of Traefik's labels, whether or not those apply.
+std::set<std::string> services_with_traefik_labels(const Store& store);
 // Returns nullopt if the service has no routing labels.
 std::optional<RouteSource> route_source(const Store& store, const Service& service);
 std::vector<RouteSource> route_sources(const Store& store);
+// Returns the sources that the swarm would have with other settings.
+std::vector<RouteSource> route_sources(const Store& store, const IngressSettings& settings);
 
 // Returns true if the spec has routing labels, but no overlay network on which a proxy can reach its tasks.
 // It is false for a service on the "host" or the "none" network.
@@ -20,7 +24,7 @@ bool needs_http_network(const Store& store, const ServiceSpec& spec);
 // Returns the names of the services whose routes take a certificate or passwords from the secret.
 std::vector<std::string> services_routing_with_secret(const Store& store, const std::string& secret_name);
 
-// Fails if `settings` turn Traefik's labels on, and the routes in those would exceed a limit.
+// Fails if `settings` add routes from Traefik's labels, and those would exceed a limit.
 Result<> check_traefik_routes_fit(const Store& store, const IngressSettings& settings);
 
 // Returns true unless a label of the node turns its proxy off, or its release has none.

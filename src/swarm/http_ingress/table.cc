@@ -21,14 +21,20 @@ void fields(A& a, RouteSource& source) {
   a("Labels", source.labels);
   a.opt("Networks", source.networks);
   a.opt("Secrets", source.secrets);
+  a.opt("Aliases", source.aliases);
 }
 
 static constexpr std::string_view kSettingsRow = "settings";
 static constexpr std::string_view kServiceRowPrefix = "service/";
 static constexpr std::string_view kCertificateRowPrefix = "certificate/";
 
+// A release before 0.9.0 would serve Traefik's routers without the middlewares and constraints in its
+// options. The row therefore has either the options or the switch, which is all that such a release reads.
 HttpIngressRow http_ingress_row(const IngressSettings& settings) {
-  return {std::string(kSettingsRow), encode_json(settings)};
+  IngressSettings sent = settings;
+  if (!sent.traefik_labels) sent.traefik_options.clear();
+  sent.traefik_labels &= sent.traefik_options.empty();
+  return {std::string(kSettingsRow), encode_json(sent)};
 }
 
 HttpIngressRow http_ingress_row(RouteSource source) {
@@ -68,6 +74,7 @@ Result<> apply_http_ingress_row(HttpIngressTable& table, const HttpIngressRow& r
                             row.key.substr(kCertificateRowPrefix.size()), row.json);
   if (row.key == kSettingsRow) {
     TRY(table.settings, decode_json<IngressSettings>(row.json.empty() ? "{}" : row.json));
+    table.settings.traefik_labels |= !table.settings.traefik_options.empty();
   }
   return {};
 }

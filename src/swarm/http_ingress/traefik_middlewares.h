@@ -1,22 +1,31 @@
-// Parses the middlewares that Traefik's labels define. Any type or option that Panal does not implement is an
-// error, because it might restrict access. This code does no I/O.
+// Converts the middlewares of Traefik's labels and files to the steps of a route. An option that Panal does
+// not implement is an error if it might restrict access, and otherwise a warning. This code does no I/O.
 #pragma once
-#include "base/result.h"
-#include "swarm/http_ingress/route.h"
+#include "swarm/http_ingress/traefik_instance.h"
 
 namespace panal {
 
-// The labels of one router, service or middleware, by the lowercase rest of their keys after its name. An
-// example is "basicauth.users".
-using TraefikOptions = std::map<std::string, std::string>;
+// The middlewares of all sources. As in Traefik, a router may use one that another source defines.
+class TraefikMiddlewares {
+ public:
+  explicit TraefikMiddlewares(const TraefikInstance& instance) : instance_(instance) {}
 
-// Removes the option from `options` and returns its value, or an empty string.
-std::string take_traefik_option(TraefikOptions& options, const std::string& key);
-// Like take_traefik_option(), for a boolean that is false by default.
-Result<bool> take_traefik_flag(TraefikOptions& options, const std::string& key);
-// Fails if an option has not been taken.
-Result<> check_no_traefik_options(const TraefikOptions& options);
+  void add(const TraefikLabels& labels);
+  // Appends the steps and the warnings of a comma-separated list of references, such as "auth@file", to the
+  // route. A definition in `own`, which are the labels of the route's source, comes first.
+  Result<> apply(const std::string& references, const TraefikLabels& own, HttpRoute& route) const;
 
-Result<Middleware> parse_traefik_middleware(TraefikOptions options);
+ private:
+  Result<TraefikOptions> find(const std::string& reference, const TraefikLabels& own) const;
+  // `budget` counts down with each middleware, so that chains can neither loop nor multiply.
+  Result<> apply_list(const std::string& references, const TraefikLabels& own, int& budget,
+                      HttpRoute& route) const;
+
+  const TraefikInstance& instance_;
+  std::map<std::string, std::optional<TraefikOptions>> definitions_;  // nullopt: they disagree
+};
+
+// Returns the name in a reference such as "auth@docker". That of another provider keeps its suffix.
+std::string referenced_name(const std::string& reference);
 
 }  // namespace panal

@@ -18,6 +18,10 @@ struct TraefikRule {
   std::string error;
   RuleGap gap = RuleGap::kNone;
 };
-TraefikRule parse_traefik_rule(std::string_view text);
+// `syntax` is "v2" or "v3". With any other value, each matcher's own form decides.
+TraefikRule parse_traefik_rule(std::string_view text, std::string_view syntax = {});
+
+// Returns the names of the certificates that cover the usual hosts of a pattern, such as "*.example.org".
+std::vector<std::string> certificates_for_host_pattern(std::string_view regex);
 
 }  // namespace panal

@@ -1,6 +1,7 @@
 #include "swarm/http_ingress/values.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/text.h"
 #include "network/ipv4.h"
@@ -13,6 +14,9 @@ static constexpr size_t kMaxRouteHostBytes = 240;  // The host is part of a file
 static constexpr size_t kMaxHostLabelBytes = 63;
 static constexpr size_t kMaxRoutePathBytes = 512;
 static constexpr size_t kMaxAllowedSubnets = 1024;
+static constexpr size_t kMaxUrlBytes = 1024;
+// HAProxy reserves a fixed part of each buffer for the headers that it adds.
+static constexpr size_t kMaxCustomHeaderBytes = 4096;
 // HAProxy computes hashes on its event loop: one for each user at a reload, and one for each wrong password.
 static constexpr size_t kMaxPasswordUsers = 256;
 static constexpr int64_t kMaxBcryptCost = 12;
@@ -61,6 +65,13 @@ Result<std::string> parse_route_host(std::string_view text) {
 
 bool is_address_host(const std::string& host) { return parse_ip4(host).has_value(); }
 
+bool is_private_host(const std::string& host) {
+  constexpr std::array kSuffixes = {".home.arpa", ".internal",    ".lan",
+                                    ".local",     ".localdomain", ".localhost"};
+  return !host.contains('.') ||
+         std::ranges::any_of(kSuffixes, [&host](const char* suffix) { return host.ends_with(suffix); });
+}
+
 Result<std::string> parse_route_path(std::string_view text) {
   const auto invalid = [text](const std::string& reason) {
     return fail(Code::kInvalid, "invalid path " + quote_label_text(text) + ": " + reason);
@@ -105,11 +116,32 @@ Result<middleware::AllowList> parse_allow_list(std::string_view text) {
 
 // ---- Passwords
 
+bool is_apache_hash(const std::string& hash) {
+  return hash.starts_with("$apr1$") || hash.starts_with("{SHA}");
+}
+
+static constexpr std::string_view kShaRoundsPrefix = "rounds=";
+
+int64_t password_check_ms(const std::string& hash) {
+  constexpr int64_t kBcryptRoundsPerMs = 16, kShaRoundsPerMs = 1000, kDefaultMs = 5;
+  const std::vector<std::string> parts = split(hash, '$');
+  if (parts.size() < 4) return kDefaultMs;
+  if (parts[1].starts_with('2'))
+    return std::max(kDefaultMs,
+                    (int64_t{1} << std::clamp<int64_t>(parse_int(parts[2]).value_or(0), 0, kMaxBcryptCost)) /
+                        kBcryptRoundsPerMs);
+  if (!parts[2].starts_with(kShaRoundsPrefix)) return kDefaultMs;
+  return std::max(kDefaultMs,
+                  parse_int(parts[2].substr(kShaRoundsPrefix.size())).value_or(0) / kShaRoundsPerMs);
+}
+
 // Returns why HAProxy cannot use the hash, or an empty string.
 static std::string password_hash_problem(const std::string& hash) {
   constexpr size_t kBcryptBytes = 60;
   constexpr size_t kMaxHashBytes = 128;
-  constexpr std::string_view kRounds = "rounds=";
+  constexpr size_t kApr1DigestBytes = 22, kSha1HashBytes = 33;
+  if (hash.starts_with("{SHA}") && hash.size() == kSha1HashBytes && is_alphanumeric_or(hash.substr(5), "+/="))
+    return "";
   const std::vector<std::string> parts = split(hash, '$');  // "", the method, its parameters, the digest
   const bool is_crypt = parts.size() >= 4 && parts[0].empty() && !parts.back().empty() &&
                         hash.size() <= kMaxHashBytes && is_alphanumeric_or(hash, "./$=");
@@ -120,12 +152,14 @@ static std::string password_hash_problem(const std::string& hash) {
     return cost && *cost <= kMaxBcryptCost ? "" : "has a bcrypt cost above " + std::to_string(kMaxBcryptCost);
   }
   if (method == "5" || method == "6") {
-    const auto rounds = parts[2].starts_with(kRounds) ? parse_int(parts[2].substr(kRounds.size())) : 0;
+    const auto rounds =
+        parts[2].starts_with(kShaRoundsPrefix) ? parse_int(parts[2].substr(kShaRoundsPrefix.size())) : 0;
     return rounds && *rounds <= kMaxShaRounds ? ""
                                               : "has more than " + std::to_string(kMaxShaRounds) + " rounds";
   }
-  if (method == "1") return "";
-  return method == "apr1" ? "is an $apr1$ hash, which is not supported" : "is not a bcrypt or SHA-crypt hash";
+  if (method == "1" || (method == "apr1" && parts.size() == 4 && parts[3].size() == kApr1DigestBytes))
+    return "";
+  return "is not a complete bcrypt, SHA or MD5 hash";
 }
 
 Result<std::map<std::string, std::string>> parse_password_entries(const std::vector<std::string>& entries) {
@@ -149,6 +183,73 @@ Result<std::map<std::string, std::string>> parse_password_entries(const std::vec
   if (users.empty() || users.size() > kMaxPasswordUsers)
     return fail(Code::kInvalid, "expected 1 to " + std::to_string(kMaxPasswordUsers) + " users");
   return users;
+}
+
+// ---- Middlewares
+
+static Result<> check_header_name(const std::string& name) {
+  // These describe the message's framing or its connection, which the proxy manages.
+  constexpr std::array kManaged = {"connection", "content-length",    "keep-alive",
+                                   "te",         "transfer-encoding", "upgrade"};
+  if (name.empty() || !is_alphanumeric_or(name, "-_") || name.starts_with('-') ||
+      std::ranges::count(kManaged, name))
+    return fail(Code::kInvalid, "the header " + quote_label_text(name) + " cannot be changed");
+  return {};
+}
+
+Result<> check_custom_headers(const std::map<std::string, std::string>& headers) {
+  size_t size_bytes = 0;
+  for (const auto& [name, value] : headers) {
+    TRYV(check_header_name(name));
+    if (std::ranges::any_of(value, [](unsigned char c) { return c < ' ' || c == 0x7f; }))
+      return fail(Code::kInvalid,
+                  "the value of the header " + quote_label_text(name) + " has a control character");
+    size_bytes += name.size() + value.size();
+  }
+  if (size_bytes > kMaxCustomHeaderBytes)
+    return fail(Code::kInvalid,
+                "the custom headers exceed " + std::to_string(kMaxCustomHeaderBytes) + " bytes");
+  return {};
+}
+
+Result<std::vector<std::string>> parse_header_names(std::string_view text) {
+  if (text.size() > kMaxCustomHeaderBytes) return fail(Code::kInvalid, "the list of headers is too long");
+  std::vector<std::string> names = split_label_list(lower(text));
+  std::erase(names, "");
+  for (const std::string& name : names) TRYV(check_header_name(name));
+  return names;
+}
+
+Result<middleware::ForwardAuth> parse_auth_address(std::string_view url) {
+  const bool is_https = url.starts_with("https://");
+  if ((!is_https && !url.starts_with("http://")) || url.size() > kMaxUrlBytes ||
+      !is_alphanumeric_or(url, "-._~:/?@!$&*+,;=%"))
+    return fail(Code::kInvalid, "invalid address " + quote_label_text(url) +
+                                    ": write a URL such as http://authelia:9091/api/authz/forward-auth");
+  url.remove_prefix(url.find("//") + 2);
+  const size_t end = std::min(url.size(), url.find_first_of("/?"));
+  middleware::ForwardAuth auth{.authority = lower(url.substr(0, end)),
+                               .target = std::string(url.substr(end)),
+                               .port = static_cast<uint16_t>(is_https ? 443 : 80),
+                               .protocol = is_https ? RouteProtocol::kHttps : RouteProtocol::kHttp1};
+  if (!auth.target.starts_with('/')) auth.target.insert(0, "/");
+  const size_t colon = auth.authority.find(':');
+  TRYV(parse_route_host(auth.authority.substr(0, colon)));
+  if (colon != std::string::npos) {
+    TRY(auth.port, parse_route_port(auth.authority.substr(colon + 1)));
+  }
+  return auth;
+}
+
+// HAProxy counts in a sliding window, which lasts as long as a token bucket takes to fill.
+Result<middleware::RateLimit> make_rate_limit(int64_t average, int64_t period_ms, int64_t burst) {
+  constexpr int64_t kMaxRequests = 1'000'000, kMinWindowMs = 1000, kMaxWindowMs = 86'400'000;
+  if (average < 1 || average > kMaxRequests || burst > kMaxRequests || period_ms < 1 ||
+      period_ms > kMaxWindowMs)
+    return fail(Code::kInvalid, "a rate limit needs 1 to 1000000 requests in a period of at most a day");
+  const int64_t window_ms =
+      std::clamp(std::max<int64_t>(burst, 1) * period_ms / average, kMinWindowMs, kMaxWindowMs);
+  return middleware::RateLimit{std::max({int64_t{1}, burst, average * window_ms / period_ms}), window_ms};
 }
 
 // ---- Routes

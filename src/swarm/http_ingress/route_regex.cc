@@ -1,4 +1,4 @@
-#include "swarm/http_ingress/redirect_regex.h"
+#include "swarm/http_ingress/route_regex.h"
 
 #include <algorithm>
 
@@ -13,8 +13,9 @@ constexpr int kMaxRegexGroups = 7;  // HAProxy has nine, and two capture the tex
 constexpr int kMaxRegexLoops = 4;
 constexpr int kMaxRegexChoices = 12;  // Each "?" and "|" may double the time.
 
-bool is_visible_ascii(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+bool is_plausible_regex(std::string_view text) {
+  return !text.empty() && text.size() <= kMaxRegexBytes &&
+         std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
 // `letter` is the character after a backslash. Punctuation and the classes d, w and s, in either case, are
@@ -131,24 +132,40 @@ std::optional<std::string> translate_replacement(std::string_view text, int grou
 
 }  // namespace
 
-Result<UrlRewrite> translate_redirect_regex(const middleware::RedirectRegex& redirect) {
-  const auto is_plausible = [](const std::string& text) {
-    return !text.empty() && text.size() <= kMaxRegexBytes && is_visible_ascii(text);
-  };
-  const auto groups = is_plausible(redirect.regex) ? RegexChecker().check(redirect.regex) : std::nullopt;
-  if (!groups)
-    return fail(Code::kInvalid, "the regular expression " + quote_label_text(redirect.regex) +
-                                    " is invalid, too complex, or has flags, counts or repeated groups");
-  const auto replacement = is_plausible(redirect.replacement)
-                               ? translate_replacement(redirect.replacement, *groups)
-                               : std::nullopt;
-  if (!replacement)
-    return fail(Code::kInvalid, "the replacement " + quote_label_text(redirect.replacement) +
-                                    " is not supported: write a URL, with ${1} for the first group");
+static Result<int> count_regex_groups(std::string_view regex) {
+  const auto groups = is_plausible_regex(regex) ? RegexChecker().check(regex) : std::nullopt;
+  if (groups) return *groups;
+  return fail(Code::kInvalid, "the regular expression " + quote_label_text(regex) +
+                                  " is invalid, too complex, or has flags, counts or repeated groups");
+}
+
+Result<> check_route_regex(std::string_view regex) {
+  constexpr std::string_view kIgnoreCase = "(?i)";
+  TRYV(count_regex_groups(regex.substr(regex.starts_with(kIgnoreCase) ? kIgnoreCase.size() : 0)));
+  return {};
+}
+
+std::string regex_literal(std::string_view text) {
+  std::string out;
+  for (const char byte : text) {
+    if (!is_alphanumeric_or({&byte, 1}, "/_-")) out += '\\';
+    out += byte;
+  }
+  return out;
+}
+
+Result<RegexRewrite> translate_rewrite(const std::string& regex, const std::string& replacement) {
+  TRY(const int groups, count_regex_groups(regex));
+  const auto translated =
+      is_plausible_regex(replacement) ? translate_replacement(replacement, groups) : std::nullopt;
+  if (!translated)
+    return fail(Code::kInvalid,
+                "the replacement " + quote_label_text(replacement) +
+                    " is not supported: write a URL or a path, with ${1} for the first group");
   // Go replaces only the text that matches. Two more groups therefore capture the text before and after the
   // match, and the replacement puts it back.
-  return UrlRewrite{"^(.*?)(?:" + redirect.regex + ")(.*)$",
-                    "\\1" + *replacement + "\\" + std::to_string(*groups + 2)};
+  return RegexRewrite{"^(.*?)(?:" + regex + ")(.*)$",
+                      "\\1" + *translated + "\\" + std::to_string(groups + 2)};
 }
 
 }  // namespace panal

@@ -1,0 +1,102 @@
+#include "swarm/http_ingress/auth_services.h"
+
+#include <fmt/core.h>
+
+#include <set>
+
+#include "base/text.h"
+#include "swarm/http_ingress/values.h"
+
+namespace panal {
+
+namespace {
+
+bool is_attached(const RouteSource& source, const std::string& network_id) {
+  return std::ranges::count(source.networks, network_id, &RouteNetwork::id) > 0;
+}
+
+class AuthServiceFinder {
+ public:
+  AuthServiceFinder(std::span<const RouteSource* const> sources, std::span<const HttpRoute> routes) {
+    for (const RouteSource* source : sources) {
+      by_name_[lower(source->name)].insert(source);
+      for (const std::string& alias : source->aliases) by_name_[lower(alias)].insert(source);
+    }
+    for (const HttpRoute& route : routes)
+      if (!route.network_id.empty()) routed_networks_.insert(route.network_id);
+  }
+
+  Result<> link(const HttpRoute& route, middleware::ForwardAuth& auth) const {
+    std::string name = auth.authority.substr(0, auth.authority.find(':'));
+    if (name.starts_with("tasks.")) name.erase(0, name.find('.') + 1);
+    TRY(const RouteSource* source, find(name, route));
+    auth.source_id = source->id;
+    // The proxy joins only the networks to which a route leads.
+    for (const RouteNetwork& network : source->networks)
+      if (network.id == route.network_id ||
+          (auth.network_id.empty() && routed_networks_.contains(network.id)))
+        auth.network_id = network.id;
+    if (auth.network_id.empty())
+      return fail(Code::kInvalid, source->name + " is on no network to which a route leads");
+    return {};
+  }
+
+ private:
+  Result<const RouteSource*> find(const std::string& name, const HttpRoute& route) const {
+    std::set<const RouteSource*> found =
+        by_name_.contains(name) ? by_name_.at(name) : std::set<const RouteSource*>{};
+    // Only its own node knows a standalone container, whereas every node serves the route of a service.
+    if (!route.source_id.starts_with(kContainerSourcePrefix) && route.source_id != kTraefikSource)
+      std::erase_if(found, [](const RouteSource* source) { return source->is_container(); });
+    if (found.empty())
+      return fail(Code::kInvalid, "no service with routing labels has the name " + quote_label_text(name));
+    if (found.size() > 1)
+      std::erase_if(found,
+                    [&route](const RouteSource* source) { return !is_attached(*source, route.network_id); });
+    if (found.size() != 1)
+      return fail(Code::kInvalid,
+                  "several services have the name " + quote_label_text(name) + ": use the full name of one");
+    return *found.begin();
+  }
+
+  std::map<std::string, std::set<const RouteSource*>> by_name_;
+  std::set<std::string> routed_networks_;
+};
+
+}  // namespace
+
+void link_auth_services(std::span<const RouteSource* const> sources, std::span<HttpRoute> routes) {
+  if (std::ranges::none_of(routes, has_step<middleware::ForwardAuth>)) return;
+  const AuthServiceFinder finder(sources, routes);
+  for (HttpRoute& route : routes)
+    for (Middleware& step : route.middlewares) {
+      auto* auth = std::get_if<middleware::ForwardAuth>(&step);
+      const auto linked = auth && route.error.empty() ? finder.link(route, *auth) : Result<>{};
+      if (linked) continue;
+      route.error = "forwardauth: " + linked.error().message;
+      route.has_servers = false;
+    }
+}
+
+std::string auth_backend_id(const middleware::ForwardAuth& auth) {
+  return new_route({.id = auth.source_id},
+                   fmt::format("auth.{}.{}.{}", auth.network_id, auth.port, static_cast<int>(auth.protocol)))
+      .id;
+}
+
+std::vector<HttpRoute> auth_backends(std::span<const HttpRoute> routes) {
+  std::vector<HttpRoute> backends;
+  std::set<std::string> ids;
+  for (const HttpRoute& route : routes)
+    for (const Middleware& step : route.middlewares)
+      if (const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
+          auth && route.error.empty() && ids.insert(auth_backend_id(*auth)).second)
+        backends.push_back({.id = auth_backend_id(*auth),
+                            .source_id = auth->source_id,
+                            .network_id = auth->network_id,
+                            .port = auth->port,
+                            .protocol = auth->protocol});
+  return backends;
+}
+
+}  // namespace panal

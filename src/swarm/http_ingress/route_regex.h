@@ -1,0 +1,21 @@
+// Translates the regular expressions in Traefik's labels from Go's syntax to that of HAProxy. HAProxy's
+// engine backtracks, so only a subset is accepted, which compiles and cannot take exponential time. This code
+// does no I/O.
+#pragma once
+#include "base/result.h"
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+// Fails unless HAProxy can search for the expression as it is. It may start with the flag "(?i)".
+Result<> check_route_regex(std::string_view regex);
+// Escapes text so that a regular expression matches it literally.
+std::string regex_literal(std::string_view text);
+
+// The pattern matches a whole text, and the replacement produces a whole text with "\1" to "\9".
+struct RegexRewrite {
+  std::string pattern, replacement;
+};
+Result<RegexRewrite> translate_rewrite(const std::string& regex, const std::string& replacement);
+
+}  // namespace panal

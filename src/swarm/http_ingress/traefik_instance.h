@@ -1,0 +1,53 @@
+// What the ingress knows about the Traefik that it replaces, from IngressSettings::traefik_options. This code
+// does no I/O.
+//
+// The options hold Traefik's static configuration, the "http." and "tls.options." keys of its dynamic files,
+// the "traefik.http." labels of its own service, and a "file:PATH" entry for each file of passwords. The
+// address of an entry point is that on which the host publishes it.
+#pragma once
+#include "swarm/http_ingress/route.h"
+#include "swarm/http_ingress/traefik_labels.h"
+
+namespace panal {
+
+struct TraefikEntryPoint {
+  enum class Port { kHttp, kHttps, kOther };
+  Port port = Port::kOther;  // kOther also for port 80 or 443 of a single address, which may be a private one
+  std::string address = {};
+  std::string middlewares = {};  // They run before those of each router.
+  TraefikOptions tls = {};       // for the routers without their own, with keys that start with "tls"
+};
+
+class TraefikInstance {
+ public:
+  explicit TraefikInstance(const TraefikOptions& options);
+
+  const TraefikOptions& options() const { return options_; }
+  // If there are none, Traefik's static configuration is unknown, and routers go by customary names.
+  const std::map<std::string, TraefikEntryPoint>& entry_points() const { return entry_points_; }
+  bool is_known() const { return !entry_points_.empty(); }
+  // The entry points of a router that names none.
+  const std::vector<std::string>& default_entry_points() const { return default_entry_points_; }
+  // Returns "v2", "v3" or an empty string.
+  std::string rule_syntax() const { return traefik_option(options_, "core.defaultrulesyntax"); }
+
+  const TraefikLabels& files() const { return files_; }
+  const TraefikLabels& own_labels() const { return own_labels_; }
+  // Returns the source kTraefikSource, with the redirects of the entry points and the routers of the files
+  // and of Traefik's own labels.
+  RouteSource own_source() const;
+
+ private:
+  const TraefikOptions& options_;
+  std::map<std::string, TraefikEntryPoint> entry_points_;
+  std::vector<std::string> default_entry_points_;
+  TraefikLabels files_, own_labels_;
+};
+
+// Returns the key in the options of the router that own_source() has under this label.
+std::string stored_router_key(const std::string& label);
+
+// Appends "@file" to the unqualified names in a list of references that a file contains.
+std::string qualify_file_references(const std::string& list);
+
+}  // namespace panal

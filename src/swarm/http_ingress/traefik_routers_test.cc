@@ -1,0 +1,223 @@
+#include <doctest/doctest.h>
+
+#include "base/text.h"
+#include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/route_maps.h"
+#include "swarm/http_ingress/route_rules.h"
+#include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/table.h"
+#include "swarm/http_ingress/traefik_rule.h"
+
+namespace panal {
+namespace {
+
+// The keys follow "traefik.http.".
+RouteSource service_with(const std::string& name, const TraefikOptions& options) {
+  RouteSource source{
+      .id = name, .name = name, .labels = {{"traefik.enable", "true"}}, .networks = {{"n1", "front"}}};
+  for (const auto& [key, value] : options) source.labels["traefik.http." + key] = value;
+  return source;
+}
+
+IngressSettings known_traefik(TraefikOptions options = {}) {
+  options.insert({{"entrypoints.web.address", ":80"},
+                  {"entrypoints.tls.address", ":443"},
+                  {"entrypoints.tls.http.tls", "true"}});
+  return {.traefik_labels = true, .traefik_options = std::move(options)};
+}
+
+HttpRoute first_route(TraefikOptions options, const IngressSettings& settings) {
+  options.emplace("routers.r.rule", "Host(`a.org`)");
+  return resolve_routes(std::array{service_with("s", options)}, settings).at(0);
+}
+
+}  // namespace
+
+TEST_CASE("traefik options: a router on a private entry point is not served") {
+  for (const char* address : {":8443", "127.0.0.1:443", "10.0.0.1:80", "unpublished:443", ":443/udp"}) {
+    const IngressSettings settings = known_traefik({{"entrypoints.lan.address", address}});
+    const HttpRoute route =
+        first_route({{"routers.r.entrypoints", "lan"}, {"routers.r.tls", "true"}}, settings);
+    CHECK_MESSAGE((route.matches.empty() && route.error.contains(address)), std::string(address));
+  }
+  // The customary name does not count.
+  CHECK(first_route({{"routers.r.entrypoints", "websecure"}}, known_traefik()).matches.empty());
+}
+
+TEST_CASE("traefik options: what may restrict access closes the router") {
+  const std::pair<TraefikOptions, const char*> cases[] = {
+      {{{"entrypoints.tls.http.middlewares", "gone@file"}}, "no imported file"},
+      {{{"entrypoints.tls.http.middlewares", "m@file"}, {"http.middlewares.m.chain.middlewares", "m"}},
+       "contains itself"},
+      {{{"entrypoints.tls.http.middlewares", "m@file"}, {"http.middlewares.m.plugin.geo", "true"}}, "plugin"},
+      {{{"entrypoints.tls.http.middlewares", "m@file"}, {"http.middlewares.m.headers.allowedhosts", "b.org"}},
+       "allowedhosts"},
+      {{{"entrypoints.tls.http.middlewares", "m@file"}, {"http.middlewares.m.basicauth.usersfile", "/users"}},
+       "not imported"},
+      {{{"tls.options.default.clientauth.cafiles", "/ca.pem"}}, "client certificates"},
+      {{{"entrypoints.tls.http.tls.options", "mtls@file"}}, "no imported file"},
+      {{{"providers.swarm", "false"}}, "does not read"},
+      {{{"providers.swarm.constraints", "!Label(`a`,`b`)"}}, "constraints"}};
+  for (const auto& test : cases) {
+    const HttpRoute route = first_route({{"routers.r.entrypoints", "tls"}}, known_traefik(test.first));
+    CHECK_MESSAGE(route.error.contains(test.second), route.error);
+  }
+  CHECK(first_route({{"services.s.loadbalancer.server.scheme", "https"}}, known_traefik())
+            .error.contains("insecureskipverify"));
+}
+
+TEST_CASE("traefik options: what cannot restrict access only warns") {
+  const HttpRoute route = first_route({{"routers.r.middlewares", "m"},
+                                       {"middlewares.m.errors.status", "404"},
+                                       {"services.s.loadbalancer.healthcheck.path", "/"}},
+                                      known_traefik());
+  CHECK(route.error == "");
+  CHECK(route.warnings.size() == 2);
+}
+
+TEST_CASE("traefik options: the provider decides which labels count") {
+  TraefikOptions labels = {{"traefik.http.routers.r.rule", "Host(`a.org`)"}};
+  CHECK(routing_labels(labels, known_traefik()).empty());
+  IngressSettings settings = known_traefik({{"providers.swarm.exposedbydefault", "true"}});
+  CHECK(routing_labels(labels, settings) == labels);
+  CHECK(routing_labels(labels, settings, TraefikProvider::kDocker).empty());
+
+  settings.traefik_options["providers.swarm.constraints"] = "Label(`zone`, `public`)";
+  CHECK(routing_labels(labels, settings).empty());
+  labels["zone"] = "public";
+  CHECK(routing_labels(labels, settings) == labels);
+  labels["traefik.Enable"] = "False";
+  CHECK(routing_labels(labels, settings).empty());
+}
+
+TEST_CASE("traefik options: the labels of Traefik's own service outlive it") {
+  const TraefikOptions own = {{"middlewares.up.redirectscheme.scheme", "https"},
+                              {"routers.all.rule", "HostRegexp(`{any:.+}`)"},
+                              {"routers.all.entrypoints", "web"},
+                              {"routers.all.middlewares", "up"},
+                              {"routers.all.service", "noop@internal"}};
+  TraefikOptions stored = service_with("traefik", own).labels;
+  stored.erase("traefik.enable");
+  std::vector sources = {
+      service_with("s", {{"routers.r.rule", "Host(`a.org`)"}, {"routers.r.middlewares", "up"}}),
+      service_with("proxy", own)};
+  for (const char* owner : {"proxy", kTraefikSource}) {
+    const auto routes = resolve_routes(sources, known_traefik(stored));
+    REQUIRE(routes.size() == 2);
+    CHECK(std::ranges::count(routes, "", &HttpRoute::error) == 2);
+    CHECK(build_route_maps(routes).sites.at("http:*").starts_with(owner));
+    sources.pop_back();
+  }
+  CHECK(resolve_routes({}, known_traefik(stored)).empty());
+}
+
+TEST_CASE("traefik options: an earlier release gets no routers that it would serve without them") {
+  const HttpIngressRow row = http_ingress_row(known_traefik());
+  CHECK(!row.json.contains("TraefikLabels"));
+  HttpIngressTable table;
+  REQUIRE(apply_http_ingress_row(table, row));
+  CHECK(table.settings == known_traefik());
+
+  IngressSettings off = known_traefik();
+  off.traefik_labels = false;
+  REQUIRE(apply_http_ingress_row(table, http_ingress_row(off)));
+  CHECK(!table.settings.traefik_labels);
+}
+
+TEST_CASE("traefik labels: forwardauth finds its service by name, and never another stack's") {
+  const auto sso = [](const std::string& stack, const std::string& network) {
+    RouteSource source =
+        service_with(stack + "_sso", {{"routers." + stack + ".rule", "Host(`" + stack + ".org`)"}});
+    source.aliases = {"sso"};
+    source.networks = {{network, network}};
+    return source;
+  };
+  const RouteSource app = service_with("app", {{"routers.r.rule", "Host(`app.org`)"},
+                                               {"routers.r.middlewares", "m"},
+                                               {"middlewares.m.forwardauth.address", "http://SSO:9091"}});
+  const auto asked = [&app](std::vector<RouteSource> sources) {
+    sources.push_back(app);
+    const auto backends = auth_backends(resolve_routes(sources, known_traefik()));
+    return backends.empty() ? "closed" : backends[0].source_id + " " + backends[0].network_id;
+  };
+  CHECK(asked({}) == "closed");
+  CHECK(asked({sso("a", "n2")}) == "a_sso n2");
+  CHECK(asked({sso("a", "n2"), sso("b", "n1")}) == "b_sso n1");
+  CHECK(asked({sso("a", "n1"), sso("b", "n1")}) == "closed");
+  RouteSource container = sso("a", "n1");
+  container.id = "container/sso";
+  CHECK(asked({container}) == "closed");
+}
+
+TEST_CASE("traefik labels: a rule with conditions does not open over HTTP what HTTPS protects") {
+  const auto guards = [](const std::string& plain_rule, const std::string& secure_rule) {
+    const RouteSource source = service_with("s", {{"routers.web.rule", plain_rule},
+                                                  {"routers.web.entrypoints", "web"},
+                                                  {"routers.tls.rule", secure_rule},
+                                                  {"routers.tls.entrypoints", "websecure"},
+                                                  {"routers.tls.middlewares", "m"},
+                                                  {"middlewares.m.ipallowlist.sourcerange", "::1"}});
+    const RouteRule first =
+        build_route_rules(resolve_routes(std::array{source}, {.traefik_labels = true})).rules.at(0);
+    return first.backend == kHttpsRedirectBackend && !first.is_https;
+  };
+  CHECK(guards("Host(`a.org`)", "Host(`a.org`) && PathRegexp(`^/admin`)"));
+  CHECK(guards("Host(`a.org`) && Method(`GET`)", "Host(`a.org`)"));
+  CHECK(guards("HostRegexp(`^a`)", "HostRegexp(`org$`)"));
+  CHECK(!guards("Host(`b.org`) && Method(`GET`)", "Host(`a.org`)"));
+}
+
+TEST_CASE(
+    "traefik labels: a router without entry points also serves HTTPS, unless another one decides that") {
+  CHECK(first_route({}, {.traefik_labels = true}).tls == RouteTls::kInternal);
+  const TraefikOptions guarded = {{"routers.s.rule", "Host(`a.org`) && Path(`/admin`)"},
+                                  {"routers.s.entrypoints", "web"}};
+  CHECK(!first_route(guarded, {.traefik_labels = true}).serves_https);
+}
+
+TEST_CASE("traefik labels: an unsupported router closes only its service's hosts, and they say so") {
+  for (const char* rule :
+       {"Host(`x.org`) && Query(`k`, `v`)", "Host(`x.org`, `y.org`) && Path(`/long/enough`)"}) {
+    const std::array sources = {service_with("other", {{"routers.o.rule", "Host(`b.org`)"}}),
+                                service_with("s", {{"routers.a.rule", "Host(`x.org`)"},
+                                                   {"routers.p.rule", "HostRegexp(`^a`)"},
+                                                   {"routers.x.rule", rule}})};
+    const auto routes = resolve_routes(sources, known_traefik({{"core.defaultrulesyntax", "v3"}}));
+    CHECK(build_route_maps(routes).sites.at("https:b.org") == routes[0].id);
+    CHECK(routes[0].matches[0].closed_by == "");
+    CHECK(routes[1].matches[0].closed_by == "traefik.http.routers.x of s");
+  }
+}
+
+TEST_CASE("traefik rules: a host pattern yields the names of its certificates") {
+  const auto names = [](const std::string& rule) {
+    return join(certificates_for_host_pattern(parse_traefik_rule(rule).matches.at(0).conditions.at(0).value),
+                " ");
+  };
+  CHECK(names(R"(HostRegexp(`^.+\.example\.org$`))") == "*.example.org");
+  CHECK(names("HostRegexp(`{name:[a-z]+}.example.org`)") == "*.example.org");
+  CHECK(names(R"(HostRegexp("^(www\\.)?example\\.org$"))") == "example.org *.example.org");
+  CHECK(names(R"(HostRegexp(`^app\..+`))") == "");
+  CHECK(names(R"(HostRegexp(`.+\.org`))") == "");
+}
+
+TEST_CASE("http routes: private names stay on the internal CA and on HTTP") {
+  const IngressSettings acme{.acme = {.directory = "https://ca.test/dir"}};
+  const auto routes_of = [&acme](const std::string& label) {
+    return resolve_routes(
+        std::array{RouteSource{.id = "s", .labels = {{"panal.ingress", label}}, .networks = {{"n", "n"}}}},
+        acme);
+  };
+  for (const std::string host :
+       {"nas.lan", "nas", "a.b.local", "site.localhost", "x.internal", "*.home.arpa"}) {
+    CHECK_MESSAGE(routes_of(host).at(0).plain_http == PlainHttp::kServe, host);
+    CHECK_MESSAGE(tls_requests(routes_of(host)).at(host).source == RouteTls::kInternal, host);
+    CHECK_MESSAGE(tls_requests(routes_of(host + " tls=acme")).at(host).source == RouteTls::kAcme, host);
+  }
+  const auto mixed = routes_of("nas.lan,nas.example.org");
+  REQUIRE(mixed.size() == 2);
+  CHECK((describe_route(mixed[0]) == "nas.example.org" && mixed[0].plain_http == PlainHttp::kRedirect));
+  CHECK((describe_route(mixed[1]) == "nas.lan" && mixed[1].plain_http == PlainHttp::kServe));
+}
+
+}  // namespace panal
