@@ -10,6 +10,7 @@ pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
 pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp)
 pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # Only the headers: panal-unpack loads the library on demand.
 pkg_check_modules(ISAL REQUIRED libisal)  # Only the headers, as for libcurl.
+find_path(TOML_HEADERS toml++/toml.h REQUIRED)
 find_library(TIME_ZONES date-tz REQUIRED)
 
 # panal-unpack starts once for each layer and each build. The shared libarchive pulls in libxml2, ICU and nettle, which would double

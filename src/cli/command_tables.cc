@@ -9,16 +9,27 @@ namespace panal::cli {
 
 std::span<const CommandTable> all_commands() {
   static const CommandTable kTables[] = {
-      container_commands(),   container_stream_commands(),
-      image_commands(),       network_commands(),
-      volume_commands(),      cluster_volume_commands(),
-      volume_data_commands(), system_commands(),
-      context_commands(),     swarm_commands(),
-      node_commands(),        service_commands(),
-      stack_commands(),       secret_commands(),
-      config_commands(),      swarm_maintenance_commands(),
-      ui_commands(),          doctor_commands(),
-      ingress_commands(),     ingress_settings_commands(),
+      container_commands(),
+      container_stream_commands(),
+      image_commands(),
+      network_commands(),
+      volume_commands(),
+      cluster_volume_commands(),
+      volume_data_commands(),
+      system_commands(),
+      context_commands(),
+      swarm_commands(),
+      node_commands(),
+      service_commands(),
+      stack_commands(),
+      secret_commands(),
+      config_commands(),
+      swarm_maintenance_commands(),
+      ui_commands(),
+      doctor_commands(),
+      ingress_commands(),
+      ingress_settings_commands(),
+      ingress_traefik_commands(),
   };
   return kTables;
 }

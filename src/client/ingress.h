@@ -3,9 +3,12 @@
 #pragma once
 #include "client/client.h"
 #include "model/ingress_report.h"
+#include "model/ingress_settings.h"
 
 namespace panal::client {
 
 Result<IngressReport> fetch_ingress_report(const Client& client);
+// Returns the routes that the daemon would have with these settings.
+Result<IngressReport> preview_ingress(const Client& client, const IngressSettings& settings);
 
 }  // namespace panal::client

@@ -2,6 +2,7 @@
 
 #include "api/cluster/paths.h"
 #include "api/cluster/routes.h"
+#include "api/http_ingress/preview.h"
 #include "api/http_ingress/report.h"
 #include "api/ui/node_query.h"
 #include "api/ui/routes.h"
@@ -32,6 +33,7 @@ void add_all_routes(Api& api) {
     add_node_routes(api);
     add_path_routes(api);
     add_ingress_report_route(api);
+    add_ingress_preview_route(api);
     add_service_routes(api);
     add_service_log_routes(api);
     add_task_routes(api);

@@ -25,5 +25,6 @@ CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable ingress_commands();
 CommandTable ingress_settings_commands();
+CommandTable ingress_traefik_commands();
 
 }  // namespace panal::cli

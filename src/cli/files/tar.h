@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,6 +40,9 @@ struct TarFile {
 };
 // Returns an archive of the files. It has no entries for their parent directories.
 Result<std::string> make_tar(const std::vector<TarFile>& files);
+
+// Returns the files of an archive that is in memory, by path. Links have no content.
+Result<std::map<std::string, std::string>> read_tar_files(std::string_view bytes);
 
 // Extracts an archive into `dir`, renaming the top-level entry `archive_root` to `name`. Returns the total
 // size of the files.

@@ -159,4 +159,24 @@ Result<int64_t> extract_tar(int input_fd, const std::string& dir, const std::str
   return TarExtractor(root.get(), archive_root, name, preserve_owner).run(input_fd);
 }
 
+Result<std::map<std::string, std::string>> read_tar_files(std::string_view bytes) {
+  const std::unique_ptr<archive, int (*)(archive*)> reader(archive_read_new(), archive_read_free);
+  archive_read_support_format_tar(reader.get());
+  const auto corrupt = [] { return fail(Code::kInternal, "failed to read the archive: it is corrupt"); };
+  if (archive_read_open_memory(reader.get(), bytes.data(), bytes.size()) != ARCHIVE_OK) return corrupt();
+  std::map<std::string, std::string> files;
+  archive_entry* entry = nullptr;
+  for (int status; (status = archive_read_next_header(reader.get(), &entry)) != ARCHIVE_EOF;) {
+    if (status < ARCHIVE_WARN || !archive_entry_pathname(entry) ||
+        archive_entry_size(entry) > std::ssize(bytes))
+      return corrupt();
+    if (archive_entry_filetype(entry) == AE_IFDIR) continue;
+    std::string& content = files[clean_path(archive_entry_pathname(entry))];
+    content.resize(static_cast<size_t>(archive_entry_size(entry)));
+    if (archive_read_data(reader.get(), content.data(), content.size()) != std::ssize(content))
+      return corrupt();
+  }
+  return files;
+}
+
 }  // namespace panal::cli

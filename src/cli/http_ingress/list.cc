@@ -1,6 +1,8 @@
-// Implements `panal ingress ls`, which lists the HTTP routes. settings.cc has the other `ingress` commands.
-#include "cli/format/list.h"
+// Implements `panal ingress ls`, which lists the HTTP routes.
+#include <set>
+
 #include "cli/command/tables.h"
+#include "cli/format/list.h"
 #include "cli/format/problems.h"
 #include "client/ingress.h"
 #include "client/problems.h"
@@ -65,6 +67,11 @@ Result<int> list_routes(Session& session) {
                            .quiet_field = "Route"};
   TRY(const int status, print_list(session, list_spec, rows));
   std::fflush(stdout);
+  std::set<std::string> warnings;
+  for (const RouteReport& route : report.routes)
+    for (const std::string& warning : route.warnings)
+      warnings.insert(route.service + ": " + route.label + ": " + warning);
+  for (const std::string& warning : warnings) print_error(problem_line("Note: " + warning));
   print_ingress_problems(session, report);
   for (const std::string& note : report.notes) print_error(problem_line(note));
   return status;

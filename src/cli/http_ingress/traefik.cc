@@ -1,0 +1,302 @@
+// Implements `panal ingress traefik`, which switches from Traefik to the ingress.
+#include <fmt/core.h>
+
+#include <cstdio>
+#include <set>
+
+#include "base/fd.h"
+#include "base/text.h"
+#include "cli/command/tables.h"
+#include "cli/format/list.h"
+#include "cli/format/problems.h"
+#include "cli/http_ingress/traefik_import.h"
+#include "client/ingress.h"
+#include "client/ingress_settings.h"
+#include "client/swarm.h"
+
+namespace panal::cli {
+
+namespace {
+
+constexpr size_t kMaxAcmeStorageBytes = 32 << 20;
+
+// The preview checks the options of middlewares and routers, but not these.
+constexpr const char* kTraefikSwitches[] = {"providers.docker", "providers.swarm", ".exposedbydefault",
+                                            ".asdefault", ".insecureskipverify"};
+
+constexpr Flag kTraefikFlags[] = {
+    {"dry-run", 0, FlagType::kBool,
+     "List each site and whether it would behave as it does today, and change nothing"},
+    {"file", 0, FlagType::kStringList,
+     "Also import a local file of Traefik: a YAML or TOML configuration, or acme.json"},
+    {"format", 0, FlagType::kString,
+     "Output format of --dry-run: table, json or a Go template (default table)"},
+    {"from", 0, FlagType::kString,
+     "Service or container whose configuration replaces the stored one (none clears it; default: the one "
+     "with Traefik's image, if nothing is stored)"},
+    {"set", 0, FlagType::kStringList, "Set a stored option of Traefik, as KEY=VALUE"},
+    {"show", 0, FlagType::kBool, "Print the stored options of Traefik"},
+    {"unset", 0, FlagType::kStringList, "Remove a stored option of Traefik, or a section of them"},
+};
+
+// Returns what the running Traefik has, or else the stored options. An incomplete import never replaces any.
+Result<TraefikImport> read_traefik(const Session& session, const IngressSettings& current) {
+  const std::string name = session.args.get("from");
+  if (name == "none") return TraefikImport{};
+  if (session.args.has("from") && name.empty())
+    return fail(Code::kInvalid, "--from is empty: name Traefik's service or container");
+  TraefikFinder finder(session.client);
+  TRYV(finder.load());
+  TraefikImport stored{.options = current.traefik_options};
+  const std::vector<std::string> candidates = finder.candidates();
+  if (name.empty() && (candidates.size() != 1 || (!stored.options.empty() && stored.is_complete()))) {
+    if (!candidates.empty())
+      stored.notes.push_back("The configuration of " + join(candidates, " and ") + " was not read" +
+                             (stored.options.empty() ? "" : ", because one is stored") +
+                             ". To read it, add --from " + candidates.front() + ".");
+    return stored;
+  }
+  TRY(const TraefikDeployment traefik, finder.describe(name.empty() ? candidates.front() : name));
+  TRY(TraefikImport imported, import_traefik(finder, traefik));
+  if (imported.is_complete() || (name.empty() && stored.options.empty())) return imported;
+  if (!name.empty())
+    return fail(Code::kConflict, "failed to import Traefik's configuration, so nothing has changed: " +
+                                     imported.notes.front());
+  stored.notes = {imported.notes.front()};
+  return stored;
+}
+
+Result<> import_local_file(const std::string& path, TraefikImport& imported) {
+  TRY(const std::string bytes, read_file(path, kMaxAcmeStorageBytes));
+  if (lower(path).ends_with(".json")) {
+    TRY(auto certificates, parse_acme_storage(bytes));
+    if (certificates.empty()) return fail(Code::kInvalid, "it has no certificates");
+    std::ranges::move(certificates, std::back_inserter(imported.certificates));
+    return {};
+  }
+  TRY(TraefikOptions file, parse_traefik_file(path, bytes, {}));
+  for (const std::string section : {"http.middleware.", "http.router.", "middlewares.", "routers."})
+    if (!traefik_options_below(file, section).empty())
+      return fail(Code::kInvalid, "it has the unknown section " + section.substr(0, section.size() - 1) +
+                                      ": use http.middlewares or http.routers");
+  if (stored_traefik_options(file).empty())
+    return fail(Code::kInvalid,
+                "it has no entry points, providers, middlewares, routers or TLS options of Traefik");
+  normalize_providers(file, "", imported.notes);
+  // A definition in the file replaces the earlier one as a whole.
+  for (const auto& [key, value] : file)
+    if (const std::vector<std::string> parts = split(key, '.');
+        parts.size() > 3 && (parts[0] == "http" || parts[0] == "tls"))
+      take_traefik_section(imported.options, join(std::span(parts).first(3), "."));
+  for (const auto& [key, value] : file) imported.options[key] = value;
+  return {};
+}
+
+std::string option_key(const std::string& text) {
+  return text.starts_with("file:") ? text
+                                   : lower(text.substr(std::min(text.size(), text.find_first_not_of('-'))));
+}
+
+Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
+  for (const std::string& path : args.get_list("file"))
+    if (const auto read = import_local_file(path, imported); !read)
+      return fail(wrap("failed to import " + path, read.error()));
+  for (const std::string& text : args.get_list("unset")) {
+    const size_t count = imported.options.size();
+    take_traefik_section(imported.options, option_key(text));
+    if (imported.options.size() == count)
+      return fail(Code::kNotFound, "no stored option is named " + text + ": --show lists them");
+  }
+  for (const std::string& text : args.get_list("set")) {
+    const size_t equals = text.find('=');
+    const std::string key = option_key(text.substr(0, equals));
+    if (equals == std::string::npos)
+      return invalid_flag_value("--set", text, "it must have the form KEY=VALUE");
+    if (!is_stored_traefik_option(key))
+      return invalid_flag_value("--set", text, "the ingress does not apply this option of Traefik");
+    const std::string value = text.substr(equals + 1);
+    if (value.empty() && !key.contains(".headers.custom"))
+      return invalid_flag_value("--set", text, "the value is empty: use --unset to remove an option");
+    const auto is_flag = [&key](const char* end) { return key.ends_with(end); };
+    if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
+      return invalid_flag_value("--set", text, "the value must be true or false");
+    imported.options[key] = value;
+  }
+  // The options of an entry point without an address, such as its password, would have no effect.
+  for (const auto& [key, value] : traefik_options_below(imported.options, "entrypoints."))
+    if (const std::string address = "entrypoints." + key.substr(0, key.find('.')) + ".address";
+        key.contains('.') && !imported.options.contains(address))
+      return fail(Code::kInvalid,
+                  fmt::format("the option entrypoints.{} needs {}, such as :80 or :443", key, address));
+  return {};
+}
+
+// Returns the hosts that have a certificate from elsewhere than the internal CA, or would after the import.
+Result<std::set<std::string>> certified_hosts(const Session& session, const TraefikImport& imported) {
+  TRY(const auto names, client::IngressSettingsApi(session.client)
+                            .import_certificates(imported.certificates, client::ImportMode::kDryRun));
+  TRY(const IngressReport current, client::fetch_ingress_report(session.client));
+  std::set<std::string> hosts(names.begin(), names.end());
+  for (const RouteReport& route : current.routes)
+    if (route.certificate == "acme" || route.certificate == "imported") hosts.insert(route.host);
+  return hosts;
+}
+
+JsonObject site_row(RouteReport route, const std::set<std::string>& certified, bool is_known) {
+  const std::string wildcard = "*" + route.host.substr(std::min(route.host.size(), route.host.find('.')));
+  const bool is_certified = certified.contains(route.host) || certified.contains(wildcard);
+  if (route.certificate == "acme" && !is_certified)
+    route.warnings.emplace_back(
+        "Traefik has no certificate to import, so the internal CA's is served until ACME has issued one");
+  if (route.certificate == "internal" && is_certified)
+    route.warnings.emplace_back("its imported certificate is not renewed, because ACME is off");
+  const char* result = !route.error.empty()      ? "closed"
+                       : !route.warnings.empty() ? "differs"
+                       : is_known                ? "same"
+                                                 : "unchecked";
+  return {{"Site", problem_line(route.host.empty() ? route.label
+                                                   : route.host + (route.path == "/" ? "" : route.path))},
+          {"Service", problem_line(route.service)},
+          {"Label", problem_line(route.label)},
+          {"Result", result},
+          {"Reason", problem_line(route.error.empty() ? join(route.warnings, "; ") : route.error)}};
+}
+
+// Warns of each site that has fewer restrictions than with other options, and of each blocking router that is
+// gone.
+void compare_restrictions(const IngressReport& before, IngressReport& after,
+                          std::vector<std::string>& notes) {
+  using Site = std::tuple<std::string, std::string, std::string, std::string>;
+  const auto site_of = [](const RouteReport& route) {
+    return Site(route.service, route.label, route.host, route.path);
+  };
+  std::map<Site, uint64_t> counts;
+  for (const RouteReport& route : before.routes) counts[site_of(route)] += route.restrictions;
+  std::set<Site> remaining;
+  for (const RouteReport& route : after.routes) {
+    remaining.insert(site_of(route));
+    counts[site_of(route)] -= std::min(counts[site_of(route)], route.restrictions);
+  }
+  for (RouteReport& route : after.routes)
+    if (counts[site_of(route)] > 0)
+      route.warnings.emplace_back("this change removes a password, an allowlist or a forward authentication");
+  for (const RouteReport& route : before.routes)
+    if (!route.host.empty() && (route.restrictions > 0 || !route.error.empty()) &&
+        remaining.insert(site_of(route)).second)
+      notes.push_back(
+          fmt::format("WARNING: this change removes the router that guards {}{}, so other routers may serve "
+                      "its requests.",
+                      route.host, route.path));
+}
+
+// Returns one row for each host and path of Traefik's routers. `baseline` are the options that apply today.
+Result<std::vector<JsonObject>> compare_sites(const Session& session, IngressSettings settings,
+                                              const TraefikOptions& baseline,
+                                              const IngressSettingsUpdate& update, TraefikImport& imported) {
+  settings.traefik_labels = true;
+  settings.traefik_options = stored_traefik_options(imported.options);
+  if (update.acme) settings.acme.directory = update.acme->directory.value_or("");
+  TRY(IngressReport preview, client::preview_ingress(session.client, settings));
+  if (IngressSettings before = settings; !baseline.empty() && baseline != settings.traefik_options) {
+    before.traefik_options = baseline;
+    TRY(const IngressReport earlier, client::preview_ingress(session.client, before));
+    compare_restrictions(earlier, preview, imported.notes);
+  }
+  TRY(const auto certified, certified_hosts(session, imported));
+
+  const bool has_entry_points = !traefik_options_below(settings.traefik_options, "entrypoints.").empty();
+  std::vector<JsonObject> rows;
+  for (RouteReport& route : preview.routes)
+    if (route.label.starts_with("traefik."))
+      if (JsonObject row = site_row(std::move(route), certified, has_entry_points && imported.is_complete());
+          rows.empty() || rows.back() != row)
+        rows.push_back(std::move(row));
+  sort_rows(rows, "Site");
+  if (!has_entry_points && !rows.empty())
+    imported.notes.emplace_back(
+        "Traefik's entry points are unknown, so their redirects and middlewares do not apply. Add --from "
+        "SERVICE or --file traefik.yml.");
+  return rows;
+}
+
+Result<int> switch_to_ingress(Session& session, const IngressSettings& current, bool turns_on) {
+  TRY(const client::LocalNodeInfo node, session.client.swarm().local_node());
+  if (node.state == "active" && !node.is_manager)
+    return fail(Code::kUnavailable, "this node is not a swarm manager: run the command on a manager");
+  TRY(TraefikImport imported, read_traefik(session, current));
+  const TraefikOptions baseline =
+      current.traefik_options.empty() ? stored_traefik_options(imported.options) : current.traefik_options;
+  TRYV(apply_option_flags(session.args, imported));
+  IngressSettingsUpdate update = settings_like_traefik(imported, current);
+  auto rows = compare_sites(session, current, baseline, update, imported);
+  // A daemon before release 0.9.0 has only the switch.
+  const bool is_older_daemon = !rows && rows.error().code == Code::kNotFound;
+  if (is_older_daemon && session.args.get_bool("dry-run"))
+    return fail(Code::kUnsupported, "a dry run needs a daemon of Panal 0.9.0 or later");
+  if (!rows && !is_older_daemon) return fail(rows.error());
+
+  if (session.args.get_bool("dry-run")) {
+    const ListSpec list_spec{
+        .go_type = "*ingress.siteContext",
+        .columns = {{"SITE", "Site"}, {"SERVICE", "Service"}, {"RESULT", "Result"}, {"REASON", "Reason"}},
+        .extra_columns = {{"LABEL", "Label"}}};
+    TRYV(print_list(session, list_spec, *rows));
+  } else if (is_older_daemon) {
+    TRYV(client::IngressSettingsApi(session.client)
+             .update({.traefik_labels = turns_on || current.traefik_labels}));
+    imported.notes = {
+        "The daemon is older than 0.9.0, so it ignores Traefik's configuration and certificates."};
+  } else {
+    const client::IngressSettingsApi api(session.client);
+    // The certificates come first, so that no route is ever served without its own.
+    TRYV(api.import_certificates(imported.certificates, client::ImportMode::kStore));
+    update.traefik_options = stored_traefik_options(imported.options);
+    if (turns_on) update.traefik_labels = true;
+    TRYV(api.update(update));
+    for (const JsonObject& row : *rows)
+      if (!str(row.at("Reason")).empty())
+        print_error(fmt::format("WARNING: {} of {} {}: {}", str(row.at("Site")), str(row.at("Service")),
+                                row.at("Result") == "closed" ? "is closed" : "differs",
+                                str(row.at("Reason"))));
+  }
+  if (!session.args.get_bool("dry-run")) std::puts(turns_on || current.traefik_labels ? "on" : "off");
+  std::fflush(stdout);
+  for (const std::string& note : imported.notes) print_error(problem_line(note));
+  return 0;
+}
+
+Result<int> configure_traefik(Session& session) {
+  const Args& args = session.args;
+  const std::string word = args.positional.empty() ? "" : args.positional[0];
+  if (!args.positional.empty() && word != "on" && word != "off")
+    return fail(Code::kInvalid, "invalid argument \"" + word + "\": it must be on or off");
+  const bool has_changes = args.has("from") || args.has("file") || args.has("set") || args.has("unset") ||
+                           args.get_bool("dry-run");
+  if (word == "off" && has_changes) return fail(Code::kInvalid, "off cannot be combined with other flags");
+  if (args.get_bool("show") && (has_changes || !word.empty()))
+    return fail(Code::kInvalid, "--show cannot be combined with a change");
+
+  const client::IngressSettingsApi api(session.client);
+  TRY(const IngressSettings settings, word == "off" ? api.update({.traefik_labels = false}) : api.get());
+  if (word == "on" || has_changes) return switch_to_ingress(session, settings, word == "on");
+  if (!args.get_bool("show")) std::puts(settings.traefik_labels ? "on" : "off");
+  for (const auto& [key, value] : args.get_bool("show") ? settings.traefik_options : TraefikOptions{})
+    std::puts(problem_line(fmt::format("{}={}", key, value)).c_str());
+  return 0;
+}
+
+}  // namespace
+
+CommandTable ingress_traefik_commands() {
+  static const Command kCommands[] = {
+      {"ingress traefik",
+       "",
+       "[on|off]",
+       "Show or set whether Traefik's labels define routes, and import Traefik's configuration",
+       {kTraefikFlags},
+       configure_traefik},
+  };
+  return kCommands;
+}
+
+}  // namespace panal::cli

@@ -1,0 +1,207 @@
+#include "cli/http_ingress/traefik_config.h"
+
+#define TOML_EXCEPTIONS 0
+#define TOML_HEADER_ONLY 1
+#define TOML_ENABLE_FORMATTERS 0
+#define TOML_ASSERT(condition) static_cast<void>(0)  // Some of its assertions fail on invalid input.
+#include <fmt/core.h>
+#include <toml++/toml.h>
+
+#include "base/json_path.h"
+#include "base/text.h"
+#include "base/text_encoding.h"
+#include "base/yaml_tree.h"
+
+namespace panal::cli {
+
+namespace {
+
+// toml++ does not limit the depth of a dotted key, and frees its tables recursively.
+constexpr size_t kMaxTomlLineBytes = 8 << 10;
+constexpr size_t kMaxTraefikKeyBytes = 512;
+
+void append_option(TraefikOptions& options, const std::string& key, const std::string& value) {
+  if (const auto [option, is_new] = options.try_emplace(key, value); !is_new) option->second += "," + value;
+}
+
+std::string child_key(const std::string& parent, std::string_view name) {
+  return parent + (parent.empty() ? "" : ".") + lower(name);
+}
+
+// An empty section turns its feature on, as in "tls: {}".
+Result<> flatten(const YamlNode& node, const std::string& key, TraefikOptions& options) {
+  if (key.size() > kMaxTraefikKeyBytes) return fail(Code::kInvalid, "it has a key that is too long");
+  if (node.is_scalar()) append_option(options, key, node.is_null() ? "" : node.text);
+  if (node.is_map() && node.entries.empty()) options[key] = "true";
+  for (const YamlEntry& entry : node.entries) TRYV(flatten(entry.value, child_key(key, entry.key), options));
+  for (size_t i = 0; i < node.items.size(); ++i)
+    TRYV(flatten(node.items[i], node.items[i].is_scalar() ? key : fmt::format("{}[{}]", key, i), options));
+  return {};
+}
+
+Result<> flatten(const toml::node& node, const std::string& key, TraefikOptions& options) {
+  if (key.size() > kMaxTraefikKeyBytes) return fail(Code::kInvalid, "it has a key that is too long");
+  if (const auto* table = node.as_table()) {
+    if (table->empty()) options[key] = "true";
+    for (const auto& entry : *table) TRYV(flatten(entry.second, child_key(key, entry.first.str()), options));
+  } else if (const auto* array = node.as_array()) {
+    for (size_t i = 0; i < array->size(); ++i)
+      TRYV(flatten((*array)[i], (*array)[i].is_value() ? key : fmt::format("{}[{}]", key, i), options));
+  } else if (node.is_boolean()) {
+    append_option(options, key, node.value_or(false) ? "true" : "false");
+  } else {
+    append_option(
+        options, key,
+        node.is_number() ? std::to_string(node.value_or(int64_t{0})) : node.value_or(std::string()));
+  }
+  return {};
+}
+
+Result<> flatten_toml(const std::string& text, TraefikOptions& options) {
+  if (std::ranges::any_of(split(text, '\n'),
+                          [](const std::string& line) { return line.size() > kMaxTomlLineBytes; }))
+    return fail(Code::kInvalid, "it has a line of more than 8 KiB");
+  const toml::parse_result parsed = toml::parse(std::string_view(text));
+  if (parsed) return flatten(parsed.table(), "", options);
+  return fail(Code::kInvalid,
+              fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));
+}
+
+std::string environment_value(std::span<const std::string> environment, const std::string& name) {
+  const auto entry = std::ranges::find_if(
+      environment, [&name](const std::string& text) { return text.starts_with(name + "="); });
+  return entry == environment.end() ? "" : entry->substr(name.size() + 1);
+}
+
+// Only a dynamic file is a template. In a static one, "{{" belongs to a provider's default rule.
+Result<std::string> expand_templates(const std::string& text, std::span<const std::string> environment) {
+  std::string out;
+  size_t number = 0;
+  for (std::string& line : split(text, '\n')) {
+    ++number;
+    const bool is_literal = trim(line).starts_with('#') || lower(line).contains("defaultrule");
+    size_t done = 0;
+    for (size_t open = 0; !is_literal && (open = line.find("{{", done)) != std::string::npos;) {
+      const size_t close = line.find("}}", open);
+      std::string action = line.substr(open + 2, close - open - 2);
+      std::ranges::replace(action, '`', '"');
+      const std::vector<std::string> parts = split(action, '"');
+      if (close == std::string::npos || parts.size() != 3 || trim(parts[0]) != "env" ||
+          !trim(parts[2]).empty())
+        return fail(Code::kInvalid,
+                    fmt::format("line {}: the only supported template is {{{{ env \"NAME\" }}}}", number));
+      out += line.substr(done, open - done) + environment_value(environment, parts[1]);
+      done = close + 2;
+      if (out.size() > 2 * kMaxTraefikFileBytes)
+        return fail(Code::kInvalid, "its templates make it larger than 2 MiB");
+    }
+    out += line.substr(done) + "\n";
+  }
+  return out;
+}
+
+}  // namespace
+
+TraefikOptions parse_traefik_flags(std::span<const std::string> arguments) {
+  TraefikOptions options;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const size_t start = arguments[i].find_first_not_of('-');
+    if (start == 0 || start == std::string::npos) continue;
+    const std::string flag = arguments[i].substr(start);
+    const size_t equals = flag.find('=');
+    const bool takes_next =
+        equals == std::string::npos && i + 1 < arguments.size() && !arguments[i + 1].starts_with('-');
+    const std::string key = lower(flag.substr(0, equals));
+    const std::string value = takes_next                    ? arguments[++i]
+                              : equals == std::string::npos ? "true"
+                                                            : flag.substr(equals + 1);
+    // Only a list grows when its flag is repeated.
+    if (!key.ends_with("middlewares") && !key.ends_with("trustedips") && !key.ends_with("sans"))
+      options.erase(key);
+    append_option(options, key, value);
+  }
+  return options;
+}
+
+TraefikOptions parse_traefik_environment(std::span<const std::string> environment) {
+  constexpr std::string_view kPrefix = "TRAEFIK_";
+  TraefikOptions options;
+  for (const std::string& entry : environment) {
+    const size_t equals = entry.find('=');
+    if (!entry.starts_with(kPrefix) || equals == std::string::npos) continue;
+    std::string key;
+    for (const std::string& part : split(entry.substr(kPrefix.size(), equals - kPrefix.size()), '_'))
+      key = parse_int(part) ? fmt::format("{}[{}]", key, part) : child_key(key, part);
+    options[key] = entry.substr(equals + 1);
+  }
+  return options;
+}
+
+Result<TraefikOptions> parse_traefik_file(const std::string& name, std::string_view bytes,
+                                          std::span<const std::string> environment) {
+  if (bytes.size() > kMaxTraefikFileBytes) return fail(Code::kInvalid, "it is larger than 1 MiB");
+  TRY(const std::string decoded, decode_text_file(bytes));
+  TRY(const std::string text, expand_templates(decoded, environment));
+  TraefikOptions options;
+  if (lower(name).ends_with(".toml")) {
+    TRYV(flatten_toml(text, options));
+  } else {
+    TRY(const auto documents, parse_yaml_tree(text));
+    if (!documents.empty() && !documents.front().is_null() && !documents.front().is_map())
+      return fail(Code::kInvalid, "it must be a mapping");
+    if (!documents.empty()) TRYV(flatten(documents.front(), "", options));
+  }
+  options.erase("");
+  return options;
+}
+
+Result<std::vector<ImportedCertificate>> parse_acme_storage(std::string_view bytes) {
+  std::vector<ImportedCertificate> certificates;
+  TRY(const std::string text, decode_text_file(bytes));
+  if (trim(text).empty()) return certificates;  // Users create it empty, to set its mode.
+  TRY(const Json resolvers, parse_json(text));
+  for (const auto& resolver : object_at(resolvers, {}))
+    for (const Json& entry : array_at(resolver.value(), {"Certificates"})) {
+      auto chain = base64_decode(string_at(entry, {"certificate"})),
+           key = base64_decode(string_at(entry, {"key"}));
+      if (chain && key) certificates.push_back({std::move(*chain), std::move(*key)});
+    }
+  return certificates;
+}
+
+bool is_stored_traefik_option(const std::string& key) {
+  static constexpr const char* kPatterns[] = {"entrypoints.*.address",
+                                              "entrypoints.*.asdefault",
+                                              "entrypoints.*.http.middlewares",
+                                              "entrypoints.*.http.tls*",
+                                              "entrypoints.*.http.redirections.entrypoint.*",
+                                              "core.defaultrulesyntax",
+                                              "serverstransport.insecureskipverify",
+                                              "http.serverstransports.*.insecureskipverify",
+                                              "http.routers.*",
+                                              "http.middlewares.*",
+                                              "tls.options.*",
+                                              "traefik.http.routers.*",
+                                              "traefik.http.middlewares.*",
+                                              "file:*",
+                                              kIncompleteImportOption};
+  for (const char* provider : {"providers.docker", "providers.swarm"})
+    for (const char* option : {"", ".exposedbydefault", ".network", ".constraints"})
+      if (key == std::string(provider) + option) return true;
+  return std::ranges::any_of(kPatterns, [&key](const char* pattern) { return glob_match(pattern, key); });
+}
+
+TraefikOptions stored_traefik_options(const TraefikOptions& options) {
+  constexpr std::string_view kPlugin = ".plugin.";
+  TraefikOptions stored;
+  for (const auto& [key, value] : options) {
+    if (!is_stored_traefik_option(key)) continue;
+    if (const size_t plugin = key.find(kPlugin); plugin != std::string::npos && !key.starts_with("file:"))
+      stored[key.substr(0, key.find('.', plugin + kPlugin.size()))] = "true";
+    else
+      stored[key] = to_utf8(trim(value));
+  }
+  return stored;
+}
+
+}  // namespace panal::cli

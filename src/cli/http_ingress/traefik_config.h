@@ -1,0 +1,31 @@
+// Reads the formats of Traefik's configuration into flat options, with the keys of its flags in lowercase,
+// such as "entrypoints.web.address". A list of values is joined by commas, and a list of sections has keys
+// such as "domains[0].main". This code does no I/O.
+#pragma once
+#include <span>
+
+#include "model/certificate_import.h"
+#include "model/traefik_options.h"
+
+namespace panal::cli {
+
+constexpr size_t kMaxTraefikFileBytes = 1 << 20;
+// This option of Panal's own is set if Traefik's files or its static configuration could not be read.
+constexpr const char* kIncompleteImportOption = "incomplete";
+
+TraefikOptions parse_traefik_flags(std::span<const std::string> arguments);
+// `environment` has entries of the form NAME=VALUE.
+TraefikOptions parse_traefik_environment(std::span<const std::string> environment);
+// Parses TOML if `name` ends with ".toml", and otherwise YAML. It expands the template {{ env "NAME" }}, and
+// fails for any other.
+Result<TraefikOptions> parse_traefik_file(const std::string& name, std::string_view bytes,
+                                          std::span<const std::string> environment);
+// Parses the file in which Traefik stores its ACME certificates, usually acme.json.
+Result<std::vector<ImportedCertificate>> parse_acme_storage(std::string_view bytes);
+
+// Returns true for the options that the ingress applies. No other is stored, because it may hold a secret.
+bool is_stored_traefik_option(const std::string& key);
+// Returns those options. A plugin keeps only its name.
+TraefikOptions stored_traefik_options(const TraefikOptions& options);
+
+}  // namespace panal::cli

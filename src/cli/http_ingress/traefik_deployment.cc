@@ -1,0 +1,160 @@
+#include "cli/http_ingress/traefik_deployment.h"
+
+#include "base/json_path.h"
+#include "base/path.h"
+#include "base/text.h"
+#include "cli/files/tar.h"
+#include "client/containers.h"
+#include "client/swarm.h"
+
+namespace panal::cli {
+
+static constexpr size_t kMaxTraefikDownloadBytes = 32 << 20;
+
+static bool is_web_port(int64_t port) { return port == 80 || port == 443; }
+
+static bool is_traefik_image(std::string image) {
+  image = image.substr(0, image.find('@'));
+  image = image.substr(image.rfind('/') + 1);
+  return image.substr(0, image.find(':')) == "traefik";
+}
+
+Result<> TraefikFinder::load() {
+  TRY(const client::LocalNodeInfo node, client_.swarm().local_node());
+  if (node.is_manager) {
+    TRY(const auto services, client_.services().list());
+    for (const client::ServiceInfo& service : services)
+      workloads_.push_back(
+          {service.name, service.image, service.labels, true,
+           std::ranges::any_of(service.ports, is_web_port, &client::PublishedPort::published)});
+  }
+  TRY(const auto containers, client_.containers().list({.all = true}));
+  for (const client::ContainerSummary& container : containers)
+    if (!container.labels.contains("com.docker.swarm.task.id") && !container.names.empty())
+      workloads_.push_back(
+          {container.names.front(), container.image, container.labels, false,
+           std::ranges::any_of(container.ports, is_web_port, &client::ContainerPort::host_port)});
+  return {};
+}
+
+std::vector<std::string> TraefikFinder::candidates() const {
+  std::vector<std::string> all, on_web_ports;
+  for (const Workload& workload : workloads_) {
+    // A container's image shows as an ID once its tag has moved on.
+    if (!is_traefik_image(workload.image) &&
+        !(workload.labels.contains("org.opencontainers.image.title") &&
+          workload.labels.at("org.opencontainers.image.title") == "Traefik"))
+      continue;
+    all.push_back(workload.name);
+    if (workload.has_web_port) on_web_ports.push_back(workload.name);
+  }
+  return on_web_ports.empty() ? all : on_web_ports;
+}
+
+TraefikUsers TraefikFinder::users() const {
+  TraefikUsers users;
+  for (const Workload& workload : workloads_)
+    for (const auto& [label, value] : workload.labels) {
+      const std::string key = lower(label);
+      if (glob_match("traefik.http.middlewares.*.basicauth.usersfile", key))
+        users.password_files.emplace_back(trim(value));
+      if (glob_match("traefik.??p.routers.*", key) &&
+          std::ranges::count(users.with_tcp_or_udp, workload.name) == 0)
+        users.with_tcp_or_udp.push_back(workload.name);
+    }
+  return users;
+}
+
+Result<TraefikDeployment> TraefikFinder::describe(const std::string& name) const {
+  const auto workload = std::ranges::find(workloads_, name, &Workload::name);
+  if (workload == workloads_.end())
+    return fail(Code::kNotFound, "no service or container has the name " + name);
+  TraefikDeployment traefik{.name = name,
+                            .image = workload->image,
+                            .container_id = workload->is_service ? "" : name,
+                            .labels = workload->labels};
+  if (workload->is_service) TRYV(describe_service(traefik));
+  if (!traefik.container_id.empty()) TRYV(describe_container(traefik));
+  return traefik;
+}
+
+Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
+  TRY(const client::ServiceInfo service, client_.services().inspect(traefik.name));
+  const Json spec = service.spec;
+  traefik.command = strings_at(spec, {"TaskTemplate", "ContainerSpec", "Command"});
+  std::ranges::move(strings_at(spec, {"TaskTemplate", "ContainerSpec", "Args"}),
+                    std::back_inserter(traefik.command));
+  traefik.environment = strings_at(spec, {"TaskTemplate", "ContainerSpec", "Env"});
+  for (const Json& port : array_at(spec, {"EndpointSpec", "Ports"}))
+    if (string_at(port, {"Protocol"}) != "udp")
+      traefik.published.emplace(string_at(port, {"TargetPort"}), ":" + string_at(port, {"PublishedPort"}));
+  TRY(const auto tasks, client_.tasks().list({{"service", {service.id}}}));
+  for (const client::TaskInfo& task : tasks)
+    if (task.state == client::TaskInfo::State::kRunning && task.desired_state == task.state)
+      traefik.container_id = task.container_id;
+  return {};
+}
+
+Result<> TraefikFinder::describe_container(TraefikDeployment& traefik) const {
+  TRY(const Json container, client_.containers().inspect_raw(traefik.container_id));
+  traefik.command = strings_at(container, {"Args"});
+  traefik.command.insert(traefik.command.begin(), string_at(container, {"Path"}));
+  traefik.environment = strings_at(container, {"Config", "Env"});
+  traefik.working_dir = string_at(container, {"Config", "WorkingDir"});
+  traefik.is_on_host_network = string_at(container, {"HostConfig", "NetworkMode"}) == "host";
+  traefik.labels.merge(std::map<std::string, std::string>{
+      {"org.opencontainers.image.version",
+       string_at(container, {"Config", "Labels", "org.opencontainers.image.version"})}});
+  for (const auto& port : object_at(container, {"HostConfig", "PortBindings"}))
+    for (const Json& binding : array_at(port.value(), {})) {
+      const std::string key(port.key()), address = string_at(binding, {"HostIp"});
+      if (!key.ends_with("/udp"))
+        traefik.published.emplace(key.substr(0, key.find('/')),
+                                  (address == "0.0.0.0" || address == "::" ? "" : address) + ":" +
+                                      string_at(binding, {"HostPort"}));
+    }
+  return {};
+}
+
+Result<std::map<std::string, std::string>> TraefikFinder::download(const TraefikDeployment& traefik,
+                                                                   std::string& path) const {
+  path = "/" + clean_path(path.starts_with('/') ? path : traefik.working_dir + "/" + path);
+  TRY(const client::PathStat stat, client_.containers().stat_path(traefik.container_id, path));
+  if (stat.is_symlink)
+    path = "/" + clean_path(stat.link_target.starts_with('/') ? stat.link_target
+                                                              : path + "/../" + stat.link_target);
+  std::string archive;
+  const auto downloaded = client_.containers().get_archive(
+      traefik.container_id, path,
+      [&archive](std::string_view data) { return archive.append(data).size() <= kMaxTraefikDownloadBytes; });
+  if (archive.size() > kMaxTraefikDownloadBytes) return fail(Code::kInvalid, "it is larger than 32 MiB");
+  if (!downloaded) return fail(downloaded.error());
+  return read_tar_files(archive);
+}
+
+Result<std::optional<std::string>> TraefikFinder::read_file(const TraefikDeployment& traefik,
+                                                            const std::string& path) const {
+  if (traefik.container_id.empty()) return std::nullopt;
+  std::string target = path;
+  auto files = download(traefik, target);
+  if (!files && files.error().code == Code::kNotFound) return std::nullopt;
+  if (!files) return fail(wrap("failed to read " + path + " from " + traefik.name, files.error()));
+  const auto file = files->find(target.substr(target.rfind('/') + 1));
+  if (file == files->end())
+    return std::nullopt;  // It is a directory, as a bind mount of a missing file creates.
+  return std::move(file->second);
+}
+
+Result<std::vector<std::string>> TraefikFinder::list_files(const TraefikDeployment& traefik,
+                                                           const std::string& directory) const {
+  std::vector<std::string> paths;
+  if (traefik.container_id.empty()) return paths;
+  std::string target = directory;
+  const auto files = download(traefik, target);
+  if (!files && files.error().code == Code::kNotFound) return paths;
+  if (!files) return fail(wrap("failed to read " + directory + " from " + traefik.name, files.error()));
+  for (const auto& [name, content] : *files) paths.push_back(target.substr(0, target.rfind('/') + 1) + name);
+  return paths;
+}
+
+}  // namespace panal::cli

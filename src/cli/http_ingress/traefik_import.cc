@@ -1,0 +1,318 @@
+#include "cli/http_ingress/traefik_import.h"
+
+#include <fmt/core.h>
+
+#include <set>
+
+#include "base/text.h"
+
+namespace panal::cli {
+
+namespace {
+
+constexpr const char* kTraefikDefaultCa = "https://acme-v02.api.letsencrypt.org/directory";
+
+bool has_section(TraefikOptions options, const std::string& name) {
+  return take_traefik_section(options, name);
+}
+
+// Returns the names that follow `prefix`, such as those of the entry points.
+std::set<std::string> section_names(const TraefikOptions& options, const std::string& prefix) {
+  std::set<std::string> names;
+  for (const auto& [key, value] : traefik_options_below(options, prefix))
+    names.insert(key.substr(0, key.find('.')));
+  return names;
+}
+
+class TraefikReader {
+ public:
+  TraefikReader(const TraefikFinder& finder, const TraefikDeployment& traefik)
+      : finder_(finder), traefik_(traefik) {}
+
+  Result<TraefikImport> read() && {
+    if (traefik_.container_id.empty())
+      out_.notes.push_back(traefik_.name +
+                           " has no running task, so its files and certificates were not read.");
+    TRYV(read_static_options());
+    if (is_static_known_) {
+      normalize_providers(options(), image_version(), out_.notes);
+      publish_entry_points();
+    }
+    if (traefik_.container_id.empty() || !is_static_known_) options()[kIncompleteImportOption] = "true";
+    TRYV(read_dynamic_files());
+    const bool is_exposed = traefik_option(options(), "providers.docker.exposedbydefault") == "true" ||
+                            traefik_option(options(), "providers.swarm.exposedbydefault") == "true";
+    if (parse_bool(traefik_option(traefik_.labels, "traefik.enable")).value_or(is_exposed))
+      for (const auto& [label, value] : traefik_.labels)
+        if (lower(label).starts_with("traefik.http.")) options().emplace(lower(label), value);
+    TRYV(read_password_files());
+    TRYV(read_certificates());
+    return std::move(out_);
+  }
+
+ private:
+  TraefikOptions& options() { return out_.options; }
+
+  // Returns nullopt if the file does not exist.
+  Result<std::optional<TraefikOptions>> read_options(const std::string& path) const {
+    TRY(const auto bytes, finder_.read_file(traefik_, path));
+    if (!bytes) return std::nullopt;
+    auto parsed = parse_traefik_file(path, *bytes, traefik_.environment);
+    if (!parsed) return fail(wrap("invalid file " + path + " in " + traefik_.name, parsed.error()));
+    return std::move(*parsed);
+  }
+
+  // Traefik uses only the first of its file, its flags and its environment.
+  Result<> read_static_options() {
+    const bool is_script = std::ranges::count(traefik_.command, "-c") > 0;
+    TraefikOptions flags = is_script ? TraefikOptions{} : parse_traefik_flags(traefik_.command);
+    std::vector<std::string> paths;
+    if (flags.contains("configfile")) paths.push_back(flags.at("configfile"));
+    for (const char* base : {"/etc/traefik/traefik", "/root/.config/traefik", "traefik"})
+      for (const char* extension : {".toml", ".yaml", ".yml"}) paths.push_back(std::string(base) + extension);
+    for (const std::string& path : paths) {
+      TRY(auto file, read_options(path));
+      if (!file) continue;
+      options() = std::move(*file);
+      // A file may be both the static and the dynamic one, but only a provider makes these keys count.
+      for (const char* section : {"http", "tls", "tcp", "udp"}) take_traefik_section(options(), section);
+      return {};
+    }
+    options() =
+        flags.empty() && !is_script ? parse_traefik_environment(traefik_.environment) : std::move(flags);
+    is_static_known_ = has_section(options(), "providers") || has_section(options(), "entrypoints");
+    if (!is_static_known_)
+      out_.notes.push_back(traefik_.name + " has no flags, file or variables that configure Traefik.");
+    return {};
+  }
+
+  std::string image_version() const {
+    const std::string tag = traefik_.image.substr(0, traefik_.image.find('@'));
+    const std::string label = traefik_option(traefik_.labels, "org.opencontainers.image.version");
+    const std::string version = label.empty() ? tag.substr(tag.rfind(':') + 1) : label;
+    return version.substr(version.starts_with('v') ? 1 : 0);
+  }
+
+  void publish_entry_points() {
+    if (!has_section(options(), "entrypoints")) options()["entrypoints.http.address"] = ":80";
+    for (const std::string& name : section_names(options(), "entrypoints.")) {
+      std::string& address = options()["entrypoints." + name + ".address"];
+      if (!traefik_.is_on_host_network && !address.ends_with("/udp"))
+        address = published_address(name, address.substr(0, address.find('/')));
+      if (name != "traefik" && !address.ends_with(":80") && !address.ends_with(":443") &&
+          !address.starts_with("unpublished"))
+        out_.notes.push_back(
+            fmt::format("The ingress does not replace the entry point {} on {}.", name, address));
+      if (has_section(options(), "entrypoints." + name + ".http.encodedcharacters"))
+        out_.notes.push_back("The option encodedCharacters of the entry point " + name + " is ignored.");
+    }
+  }
+
+  std::string published_address(const std::string& name, const std::string& address) {
+    const std::string port = address.substr(address.rfind(':') + 1);
+    std::string found;
+    for (auto [it, end] = traefik_.published.equal_range(port); it != end; ++it)
+      if (found != ":80" && found != ":443") found = it->second;
+    const bool is_port_free = std::ranges::none_of(
+        traefik_.published, [&port](const auto& entry) { return entry.second == ":" + port; });
+    // A Traefik that publishes nothing, or that runs on other ports for a trial, still has the usual entry
+    // points.
+    if ((port == "80" || port == "443") && is_port_free && found != ":80" && found != ":443" &&
+        (found.starts_with(':') || traefik_.published.empty())) {
+      out_.notes.push_back(fmt::format(
+          "The entry point {} is {} today. The ingress serves it on port {} of every address of every node.",
+          name, found.empty() ? "not published" : "published on port " + found.substr(1), port));
+      return ":" + port;
+    }
+    return found.empty() ? "unpublished:" + port : found;
+  }
+
+  Result<> read_dynamic_files() {
+    std::vector<std::string> paths;
+    if (const std::string directory = traefik_option(options(), "providers.file.directory");
+        !directory.empty()) {
+      TRY(paths, finder_.list_files(traefik_, directory));
+      std::erase_if(paths, [](const std::string& path) {
+        return !glob_match("*.toml", lower(path)) && !glob_match("*.yml", lower(path)) &&
+               !glob_match("*.yaml", lower(path));
+      });
+    } else if (options().contains("providers.file.filename")) {
+      paths = {options().at("providers.file.filename")};
+    }
+    for (const std::string& path : paths) {
+      TRY(const auto read, read_options(path));
+      const TraefikOptions file = read.value_or(TraefikOptions{});
+      if (has_section(file, "tcp") || has_section(file, "udp"))
+        out_.notes.push_back("The TCP and UDP routers in " + path + " are not imported.");
+      add_definitions(file);
+      for (const auto& [key, value] : file)
+        if (key.starts_with("tls.") && key.ends_with(".certfile"))
+          TRYV(read_certificate(value, traefik_option(file, key.substr(0, key.rfind('.')) + ".keyfile")));
+    }
+    return {};
+  }
+
+  // If two files define a name, the first one counts as a whole.
+  void add_definitions(const TraefikOptions& file) {
+    for (const std::string kind :
+         {"http.routers.", "http.middlewares.", "http.serverstransports.", "tls.options."})
+      for (const std::string& name : section_names(file, kind)) {
+        if (!traefik_options_below(options(), kind + name + ".").empty()) continue;
+        if (kind == "tls.options.") options()[kind + name] = "true";  // Its section may be empty.
+        for (const auto& [key, value] : traefik_options_below(file, kind + name + "."))
+          options()[fmt::format("{}{}.{}", kind, name, key)] = value;
+      }
+  }
+
+  Result<> read_password_files() {
+    const TraefikUsers users = finder_.users();
+    if (!users.with_tcp_or_udp.empty())
+      out_.notes.push_back("The TCP and UDP routers of " + join(users.with_tcp_or_udp, ", ") +
+                           " are ignored: publish their ports instead.");
+    std::vector<std::string> paths = users.password_files;
+    for (const auto& [key, value] : options())
+      if (glob_match("http.middlewares.*.basicauth.usersfile", key)) paths.push_back(value);
+    for (const std::string& path : paths) {
+      TRY(const auto content, finder_.read_file(traefik_, path));
+      // A label may name any file, and only lines of passwords may become public settings.
+      for (const std::string& line : split(content.value_or(""), '\n'))
+        if (glob_match("*:$*$*", line) || glob_match("*:{SHA}*", line))
+          append_line(options()["file:" + path], std::string(trim(line)));
+    }
+    return {};
+  }
+
+  static void append_line(std::string& text, const std::string& line) {
+    if (!text.contains(line + "\n")) text += line + "\n";
+  }
+
+  // An option for a PEM file may also hold the content itself.
+  Result<std::string> read_pem(const std::string& value) const {
+    if (value.empty() || value.contains("-----BEGIN")) return value;
+    TRY(const auto content, finder_.read_file(traefik_, value));
+    return content.value_or("");
+  }
+
+  Result<> read_certificate(const std::string& chain_file, const std::string& key_file) {
+    TRY(std::string chain, read_pem(chain_file));
+    TRY(std::string key, read_pem(key_file));
+    out_.certificates.push_back({std::move(chain), std::move(key)});
+    return {};
+  }
+
+  Result<> read_certificates() {
+    std::set<std::string> paths;
+    std::string ca_file;
+    for (const std::string& entry : traefik_.environment)
+      if (entry.starts_with("LEGO_CA_CERTIFICATES=")) ca_file = entry.substr(entry.find('=') + 1);
+    for (const std::string& name : section_names(options(), "certificatesresolvers.")) {
+      TraefikOptions acme = traefik_options_below(options(), "certificatesresolvers." + name + ".acme.");
+      paths.insert(acme.emplace("storage", "acme.json").first->second);
+      if (acme.contains("cacertificates")) ca_file = split(acme.at("cacertificates"), ',').front();
+    }
+    TRY(out_.acme_ca_bundle, read_pem(ca_file));
+    for (const std::string& path : paths) {
+      TRY(const auto bytes, finder_.read_file(traefik_, path));
+      auto certificates = parse_acme_storage(bytes.value_or(""));
+      if (!certificates)
+        return fail(wrap("invalid file " + path + " in " + traefik_.name, certificates.error()));
+      std::ranges::move(*certificates, std::back_inserter(out_.certificates));
+    }
+    return {};
+  }
+
+  const TraefikFinder& finder_;
+  const TraefikDeployment& traefik_;
+  TraefikImport out_;
+  bool is_static_known_ = true;
+};
+
+// Traefik has accepted the CA's terms on the user's behalf. A CA for tests is the last choice.
+std::optional<AcmeSettingsUpdate> acme_like_traefik(TraefikImport& imported, const AcmeSettings& current) {
+  TraefikOptions chosen;
+  for (const std::string& name : section_names(imported.options, "certificatesresolvers.")) {
+    TraefikOptions acme = traefik_options_below(imported.options, "certificatesresolvers." + name + ".acme.");
+    if (has_section(acme, "dnschallenge") && current.dns_job.empty())
+      imported.notes.push_back("The resolver " + name +
+                               " uses DNS-01. Until you run `panal ingress acme --dns-job`, renewals need "
+                               "port 80, and wildcards are not renewed.");
+    if (chosen.empty() || traefik_option(chosen, "caserver").contains("staging")) chosen = std::move(acme);
+  }
+  if (chosen.empty() || current.is_enabled()) return std::nullopt;
+  AcmeSettingsUpdate update{.directory = chosen.emplace("caserver", kTraefikDefaultCa).first->second,
+                            .email = traefik_option(chosen, "email"),
+                            .ca_bundle = to_utf8(imported.acme_ca_bundle),
+                            .accepts_terms = true};
+  if (chosen.contains("eab.kid")) {
+    update.eab_key_id = chosen.at("eab.kid");
+    update.eab_hmac_key = traefik_option(chosen, "eab.hmacencoded");
+  }
+  imported.notes.push_back("ACME is turned on with Traefik's CA, " + chosen.at("caserver") + ".");
+  return update;
+}
+
+// Returns nullopt if Traefik trusts no further range for the section "forwardedheaders" or "proxyprotocol".
+std::optional<std::vector<std::string>> ranges_like_traefik(TraefikImport& imported,
+                                                            const std::string& section,
+                                                            std::vector<std::string> ranges) {
+  const size_t known_count = ranges.size();
+  for (const std::string& name : section_names(imported.options, "entrypoints.")) {
+    const TraefikOptions entry = traefik_options_below(imported.options, "entrypoints." + name + ".");
+    if (traefik_option(entry, "address") != ":80" && traefik_option(entry, "address") != ":443") continue;
+    if (parse_bool(traefik_option(entry, section + ".insecure")).value_or(false))
+      imported.notes.push_back(
+          fmt::format("The option {}.insecure of the entry point {} is ignored: name your proxies with "
+                      "`panal ingress trust`.",
+                      section, name));
+    for (const std::string& range : split(traefik_option(entry, section + ".trustedips"), ','))
+      if (!trim(range).empty() && std::ranges::count(ranges, trim(range)) == 0)
+        ranges.emplace_back(trim(range));
+  }
+  return ranges.size() == known_count ? std::nullopt : std::optional(std::move(ranges));
+}
+
+}  // namespace
+
+void normalize_providers(TraefikOptions& options, std::string version, std::vector<std::string>& notes) {
+  if (parse_bool(take_traefik_option(options, "providers.docker.swarmmode")).value_or(false)) {
+    for (const auto& [key, value] : traefik_options_below(options, "providers.docker."))
+      options["providers.swarm." + key] = value;
+    take_traefik_section(options, "providers.docker");
+    options["providers.swarm"] = "true";
+    version = "2";
+  } else if (has_section(options, "providers.swarm")) {
+    version = "3";
+  }
+  if (version == "2" || version == "3" || version.starts_with("2.") || version.starts_with("3."))
+    options.emplace("core.defaultrulesyntax", "v" + version.substr(0, 1));
+
+  if (!has_section(options, "providers")) return;
+  for (const std::string& name : section_names(options, "providers."))
+    if (name != "docker" && name != "swarm" && name != "file" && name != "providersthrottleduration")
+      notes.push_back("The routes of Traefik's provider " + name + " are not imported.");
+  for (const std::string section : {"providers.docker", "providers.swarm"}) {
+    const bool is_on = has_section(options, section);
+    options[section] = is_on ? "true" : "false";
+    options.emplace(section + ".exposedbydefault", is_on ? "true" : "false");
+    if (options.contains(section + ".defaultrule"))
+      notes.emplace_back("Traefik's defaultRule is not supported: give each service a router with a rule.");
+  }
+}
+
+Result<TraefikImport> import_traefik(const TraefikFinder& finder, const TraefikDeployment& traefik) {
+  return TraefikReader(finder, traefik).read();
+}
+
+IngressSettingsUpdate settings_like_traefik(TraefikImport& imported, const IngressSettings& current) {
+  IngressSettingsUpdate update{
+      .acme = acme_like_traefik(imported, current.acme),
+      .trusted_ranges = ranges_like_traefik(imported, "forwardedheaders", current.trusted_ranges),
+      .proxy_protocol_ranges = ranges_like_traefik(imported, "proxyprotocol", current.proxy_protocol_ranges)};
+  if (update.proxy_protocol_ranges)
+    imported.notes.push_back("Connections from " + join(*update.proxy_protocol_ranges, ", ") +
+                             " must start with a PROXY protocol header, which Traefik did not require.");
+  if (has_section(imported.options, "accesslog")) update.access_log = true;
+  return update;
+}
+
+}  // namespace panal::cli

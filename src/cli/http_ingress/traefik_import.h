@@ -1,0 +1,30 @@
+// Collects what the ingress needs from a Traefik that it replaces: its options and its certificates.
+#pragma once
+#include "cli/http_ingress/traefik_config.h"
+#include "cli/http_ingress/traefik_deployment.h"
+#include "model/ingress_settings.h"
+#include "model/ingress_settings_update.h"
+
+namespace panal::cli {
+
+struct TraefikImport {
+  TraefikOptions options;  // all of them, including those that are not stored
+  std::vector<ImportedCertificate> certificates;
+  std::string acme_ca_bundle;
+  std::vector<std::string> notes;  // what will not work as it does today
+  bool is_complete() const { return !options.contains(kIncompleteImportOption); }
+};
+
+// Makes the providers in a static configuration and their defaults explicit, under the names of Traefik 3.
+// `version` is Traefik's, such as "2.11", or any other text.
+void normalize_providers(TraefikOptions& options, std::string version, std::vector<std::string>& notes);
+
+// Reads the configuration as Traefik does, and replaces the address of each entry point with the published
+// one.
+Result<TraefikImport> import_traefik(const TraefikFinder& finder, const TraefikDeployment& traefik);
+
+// Returns the changes of the settings for ACME, trusted proxies and the access log that match Traefik's. It
+// never replaces a setting of the user. It adds to the import's notes.
+IngressSettingsUpdate settings_like_traefik(TraefikImport& imported, const IngressSettings& current);
+
+}  // namespace panal::cli
