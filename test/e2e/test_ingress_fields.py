@@ -128,7 +128,7 @@ class FieldsTest(EngineCase):
         until(lambda: status("198.51.100.7") == 200, "the client is admitted")
         self.assertEqual((status("203.0.113.7"), self.client.try_get("shop.test").status), (403, 0))
         until(lambda: "203.0.113.7" in self.docker("logs", PROXY).out, "the request is logged")
-        self.assertRegex(self.docker("logs", PROXY).out, r'(?m)^198\.51\.100\.7 - - \[.*\] "GET /a\\"b HTTP/1.1" 200 \d+ "shop.test" ')
+        self.assertRegex(self.docker("logs", PROXY).out, r'(?m)^198\.51\.100\.7 - - \[.*\] "GET /a#22b HTTP/1.1" 200 \d+ "shop.test" ')
 
         panal(self.host, "ingress", "trust", "--proxy-protocol", "192.0.2.99")
         until(lambda: status("198.51.100.7") == 400, "only a trusted balancer may name the client")
