@@ -139,7 +139,7 @@ class Comparison:
         try:
             sites = self.start(scenario, sentinel)
             has_closed_site = any(site["Result"] == "closed" and not site["Site"].startswith("traefik.http.") for site in sites)
-            named_hosts = {site["Site"].partition("/")[0] for site in sites}
+            named_hosts = {site["Site"].partition("/")[0] for site in sites if not site["Site"].startswith(("~", "*"))}
             for request in scenario.requests():
                 traefik, ours = (self.send(ports, sentinel, request) for ports in (TRAEFIK_PORTS, PANAL_PORTS))
                 outcome = self.judge(request, traefik, ours, has_closed_site)
