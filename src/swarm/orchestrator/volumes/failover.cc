@@ -79,7 +79,8 @@ static std::string find_newer_replica(const VolumeGroup& group, const ClusterVol
                                       const std::string& chosen) {
   for (const std::string& id : volume.replicas)
     if (const SnapshotId snapshot = group.snapshot_on(volume, id);
-        snapshot > group.snapshot_on(volume, chosen) && descends_from(volume, snapshot))
+        !group.observations.is_connected(id) && snapshot > group.snapshot_on(volume, chosen) &&
+        descends_from(volume, snapshot))
       return id;
   return {};
 }
