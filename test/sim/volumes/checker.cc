@@ -157,7 +157,8 @@ void Checker::write_rows() {
 bool Checker::is_replicated(const Store& store, WallTime time) const {
   for (const auto& [id, volume] : store.volumes)
     for (const auto& host : hosts_) {
-      if (role_of(volume, world_.node(host->index).node_id()) != VolumeRole::kReplica) continue;
+      // The target of a move has the role of a replica, but may have received nothing yet.
+      if (std::ranges::count(volume.replicas, world_.node(host->index).node_id()) == 0) continue;
       const auto stored = host->disk.volumes.find(id);
       if (stored == host->disk.volumes.end() ||
           !ledger_.contains(stored->second.data, last_row_before(lineages_.at(id), time)))
