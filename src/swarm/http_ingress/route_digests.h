@@ -1,4 +1,4 @@
-// Identifies the version of a route, so that a manager can tell which proxies have applied it. Nodes of
+// Identifies the version of a route, so that a manager can check which proxies have applied it. Nodes of
 // different releases compare the digests, so they depend only on the text of the labels and of Traefik's
 // options, and their computation must not change. This code does no I/O.
 #pragma once
