@@ -195,7 +195,9 @@ class TraefikRuleParser {
     std::string text;
     for (size_t i = 0; i < end; ++i) {
       // In double quotes, Go reads two backslashes as one.
-      if (quote == '"' && rest_[i] == '\\' && rest_[++i] != '\\') return syntax_error();
+      const bool is_escape = quote == '"' && rest_[i] == '\\';
+      if (is_escape && rest_[i + 1] != '\\') return syntax_error();
+      if (is_escape) ++i;
       text += rest_[i];
     }
     rest_.remove_prefix(end + 1);
