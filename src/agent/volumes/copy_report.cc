@@ -67,7 +67,9 @@ VolumeReport report_copy(const VolumeContext& context, const CopyPtr& shared_cop
   const bool is_foreign = copy.record.was_standalone && copy.ownership == Ownership::kAssigned;
   const DataVersion version =
       copy.record.primary_epoch == 0 ? common_version(context.copies, copy) : copy.version();
-  if (version.is_promotable && !is_foreign) {
+  // A primary that a failover has replaced may give up its data, so it is no replica until it is demoted.
+  const bool awaits_demotion = copy.is_deposed() && !copy.is_sealed();
+  if (version.is_promotable && !is_foreign && !awaits_demotion) {
     report.snapshot = version.snapshot;
     report.snapshot_time = version.time;
   }

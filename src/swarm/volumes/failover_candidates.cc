@@ -56,6 +56,8 @@ std::vector<FailoverCandidate> find_failover_candidates(const Store& store, cons
     if (role != VolumeRole::kReplica && !(role == VolumeRole::kPrimary && is_ahead) && !is_unlisted) continue;
     // Only a primary reports an interval. A node that the store does not list has no role to report.
     const bool acts_as_primary = is_ahead && report.interval != Duration{};
+    // A former primary that has yet to learn of its successor may give up its data when it does.
+    if (report.epoch < volume.epoch && report.interval != Duration{}) continue;
     candidates.push_back(
         {.node_id = id,
          .is_current = report.snapshot.epoch > volume.epoch || descends_from(volume, report.snapshot),
