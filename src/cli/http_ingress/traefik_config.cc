@@ -43,25 +43,36 @@ Result<> flatten(const toml::node& node, const std::string& key, TraefikOptions&
   if (key.size() > kMaxTraefikKeyBytes) return fail(Code::kInvalid, "it has a key that is too long");
   if (const auto* table = node.as_table()) {
     if (table->empty()) options[key] = "true";
-    for (const auto& entry : *table) TRYV(flatten(entry.second, child_key(key, entry.first.str()), options));
+    for (const auto& entry : *table)
+      TRYV(flatten(entry.second, child_key(key, url_decode(entry.first.str())), options));
   } else if (const auto* array = node.as_array()) {
     for (size_t i = 0; i < array->size(); ++i)
       TRYV(flatten((*array)[i], (*array)[i].is_value() ? key : fmt::format("{}[{}]", key, i), options));
   } else if (node.is_boolean()) {
     append_option(options, key, node.value_or(false) ? "true" : "false");
   } else {
-    append_option(
-        options, key,
-        node.is_number() ? std::to_string(node.value_or(int64_t{0})) : node.value_or(std::string()));
+    append_option(options, key,
+                  node.is_number() ? std::to_string(node.value_or(int64_t{0}))
+                                   : url_decode(node.value_or(std::string())));
   }
   return {};
+}
+
+// toml++ has undefined behavior for characters such as "é", so it gets them percent-encoded.
+std::string encode_non_ascii(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    out += byte >= 0x80 || c == '%' ? fmt::format("%{:02x}", byte) : std::string(1, c);
+  }
+  return out;
 }
 
 Result<> flatten_toml(const std::string& text, TraefikOptions& options) {
   if (std::ranges::any_of(split(text, '\n'),
                           [](const std::string& line) { return line.size() > kMaxTomlLineBytes; }))
     return fail(Code::kInvalid, "it has a line of more than 8 KiB");
-  const toml::parse_result parsed = toml::parse(std::string_view(text));
+  const toml::parse_result parsed = toml::parse(std::string_view(encode_non_ascii(text)));
   if (parsed) return flatten(parsed.table(), "", options);
   return fail(Code::kInvalid,
               fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));

@@ -42,6 +42,12 @@ TEST_CASE("traefik configuration: flags, variables, YAML and TOML give the same 
   CHECK(parse_traefik_file("TRAEFIK.TOML", toml, environment).value() == expected);
 }
 
+TEST_CASE("traefik configuration: TOML keeps non-ASCII text and percent signs") {
+  CHECK(parse_traefik_file("a.toml", "# é\n\"clé\" = 'Вход %41'\nb = \"é\\u00e9\"\n", {}).value() ==
+        TraefikOptions{{"clé", "Вход %41"}, {"b", "éé"}});
+  CHECK(parse_traefik_file("a.toml", "clé = 1", {}).error().message.starts_with("line 1"));
+}
+
 TEST_CASE("traefik configuration: an empty file has no options, and an invalid one names the cause") {
   for (const char* name : {"a.yml", "a.toml"})
     CHECK(parse_traefik_file(name, "# nothing\n", {}).value().empty());
