@@ -55,14 +55,14 @@ std::vector<FailoverCandidate> find_failover_candidates(const Store& store, cons
     // not list qualifies with a newer copy only if a member also reports a newer epoch, or the user named it.
     if (role != VolumeRole::kReplica && !(role == VolumeRole::kPrimary && is_ahead) && !is_unlisted) continue;
     // Only a primary reports an interval. A node that the store does not list has no role to report.
-    const bool acts_as_primary = is_ahead && report.interval != Duration{};
+    const bool acts_as_primary = report.interval != Duration{};
     // A former primary that has yet to learn of its successor may give up its data when it does.
-    if (report.epoch < volume.epoch && report.interval != Duration{}) continue;
+    if (acts_as_primary && report.epoch < volume.epoch) continue;
     candidates.push_back(
         {.node_id = id,
          .is_current = report.snapshot.epoch > volume.epoch || descends_from(volume, report.snapshot),
          .snapshot = report.snapshot,
-         .may_have_later_writes = acts_as_primary || is_unlisted});
+         .may_have_later_writes = (acts_as_primary && is_ahead) || is_unlisted});
   }
   std::ranges::stable_sort(candidates, std::greater<>(), &FailoverCandidate::rank);
   return candidates;
