@@ -4,6 +4,7 @@
 
 #include "agent/volumes/lineage.h"
 #include "agent/volumes/received_version.h"
+#include "agent/volumes/retention.h"
 #include "agent/volumes/sender.h"
 #include "agent/volumes/transfer_messages.h"
 #include "agent/volumes/volume_call.h"

@@ -32,4 +32,11 @@ std::vector<std::string> expired_snapshots(const std::vector<KeptSnapshot>& name
   return expired;
 }
 
+std::vector<std::string> displaced_snapshots(const std::vector<KeptSnapshot>& named,
+                                             const std::string& rule) {
+  const auto oldest = std::ranges::find(named, rule, &KeptSnapshot::rule);
+  if (named.size() < kMaxNamedSnapshots || oldest == named.end()) return {};
+  return {oldest->name};
+}
+
 }  // namespace panal

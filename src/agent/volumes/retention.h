@@ -5,6 +5,8 @@
 
 namespace panal {
 
+constexpr size_t kMaxNamedSnapshots = 1000;
+
 // Returns the start of the period that contains `time`. Periods are aligned to the Unix epoch in UTC.
 WallTime period_start(WallTime time, Duration period);
 // Formats a time for a name, as in "20261218-1002".
@@ -14,5 +16,8 @@ std::string unused_name(const std::string& name, const std::function<bool(const 
 // Returns the names of the scheduled snapshots that exceed the count of their rule.
 std::vector<std::string> expired_snapshots(const std::vector<KeptSnapshot>& named,
                                            const std::vector<RetentionRule>& rules);
+// Returns the snapshots that must go before the rule can add one. At the limit, that is the rule's oldest, or
+// the schedule would never run again.
+std::vector<std::string> displaced_snapshots(const std::vector<KeptSnapshot>& named, const std::string& rule);
 
 }  // namespace panal

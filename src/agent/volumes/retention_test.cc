@@ -18,4 +18,14 @@ TEST_CASE("volume retention: a rule removes only what it has made") {
   CHECK(minute_stamp(time) == "20261218-1002");
 }
 
+TEST_CASE("volume retention: at the limit, a rule's oldest snapshot makes room") {
+  std::vector<KeptSnapshot> named(kMaxNamedSnapshots - 3, {"by-hand"});
+  named.push_back({"a", {}, {}, "hourly"});
+  named.push_back({"b", {}, {}, "daily"});
+  CHECK(displaced_snapshots(named, "daily").empty());
+  named.push_back({"c", {}, {}, "daily"});
+  CHECK(displaced_snapshots(named, "daily") == std::vector<std::string>{"b"});
+  CHECK(displaced_snapshots(named, "weekly").empty());
+}
+
 }  // namespace panal

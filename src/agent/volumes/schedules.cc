@@ -186,11 +186,7 @@ Task<Result<>> VolumeSchedules::name_group(Group group, std::string name, std::s
   // A second name for the same data would only push an older state out.
   if (std::ranges::all_of(group, is_kept)) co_return Result<>{};
   for (const CopyPtr& member : group) {
-    // At the limit, the rule's oldest snapshot makes room, or the schedule would never run again.
-    const std::vector<KeptSnapshot>& named = member->record.named;
-    const auto oldest = std::ranges::find(named, rule, &KeptSnapshot::rule);
-    if (named.size() >= kMaxNamedSnapshots && oldest != named.end())
-      CO_TRYV(co_await snapshots_.remove_named(member, std::vector(1, oldest->name)));
+    CO_TRYV(co_await snapshots_.remove_named(member, displaced_snapshots(member->record.named, rule)));
     CO_TRYV(co_await snapshots_.name_latest(member, name, rule));
   }
   co_return Result<>{};

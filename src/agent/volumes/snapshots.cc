@@ -6,6 +6,7 @@
 #include "agent/volumes/decisions.h"
 #include "agent/volumes/lineage.h"
 #include "agent/volumes/problems.h"
+#include "agent/volumes/retention.h"
 #include "base/log.h"
 
 namespace panal {

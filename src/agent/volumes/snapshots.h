@@ -8,8 +8,6 @@
 
 namespace panal {
 
-constexpr size_t kMaxNamedSnapshots = 1000;
-
 struct SnapshotPlan {
   enum class Hooks {
     kWarn,     // A failed hook is a problem, but a crash-consistent snapshot is better than none.
