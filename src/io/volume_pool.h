@@ -61,6 +61,9 @@ struct SnapshotOptions {
   // after each pause. It may be empty.
   std::function<std::vector<VolumeUser>()> users;
   Duration max_pause = 1s;
+  // Leaves the checksums of the changes to the next snapshot or record_checksums(), because tasks are
+  // waiting.
+  bool defers_checksums = false;
 };
 
 struct SnapshotResult {

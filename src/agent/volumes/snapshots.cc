@@ -93,6 +93,7 @@ Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy, Group group) {
     if (id.number > 1) options.previous = member->snapshots.find(member->version().snapshot);
     options.users = [this, member] { return context_.host.users(member->id()); };
     options.max_pause = max_pause;
+    options.defers_checksums = member->is_sealed();
 
     // An earlier attempt may have left a tree that was never recorded.
     pins.emplace_back(member->snapshots, options.name);

@@ -213,11 +213,11 @@ Task<Result<std::vector<SnapshotResult>>> LinuxVolumePool::take_snapshots(
     std::vector<SnapshotRequest> requests) {
   std::set<std::string> ids;
   std::vector<Snapshotter::Volume> volumes;
-  for (auto& [id, options] : requests) {
+  for (const auto& [id, options] : requests) {
     CO_TRYV(check_file_name(options.name));
     if (!options.previous.empty()) CO_TRYV(check_file_name(options.previous));
     if (!ids.insert(id).second) co_return fail(Code::kInvalid, "volume " + id + " is listed twice");
-    volumes.push_back({SnapshotStore(dir(id)), data_path(id), std::move(options)});
+    volumes.push_back({SnapshotStore(dir(id)), data_path(id), options});
   }
   // The locks are taken in sorted order, so that two groups cannot wait for each other.
   std::vector<AsyncMutex::Guard> locks;
@@ -235,8 +235,8 @@ Task<Result<std::vector<SnapshotResult>>> LinuxVolumePool::take_snapshots(
     const std::string& id = requests[index].id;
     const SnapshotStore store(dir(id));
     const auto work = [&] { return store.remove({kReceivedSnapshot}); };
-    if ((*taken)[index].changed && store.open_manifest(kReceivedSnapshot) &&
-        !exists(replica_state_path(state_path(id))))
+    if ((*taken)[index].changed && !requests[index].options.defers_checksums &&
+        store.open_manifest(kReceivedSnapshot) && !exists(replica_state_path(state_path(id))))
       (void)co_await blocking(loop_, work, Lane::kLong);
   }
   co_return taken;

@@ -108,6 +108,11 @@ Result<> SnapshotBuilder::record_checksums() const {
                                     .older_clones_have_checksums = previous_has_checksums_});
 }
 
+Result<> SnapshotBuilder::defer_checksums() const {
+  const std::string base = store_.checksum_base(previous_);
+  return base.empty() || base == kReceivedSnapshot ? Result<>{} : store_.copy(base, kReceivedSnapshot);
+}
+
 // Reflinks a file into the generation, which is the directory of this snapshot's new clones, and stores the
 // clone's path in `entry`. Returns false if the file changed meanwhile, in which case the clone may be
 // incomplete.

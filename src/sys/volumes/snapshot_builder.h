@@ -32,6 +32,8 @@ class SnapshotBuilder {
   Result<> run_pass();
   // Reads the new data of the last manifest, and stores its checksums.
   Result<> record_checksums() const;
+  // Instead keeps the latest checksums as kReceivedSnapshot, so that later ones can inherit them.
+  Result<> defer_checksums() const;
   Result<> publish(const std::string& name) const { return store_.publish(manifest_, name); }
   // Removes the snapshot's clones, and the snapshot if it was published as `name`.
   void discard(const std::string& name) const;

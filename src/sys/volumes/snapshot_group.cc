@@ -8,7 +8,8 @@ Result<> SnapshotGroup::add(const SnapshotStore& store, const std::string& data_
                             const SnapshotOptions& options) {
   if (exists(store.tree(options.name).manifest_path))
     return fail(Code::kConflict, "snapshot " + options.name + " already exists");
-  members_.push_back({SnapshotBuilder(store, data_dir, options.previous), options.name});
+  members_.push_back(
+      {SnapshotBuilder(store, data_dir, options.previous), options.name, options.defers_checksums});
   return {};
 }
 
@@ -45,7 +46,7 @@ Result<> SnapshotGroup::publish() {
   for (Member& member : members_) {
     if (!member.has_changed) continue;
     TRYV(member.builder.write_manifest());
-    TRYV(member.builder.record_checksums());
+    TRYV(member.defers_checksums ? member.builder.defer_checksums() : member.builder.record_checksums());
   }
   for (const Member& member : members_)
     if (member.has_changed) TRYV(member.builder.publish(member.name));

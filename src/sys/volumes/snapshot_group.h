@@ -23,7 +23,7 @@ class SnapshotGroup {
   struct Member {
     SnapshotBuilder builder;
     std::string name;
-    bool has_changed = false;
+    bool defers_checksums = false, has_changed = false;
   };
   static Result<> look_for_changes(Member& member);
 

@@ -11,7 +11,8 @@
 
 namespace panal {
 
-// The hidden snapshot that has the checksums of a replica's files. It need not be consistent.
+// The hidden snapshot that has the checksums of a replica's files, or those from before a move's final
+// snapshot. It need not be consistent.
 inline constexpr const char* kReceivedSnapshot = ".received";
 
 class SnapshotStore {

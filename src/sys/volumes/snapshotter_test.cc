@@ -6,6 +6,7 @@
 #include <random>
 #include <thread>
 
+#include "filetree/block_checksums.h"
 #include "filetree/extent_diff.h"
 #include "filetree/manifest.h"
 #include "sys/volumes/pool_daemon_test.h"
@@ -108,6 +109,32 @@ TEST_CASE("snapshots: they share unchanged files, and an unchanged volume gets n
     CHECK(co_await d.pool.remove_snapshots("v", {"s3"}));
     CHECK_FALSE(exists(last_used_by_s3));
     CHECK(d.contents("s5") == d.live_contents());
+  });
+}
+
+TEST_CASE("snapshots: deferred checksums are inherited from the last snapshot that had any" *
+          doctest::skip(!can_mount_pools())) {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    constexpr uint32_t kMarker = 42;  // Only inheritance can carry it to another clone.
+    CHECK(co_await d.pool.create("v"));
+    CHECK(write_file(d.path("db"), std::string(2 * kChecksumBlockBytes, 'a')));
+    CHECK(co_await d.snapshot());
+    CHECK(BlockChecksums::open(d.clones("s1")["db"]).value().replace(0, kMarker));
+
+    const std::string block(kChecksumBlockBytes, 'b');
+    const Fd file(::open(d.path("db").c_str(), O_WRONLY | O_CLOEXEC));
+    CHECK(::pwrite(file.get(), block.data(), block.size(), kChecksumBlockBytes) == kChecksumBlockBytes);
+    const SnapshotOptions last{.name = "last", .previous = "s1", .defers_checksums = true};
+    CHECK(co_await d.pool.take_snapshot("v", last));
+    CHECK_FALSE(BlockChecksums::open(d.clones("last")["db"]));
+    CHECK(co_await d.pool.remove_snapshots("v", {"s1"}));
+
+    // The move is cancelled, and the application writes another file.
+    CHECK(write_file(d.path("other"), "1"));
+    const SnapshotOptions next{.name = "next", .previous = "last"};
+    CHECK(co_await d.pool.take_snapshot("v", next));
+    CHECK(BlockChecksums::open(d.clones("next")["db"]).value().read(0, 2).value() ==
+          std::vector{kMarker, block_checksum(block)});
   });
 }
 
