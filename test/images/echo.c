@@ -89,8 +89,10 @@ static int serve_request(int fd) {
   }
 
   const char* length = strcasestr(request, "\ncontent-length:");
-  const size_t unread = length ? atoi(strchr(length, ':') + 1) - (request + size - end - 4) : 0;
-  if (unread > sizeof response || !receive_all(fd, response, unread)) return 0;
+  size_t unread = length ? atoi(strchr(length, ':') + 1) - (request + size - end - 4) : 0;
+  for (; unread > sizeof response; unread -= sizeof response)
+    if (!receive_all(fd, response, sizeof response)) return 0;
+  if (!receive_all(fd, response, unread)) return 0;
   if (strstr(request, "/slow ")) usleep(200000);
   const int is_fixed = strstr(request, "/1k ") != NULL;
   const char* first = is_fixed ? "" : hostname;
