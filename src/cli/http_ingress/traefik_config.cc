@@ -58,7 +58,7 @@ Result<> flatten(const toml::node& node, const std::string& key, TraefikOptions&
   return {};
 }
 
-// toml++ has undefined behavior for characters such as "é", so it gets them percent-encoded.
+// toml++ has undefined behavior for some accented letters, so it gets non-ASCII text percent-encoded.
 std::string encode_non_ascii(std::string_view text) {
   std::string out;
   for (const char c : text) {
