@@ -89,8 +89,9 @@ static int serve_request(int fd) {
   }
 
   const char* length = strcasestr(request, "\ncontent-length:");
-  size_t unread = length ? atoi(strchr(length, ':') + 1) - (request + size - end - 4) : 0;
-  for (; unread > sizeof response; unread -= sizeof response)
+  ssize_t unread = length ? atoi(strchr(length, ':') + 1) - (request + size - end - 4) : 0;
+  if (unread < 0) return 0;
+  for (; (size_t)unread > sizeof response; unread -= sizeof response)
     if (!receive_all(fd, response, sizeof response)) return 0;
   if (!receive_all(fd, response, unread)) return 0;
   if (strstr(request, "/slow ")) usleep(200000);
