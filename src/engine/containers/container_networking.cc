@@ -80,14 +80,14 @@ Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
 // out. The first network that has a gateway provides the default route of each IP version.
 Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   Networks& networks = deps_.networks;
-  int index = 0;
+  for (auto& [name, endpoint] : draft.networks) endpoint.index = -1;  // The namespace is new.
   DefaultRoutes missing_routes{.ipv4 = true, .ipv6 = true};
   bool needs_egress = false;  // an overlay network has no gateway
   for (const auto& name : networks.registry().gateway_order(draft)) {
     // The daemon's settings can disable the default bridge, whose containers then get no interface on it.
     if (networks.is_disabled(name)) continue;
     Endpoint& endpoint = draft.networks[name];
-    CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, index++, missing_routes));
+    CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, missing_routes));
     const Network* network = networks.find(name).value_or(nullptr);
     if (!network) continue;
     // On the ingress network, the mesh provides the IPv4 default route.
@@ -100,7 +100,7 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   if (needs_egress && missing_routes.ipv4 && !draft.networks.contains(kEgressBridge)) {
     CO_TRYV(co_await networks.ensure_egress_bridge());
     Endpoint egress;
-    CO_TRYV(co_await networks.endpoints().connect(draft, kEgressBridge, egress, index, missing_routes));
+    CO_TRYV(co_await networks.endpoints().connect(draft, kEgressBridge, egress, missing_routes));
     draft.networks[kEgressBridge] = std::move(egress);
   }
   co_return Result<>{};
@@ -232,11 +232,8 @@ Task<Result<>> ContainerNetworking::connect(LivePtr live, std::string network, E
 Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string name, Endpoint endpoint) {
   Networks& networks = deps_.networks;
   Container draft = live->record;
-  int index = 0;  // the first free interface number
-  while (std::ranges::any_of(draft.networks, [&](const auto& entry) { return entry.second.index == index; }))
-    ++index;
   // The endpoint gets no default route here, because reconcile() sets the routes.
-  CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, index, {}));
+  CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, {}));
   draft.networks[name] = endpoint;
 
   const auto complete = [&]() -> Task<Result<>> {
@@ -252,7 +249,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   } else {
     // The client gets the original error, which a failure of the rollback would only hide.
     draft.networks.erase(name);
-    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index, /*namespace_removed=*/false);
+    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, endpoint.index, /*namespace_removed=*/false);
     (void)co_await reconcile(live, draft, Records::Write::kImmediate);
     store_best_effort(live, draft);
   }

@@ -43,8 +43,10 @@ static std::vector<std::string> own_addresses(const Container& c, const Networks
   for (const auto& [name, endpoint] : c.networks) {
     const auto network = networks.all().find(endpoint.network_id);
     const bool is_ingress = network != networks.all().end() && network->second.ingress;
+    // The primary network stays first even if its interface has a chosen name, and thus a high number.
+    const bool is_first = name == c.host.network_mode && endpoint.index >= kFirstChosenNameIndex;
     (is_ingress || is_egress_endpoint(c, name) ? infrastructure : reachable)
-        .emplace(endpoint.index, &endpoint);
+        .emplace(is_first ? -1 : endpoint.index, &endpoint);
   }
   if (reachable.empty() && !infrastructure.empty()) reachable.insert(*infrastructure.begin());
   std::vector<std::string> out;

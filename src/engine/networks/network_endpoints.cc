@@ -42,6 +42,32 @@ static NetworkMember member_of(const Container& container, const Endpoint& endpo
   return member;
 }
 
+// Returns the lowest interface number that is free, and whose name no other endpoint of the container has or
+// has chosen.
+static Result<int> choose_interface_index(const NetworkRegistry& registry, const Container& container,
+                                          const Network& network, const Endpoint& endpoint) {
+  std::set<int> indexes;
+  std::map<std::string, std::string> owners;  // The network of each interface name.
+  const Network unknown;                      // Stands for a swarm network that this node does not have yet.
+  for (const auto& [name, other] : container.networks) {
+    if (&other == &endpoint) continue;
+    const Network* found = registry.network_of(name, other);
+    const Network& other_network = found ? *found : unknown;
+    indexes.insert(other.index);
+    if (other.index >= 0 || !chosen_interface_name(other_network, other).empty())
+      owners[interface_name(other_network, other, other.index)] = name;
+  }
+
+  const std::string chosen = chosen_interface_name(network, endpoint);
+  if (const auto owner = owners.find(chosen); owner != owners.end())
+    return fail(Code::kForbidden, "cannot name the interface on network " + network.name + " " + chosen +
+                                      ": the container's interface on network " + owner->second +
+                                      " has that name");
+  int index = chosen.empty() ? 0 : kFirstChosenNameIndex;
+  while (indexes.contains(index) || owners.contains(interface_name(network, endpoint, index))) ++index;
+  return index;
+}
+
 // Requests an attachment from the leader if a standalone container connects to a network that is not local.
 // The leader sends the network's definition and allocates the address, which replaces `address`.
 Task<Result<>> NetworkEndpoints::attach_to_swarm(const Container& container, const std::string& network_name,
@@ -69,10 +95,10 @@ void NetworkEndpoints::detach_from_swarm(Endpoint& endpoint) {
 }
 
 Task<Result<>> NetworkEndpoints::connect(const Container& container, const std::string& network_name,
-                                         Endpoint& endpoint, int index, DefaultRoutes routes) {
+                                         Endpoint& endpoint, DefaultRoutes routes) {
   std::string requested = endpoint.ipam.ipv4_address;
   CO_TRYV(co_await attach_to_swarm(container, network_name, endpoint, requested));
-  auto result = co_await attach_endpoint(container, network_name, endpoint, index, routes, requested);
+  auto result = co_await attach_endpoint(container, network_name, endpoint, /*index=*/std::nullopt, routes, requested);
   if (!result) detach_from_swarm(endpoint);
   co_return result;
 }
@@ -141,7 +167,7 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
 // Does the node-local part of connect(): assigns the addresses, registers the member, creates the interface
 // and publishes the event. `requested` is an IPv4 address or empty.
 Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, const std::string& network_name,
-                                                 Endpoint& endpoint, int index, DefaultRoutes routes,
+                                                 Endpoint& endpoint, std::optional<int> index, DefaultRoutes routes,
                                                  const std::string& requested) {
   CO_TRY(const Network* found, deps_.registry.find(network_name));
   const Network network = *found;
@@ -151,10 +177,11 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   if (network.pools.empty())
     co_return fail(Code::kForbidden, "container cannot be connected to network " + network.name);
 
+  CO_TRY(const int number, index ? Result<int>(*index) : choose_interface_index(deps_.registry, container, network, endpoint));
   CO_TRYV(addresses_.assign(container, network, endpoint, requested));
   if (endpoint.endpoint_id.empty()) endpoint.endpoint_id = deps_.entropy.hex_id();
   endpoint.network_id = network.id;
-  endpoint.index = index;
+  endpoint.index = number;
   endpoint.dns_names.clear();
   // The default bridge has no DNS.
   if (network.name != "bridge") endpoint.dns_names = dns_names_of(container, endpoint);
@@ -165,8 +192,8 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   Result<> result;
   if (network.ingress) {
     // The host-side name is that of a veth with "t-" in place of "veth".
-    result = co_await deps_.kernel.attach_mesh(ns, "t-" + host_interface_name(container, index).substr(4),
-                                               interface_name(network, endpoint, index), endpoint.ip_address);
+    result = co_await deps_.kernel.attach_mesh(ns, "t-" + host_interface_name(container, number).substr(4),
+                                               interface_name(network, endpoint, number), endpoint.ip_address);
   } else {
     // The parent may have appeared or been recreated since. If it is still missing, attach() reports that.
     if (uses_parent_interface(network.driver)) (void)co_await deps_.interfaces.ensure(network);

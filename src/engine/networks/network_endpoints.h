@@ -32,11 +32,10 @@ class NetworkEndpoints {
   explicit NetworkEndpoints(Deps deps)
       : deps_(std::move(deps)), addresses_(deps_.kernel, deps_.registry, deps_.hooks) {}
 
-  // Allocates the addresses of `endpoint` and creates the container's interface. `index` is the number of
-  // that interface. For a standalone container on a swarm network, it first requests an attachment from the
-  // leader.
+  // Allocates the addresses and the interface number of `endpoint`, and creates the container's interface. For
+  // a standalone container on a swarm network, it first requests an attachment from the leader.
   Task<Result<>> connect(const Container& container, const std::string& network_name, Endpoint& endpoint,
-                         int index, DefaultRoutes routes);
+                         DefaultRoutes routes);
   // Releases the addresses even if it fails to remove the interface. `namespace_removed` means that the
   // caller is about to remove the namespace, and the kernel its interfaces.
   Task<Result<>> disconnect(const Container& container, const std::string& network_name, Endpoint& endpoint,
@@ -67,8 +66,9 @@ class NetworkEndpoints {
   Task<Result<>> attach_to_swarm(const Container& container, const std::string& network_name,
                                  Endpoint& endpoint, std::string& address);
   void detach_from_swarm(Endpoint& endpoint);
+  // Without an `index`, it chooses one.
   Task<Result<>> attach_endpoint(const Container& container, const std::string& network_name,
-                                 Endpoint& endpoint, int index, DefaultRoutes routes,
+                                 Endpoint& endpoint, std::optional<int> index, DefaultRoutes routes,
                                  const std::string& requested);
   AttachPlan attach_plan(const Container& container, const Network& network, const Endpoint& endpoint,
                          DefaultRoutes routes) const;

@@ -39,9 +39,12 @@ std::string default_gateway_of(const Network& network, const Endpoint& endpoint,
   return ipv6 ? "::" : "0.0.0.0";
 }
 
+std::string chosen_interface_name(const Network& network, const Endpoint& endpoint) {
+  return network.ingress ? "" : endpoint_options_of(endpoint).interface;
+}
+
 std::string interface_name(const Network& network, const Endpoint& endpoint, int index) {
-  // The endpoint's driver options may set the name, except on the ingress network.
-  if (const auto own = endpoint_options_of(endpoint).interface; !own.empty() && !network.ingress) return own;
+  if (auto chosen = chosen_interface_name(network, endpoint); !chosen.empty()) return chosen;
   return bridge_options_of(network).interface_prefix + std::to_string(index);
 }
 

@@ -34,6 +34,10 @@ bool is_isolated(const Network& network);
 // Returns the gateway for a default route through this network. "0.0.0.0" or "::" means a route without a
 // gateway, and an empty string means no default route.
 std::string default_gateway_of(const Network& network, const Endpoint& endpoint, bool ipv6);
+// Returns the interface name that the endpoint's driver options set, or an empty string.
+std::string chosen_interface_name(const Network& network, const Endpoint& endpoint);
+// Interfaces with a chosen name are numbered from here, which leaves eth0, eth1 and so on to the others.
+inline constexpr int kFirstChosenNameIndex = 1000;
 // Returns the name of a container's interface on the network.
 std::string interface_name(const Network& network, const Endpoint& endpoint, int index);
 // Returns the start of each host_interface_name() of a container. It has kHostInterfacePrefixLength

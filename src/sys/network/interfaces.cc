@@ -47,8 +47,9 @@ static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortI
                 "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
   // A leftover interface of this name would make the creation fail.
   TRYV(rtnl.remove(plan.host_interface));
-  TRYV(
-      netlink::add_veth(rtnl, plan.host_interface, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
+  const auto created =
+      netlink::add_veth(rtnl, plan.host_interface, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge);
+  if (!created) return fail(wrap("add interface " + plan.name + " to the container", created.error()));
   auto configured = configure_bridge_port(rtnl, plan, isolation);
   // Only an overlay's bridge has its own namespace. It may have learned the MAC address when a container on
   // another node had it, and would then drop the frames for this container until that sends one.
