@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/time.h"
 #include "model/swarm_ports.h"
 
 namespace panal {
@@ -43,6 +44,9 @@ struct AttachPlan {
   // The network disables inter-container communication (enable_icc=false).
   bool isolated = false;
   bool publishes_ports = false;  // The container may connect to itself through a host port.
+  // How many times the interface announces its addresses to its neighbors.
+  int announcement_count = 0;
+  Duration announcement_interval{};
 };
 
 struct OverlayPlan {

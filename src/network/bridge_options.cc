@@ -1,6 +1,7 @@
 #include "network/bridge_options.h"
 
 #include "base/text.h"
+#include "network/announcement_options.h"
 #include "network/subnet.h"
 
 namespace panal {
@@ -44,6 +45,7 @@ Result<std::optional<bool>> parse_ip_version_option(const std::map<std::string, 
 }
 
 Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::string>& options) {
+  TRYV(parse_announcement_options(options));
   BridgeOptions out;
   for (const auto& [key, value] : options) {
     if (key == "com.docker.network.bridge.name") {
@@ -80,7 +82,7 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
       TRYV(read_mode(value, out.mode6));
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
       TRYV(parse_ip_version_option(options, key));  // The API handler applies the value.
-    } else if (key != "com.docker.network.bridge.default_bridge" && key.starts_with("com.docker.network.")) {
+    } else if (key != "com.docker.network.bridge.default_bridge" && !is_announcement_option(key) && key.starts_with("com.docker.network.")) {
       // "default_bridge" is accepted, because it only marks the engine's own default network.
       return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
     }

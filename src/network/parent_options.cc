@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "network/announcement_options.h"
 #include "network/bridge_options.h"
 
 namespace panal {
@@ -41,6 +42,7 @@ Result<ParentOptions> parse_parent_options(const std::string& driver,
   static constexpr std::array kIpvlanModes = {"l2", "l3", "l3s"};
   static constexpr std::array kIpvlanFlags = {"bridge", "private", "vepa"};
   const bool macvlan = driver == "macvlan";
+  TRYV(parse_announcement_options(options));
   ParentOptions out;
   out.mode = macvlan ? "bridge" : "l2";
   out.flag = macvlan ? "" : "bridge";
@@ -60,7 +62,7 @@ Result<ParentOptions> parse_parent_options(const std::string& driver,
       out.mtu = static_cast<int>(*mtu);
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
       TRYV(parse_ip_version_option(options, key));  // The API handler applies the value.
-    } else if (key.starts_with("com.docker.network.") || key == "macvlan_mode" || key == "ipvlan_mode" ||
+    } else if ((key.starts_with("com.docker.network.") && !is_announcement_option(key)) || key == "macvlan_mode" || key == "ipvlan_mode" ||
                key == "ipvlan_flag") {
       return fail(Code::kUnsupported,
                   "network option " + key.substr(0, 256) + " is not supported by " + driver + " networks");

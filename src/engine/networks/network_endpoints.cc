@@ -139,6 +139,10 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
     plan.reply_gateway = endpoint.gateway;
   }
 
+  const AnnouncementOptions announcements = announcement_options_of(network);
+  plan.announcement_count = announcements.count;
+  plan.announcement_interval = announcements.interval;
+
   if (network.driver == "overlay") {
     // Each overlay network has its own namespace, in which the bridge is called br0.
     plan.bridge = "br0";

@@ -19,6 +19,13 @@ ParentOptions parent_options_of(const Network& network) {
   return parse_parent_options(network.driver, network.options).value_or(ParentOptions{});
 }
 
+AnnouncementOptions announcement_options_of(const Network& network) {
+  // On an overlay network, the MAC address follows from the IP address, so no neighbor's entry can be stale.
+  // ipvlan's L3 modes have no broadcasts.
+  if (network.driver == "overlay" || (network.driver == "ipvlan" && parent_options_of(network).is_routed())) return {.count = 0};
+  return parse_announcement_options(network.options).value_or(AnnouncementOptions{});
+}
+
 EndpointOptions endpoint_options_of(const Endpoint& endpoint) {
   return parse_endpoint_options(endpoint.driver_opts).value_or(EndpointOptions{});
 }

@@ -4,6 +4,7 @@
 
 #include "model/container.h"
 #include "model/network.h"
+#include "network/announcement_options.h"
 #include "network/bridge_options.h"
 #include "network/endpoint_options.h"
 #include "network/parent_options.h"
@@ -28,6 +29,7 @@ const IpamPool* pool_of(const Network& network, bool ipv6);
 // These cannot fail, because the options were validated when the network was created.
 BridgeOptions bridge_options_of(const Network& network);
 ParentOptions parent_options_of(const Network& network);
+AnnouncementOptions announcement_options_of(const Network& network);
 EndpointOptions endpoint_options_of(const Endpoint& endpoint);
 // Returns whether the network's containers can reach only each other.
 bool is_isolated(const Network& network);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "network/announcement_options.h"
 #include "network/overlay_options.h"
 #include "network/paired_ipv6.h"
 #include "network/parent_options.h"
@@ -45,6 +46,8 @@ static Result<> check_node_local_network(const Context& context, const Network& 
   // With --config-from, the options and subnets come from a config-only network on each node.
   if (network.config_from.empty()) {
     TRYV(parse_parent_options(network.driver, network.options));
+    for (const auto& [key, value] : network.options)
+      if (is_announcement_option(key)) TRYV(check_nodes_support(context.store, "the option " + key, kRelease9));
     for (const IpamPool& pool : network.pools)
       if (!pool.subnet.empty()) TRYV(validate_pool(pool));
   }

@@ -33,6 +33,7 @@ void LinuxNetwork::stop() {
   drift_monitor_.stop();
   dns_servers_.stop_all();
   host_ports_.stop();
+  announcer_.stop();
   firewall_.stop();
   // The name docker0 is released, because a dockerd that starts later would adopt the bridge.
   docker0_.assign("");
@@ -69,7 +70,9 @@ Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
   if (plan.isolated && plan.publishes_ports && co_await host_rules_.ensure_isolation_rules())
     isolation = PortIsolation::kRules;
   auto work = [=] { return attach_interface(plan, isolation); };
-  co_return co_await blocking(loop_, work);
+  CO_TRYV(co_await blocking(loop_, work));
+  announcer_.announce(std::move(plan));
+  co_return Result<>{};
 }
 
 Task<Result<>> LinuxNetwork::detach(std::string ns_path, std::string name) {

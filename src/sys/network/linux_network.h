@@ -2,6 +2,7 @@
 // All forwarding state is in the kernel, so traffic continues while the daemon is down, and the next daemon
 // adopts it.
 #pragma once
+#include "sys/network/address_announcer.h"
 #include "sys/network/bridges.h"
 #include "sys/network/dns_servers.h"
 #include "sys/network/docker0_alias.h"
@@ -121,6 +122,7 @@ class LinuxNetwork final : public KernelNetwork {
   firewall::HostFirewall firewall_;
   HostRules host_rules_{loop_, scope_, firewall_};
   Bridges bridges_{loop_, host_rules_, firewall_};
+  AddressAnnouncer announcer_{loop_, scope_};
   HostPorts host_ports_{loop_, scope_};
   Docker0Alias docker0_{loop_, scope_};
   OverlaySandboxes overlays_{loop_};
