@@ -135,6 +135,7 @@ NetworksOptions network_settings(const DaemonOptions& options) {
   defaults.mtu = options.mtu;
   defaults.icc = options.icc;
   defaults.masquerade = options.ip_masq;
+  defaults.allow_direct_routing = options.allow_direct_routing;
   defaults.resolv.servers = options.dns;
   defaults.driver_options = options.default_network_opts;
   // Configured address pools replace the built-in ones.

@@ -6,6 +6,8 @@
 
 namespace panal {
 
+static constexpr size_t kMaxTrustedInterfaces = 64;
+
 static Result<> read_bool(const std::string& key, const std::string& text, bool& out) {
   if (const auto value = parse_bool(text)) {
     out = *value;
@@ -19,7 +21,20 @@ static Result<> read_address(const std::string& key, const std::string& text, bo
   const auto ip = parse_ip(text);
   if (!ip || ip->ipv6 != ipv6)
     return fail(Code::kInvalid, "failed to parse " + key + " value: " + text + " (invalid ip)");
-  out = text;
+  out = format_ip(*ip);
+  return {};
+}
+
+// Parses a list of interface names that are separated by colons.
+static Result<> read_trusted_interfaces(const std::string& key, const std::string& text, std::vector<std::string>& out) {
+  for (const auto& name : split(text, ':')) {
+    if (name.size() > 15 || name.find_first_of("/*+, \t\n") != std::string::npos || name.contains('\0'))
+      return fail(Code::kInvalid, "failed to parse " + key + " value: '" + name.substr(0, 64) +
+                                      "' is not an interface name; list whole names, as in eth0:wg0");
+    if (!name.empty()) out.push_back(name);
+  }
+  if (out.size() > kMaxTrustedInterfaces)
+    return fail(Code::kInvalid, key + " may list at most " + std::to_string(kMaxTrustedInterfaces) + " interfaces");
   return {};
 }
 
@@ -66,16 +81,19 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
     } else if (key == "com.docker.network.bridge.inhibit_ipv4") {
       TRYV(read_bool(key, value, out.inhibit_ipv4));
     } else if (key == "com.docker.network.bridge.host_binding_ipv4") {
-      TRYV(read_address(key, value, /*ipv6=*/false, out.host_binding));
+      // Despite its name, the option may have an IPv6 address.
+      TRYV(read_address(key, value, is_ipv6_address(value), out.host_binding));
+    } else if (key == "com.docker.network.bridge.trusted_host_interfaces") {
+      TRYV(read_trusted_interfaces(key, value, out.trusted_interfaces));
     } else if (key == "com.docker.network.host_ipv4") {
       TRYV(read_address(key, value, /*ipv6=*/false, out.snat4));
     } else if (key == "com.docker.network.host_ipv6") {
       TRYV(read_address(key, value, /*ipv6=*/true, out.snat6));
     } else if (key == "com.docker.network.container_iface_prefix") {
       // An interface name has at most 15 characters, and a number follows the prefix.
-      if (value.empty() || value.size() > 11 || value.find_first_of("/: ") != std::string::npos)
+      if (value.size() > 11 || value.find_first_of("/: ") != std::string::npos)
         return fail(Code::kInvalid, "invalid interface prefix: " + value);
-      out.interface_prefix = value;
+      if (!value.empty()) out.interface_prefix = value;
     } else if (key == "com.docker.network.bridge.gateway_mode_ipv4") {
       TRYV(read_mode(value, out.mode4));
     } else if (key == "com.docker.network.bridge.gateway_mode_ipv6") {

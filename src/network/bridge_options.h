@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 
@@ -12,7 +13,7 @@ namespace panal {
 // How the containers of a network and external hosts reach each other, for one IP version.
 enum class GatewayMode {
   kNat,
-  kRouted,       // No NAT: published ports are open on the container's address.
+  kRouted,       // No NAT: published ports and ICMP are open on the container's address.
   kUnprotected,  // Like kNat, but any host with a route can reach all ports.
   kIsolated,     // The host has no address on the bridge. Only for internal networks.
 };
@@ -21,6 +22,8 @@ struct BridgeOptions {
   // `name` is the bridge interface, and `host_binding` is the default host address for published ports.
   std::string name, host_binding = "", interface_prefix = "eth";
   std::string snat4 = {}, snat6 = {};  // Source of outgoing traffic; empty to masquerade.
+  // Clients on these host interfaces may reach published ports at the container's own address.
+  std::vector<std::string> trusted_interfaces = {};
   int mtu = 1500;
   // `icc` allows inter-container communication. `inhibit_ipv4` leaves only the bridge itself without an IPv4
   // address; containers still get one.

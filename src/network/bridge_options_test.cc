@@ -24,18 +24,33 @@ TEST_CASE("bridge options have the same meaning as in Docker") {
          options->mtu == 1400 && options->interface_prefix == "lan"));
 }
 
+TEST_CASE("bridge options accept the other values that Docker accepts") {
+  const auto options = parse_bridge_options({{kBridge + "trusted_host_interfaces", "eth0::wg0:"},
+                                             {kBridge + "host_binding_ipv4", "0::0"},
+                                             {"com.docker.network.container_iface_prefix", ""},
+                                             {"com.docker.network.advertise_addr_nmsgs", "0"},
+                                             {"com.docker.network.advertise_addr_ms", "2000"}});
+  REQUIRE(options.has_value());
+  CHECK(options->trusted_interfaces == std::vector<std::string>{"eth0", "wg0"});
+  CHECK(options->host_binding == "::");
+  CHECK(options->interface_prefix == "eth");
+}
+
 TEST_CASE("invalid and unsupported bridge options are rejected") {
   for (const auto& [key, value] :
        std::map<std::string, std::string>{{kBridge + "enable_icc", "maybe"},
                                           {"com.docker.network.driver.mtu", "big"},
-                                          {kBridge + "host_binding_ipv4", "::1"},
+                                          {kBridge + "host_binding_ipv4", "::g"},
+{kBridge + "trusted_host_interfaces", "eth0:wg+"},
+{"com.docker.network.advertise_addr_nmsgs", "4"},
+{"com.docker.network.advertise_addr_ms", "99"},
                                           {kBridge + "name", "a/b"},
                                           {kBridge + "gateway_mode_ipv4", "magic"},
                                           {"com.docker.network.container_iface_prefix", "much-too-long"}}) {
     CAPTURE(key);
     CHECK(parse_bridge_options({{key, value}}).error().code == Code::kInvalid);
   }
-  CHECK(parse_bridge_options({{kBridge + "trusted_host_interfaces", "eth0"}}).error().code ==
+  CHECK(parse_bridge_options({{kBridge + "nosuch", "eth0"}}).error().code ==
         Code::kUnsupported);
   const auto modes = parse_bridge_options(
       {{kBridge + "gateway_mode_ipv4", "isolated"}, {kBridge + "gateway_mode_ipv6", "nat-unprotected"}});

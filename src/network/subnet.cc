@@ -35,6 +35,11 @@ std::string format_ip(const IpAddress& ip) {
   return ::inet_ntop(ip.ipv6 ? AF_INET6 : AF_INET, bytes.data(), text.data(), text.size());
 }
 
+bool is_loopback_ip(std::string_view text) {
+  const auto ip = parse_ip(text);
+  return ip && (ip->ipv6 ? ip->value == 1 : ip->value >> 24 == 127);
+}
+
 std::optional<IpSubnet> parse_subnet(std::string_view text) {
   const size_t slash = text.find('/');
   if (slash == std::string_view::npos) return std::nullopt;

@@ -31,6 +31,8 @@ struct IpSubnet {
 inline bool is_ipv6_address(std::string_view text) { return text.contains(':'); }
 std::optional<IpAddress> parse_ip(std::string_view text);
 std::string format_ip(const IpAddress& ip);
+// Returns false if the text is not an address.
+bool is_loopback_ip(std::string_view text);
 // Parses "10.0.0.5/24" or "fd00::1/64". The host bits are kept in `base`.
 std::optional<IpSubnet> parse_subnet(std::string_view text);
 // Returns the canonical form, without host bits.

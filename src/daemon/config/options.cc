@@ -41,6 +41,7 @@ static void network_fields(A& a, DaemonOptions& options) {
   a("ip6tables", options.ip6tables);
   a("ip-forward", options.ip_forward);
   a("ip-forward-no-drop", options.ip_forward_no_drop);
+  a("allow-direct-routing", options.allow_direct_routing);
   a("default-address-pools", options.default_address_pools);
   a("ipv6", options.ipv6);
   a("fixed-cidr-v6", options.fixed_cidr_v6);

@@ -64,7 +64,7 @@ struct DaemonOptions {
   std::string bridge;                              // "none" disables the default bridge
   std::string bip, fixed_cidr, ip = "0.0.0.0";
   int mtu = 1500;
-  bool icc = true, ip_masq = true, ipv6 = false;
+  bool icc = true, ip_masq = true, ipv6 = false, allow_direct_routing = false;
   bool iptables = true, ip6tables = true, ip_forward = true, ip_forward_no_drop = false;
   std::string bip6, fixed_cidr_v6;
   std::map<std::string, std::map<std::string, std::string>> default_network_opts;  // keyed by driver

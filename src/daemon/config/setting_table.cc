@@ -150,6 +150,8 @@ constexpr SettingDescription kSettings[] = {
      "Enable IP forwarding on the host (default true)"},
     {"ip-forward-no-drop", "ip-forward-no-drop", 0, SettingKind::kBool, "",
      "Do not drop other forwarded traffic after enabling IP forwarding (default false)"},
+    {"allow-direct-routing", "allow-direct-routing", 0, SettingKind::kBool, "",
+     "Let other hosts reach published ports at the container's own address (default false)"},
     {"ipv6", "ipv6", 0, SettingKind::kBool, "", "Enable IPv6 on the default bridge (default false)"},
     {"fixed-cidr-v6", "fixed-cidr-v6", 0, SettingKind::kString, "string",
      "IPv6 subnet of the default bridge in CIDR notation (default: chosen automatically)"},

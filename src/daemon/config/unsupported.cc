@@ -38,8 +38,6 @@ constexpr UnsupportedSetting kUnsupportedSettings[] = {
      "Panal supports only nftables"},
     {"bridge-accept-fwmark", "bridge-accept-fwmark", SettingKind::kString, "", kWarn,
      "Panal does not accept packets by firewall mark"},
-    {"allow-direct-routing", "allow-direct-routing", SettingKind::kBool, "", kWarn,
-     "containers are reachable only through published ports"},
     {"network-control-plane-mtu", "network-control-plane-mtu", SettingKind::kNumber, "1500", kWarn, ""},
     {"exec-opts", "exec-opt", SettingKind::kList, "[\"native.cgroupdriver=cgroupfs\"]", kWarn,
      "the cgroup driver is cgroupfs"},

@@ -86,6 +86,12 @@ static bool has_ipv6_disabled(const Container& container, const Endpoint& endpoi
          });
 }
 
+// As in Docker, an auxiliary address with a special name replaces the host as the gateway of a bridge network.
+static std::string endpoint_gateway(const Network& network, const IpamPool& pool, bool ipv6) {
+  const auto router = pool.auxiliary.find(ipv6 ? "DefaultGatewayIPv6" : "DefaultGatewayIPv4");
+  return network.driver == "bridge" && router != pool.auxiliary.end() ? router->second : pool.gateway;
+}
+
 Result<> AddressAllocator::assign(const Container& container, const Network& network, Endpoint& endpoint,
                                   const std::string& requested) const {
   // A macvlan or ipvlan network has a gateway unless it is isolated or routed (ipvlan's L3 modes). An overlay
@@ -101,7 +107,7 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
     mac_suffix = static_cast<Ip4>(ipv4.address.value);
     endpoint.ip_address = format_ip(ipv4.address);
     endpoint.ip_prefix_len = parse_subnet(ipv4.pool->subnet)->prefix;
-    if (has_gateway) endpoint.gateway = ipv4.pool->gateway;
+    if (has_gateway) endpoint.gateway = endpoint_gateway(network, *ipv4.pool, /*ipv6=*/false);
   }
 
   // A container that disables IPv6 gets no IPv6 address, unless it would then have no address at all.
@@ -120,7 +126,7 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
     if (endpoint.ip_address.empty()) mac_suffix = static_cast<Ip4>(ipv6.address.value);
     endpoint.ip6_address = format_ip(ipv6.address);
     endpoint.ip6_prefix_len = parse_subnet(ipv6.pool->subnet)->prefix;
-    if (has_gateway) endpoint.gateway6 = ipv6.pool->gateway;
+    if (has_gateway) endpoint.gateway6 = endpoint_gateway(network, *ipv6.pool, /*ipv6=*/true);
   }
 
   // A disconnect clears `mac_address`, so one that is set here was requested. It is kept for later runs.

@@ -63,6 +63,10 @@ Task<Result<>> HostInterfaces::ensure_bridge(const Network& network) {
   plan.masquerade6 = options.masquerade && !options.is_routed(/*ipv6=*/true);
   plan.unprotected4 = options.mode4 == GatewayMode::kUnprotected;
   plan.unprotected6 = options.mode6 == GatewayMode::kUnprotected;
+  plan.routed4 = options.is_routed(/*ipv6=*/false);
+  plan.routed6 = options.is_routed(/*ipv6=*/true);
+  plan.trusts_all_interfaces = defaults_.allow_direct_routing;
+  plan.trusted_interfaces = options.trusted_interfaces;
   plan.is_external = network.interface_preexists;
   plan.snat4 = options.snat4;
   plan.snat6 = options.snat6;

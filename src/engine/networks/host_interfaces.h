@@ -2,14 +2,15 @@
 // ipvlan network. An interface that existed before its network is used as it is and never deleted.
 #pragma once
 #include "engine/networks/network_registry.h"
+#include "engine/networks/options.h"
 #include "io/kernel_network.h"
 
 namespace panal {
 
 class HostInterfaces {
  public:
-  HostInterfaces(KernelNetwork& kernel, const NetworkRegistry& registry)
-      : kernel_(kernel), registry_(registry) {}
+  HostInterfaces(KernelNetwork& kernel, const NetworkRegistry& registry, const NetworkDefaults& defaults)
+      : kernel_(kernel), registry_(registry), defaults_(defaults) {}
 
   // Validates the driver options of a new network and chooses its interface. A network on an existing bridge
   // adopts the bridge's addresses.
@@ -25,6 +26,7 @@ class HostInterfaces {
 
   KernelNetwork& kernel_;
   const NetworkRegistry& registry_;
+  const NetworkDefaults& defaults_;
 };
 
 }  // namespace panal

@@ -22,7 +22,7 @@ Networks::Networks(Loop& loop, Entropy& entropy, KernelNetwork& kernel, Database
       options_(std::move(options)),
       paths_{options_.namespaces},
       subnets_(entropy, kernel, registry_, options_.defaults.pools),
-      interfaces_(kernel, registry_),
+      interfaces_(kernel, registry_, options_.defaults),
       default_bridge_(kernel, registry_, subnets_, options_),
       ports_(entropy, kernel, registry_, hooks_),
       resolver_(entropy, kernel, registry_, hooks_, options_),

@@ -17,6 +17,7 @@ struct NetworkDefaults {
   std::string host_ip = "0.0.0.0";  // The default address for published ports.
   int mtu = 1500;
   bool icc = true, masquerade = true;
+  bool allow_direct_routing = false;  // Whether every bridge network trusts all host interfaces.
   bool ipv6 = false;  // Whether the default bridge has an IPv6 subnet.
   std::string fixed_cidr6;
   std::vector<std::string> host_gateways;  // If empty, the default bridge's gateways.

@@ -149,13 +149,19 @@ Task<Result<>> HostRules::change_elements(EngineElements add, std::vector<Elemen
 }
 
 Task<Result<>> HostRules::add_bridge(BridgePlan plan) {
-  return change_elements(bridge_elements(plan), /*remove=*/{});
+  EngineElements wanted = bridge_elements(plan);
+  // An earlier daemon with other settings, such as allow-direct-routing, may have left more elements.
+  std::vector<ElementName> stale = element_names(possible_bridge_elements(plan.name));
+  std::erase_if(stale, [&wanted](const ElementName& element) { return wanted.contains(element); });
+  return change_elements(std::move(wanted), std::move(stale));
 }
 
 Task<Result<>> HostRules::remove_bridge(std::string name) {
   // elements_ is complete, because every bridge is added again at startup.
   std::vector<ElementName> stale = element_names(possible_bridge_elements(name));
   std::erase_if(stale, [this](const ElementName& element) { return !elements_.contains(element); });
+  for (const auto& [element, data] : elements_)
+    if (is_trusted_interface_element(element, name)) stale.push_back(element);
   co_return co_await change_elements(/*add=*/{}, std::move(stale));
 }
 

@@ -15,9 +15,10 @@ using EngineElements =
 constexpr std::array<const char*, 3> kVxlanSets = {"vxlan_port", "nodes4", "nodes6"};
 
 EngineElements bridge_elements(const BridgePlan& plan);
-// Returns the elements that a bridge could have with any options. The removal of a bridge uses them, because
-// it knows only the name.
+// Returns the elements that a bridge could have with any options, except for its trusted interfaces. The
+// removal of a bridge uses them, because it knows only the name.
 EngineElements possible_bridge_elements(const std::string& name);
+bool is_trusted_interface_element(const ElementName& element, const std::string& bridge);
 EngineElements port_elements(const std::vector<PublishedPort>& ports);
 // Skips invalid addresses.
 EngineElements vxlan_elements(const VxlanPeers& peers);

@@ -20,11 +20,13 @@ TEST_CASE("engine elements: a port goes into the map for its address, unless it 
     return sets_of(port_elements({port}));
   };
   using Sets = std::multiset<std::string>;
-  CHECK(elements("0.0.0.0", "172.17.0.2") == Sets{"pub_any4"});
-  CHECK(elements("192.0.2.1", "172.17.0.2") == Sets{"pub_ip4"});
-  CHECK(elements("::", "fd00::2") == Sets{"pub_any6"});
+  CHECK(elements("0.0.0.0", "172.17.0.2") == Sets{"direct4", "pub_any4"});
+  CHECK(elements("127.0.0.2", "172.17.0.2") == Sets{"pub_ip4"});
+  CHECK(elements("::1", "fd00::2") == Sets{"pub_ip6"});
+  CHECK(elements("192.0.2.1", "172.17.0.2") == Sets{"direct4", "pub_ip4"});
+  CHECK(elements("::", "fd00::2") == Sets{"direct6", "pub_any6"});
   CHECK(elements("::", "fd00::2", true) == Sets{"open6"});
-  CHECK(elements("::", "172.17.0.2").empty());
+  CHECK(elements("::", "172.17.0.2") == Sets{"direct4"});
 }
 
 TEST_CASE("engine elements: the removal of a bridge covers the elements of any options") {

@@ -47,10 +47,15 @@ std::string version_comment_of(const std::string& text) {
 //   internal          bridges that may not exchange traffic with other interfaces
 //   nonat, snat       bridges that are not masqueraded, or that use a fixed source address
 //   unprotected       bridges whose containers other hosts may reach on every port
+//   routed            bridges whose containers accept ICMP from anywhere
 //   open              container ports that are reachable by routing, without NAT
+//   trusted           the pairs {interface, bridge} that may use direct routing
+//   trusting          bridges that allow direct routing from every interface
+//   direct            container ports that are reachable by direct routing, besides NAT
 //   pub_any, pub_ip   ports that are published on all host addresses, or on one
 //   vxlan_port, nodes the VXLAN port, and the nodes that may send to it
-// `guard` also drops loopback addresses on other interfaces, which route_localnet would let through.
+// `guard` also drops loopback addresses on other interfaces, which route_localnet would let through. Packets
+// with a link-local source cannot be forwarded, so `publish` leaves them to the daemon's relay.
 std::string engine_table() {
   return versioned("inet engine", fmt::format(R"(  set hairpin  {{ type ifname . ifname; }}
   set internal {{ type ifname; }}
@@ -58,6 +63,12 @@ std::string engine_table() {
   set nonat6   {{ type ifname; }}
   set unprotected4 {{ type ifname; }}
   set unprotected6 {{ type ifname; }}
+  set routed4  {{ type ifname; }}
+  set routed6  {{ type ifname; }}
+  set trusted  {{ type ifname . ifname; }}
+  set trusting {{ type ifname; }}
+  set direct4  {{ type ipv4_addr . inet_proto . inet_service; }}
+  set direct6  {{ type ipv6_addr . inet_proto . inet_service; }}
   map snat4    {{ type ifname : ipv4_addr; }}
   map snat6    {{ type ifname : ipv6_addr; }}
   set open4    {{ type ipv4_addr . inet_proto . inet_service; }}
@@ -76,6 +87,7 @@ std::string engine_table() {
   }}
   chain publish {{
     ip6 daddr ::1 return
+    ip6 saddr fe80::/10 return
     dnat ip to ip daddr . meta l4proto . th dport map @pub_ip4
     dnat ip to meta l4proto . th dport map @pub_any4
     dnat ip6 to ip6 daddr . meta l4proto . th dport map @pub_ip6
@@ -106,6 +118,15 @@ std::string engine_table() {
     iifgroup {0} udp dport @vxlan_port ip saddr @nodes4 fib saddr . iif oif missing drop
     iifgroup {0} udp dport @vxlan_port ip6 saddr @nodes6 fib saddr . iif oif missing drop
   }}
+  chain unprotected {{
+    meta nfproto ipv4 oifname @unprotected4 accept
+    meta nfproto ipv6 oifname @unprotected6 accept
+  }}
+  chain direct {{
+    ip daddr . meta l4proto . th dport @direct4 accept
+    ip6 daddr . meta l4proto . th dport @direct6 accept
+    jump unprotected
+  }}
   chain forward {{
     type filter hook forward priority 0; policy accept;
     iifgroup != {0} oifgroup != {0} return
@@ -120,8 +141,11 @@ std::string engine_table() {
     oifgroup {0} ct status dnat accept
     ip daddr . meta l4proto . th dport @open4 accept
     ip6 daddr . meta l4proto . th dport @open6 accept
-    iifgroup != {0} meta nfproto ipv4 oifname @unprotected4 accept
-    iifgroup != {0} meta nfproto ipv6 oifname @unprotected6 accept
+    meta nfproto ipv4 meta l4proto icmp oifname @routed4 accept
+    meta nfproto ipv6 meta l4proto ipv6-icmp oifname @routed6 accept
+    iifgroup != {0} jump unprotected
+    iifname . oifname @trusted jump direct
+    oifname @trusting jump direct
     oifgroup {0} drop
   }}
 )",
@@ -189,13 +213,13 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
   chain prerouting {{
     type nat hook prerouting priority -100; policy accept;
     fib daddr type local meta l4proto . th dport @pub meta nfproto ipv4 dnat ip to {0}
-    ip6 daddr != ::1 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {1}
+    ip6 daddr != ::1 ip6 saddr != fe80::/10 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {1}
   }}
   chain output {{
     type nat hook output priority -100; policy accept;
     ip daddr 127.0.0.0/8 meta l4proto . th dport @host_loopback return
     fib daddr type local meta l4proto . th dport @pub meta nfproto ipv4 dnat ip to {0}
-    ip6 daddr != ::1 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {1}
+    ip6 daddr != ::1 ip6 saddr != fe80::/10 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {1}
   }}
   chain postrouting {{
     type nat hook postrouting priority 100; policy accept;
