@@ -51,18 +51,17 @@ static bool is_listed_mount(const Container& c, const MountPoint& m) {
          });
 }
 
-// Returns NetworkSettings.Ports. An exposed port that is not published is null. So is a routed port, which is
-// reached at the container's own address and has no host port.
+// Returns NetworkSettings.Ports. An exposed port that is not published is null. A routed port is reached
+// at the container's own address, so its HostPort is empty.
 static Json ports_map(const Container& c) {
   JsonObject out;
   if (!is_up(c.state.phase)) return out;
   for (const auto& [port, nothing] : c.config.exposed_ports) out[lower(port)] = nullptr;
   for (const auto& port : c.ports) {
-    if (port.routed) continue;
     const std::string key = std::to_string(port.port) + "/" + port.protocol;
     if (!out.contains(key) || out[key].is_null()) out[key] = JsonArray{};
     out[key].get_array().push_back(
-        JsonObject{{"HostIp", port.host_ip}, {"HostPort", std::to_string(port.host_port)}});
+        JsonObject{{"HostIp", port.host_ip}, {"HostPort", port.routed ? "" : std::to_string(port.host_port)}});
   }
   return out;
 }

@@ -69,7 +69,8 @@ Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
     CO_TRY(auto owner, deps_.namespaces.network_namespace_owner(draft));
     CO_TRYV(co_await networks.kernel().create_namespace(networks.namespace_path(draft.id), std::move(owner)));
     CO_TRYV(co_await create_interfaces(draft));
-    CO_TRYV(co_await publish_ports(live, draft, requested_ports(draft), Records::Write::kRequired));
+    draft.ports.clear();
+    CO_TRYV(co_await update_ports(live, draft, Records::Write::kRequired));
     if (uses_embedded_resolver(resolver_of(draft, networks)))
       CO_TRYV(co_await networks.resolver().start(draft));
   }
@@ -106,20 +107,26 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   co_return Result<>{};
 }
 
-// Reserves the host ports, stores them in the record, and then installs their rules. It publishes nothing if
-// the container has no address on a non-internal bridge network.
-Task<Result<>> ContainerNetworking::publish_ports(LivePtr live, Container& draft,
-                                                  std::vector<PortRequest> requests, Records::Write write) {
-  const auto target = deps_.networks.ports().target_of(draft);
-  if (requests.empty() || !target.has_address()) co_return Result<>{};
-  CO_TRY(draft.ports, deps_.networks.ports().reserve(draft, target, requests));
+// Removes the ports that no longer lead to the container. It then reserves the missing ones, stores them in the
+// record and installs their rules. It publishes nothing if the container has no address on a non-internal
+// bridge network.
+Task<Result<>> ContainerNetworking::update_ports(LivePtr live, Container& draft, Records::Write write) {
+  PortAllocator& allocator = deps_.networks.ports();
+  const auto target = allocator.target_of(draft);
+  PortPlan plan = plan_ports(draft.ports, target, requested_ports(draft));
+  draft.ports = std::move(plan.kept);
+  co_await allocator.unpublish(std::move(plan.stale));
+  CO_TRY(auto added, allocator.reserve(draft, target, plan.requests));
+  added.insert(added.begin(), plan.routed.begin(), plan.routed.end());
+  if (added.empty()) co_return Result<>{};
+  draft.ports.insert(draft.ports.end(), added.begin(), added.end());
   // A start or a connect fails if the ports cannot be stored. Other callers cannot undo their change.
   if (write == Records::Write::kRequired) {
     CO_TRYV(deps_.records.update(live, [&draft](Container& record) { copy_network_state(record, draft); }));
   } else {
     store_best_effort(live, draft);
   }
-  co_return co_await deps_.networks.kernel().publish(draft.ports);
+  co_return co_await deps_.networks.kernel().publish(std::move(added));
 }
 
 Task<void> ContainerNetworking::tear_down(Container& draft) {
@@ -151,21 +158,7 @@ Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft, Re
   if (uses_embedded_resolver(resolver_of(draft, networks)))
     CO_TRYV(co_await networks.resolver().start(draft));
 
-  const auto target = networks.ports().target_of(draft);
-  const auto is_current = [&](const PublishedPort& port) {
-    return port.container_ip == target.ipv4 || port.container_ip == target.ipv6;
-  };
-  // The ports are published again if their target address has changed. A container has none if it had no
-  // network to publish them on, so its configured requests are tried then.
-  if (draft.ports.empty() || !std::ranges::all_of(draft.ports, is_current)) {
-    std::vector<PortRequest> requests;
-    requests.reserve(draft.ports.size());
-    for (const auto& port : draft.ports)
-      requests.push_back({port.host_ip, port.protocol, port.port, port.host_port, port.host_port});
-    if (requests.empty()) requests = requested_ports(draft);
-    co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
-    CO_TRYV(co_await publish_ports(live, draft, std::move(requests), write));
-  }
+  CO_TRYV(co_await update_ports(live, draft, write));
   co_return deps_.etc_files.write(draft);
 }
 

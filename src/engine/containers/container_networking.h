@@ -43,8 +43,7 @@ class ContainerNetworking final : public StaticAllocations {
 
  private:
   Task<Result<>> create_interfaces(Container& draft);
-  Task<Result<>> publish_ports(LivePtr live, Container& draft, std::vector<PortRequest> requests,
-                               Records::Write write);
+  Task<Result<>> update_ports(LivePtr live, Container& draft, Records::Write write);
   Task<Result<>> reconcile(LivePtr live, Container& draft, Records::Write write);
   Task<Result<>> connect_running(LivePtr live, std::string name, Endpoint endpoint);
   Task<void> disconnect_running(LivePtr live, std::string name);

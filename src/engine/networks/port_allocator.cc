@@ -39,7 +39,10 @@ PortTarget PortAllocator::target_of(const Container& container) const {
     if (out.ipv6.empty() && !endpoint.ip6_address.empty()) {
       out.ipv6 = endpoint.ip6_address;
       out.routed6 = options.is_routed(/*ipv6=*/true);
+      if (out.ipv4.empty() && is_ipv6_address(options.host_binding)) out.host_binding = options.host_binding;
     }
+    for (const auto& address : {endpoint.ip_address, endpoint.ip6_address})
+      if (!address.empty() && options.is_routed(is_ipv6_address(address))) out.routed_addresses.push_back(address);
   }
   if (out.host_binding.empty()) out.host_binding = "0.0.0.0";
   return out;
@@ -114,22 +117,23 @@ Result<> PortAllocator::choose_host_port(const PortRequest& request, std::vector
 Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& request,
                                                            const PortTarget& target,
                                                            const std::set<MeshPorts::Key>& static_ports) {
-  std::vector<PublishedPort> routed_ports, bindings;
+  std::vector<PublishedPort> bindings;
   const auto add_binding = [&](const std::string& host_ip) {
     const bool ipv6 = is_ipv6_address(host_ip);
     // In the gateway mode "routed", clients reach the container's address directly, so no host port is
     // needed.
-    const bool routed = ipv6 ? target.routed6 : target.routed4;
+    if (ipv6 ? target.routed6 : target.routed4) return;
     PublishedPort port;
     port.protocol = request.protocol;
     port.port = request.port;
     port.host_ip = host_ip;
-    port.routed = routed;
     port.container_ip = ipv6 && !target.ipv6.empty() ? target.ipv6 : target.ipv4;
-    (routed ? routed_ports : bindings).push_back(std::move(port));
+    bindings.push_back(std::move(port));
   };
   if (!request.host_ip.empty()) {
     add_binding(request.host_ip);
+  } else if (is_ipv6_address(target.host_binding)) {
+    add_binding(target.host_binding);
   } else {
     if (!target.ipv4.empty()) add_binding(target.host_binding);
     // A container with an IPv4 address also gets "::" only if the network binds all addresses, and if the
@@ -149,8 +153,7 @@ Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& re
                                           " is not supported yet for a container without IPv4");
 
   if (!bindings.empty()) TRYV(choose_host_port(request, bindings, static_ports));
-  routed_ports.insert(routed_ports.end(), bindings.begin(), bindings.end());
-  return routed_ports;
+  return bindings;
 }
 
 MeshPorts::Deps PortAllocator::mesh_port_deps() {

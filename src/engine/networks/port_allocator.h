@@ -7,26 +7,11 @@
 #include "engine/networks/hooks.h"
 #include "engine/networks/mesh_ports.h"
 #include "engine/networks/network_registry.h"
+#include "engine/networks/port_plan.h"
 #include "io/entropy.h"
 #include "io/kernel_network.h"
 
 namespace panal {
-
-// A request to publish a port on one of the host ports `first` to `last`, or on any free port if they are 0.
-// Without `host_ip`, the network's default address applies.
-struct PortRequest {
-  std::string host_ip, protocol;
-  uint16_t port = 0, first = 0, last = 0;
-};
-
-// The addresses that a container's published ports lead to, from its first non-internal bridge network of
-// each IP version. `host_binding` is the network's default host address for published ports. `routed4` and
-// `routed6` stand for the gateway mode "routed", in which ports are reached at the container's own address.
-struct PortTarget {
-  std::string ipv4, ipv6, host_binding;
-  bool routed4 = false, routed6 = false;
-  bool has_address() const { return !ipv4.empty() || !ipv6.empty(); }
-};
 
 class PortAllocator {
  public:
@@ -36,7 +21,7 @@ class PortAllocator {
 
   PortTarget target_of(const Container& container) const;
   // Reserves all of the requested host ports or none, and chooses the dynamic ones. The caller then publishes
-  // them through KernelNetwork.
+  // them through KernelNetwork. The result has no routed ports; see plan_ports().
   Result<std::vector<PublishedPort>> reserve(const Container& container, const PortTarget& target,
                                              const std::vector<PortRequest>& requests);
   // Removes the NAT rules of the ports and releases them.
