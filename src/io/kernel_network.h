@@ -75,7 +75,8 @@ class KernelNetwork {
   // Binds the port on the host, so that no host process can listen on a port whose traffic is redirected.
   // Fails if a host process has the port. The socket closes with the daemon and is never inherited. On an
   // IPv6 address it also relays traffic, because NAT rules cover neither [::1] nor containers without IPv6.
-  virtual Result<> bind_host_port(const PublishedPort& port) = 0;
+  // If the container refuses a relayed TCP connection, the relay tries `fallback_ip` unless that is empty.
+  virtual Result<> bind_host_port(const PublishedPort& port, const std::string& fallback_ip) = 0;
   virtual void release_host_port(const PublishedPort& port) = 0;
   virtual bool interface_exists(const std::string& name) = 0;
   // Returns the names of the host's interfaces that start with `prefix`.

@@ -56,7 +56,7 @@ static bool is_port_free(Networks& networks, uint16_t port) {
   // This finds containers and the host's processes. Binding also finds a service that publishes the port.
   if (!networks.mesh_ports().warnings_for({{"tcp", port}}).empty()) return false;
   const PublishedPort binding{.host_ip = "0.0.0.0", .host_port = port, .port = port, .protocol = "tcp"};
-  if (!networks.kernel().bind_host_port(binding)) return false;
+  if (!networks.kernel().bind_host_port(binding, /*fallback_ip=*/"")) return false;
   networks.kernel().release_host_port(binding);
   return true;
 }

@@ -61,10 +61,22 @@ bool PortAllocator::is_reserved(const PublishedPort& port) const {
   return false;
 }
 
+// For a port that leads to an IPv6 address, returns the IPv4 address of the same interface, if it has one.
+std::string PortAllocator::fallback_ip(const PublishedPort& port) const {
+  if (!is_ipv6_address(port.container_ip)) return "";
+  const std::string prefix = port.container_ip + "/";
+  for (const auto& [id, network] : registry_.all()) {
+    if (network.driver != "bridge") continue;
+    for (const auto& [container_id, member] : registry_.members(id))
+      if (member.address6_cidr.starts_with(prefix)) return member.address_cidr.substr(0, member.address_cidr.find('/'));
+  }
+  return "";
+}
+
 Result<> PortAllocator::acquire(const PublishedPort& port) {
   if (is_reserved(port))
     return fail(Code::kInternal, "Bind for " + host_endpoint(port) + " failed: port is already allocated");
-  if (auto bound = kernel_.bind_host_port(port); !bound)
+  if (auto bound = kernel_.bind_host_port(port, fallback_ip(port)); !bound)
     return fail(Code::kInternal, "failed to bind host port for " + host_endpoint(port) + ":" +
                                      port.container_ip + ":" + std::to_string(port.port) + "/" +
                                      port.protocol + ": " + bound.error().message);
@@ -199,7 +211,7 @@ void PortAllocator::adopt(const std::vector<PublishedPort>& ports) {
     // A routed port is reached directly at the container's address and has no host port.
     if (port.routed) continue;
     reserved_.insert({port.protocol, port.host_port, port.host_ip});
-    if (auto bound = kernel_.bind_host_port(port); !bound)
+    if (auto bound = kernel_.bind_host_port(port, fallback_ip(port)); !bound)
       log::warn(
           "a host process bound a published port while the daemon was stopped; traffic to the port still "
           "goes to the container",

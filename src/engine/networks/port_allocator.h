@@ -38,6 +38,7 @@ class PortAllocator {
   Result<> acquire_all(std::vector<PublishedPort>& bindings, uint16_t host_port);
   Result<> acquire(const PublishedPort& port);
   void release(const PublishedPort& port);
+  std::string fallback_ip(const PublishedPort& port) const;
   bool is_reserved(const PublishedPort& port) const;
   MeshPorts::Deps mesh_port_deps();
 

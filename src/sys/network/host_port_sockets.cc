@@ -44,7 +44,7 @@ struct HostPorts::Flow {
 // The relayed connections of one published port. They are closed with the port, so that none waits for a
 // container that is gone.
 struct HostPorts::Connections {
-  std::string to;
+  std::string to, fallback_ip;
   uint16_t port = 0;
   bool closed = false;
   std::set<AsyncFd*> open;
@@ -57,8 +57,8 @@ struct HostPorts::Relay {
   AsyncFd listener;
   std::shared_ptr<Connections> connections;
   bool dual_stack = false;
-  void set_target(const PublishedPort& p) {
-    connections = std::make_shared<Connections>(p.container_ip, p.port);
+  void set_target(const PublishedPort& p, const std::string& fallback_ip) {
+    connections = std::make_shared<Connections>(p.container_ip, fallback_ip, p.port);
   }
   void close_connections() {
     connections->closed = true;
@@ -126,12 +126,12 @@ static std::optional<Fd> connect_udp(const std::string& to, uint16_t port) {
 
 // If NAT rules forward the port, the socket is bound but does not listen. Should the rules be missing,
 // clients are then refused instead of waiting in the backlog.
-Result<> HostPorts::bind(const PublishedPort& port) {
+Result<> HostPorts::bind(const PublishedPort& port, const std::string& fallback_ip) {
   const auto key = std::tuple(port.protocol, port.host_ip, port.host_port);
   // A relay that release() has not closed yet still holds the port, so it is reused for the new target.
   if (auto it = bindings_.find(key); it != bindings_.end())
     if (auto* relay = std::get_if<std::shared_ptr<Relay>>(&it->second)) {
-      (*relay)->set_target(port);
+      (*relay)->set_target(port, fallback_ip);
       return {};
     }
   // A dual-stack socket already holds the IPv4 port, so an empty descriptor records the binding.
@@ -161,7 +161,7 @@ Result<> HostPorts::bind(const PublishedPort& port) {
   }
   auto relay = std::make_shared<Relay>(loop_, std::move(*fd));
   relay->dual_stack = dual_stack;
-  relay->set_target(port);
+  relay->set_target(port, fallback_ip);
   bindings_[key] = relay;
   scope_.spawn(tcp ? accept_loop(relay) : relay_udp_requests(relay));
   return {};
@@ -231,6 +231,9 @@ Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd cli
   ::setsockopt(client.get(), SOL_SOCKET, SO_REUSEADDR, &one,
                sizeof one);  // Lets the port be bound again while this is in TIME_WAIT.
   auto server = co_await connect_tcp(loop_, connections->to, connections->port, 10s);
+  // Many servers listen only on IPv4, even if their network has IPv6.
+  if (!server && server.error().code != Code::kTimeout && !connections->fallback_ip.empty() && !connections->closed)
+    server = co_await connect_tcp(loop_, connections->fallback_ip, connections->port, 10s);
   if (server && !connections->closed) {
     for (const int fd : {client.get(), server->get()})
       ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);

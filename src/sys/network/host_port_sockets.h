@@ -1,6 +1,6 @@
 // Keeps published ports bound on the host, so that no host process can listen on a port whose traffic is
-// redirected. The IPv6 sockets also act as a userland proxy, because NAT rules cover neither [::1] nor
-// containers without IPv6.
+// redirected. The IPv6 sockets also act as a userland proxy, because NAT rules cover neither [::1], nor
+// link-local clients, nor containers without IPv6.
 #pragma once
 #include <map>
 
@@ -13,7 +13,7 @@ class HostPorts {
  public:
   HostPorts(AsioLoop& loop, Scope& scope) : loop_(loop), scope_(scope) {}
   // Fails with the kernel's error message, in lowercase as Docker prints it.
-  Result<> bind(const PublishedPort& port);
+  Result<> bind(const PublishedPort& port, const std::string& fallback_ip);
   void release(const PublishedPort& port);
   void stop();
 

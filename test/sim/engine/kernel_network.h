@@ -23,7 +23,7 @@ class SimKernelNetwork final : public KernelNetwork {
   Task<Result<>> publish(std::vector<PublishedPort> ports) override;
   Task<Result<>> unpublish(std::vector<PublishedPort> ports) override;
   // A host process has the port now and then.
-  Result<> bind_host_port(const PublishedPort& port) override {
+  Result<> bind_host_port(const PublishedPort& port, const std::string&) override {
     return io_.call("bind port", std::to_string(port.host_port), IoGate::Kind::kAcquire);
   }
 
