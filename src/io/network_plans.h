@@ -17,7 +17,7 @@ struct BridgePlan {
   bool unprotected4 = false, unprotected6 = false;  // Any host with a route can reach all ports.
   bool is_external = false;                         // The bridge may already exist and belong to the user.
   std::string snat4 = {}, snat6 = {};               // Source of outgoing traffic; empty to masquerade.
-  bool routed4 = false, routed6 = false;  // Any host with a route can send ICMP to the containers.
+  bool routed4 = false, routed6 = false;            // Any host with a route can send ICMP to the containers.
   // The interfaces whose clients may reach published ports at the container's own address.
   bool trusts_all_interfaces = false;
   std::vector<std::string> trusted_interfaces = {};

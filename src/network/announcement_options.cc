@@ -16,7 +16,8 @@ bool is_announcement_option(const std::string& key) {
 static Result<int> parse_bounded_option(const std::string& key, const std::string& text, int min, int max) {
   const auto value = parse_int(text);
   if (!value)
-    return fail(Code::kInvalid, fmt::format("value for option {} \"{}\" must be an integer", key, text.substr(0, 64)));
+    return fail(Code::kInvalid,
+                fmt::format("value for option {} \"{}\" must be an integer", key, text.substr(0, 64)));
   if (*value < min || *value > max)
     return fail(Code::kInvalid, fmt::format("{} must be in the range {} to {}", key, min, max));
   return static_cast<int>(*value);

@@ -1,5 +1,5 @@
-// Parses the network options that say how often a new interface announces its addresses to its neighbors. This
-// code does no I/O.
+// Parses the network options that say how often a new interface announces its addresses to its neighbors.
+// This code does no I/O.
 #pragma once
 #include <map>
 #include <string>

@@ -26,7 +26,8 @@ static Result<> read_address(const std::string& key, const std::string& text, bo
 }
 
 // Parses a list of interface names that are separated by colons.
-static Result<> read_trusted_interfaces(const std::string& key, const std::string& text, std::vector<std::string>& out) {
+static Result<> read_trusted_interfaces(const std::string& key, const std::string& text,
+                                        std::vector<std::string>& out) {
   for (const auto& name : split(text, ':')) {
     if (name.size() > 15 || name.find_first_of("/*+, \t\n") != std::string::npos || name.contains('\0'))
       return fail(Code::kInvalid, "failed to parse " + key + " value: '" + name.substr(0, 64) +
@@ -34,7 +35,8 @@ static Result<> read_trusted_interfaces(const std::string& key, const std::strin
     if (!name.empty()) out.push_back(name);
   }
   if (out.size() > kMaxTrustedInterfaces)
-    return fail(Code::kInvalid, key + " may list at most " + std::to_string(kMaxTrustedInterfaces) + " interfaces");
+    return fail(Code::kInvalid,
+                key + " may list at most " + std::to_string(kMaxTrustedInterfaces) + " interfaces");
   return {};
 }
 
@@ -100,7 +102,8 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
       TRYV(read_mode(value, out.mode6));
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
       TRYV(parse_ip_version_option(options, key));  // The API handler applies the value.
-    } else if (key != "com.docker.network.bridge.default_bridge" && !is_announcement_option(key) && key.starts_with("com.docker.network.")) {
+    } else if (key != "com.docker.network.bridge.default_bridge" && !is_announcement_option(key) &&
+               key.starts_with("com.docker.network.")) {
       // "default_bridge" is accepted, because it only marks the engine's own default network.
       return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
     }

@@ -41,17 +41,16 @@ TEST_CASE("invalid and unsupported bridge options are rejected") {
        std::map<std::string, std::string>{{kBridge + "enable_icc", "maybe"},
                                           {"com.docker.network.driver.mtu", "big"},
                                           {kBridge + "host_binding_ipv4", "::g"},
-{kBridge + "trusted_host_interfaces", "eth0:wg+"},
-{"com.docker.network.advertise_addr_nmsgs", "4"},
-{"com.docker.network.advertise_addr_ms", "99"},
+                                          {kBridge + "trusted_host_interfaces", "eth0:wg+"},
+                                          {"com.docker.network.advertise_addr_nmsgs", "4"},
+                                          {"com.docker.network.advertise_addr_ms", "99"},
                                           {kBridge + "name", "a/b"},
                                           {kBridge + "gateway_mode_ipv4", "magic"},
                                           {"com.docker.network.container_iface_prefix", "much-too-long"}}) {
     CAPTURE(key);
     CHECK(parse_bridge_options({{key, value}}).error().code == Code::kInvalid);
   }
-  CHECK(parse_bridge_options({{kBridge + "nosuch", "eth0"}}).error().code ==
-        Code::kUnsupported);
+  CHECK(parse_bridge_options({{kBridge + "nosuch", "eth0"}}).error().code == Code::kUnsupported);
   const auto modes = parse_bridge_options(
       {{kBridge + "gateway_mode_ipv4", "isolated"}, {kBridge + "gateway_mode_ipv6", "nat-unprotected"}});
   CHECK((modes->mode4 == GatewayMode::kIsolated && modes->mode6 == GatewayMode::kUnprotected));

@@ -62,8 +62,8 @@ Result<ParentOptions> parse_parent_options(const std::string& driver,
       out.mtu = static_cast<int>(*mtu);
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
       TRYV(parse_ip_version_option(options, key));  // The API handler applies the value.
-    } else if ((key.starts_with("com.docker.network.") && !is_announcement_option(key)) || key == "macvlan_mode" || key == "ipvlan_mode" ||
-               key == "ipvlan_flag") {
+    } else if ((key.starts_with("com.docker.network.") && !is_announcement_option(key)) ||
+               key == "macvlan_mode" || key == "ipvlan_mode" || key == "ipvlan_flag") {
       return fail(Code::kUnsupported,
                   "network option " + key.substr(0, 256) + " is not supported by " + driver + " networks");
     }

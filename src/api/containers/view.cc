@@ -60,8 +60,8 @@ static Json ports_map(const Container& c) {
   for (const auto& port : c.ports) {
     const std::string key = std::to_string(port.port) + "/" + port.protocol;
     if (!out.contains(key) || out[key].is_null()) out[key] = JsonArray{};
-    out[key].get_array().push_back(
-        JsonObject{{"HostIp", port.host_ip}, {"HostPort", port.routed ? "" : std::to_string(port.host_port)}});
+    out[key].get_array().push_back(JsonObject{
+        {"HostIp", port.host_ip}, {"HostPort", port.routed ? "" : std::to_string(port.host_port)}});
   }
   return out;
 }

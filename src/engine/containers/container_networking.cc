@@ -107,8 +107,8 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   co_return Result<>{};
 }
 
-// Removes the ports that no longer lead to the container. It then reserves the missing ones, stores them in the
-// record and installs their rules. It publishes nothing if the container has no address on a non-internal
+// Removes the ports that no longer lead to the container. It then reserves the missing ones, stores them in
+// the record and installs their rules. It publishes nothing if the container has no address on a non-internal
 // bridge network.
 Task<Result<>> ContainerNetworking::update_ports(LivePtr live, Container& draft, Records::Write write) {
   PortAllocator& allocator = deps_.networks.ports();
@@ -242,7 +242,8 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   } else {
     // The client gets the original error, which a failure of the rollback would only hide.
     draft.networks.erase(name);
-    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, endpoint.index, /*namespace_removed=*/false);
+    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, endpoint.index,
+                                                   /*namespace_removed=*/false);
     (void)co_await reconcile(live, draft, Records::Write::kImmediate);
     store_best_effort(live, draft);
   }

@@ -86,7 +86,8 @@ static bool has_ipv6_disabled(const Container& container, const Endpoint& endpoi
          });
 }
 
-// As in Docker, an auxiliary address with a special name replaces the host as the gateway of a bridge network.
+// As in Docker, an auxiliary address with a special name replaces the host as the gateway of a bridge
+// network.
 static std::string endpoint_gateway(const Network& network, const IpamPool& pool, bool ipv6) {
   const auto router = pool.auxiliary.find(ipv6 ? "DefaultGatewayIPv6" : "DefaultGatewayIPv4");
   return network.driver == "bridge" && router != pool.auxiliary.end() ? router->second : pool.gateway;

@@ -98,7 +98,8 @@ Task<Result<>> NetworkEndpoints::connect(const Container& container, const std::
                                          Endpoint& endpoint, DefaultRoutes routes) {
   std::string requested = endpoint.ipam.ipv4_address;
   CO_TRYV(co_await attach_to_swarm(container, network_name, endpoint, requested));
-  auto result = co_await attach_endpoint(container, network_name, endpoint, /*index=*/std::nullopt, routes, requested);
+  auto result =
+      co_await attach_endpoint(container, network_name, endpoint, /*index=*/std::nullopt, routes, requested);
   if (!result) detach_from_swarm(endpoint);
   co_return result;
 }
@@ -171,8 +172,8 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
 // Does the node-local part of connect(): assigns the addresses, registers the member, creates the interface
 // and publishes the event. `requested` is an IPv4 address or empty.
 Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, const std::string& network_name,
-                                                 Endpoint& endpoint, std::optional<int> index, DefaultRoutes routes,
-                                                 const std::string& requested) {
+                                                 Endpoint& endpoint, std::optional<int> index,
+                                                 DefaultRoutes routes, const std::string& requested) {
   CO_TRY(const Network* found, deps_.registry.find(network_name));
   const Network network = *found;
   if (network.config_only)
@@ -181,7 +182,8 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   if (network.pools.empty())
     co_return fail(Code::kForbidden, "container cannot be connected to network " + network.name);
 
-  CO_TRY(const int number, index ? Result<int>(*index) : choose_interface_index(deps_.registry, container, network, endpoint));
+  CO_TRY(const int number,
+         index ? Result<int>(*index) : choose_interface_index(deps_.registry, container, network, endpoint));
   CO_TRYV(addresses_.assign(container, network, endpoint, requested));
   if (endpoint.endpoint_id.empty()) endpoint.endpoint_id = deps_.entropy.hex_id();
   endpoint.network_id = network.id;
@@ -196,8 +198,9 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   Result<> result;
   if (network.ingress) {
     // The host-side name is that of a veth with "t-" in place of "veth".
-    result = co_await deps_.kernel.attach_mesh(ns, "t-" + host_interface_name(container, number).substr(4),
-                                               interface_name(network, endpoint, number), endpoint.ip_address);
+    result =
+        co_await deps_.kernel.attach_mesh(ns, "t-" + host_interface_name(container, number).substr(4),
+                                          interface_name(network, endpoint, number), endpoint.ip_address);
   } else {
     // The parent may have appeared or been recreated since. If it is still missing, attach() reports that.
     if (uses_parent_interface(network.driver)) (void)co_await deps_.interfaces.ensure(network);

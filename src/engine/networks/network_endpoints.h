@@ -32,8 +32,8 @@ class NetworkEndpoints {
   explicit NetworkEndpoints(Deps deps)
       : deps_(std::move(deps)), addresses_(deps_.kernel, deps_.registry, deps_.hooks) {}
 
-  // Allocates the addresses and the interface number of `endpoint`, and creates the container's interface. For
-  // a standalone container on a swarm network, it first requests an attachment from the leader.
+  // Allocates the addresses and the interface number of `endpoint`, and creates the container's interface.
+  // For a standalone container on a swarm network, it first requests an attachment from the leader.
   Task<Result<>> connect(const Container& container, const std::string& network_name, Endpoint& endpoint,
                          DefaultRoutes routes);
   // Releases the addresses even if it fails to remove the interface. `namespace_removed` means that the

@@ -18,7 +18,7 @@ struct NetworkDefaults {
   int mtu = 1500;
   bool icc = true, masquerade = true;
   bool allow_direct_routing = false;  // Whether every bridge network trusts all host interfaces.
-  bool ipv6 = false;  // Whether the default bridge has an IPv6 subnet.
+  bool ipv6 = false;                  // Whether the default bridge has an IPv6 subnet.
   std::string fixed_cidr6;
   std::vector<std::string> host_gateways;  // If empty, the default bridge's gateways.
   // Defaults for new networks, by driver.

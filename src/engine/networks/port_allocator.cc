@@ -42,7 +42,8 @@ PortTarget PortAllocator::target_of(const Container& container) const {
       if (out.ipv4.empty() && is_ipv6_address(options.host_binding)) out.host_binding = options.host_binding;
     }
     for (const auto& address : {endpoint.ip_address, endpoint.ip6_address})
-      if (!address.empty() && options.is_routed(is_ipv6_address(address))) out.routed_addresses.push_back(address);
+      if (!address.empty() && options.is_routed(is_ipv6_address(address)))
+        out.routed_addresses.push_back(address);
   }
   if (out.host_binding.empty()) out.host_binding = "0.0.0.0";
   return out;
@@ -68,7 +69,8 @@ std::string PortAllocator::fallback_ip(const PublishedPort& port) const {
   for (const auto& [id, network] : registry_.all()) {
     if (network.driver != "bridge") continue;
     for (const auto& [container_id, member] : registry_.members(id))
-      if (member.address6_cidr.starts_with(prefix)) return member.address_cidr.substr(0, member.address_cidr.find('/'));
+      if (member.address6_cidr.starts_with(prefix))
+        return member.address_cidr.substr(0, member.address_cidr.find('/'));
   }
   return "";
 }

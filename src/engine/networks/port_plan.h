@@ -1,5 +1,5 @@
-// Decides how the published ports of a container change when it starts, or joins or leaves a network. This code
-// does no I/O.
+// Decides how the published ports of a container change when it starts, or joins or leaves a network. This
+// code does no I/O.
 #pragma once
 #include "model/endpoint.h"
 

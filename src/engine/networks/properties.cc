@@ -22,7 +22,8 @@ ParentOptions parent_options_of(const Network& network) {
 AnnouncementOptions announcement_options_of(const Network& network) {
   // On an overlay network, the MAC address follows from the IP address, so no neighbor's entry can be stale.
   // ipvlan's L3 modes have no broadcasts.
-  if (network.driver == "overlay" || (network.driver == "ipvlan" && parent_options_of(network).is_routed())) return {.count = 0};
+  if (network.driver == "overlay" || (network.driver == "ipvlan" && parent_options_of(network).is_routed()))
+    return {.count = 0};
   return parse_announcement_options(network.options).value_or(AnnouncementOptions{});
 }
 

@@ -47,7 +47,8 @@ static Result<> check_node_local_network(const Context& context, const Network& 
   if (network.config_from.empty()) {
     TRYV(parse_parent_options(network.driver, network.options));
     for (const auto& [key, value] : network.options)
-      if (is_announcement_option(key)) TRYV(check_nodes_support(context.store, "the option " + key, kRelease9));
+      if (is_announcement_option(key))
+        TRYV(check_nodes_support(context.store, "the option " + key, kRelease9));
     for (const IpamPool& pool : network.pools)
       if (!pool.subnet.empty()) TRYV(validate_pool(pool));
   }

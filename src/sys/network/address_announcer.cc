@@ -28,7 +28,8 @@ struct Announcement {
 // The arguments are in binary form.
 static Announcement gratuitous_arp(const std::string& ip, const std::string& mac) {
   const std::string request_header = "\x00\x01\x08\x00\x06\x04\x00\x01"s;  // For Ethernet and IPv4.
-  return {ETHERTYPE_ARP, std::string(ETH_ALEN, '\xff'), request_header + mac + ip + std::string(ETH_ALEN, '\0') + ip};
+  return {ETHERTYPE_ARP, std::string(ETH_ALEN, '\xff'),
+          request_header + mac + ip + std::string(ETH_ALEN, '\0') + ip};
 }
 
 // RFC 1071. The size of `bytes` must be even.
@@ -49,17 +50,23 @@ static Announcement neighbor_advertisement(const std::string& ip, const std::str
   const uint16_t checksum = ones_complement_checksum(ip + all_nodes + length_and_protocol + message);
   message[2] = static_cast<char>(checksum >> 8);
   message[3] = static_cast<char>(checksum);
-  const std::string header = "\x60\x00\x00\x00\x00\x20\x3a\xff"s;  // 32 bytes of ICMPv6, with a hop limit of 255.
+  const std::string header =
+      "\x60\x00\x00\x00\x00\x20\x3a\xff"s;  // 32 bytes of ICMPv6, with a hop limit of 255.
   return {ETHERTYPE_IPV6, "\x33\x33\x00\x00\x00\x01"s, header + ip + all_nodes + message};
 }
 
 static Result<> send_announcement(int socket, int index, const std::string& mac, const std::string& cidr) {
   TRY(const netlink::Address address, netlink::parse_address(cidr));
   const std::string ip(reinterpret_cast<const char*>(address.bytes.data()), address.size());
-  const Announcement announcement = address.family == AF_INET ? gratuitous_arp(ip, mac) : neighbor_advertisement(ip, mac);
-  sockaddr_ll to{.sll_family = AF_PACKET, .sll_protocol = htons(announcement.ether_type), .sll_ifindex = index, .sll_halen = ETH_ALEN};
+  const Announcement announcement =
+      address.family == AF_INET ? gratuitous_arp(ip, mac) : neighbor_advertisement(ip, mac);
+  sockaddr_ll to{.sll_family = AF_PACKET,
+                 .sll_protocol = htons(announcement.ether_type),
+                 .sll_ifindex = index,
+                 .sll_halen = ETH_ALEN};
   std::ranges::copy(announcement.destination_mac, to.sll_addr);
-  if (::sendto(socket, announcement.packet.data(), announcement.packet.size(), MSG_DONTWAIT, reinterpret_cast<const sockaddr*>(&to), sizeof to) < 0)
+  if (::sendto(socket, announcement.packet.data(), announcement.packet.size(), MSG_DONTWAIT,
+               reinterpret_cast<const sockaddr*>(&to), sizeof to) < 0)
     return fail(sys_error(errno, "announce", cidr));
   return {};
 }
@@ -86,7 +93,8 @@ static Result<> send_announcements(const AttachPlan& plan, Fd& socket) {
 // A bridge drops the frames of a new port until the kernel has processed its carrier, which it does
 // asynchronously. A request for the link makes Linux 6.8 and later do that at once.
 static void settle_bridge_port(const std::string& name) {
-  if (auto rtnl = Rtnl::open()) (void)rtnl->find_link(name);  // The next announcement makes up for a lost one.
+  if (auto rtnl = Rtnl::open())
+    (void)rtnl->find_link(name);  // The next announcement makes up for a lost one.
 }
 
 // Closing a packet socket waits for an RCU grace period of 10 to 20 ms. On the thread pool, these waits would

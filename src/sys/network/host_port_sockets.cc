@@ -232,7 +232,8 @@ Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd cli
                sizeof one);  // Lets the port be bound again while this is in TIME_WAIT.
   auto server = co_await connect_tcp(loop_, connections->to, connections->port, 10s);
   // Many servers listen only on IPv4, even if their network has IPv6.
-  if (!server && server.error().code != Code::kTimeout && !connections->fallback_ip.empty() && !connections->closed)
+  if (!server && server.error().code != Code::kTimeout && !connections->fallback_ip.empty() &&
+      !connections->closed)
     server = co_await connect_tcp(loop_, connections->fallback_ip, connections->port, 10s);
   if (server && !connections->closed) {
     for (const int fd : {client.get(), server->get()})

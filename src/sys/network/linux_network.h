@@ -63,7 +63,9 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<>> unpublish(std::vector<PublishedPort> ports) override {
     return host_rules_.unpublish(std::move(ports));
   }
-  Result<> bind_host_port(const PublishedPort& port, const std::string& fallback_ip) override { return host_ports_.bind(port, fallback_ip); }
+  Result<> bind_host_port(const PublishedPort& port, const std::string& fallback_ip) override {
+    return host_ports_.bind(port, fallback_ip);
+  }
   void release_host_port(const PublishedPort& port) override { host_ports_.release(port); }
 
   // ---- Overlay networks

@@ -21,7 +21,8 @@ EngineElements bridge_elements(const BridgePlan& plan) {
   if (plan.routed4) out[{"routed4", name}] = "";
   if (plan.routed6) out[{"routed6", name}] = "";
   if (plan.trusts_all_interfaces) out[{"trusting", name}] = "";
-  for (const auto& interface : plan.trusted_interfaces) out[{"trusted", Bytes().ifname(interface).data() + name}] = "";
+  for (const auto& interface : plan.trusted_interfaces)
+    out[{"trusted", Bytes().ifname(interface).data() + name}] = "";
   if (!plan.snat4.empty()) out[{"snat4", name}] = Bytes().ip(plan.snat4).data();
   if (!plan.snat6.empty()) out[{"snat6", name}] = Bytes().ip(plan.snat6).data();
   return out;
@@ -37,7 +38,10 @@ EngineElements possible_bridge_elements(const std::string& name) {
                           .unprotected4 = true,
                           .unprotected6 = true,
                           .snat4 = "0.0.0.0",
-                          .snat6 = "::", .routed4 = true, .routed6 = true, .trusts_all_interfaces = true});
+                          .snat6 = "::",
+                          .routed4 = true,
+                          .routed6 = true,
+                          .trusts_all_interfaces = true});
 }
 
 bool is_trusted_interface_element(const ElementName& element, const std::string& bridge) {
@@ -49,7 +53,8 @@ EngineElements port_elements(const std::vector<PublishedPort>& ports) {
   for (const auto& port : ports) {
     const bool ipv6 = is_ipv6_address(port.container_ip);
     const char* family = ipv6 ? "6" : "4";
-    const std::string container_port = Bytes().ip(port.container_ip).protocol(port.protocol).pad().port(port.port).pad().data();
+    const std::string container_port =
+        Bytes().ip(port.container_ip).protocol(port.protocol).pad().port(port.port).pad().data();
     // A routed port is not translated. It is only opened at the container's own address.
     if (port.routed) {
       out[{std::string("open") + family, container_port}] = "";
