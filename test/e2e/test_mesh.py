@@ -56,6 +56,9 @@ class MeshTest(_Mesh):
         self.web()
         for number in self.cluster.numbers:
             until(lambda: self.answer6(number, "/client").startswith("fd77::100 "), f"a task sees who asks node{number}", 10)
+        host = self.cluster.host(1)
+        host.run_in("ip", "addr", "replace", "fe80::77/64", "dev", "eth0", "nodad").check()
+        self.assertIn("Saludos", host.run_in("curl", "-sS", "--noproxy", "*", "-m", "10", "http://[fe80::77%25eth0]:8080/").check().out)
 
     def test_ipv6_for_a_program_without_it(self):
         self.create("web", "--replicas", "2", "-p", "8080:80", image="alpine", command=["httpd", "-f", "-p", "0.0.0.0:80", "-h", "/etc"])

@@ -197,6 +197,8 @@ class RoutingTest(_Discovery):
 
     def test_unsupported_overlay_option(self):
         self.assertFails(self.docker("network", "create", "-d", "overlay", "-o", "com.docker.network.driver.overlay.vxlanid_list=257", "fixed"), "vxlanid_list")
+        for option in ("com.docker.network.advertise_addr_nmsgs=1", "encrypted=perhaps"):
+            self.assertFails(self.docker("network", "create", "-d", "overlay", "-o", option, "other"), option.partition("=")[0])
 
     def test_connect_replaces_the_settings_of_a_created_container(self):
         self.network("open", "--attachable")

@@ -1,10 +1,11 @@
-// Fuzzes the parsers for container options (device rules, links, log tags and log addresses) and for the
-// output of ps.
+// Fuzzes the parsers for container options (device rules, links, log tags and log addresses), for network
+// options and for the output of ps.
 #include "container/devices/devices.h"
 #include "container/links.h"
 #include "container/logs/log_drivers.h"
 #include "container/top.h"
 #include "fuzz.h"
+#include "network/bridge_options.h"
 
 using namespace panal;
 
@@ -14,6 +15,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto link = parse_link(text))
     MUST(!link->target.empty() && !link->alias.empty() && link->alias.find('/') == std::string::npos);
   if (const auto address = parse_syslog_address(text)) MUST(!address->target.empty());
+  if (const auto bridge = parse_bridge_options({{"com.docker.network.bridge.trusted_host_interfaces", text}}))
+    for (const auto& name : bridge->trusted_interfaces)
+      MUST(!name.empty() && name.size() <= 15 && !name.contains('\0'));
   Container container;
   container.id = std::string(64, 'a');
   container.name = "name";
