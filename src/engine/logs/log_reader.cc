@@ -21,9 +21,26 @@ std::optional<LogLine> parse_log_line(std::string_view line) {
   return out;
 }
 
+// Enough for the timestamp at the end of a JSON line.
+static constexpr size_t kComparedBytes = 64;
+
+// Returns whether the file no longer has the bytes before the position. Its size would not tell, because it
+// may have grown again. An unfinished line does not count, because the writer removes one after a full disk.
+bool LogReader::was_truncated() {
+  const size_t end = position().offset;
+  std::string found(last_bytes_.empty() ? std::min(end, kComparedBytes) : last_bytes_.size(), '\0');
+  const ssize_t n = ::pread(fd_.get(), found.data(), found.size(), static_cast<off_t>(end - found.size()));
+  if (n < 0) return false;
+  if (last_bytes_.empty()) last_bytes_ = found;
+  return static_cast<size_t>(n) < found.size() || found != last_bytes_;
+}
+
 // Appends the next block of the open file to the buffer. Returns false at its current end.
 bool LogReader::fill() {
   if (!fd_) return false;
+  if (const size_t size = std::min(consumed_, kComparedBytes); size > 0)
+    last_bytes_.assign(buffer_, consumed_ - size, size);
+  if (was_truncated()) rewind(0);
   buffer_.erase(0, consumed_);
   consumed_ = 0;
   const size_t old = buffer_.size();
@@ -56,10 +73,15 @@ Task<bool> LogReader::open(Loop& loop, LogSegment segment, size_t offset) {
   number_ = segment.number;
   // A compressed file is read from a temporary copy and is never the active file, which inode 0 stands for.
   inode_ = segment.compressed ? 0 : s.st_ino;
+  rewind(offset);
+  co_return true;
+}
+
+void LogReader::rewind(size_t offset) {
   offset_ = offset;
   buffer_.clear();
   consumed_ = 0;
-  co_return true;
+  last_bytes_.clear();
 }
 
 Task<bool> LogReader::advance(Loop& loop) {

@@ -44,7 +44,7 @@ class TailScan {
 };
 
 // Reads a log line by line, from its oldest file or from a chosen start. It keeps its position when the log
-// rotates.
+// rotates, and starts the file again if somebody truncates it.
 class LogReader {
  public:
   using Filter = std::function<bool(const LogLine&)>;
@@ -72,7 +72,9 @@ class LogReader {
   Task<void> seek(Loop& loop, Position position);
 
  private:
+  bool was_truncated();
   bool fill();
+  void rewind(size_t offset);
   Task<bool> open(Loop& loop, LogSegment segment, size_t offset);
   std::string path_;
   ListSegments list_segments_;
@@ -82,6 +84,7 @@ class LogReader {
   size_t offset_ = 0;
   std::string buffer_;
   size_t consumed_ = 0;
+  std::string last_bytes_;  // the bytes before position(); empty until they are known
 };
 
 }  // namespace panal

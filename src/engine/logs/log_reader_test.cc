@@ -138,6 +138,25 @@ TEST_CASE("an interleaved stream does not break a partial line") {
   CHECK(f.tail(2, out) == "a1err\na2\nz\n");
 }
 
+TEST_CASE("a reader starts a truncated file again, unless only an unfinished line was removed") {
+  LogFile f;
+  LogReader reader(f.path);
+  for (const std::string text :
+       {"the first line", "short", "a line that makes the file longer than before"}) {
+    f.content.clear();
+    f.line(text);
+    CHECK(read_remaining(reader) == text + "\n");
+  }
+  const std::string complete = f.content;
+  f.add("2026-11-20T16:57:59.000000001+00:00 stdout F ne");
+  CHECK(read_remaining(reader).empty());
+  f.content = complete;
+  f.add("");
+  CHECK(read_remaining(reader).empty());
+  f.line("next");
+  CHECK(read_remaining(reader) == "next\n");
+}
+
 TEST_CASE("the tail spans many blocks") {
   LogFile f;
   std::string text;
