@@ -118,7 +118,7 @@ static Result<LogAddress> fluentd_address(const std::string& text) {
   }
   if (scheme != "tcp" && scheme != "tls") return invalid();
   if (out.target.empty() && colon != std::string::npos) return invalid();
-  if (out.target.empty()) out.target = "127.0.0.1";
+  if (out.target.empty() || out.target.starts_with(':')) out.target.insert(0, "127.0.0.1");
   // A host name or a bracketed IPv6 address without a port gets Fluentd's default port.
   if (out.target.find(':') == std::string::npos || out.target.ends_with(']')) out.target += ":24224";
   if (!has_port(out.target)) return invalid();

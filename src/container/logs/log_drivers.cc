@@ -180,14 +180,15 @@ Result<LogPlan> make_log_plan(const LogConfig& config) {
       return fail(Code::kInvalid, "error parsing option max-buffer-size: invalid size: '" + *buffer + "'");
   }
   std::set<std::string> known(kCommonOptions.begin(), kCommonOptions.end());
-  known.insert({"mode", "max-buffer-size"});
+  // As in Docker, every driver accepts the cache options, even if it has no cache.
+  known.insert(
+      {"mode", "max-buffer-size", "cache-disabled", "cache-max-size", "cache-max-file", "cache-compress"});
   // Docker words the error for an unknown option differently for the driver "local".
   std::string error_suffix = "for " + driver + " log driver";
   if (driver == "json-file" || driver == "local") {
     known.insert({"max-size", "max-file", "compress"});
     if (driver == "local") error_suffix = "for log driver local";
   } else if (const auto* driver_options = forwarding_driver_options(driver)) {
-    known.insert({"cache-disabled", "cache-max-size", "cache-max-file", "cache-compress"});
     known.insert(driver_options->begin(), driver_options->end());
     plan.forward_driver = driver;
   } else {
@@ -207,10 +208,12 @@ Result<LogPlan> make_log_plan(const LogConfig& config) {
   }
   if (!plan.forward_driver.empty()) TRYV(parse_log_target(driver, config.config));
   TRYV(check_common_options(config));
-  if (const auto* cache_disabled = find_option(config.config, "cache-disabled"))
-    if (*cache_disabled != "false" && *cache_disabled != "0")
+  if (const auto* text = find_option(config.config, "cache-disabled"); text && !text->empty()) {
+    TRY(const bool disabled, parse_bool_option(*text));
+    if (disabled && !plan.forward_driver.empty())
       return fail(Code::kUnsupported,
                   "log opt cache-disabled is not supported: Panal forwards log entries from the local cache");
+  }
   TRY(plan.limits, parse_limits(driver, config.config, plan.forward_driver.empty() ? "" : "cache-"));
   // conmon writes raw files, which the daemon converts to JSON. The user's limits apply to the JSON files.
   if (driver == "json-file") {
@@ -293,7 +296,12 @@ Result<std::string> expand_log_tag(const std::string& text, const Container& c) 
                                                      {".ImageFullID", c.image_id},
                                                      {".ImageName", c.image_ref},
                                                      {".Command", command},
-                                                     {".DaemonName", "docker"}};
+                                                     {".DaemonName", "docker"},
+                                                     {".ContainerID", c.id},
+                                                     {".ContainerName", "/" + c.name},
+                                                     {".ContainerImageID", c.image_id},
+                                                     {".ContainerImageName", c.image_ref},
+                                                     {".ContainerEntrypoint", c.path}};
   std::string out;
   for (size_t position = 0;;) {
     const size_t open = text.find("{{", position),
