@@ -36,12 +36,30 @@ static std::string volume_name_of_removal(const std::string& dir_name) {
   return dir_name.substr(begin, dir_name.rfind(':') - begin);
 }
 
+// Returns whether a volume's directory is more than an interrupted creation leaves, which is empty and
+// belongs to root.
+bool Volumes::holds_restored_data(const std::string& name) const {
+  const std::string path = dir_ + "/" + name + "/_data";
+  const auto info = files_.stat(path);
+  if (!info || !info->is_directory()) return false;
+  return (info->uid != 0 && info->uid != ids_.root_uid()) || !files_.list_dir(path).empty();
+}
+
+void Volumes::adopt_directory(const std::string& name) {
+  const Volume volume{.name = name, .mountpoint = dir_ + "/" + name + "/_data", .created = loop_.wall_now()};
+  log::info("found the directory of a volume without a record", {{"volume", name}});
+  (void)db_.put("volume", name, encode_json(volume));  // after a failure, the next daemon adopts it again
+  volumes_[name] = volume;
+}
+
 // Creates the directories of a local volume, and sets a quota if the volume has the option "size".
 Result<> Volumes::create_directory(const Volume& volume) const {
   // Others may traverse the directory, so that the root of a user namespace can reach the data.
   TRYV(files_.make_dirs(dir_ + "/" + volume.name, 0701));
-  TRYV(files_.make_dirs(volume.mountpoint, 0755));
-  TRYV(files_.chown(volume.mountpoint, ids_.root_uid(), ids_.root_gid()));
+  if (!holds_restored_data(volume.name)) {
+    TRYV(files_.make_dirs(volume.mountpoint, 0755));
+    TRYV(files_.chown(volume.mountpoint, ids_.root_uid(), ids_.root_gid()));
+  }
   const int64_t size = parse_bytes(volume_option(volume, "size")).value_or(0);
   if (size == 0) return {};
   const auto limited = set_quota_(volume.mountpoint, size);
@@ -59,7 +77,9 @@ void Volumes::remove_empty_directory(const std::string& name) const {
 Result<> Volumes::load() {
   TRYV(files_.make_dirs(dir_, 0711));
   TRY(const auto rows, db_.list("volume"));
+  std::set<std::string> recorded;
   for (const auto& [name, json] : rows) {
+    recorded.insert(name);
     if (auto row = decode_json<Volume>(json))
       volumes_[name] = std::move(*row);
     else  // the other volumes still load, and the data stays
@@ -67,8 +87,10 @@ Result<> Volumes::load() {
                  {{"volume", name}, {"error", row.error().message}});
   }
   std::set<std::string> being_removed;
-  for (const auto& name : files_.list_dir(dir_))
+  for (const auto& name : files_.list_dir(dir_)) {
     if (name.starts_with(kRemovalPrefix)) being_removed.insert(volume_name_of_removal(name));
+    if (!recorded.contains(name) && is_valid_name(name) && holds_restored_data(name)) adopt_directory(name);
+  }
   // Missing directories are created again, because a power loss may have kept a record but not its directory.
   // A volume whose removal was interrupted is left to remove_orphans().
   for (const auto& [name, volume] : volumes_)

@@ -33,6 +33,7 @@ class Volumes {
         dir_(std::move(dir)),
         ids_(std::move(ids)),
         set_quota_(std::move(set_quota)) {}
+  // Also adopts the directories that have no record, as after a restore from a backup.
   Result<> load();
   // Registers a built-in driver.
   void add_driver(std::string name, std::shared_ptr<VolumeDriver> driver) {
@@ -85,6 +86,8 @@ class Volumes {
   Task<Result<Volume>> create_with_driver(Volume volume);
   Task<Result<std::string>> mount_with_driver(Volume volume, std::string container_id);
   Task<Result<>> remove_with_driver(Volume volume, bool force);
+  bool holds_restored_data(const std::string& name) const;
+  void adopt_directory(const std::string& name);
   Result<> create_directory(const Volume& volume) const;
   void remove_empty_directory(const std::string& name) const;
 
