@@ -120,6 +120,11 @@ void reconcile_docker_mounts(const DaemonOptions& options) {
               {{"error", mounted.error().message}});
 }
 
+std::string docker_volumes_view(const std::string& data_root) {
+  const std::string view = kDockerRoot + "/volumes";
+  return is_read_only_view(view, data_root + "/volumes") ? view : "";
+}
+
 void release_docker_mounts_for(const std::string& data_root) {
   if (is_in_docker_root(data_root)) unmount_views(kDefaultDataRoot);
 }

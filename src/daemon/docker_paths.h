@@ -15,6 +15,9 @@ namespace panal {
 // Creates or removes the mounts below /var/lib/docker, as the settings and the presence of Docker require.
 void reconcile_docker_mounts(const DaemonOptions& options);
 
+// Returns /var/lib/docker/volumes if it shows the volumes of `data_root`, and an empty string otherwise.
+std::string docker_volumes_view(const std::string& data_root);
+
 // Removes the mounts of a daemon with the default data root if `data_root` is /var/lib/docker or below it.
 void release_docker_mounts_for(const std::string& data_root);
 

@@ -193,7 +193,7 @@ void apply_to_process(DaemonOptions& options) {
 }
 
 // Reconciles the mounts below /var/lib/docker, and prepares the cgroup mounts for the runtime. With hybrid
-// cgroups, the daemon moves to its own mount namespace. The mounts below /var/lib/docker are needed both
+// cgroups, the daemon may move to its own mount namespace. The mounts below /var/lib/docker are needed both
 // there and in the host's namespace.
 Result<> prepare_mounts(const DaemonOptions& options) {
   const auto mount_namespace = [] { return std::filesystem::read_symlink("/proc/self/ns/mnt"); };
@@ -247,6 +247,7 @@ Result<ContainerSettings> prepare_container_settings(AsioLoop& loop, const Daemo
   return ContainerSettings{
       .containers_dir = options.data_root + "/containers",
       .init_layers_dir = options.data_root + "/init-layers",
+      .volumes_view = docker_volumes_view(options.data_root),
       .boot_id = boot_id(),
       .execs_dir = options.exec_root + "/execs",
       .cgroup_v2 = info.cgroup_v2,

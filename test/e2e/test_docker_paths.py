@@ -50,6 +50,16 @@ class DockerRootTest(_Case):
         self.assertEqual(self.host.exec("box", "cat", "/data/file", "/own").lines, ["kept", "kept"])
         self.host.docker("rm", "-f", "box").check()
 
+    def test_a_writable_bind_mount_of_volumes_is_writable(self):
+        def run(bind, script):
+            return self.host.docker("run", "--rm", "--network", "none", "-v", bind, "alpine", "sh", "-c", script)
+
+        run("data:/d", "echo kept > /d/first").check()
+        run(f"{ROOT}/volumes:/all", "mv /all/data/_data/first /all/data/_data/second").check()
+        run(f"{ROOT}/volumes/data/_data/new/:/d:rprivate", "echo new > /d/file").check()
+        self.assertFails(run(f"{ROOT}/volumes:/all:ro", "rm /all/data/_data/second"), "Read-only file system")
+        self.assertEqual(run("data:/d", "cat /d/second /d/new/file").check().lines, ["kept", "new"])
+
     def test_the_setting_and_a_docker_installation_turn_it_off(self):
         self.restart("--docker-mounts=false")
         self.assertEqual(self.shell("ls /var/lib").lines, ["panal"])

@@ -20,6 +20,16 @@ static void resolve_tmpfs(const MountRequest& request, MountPoint& point) {
   point.tmpfs_mode = mount.tmpfs_mode;
 }
 
+// A bind mount of the read-only `view` would be read-only too, so a writable one gets the real directory.
+static Mount bypass_volumes_view(Mount mount, const std::string& view, const std::string& data_root) {
+  const std::string source = clean_absolute_path(mount.source);
+  if (mount.read_only || view.empty() || !is_within(source, view)) return mount;
+  mount.source = data_root + "/volumes" + source.substr(view.size());
+  // A source in the data root needs a propagation that passes on unmounts, as its default does.
+  if (mount.propagation != "rshared") mount.propagation.clear();
+  return mount;
+}
+
 Task<Result<>> MountResolver::resolve(Container& c) {
   CO_TRY(auto requests, mount_requests(c));
   CO_TRYV(inherit(c, requests));
@@ -74,7 +84,8 @@ Result<> MountResolver::inherit(Container& c, const std::vector<MountRequest>& r
 }
 
 Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& point) const {
-  const Mount& mount = request.mount;
+  const Mount mount =
+      bypass_volumes_view(request.mount, deps_.settings.volumes_view, deps_.paths.data_root());
   const bool has_recursive_read_only = deps_.settings.machine.recursive_read_only;
   TRY(point.propagation, bind_propagation(mount, deps_.paths.data_root()));
   // -v creates a missing source directory, while --mount does so only on request.

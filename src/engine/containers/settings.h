@@ -24,6 +24,7 @@ struct ContainerLogsDeps {
 struct ContainerSettings {
   std::string containers_dir;   // one directory per container: bundle, log, writable layer
   std::string init_layers_dir;  // below the data root
+  std::string volumes_view;     // a read-only mount of the volumes' directory; empty if there is none
   std::string boot_id;
   std::string execs_dir;
   std::string init_path = "/usr/bin/tini-static";
