@@ -79,20 +79,15 @@ static bool join_conmon_mount_namespace(const std::string& containers_dir) {
   return false;
 }
 
-Result<> prepare_cgroup_view(const std::string& containers_dir) {
-  // Only the hybrid layout needs a private view.
-  if (cgroup_is_v2() || !is_cgroup2("/sys/fs/cgroup/unified")) return {};
-  if (join_conmon_mount_namespace(containers_dir)) return {};
-  if (::unshare(CLONE_NEWNS) != 0) return fail(sys_error(errno, "unshare mount namespace"));
-  // The host's mounts still propagate into this namespace, but the mounts made here do not reach the host.
-  if (::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
-    return fail(sys_error(errno, "mount", "/"));
-  // Bind every v1 hierarchy into a private tmpfs and move that over /sys/fs/cgroup, so that the host's mount
-  // is never modified.
-  const std::string staging_dir = "/tmp/.panal-cgroup-" + std::to_string(::getpid());
-  TRYV(make_dirs(staging_dir, 0755));
-  if (::mount("cgroup", staging_dir.c_str(), "tmpfs", 0, "mode=755,size=1m") != 0)
-    return fail(sys_error(errno, "mount", staging_dir));
+// Covers /sys/fs/cgroup with a tmpfs that has only the v1 hierarchies.
+static Result<> hide_unified_hierarchy() {
+  const Fd original(::open("/sys/fs/cgroup", O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!original) return fail(sys_error(errno, "open", "/sys/fs/cgroup"));
+  // The mounts below must not reach the host. All other mounts keep their propagation, which bind mounts
+  // need.
+  if (::mount(nullptr, "/sys/fs/cgroup", nullptr, MS_REC | MS_SLAVE, nullptr) != 0 ||
+      ::mount("cgroup", "/sys/fs/cgroup", "tmpfs", 0, "mode=755,size=1m") != 0)
+    return fail(sys_error(errno, "mount", "/sys/fs/cgroup"));
   TRY(const std::string table, read_file("/proc/self/cgroup"));
   for (const auto& line : split(table, '\n')) {
     // Each line is "ID:CONTROLLERS:PATH". ID 0 is the v2 hierarchy, and "name=NAME" is one without
@@ -100,15 +95,24 @@ Result<> prepare_cgroup_view(const std::string& containers_dir) {
     const auto fields = split(line, ':');
     if (fields.size() < 3 || fields[0] == "0") continue;
     const std::string name = fields[1].starts_with("name=") ? fields[1].substr(5) : fields[1];
-    if (!exists("/sys/fs/cgroup/" + name)) continue;
-    const std::string target = staging_dir + "/" + name;
+    const std::string source = "/proc/self/fd/" + std::to_string(original.get()) + "/" + name;
+    if (!exists(source)) continue;
+    const std::string target = "/sys/fs/cgroup/" + name;
     TRYV(make_dirs(target, 0755));
-    if (::mount(("/sys/fs/cgroup/" + name).c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0)
+    if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0)
       return fail(sys_error(errno, "mount", target));
   }
-  if (::mount(staging_dir.c_str(), "/sys/fs/cgroup", nullptr, MS_MOVE, nullptr) != 0)
-    return fail(sys_error(errno, "mount", "/sys/fs/cgroup"));
-  ::rmdir(staging_dir.c_str());
+  return {};
+}
+
+Result<> prepare_cgroup_view(const std::string& containers_dir) {
+  if (cgroup_is_v2() || !is_cgroup2("/sys/fs/cgroup/unified")) return {};
+  // This comes first, because releases up to 0.8.2 had a namespace of their own with any hybrid layout.
+  if (join_conmon_mount_namespace(containers_dir)) return {};
+  TRY(const std::string controllers, read_file("/sys/fs/cgroup/unified/cgroup.controllers"));
+  if (trim(controllers).empty()) return {};
+  if (::unshare(CLONE_NEWNS) != 0) return fail(sys_error(errno, "unshare mount namespace"));
+  TRYV(hide_unified_hierarchy());
   log::info("detected hybrid cgroups; using the v1 hierarchies in a private mount namespace");
   return {};
 }

@@ -1,6 +1,6 @@
-// Detects the host's cgroup layout and prepares it for the runtime. crun rejects the hybrid layout, which has
-// v1 controllers and a cgroup2 mount at "unified". On such a host, the daemon moves to a mount namespace
-// without that mount. Pure v1 and v2 layouts are left unchanged.
+// Detects the host's cgroup layout and prepares it for the runtime. The hybrid layout has v1 controllers and
+// a cgroup2 mount at "unified". crun rejects it if that mount has a controller, too, so the daemon then moves
+// to a mount namespace without it. All other layouts are left unchanged.
 #pragma once
 #include <string>
 
@@ -13,8 +13,8 @@ bool cgroup_is_v2();
 // cgroup "panal" to probe it. The controller flags, such as `memory` and `pids`, are left for the caller to
 // set.
 HostFeatures detect_host_features(int cpus);
-// Moves the daemon to its own mount namespace if the layout is hybrid. It must be called before any thread
-// starts. After a restart, the daemon joins the mount namespace of the conmon processes recorded below
+// Moves the daemon to its own mount namespace if crun would reject the layout. It must be called before any
+// thread starts. After a restart, the daemon joins the mount namespace of the conmon processes recorded below
 // `containers_dir`, so that it sees their mounts.
 Result<> prepare_cgroup_view(const std::string& containers_dir);
 
