@@ -10,6 +10,7 @@
 #include "api/containers/view.h"
 #include "base/port_range.h"
 #include "base/text.h"
+#include "engine/containers/transitions.h"
 #include "image/index.h"
 #include "model/container_json.h"
 #include "node/swarm_node.h"
@@ -197,6 +198,15 @@ static bool matches_filters(ApiDeps& deps, const Filters& filters, const Contain
          matches_port_filters(filters, c);
 }
 
+// A list waits for no container. As in Docker, it shows one as running until its ports, addresses and mounts
+// are released. `copy` holds the result in that case.
+static const Container& listed_record(const LiveContainer& live, std::optional<Container>& copy) {
+  if (!live.memory.exiting_run) return live.record;
+  Container& running = copy.emplace(live.record);
+  running.state = *live.memory.exiting_run;
+  return running;
+}
+
 static Task<Result<>> list(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters,
@@ -208,14 +218,15 @@ static Task<Result<>> list(Api& api, Call& call) {
   // As in Docker, a limit or a status filter also selects stopped containers.
   const bool all = call.request().flag("all") || limit > 0 || filters.has("status");
   std::vector<LivePtr> found;
+  std::optional<Container> copy;
   for (const auto& [id, live] : deps.containers.all()) {
-    const Phase phase = live->record.state.phase;
+    const Container& c = listed_record(*live, copy);
     // The daemon manages the container of the HTTP ingress proxy, and hides it from lists.
-    if (live->record.is_ingress_proxy || (!all && !is_running(phase))) continue;
-    if (filters.has("is-task") && (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") !=
-                                      live->record.managed_by_swarm)
+    if (c.is_ingress_proxy || (!all && !is_running(c.state.phase))) continue;
+    if (filters.has("is-task") &&
+        (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") != c.managed_by_swarm)
       continue;
-    if (matches_filters(deps, filters, live->record)) found.push_back(live);
+    if (matches_filters(deps, filters, c)) found.push_back(live);
   }
   for (const char* key : {"before", "since"})
     for (const auto& name : filters.get(key)) {
@@ -231,8 +242,9 @@ static Task<Result<>> list(Api& api, Call& call) {
   JsonArray out;
   const LinkNames links = deps.containers.links().names();
   for (const auto& live : found) {
-    Json summary = container_summary(deps, live->record, links);
-    adapt_container_summary(live->record, api_minor_version(call.request()), summary);
+    const Container& c = listed_record(*live, copy);
+    Json summary = container_summary(deps, c, links);
+    adapt_container_summary(c, api_minor_version(call.request()), summary);
     if (call.request().flag("size")) co_await add_sizes(deps, live, summary);
     out.push_back(std::move(summary));
   }
@@ -243,10 +255,7 @@ static Task<Result<>> list(Api& api, Call& call) {
 static Task<Result<>> inspect(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
-  // Inspect waits while `docker restart` is between two runs, as in Docker. Compose treats a container that
-  // it finds exited as gone.
-  while (live->pending_restarts > 0 && !is_up(live->record.state.phase) && !live->removed)
-    (void)co_await live->changed.wait(deps.loop);
+  co_await wait_for_transition(deps.loop, live);
   Json out = container_inspect(deps, *live);
   adapt_container_inspect(live->record, api_minor_version(call.request()), out);
   if (call.request().flag("size")) co_await add_sizes(deps, live, out);
@@ -375,6 +384,7 @@ static Task<Result<>> remove(Api& api, Call& call) {
 static Task<Result<>> resize(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   CO_TRY(const auto size, terminal_size(call.request()));
+  co_await wait_for_transition(api.deps().loop, live);
   CO_TRYV(api.deps().containers.streams().resize(live, size.rows, size.columns));
   co_await call.http.reply(200, "");
   co_return Result<>{};

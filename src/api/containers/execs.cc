@@ -6,6 +6,7 @@
 #include "api/containers/streams.h"
 #include "api/task_proxy.h"
 #include "base/text.h"
+#include "engine/containers/transitions.h"
 #include "io/websocket.h"
 
 namespace panal {
@@ -52,7 +53,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   if (!key_error.empty())
     co_return fail(Code::kInvalid, "Invalid detach keys (" + body.keys + ") provided: " + key_error);
   const Execs::Attach attach{body.attach_stdin, body.attach_stdout, body.attach_stderr};
-  CO_TRY(const ExecPtr exec, deps.containers.execs().create(live, std::move(body.config), attach));
+  CO_TRY(const ExecPtr exec, co_await deps.containers.execs().create(live, std::move(body.config), attach));
   // ConsoleSize is [height, width].
   if (body.console.size() == 2) {
     exec->rows = body.console[0];
@@ -115,12 +116,13 @@ static Task<Result<>> start(Api& api, Call& call) {
     exec->rows = body.console[0];
     exec->columns = body.console[1];
   }
+  CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
+  co_await wait_for_transition(deps.loop, live);
   if (body.detach) {
     CO_TRYV(co_await deps.containers.execs().start(exec, /*detach=*/true));
     co_await call.http.reply(200, "");
     co_return Result<>{};
   }
-  CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
   CO_TRYV(check_can_exec(live->record));
   // The client's setting decides the framing, even if the process has a different one.
   const bool raw = body.tty;
@@ -180,6 +182,7 @@ static Task<Result<>> start_over_websocket(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
   CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
+  co_await wait_for_transition(deps.loop, live);
   CO_TRY(Stream * connection, co_await accept_websocket(call.http));
   WebSocketStream client(*connection, [exec](std::string_view text) { apply_resize_message(*exec, text); });
   const auto started = co_await deps.containers.execs().start(exec, /*detach=*/false);

@@ -3,6 +3,7 @@
 #include "api/body.h"
 #include "api/containers/streams.h"
 #include "base/text.h"
+#include "engine/containers/transitions.h"
 
 namespace panal {
 
@@ -24,9 +25,9 @@ static Task<Result<>> logs(Api& api, Call& call) {
   const bool tty = live->record.config.tty;
   // A container that started less than 100 ms ago may not have written anything yet. Docker responds to a
   // start more slowly, so clients expect its first output to be there.
-  for (Duration remaining;
-       !query.follow && (remaining = startup_grace_left(live->record, deps.loop.wall_now())) > Duration{0};)
-    co_await live->changed.wait(deps.loop, remaining);
+  // The output of one that is exiting is complete, and --rm would delete it after the teardown.
+  if (!query.follow && live->state() != lifecycle::State::kExiting)
+    co_await wait_for_startup_grace(deps.loop, live);
   // A disconnect wakes the LogStreamer, which waits for this event while it follows the log.
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, stream_type(call.request(), tty)));

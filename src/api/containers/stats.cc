@@ -4,6 +4,7 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "container/top.h"
+#include "engine/containers/transitions.h"
 
 namespace panal {
 
@@ -135,6 +136,7 @@ static Task<Result<>> stats(Api& api, Call& call) {
   // API 1.41 added "one-shot", which responds without a second sample, and API 1.52 added "os_type".
   const bool one_shot = api_minor_version(call.request()) >= 41 && call.request().flag("one-shot");
   if (stream && one_shot) co_return fail(Code::kInvalid, "cannot have stream=true and one-shot=true");
+  co_await wait_for_transition(deps.loop, live);
   Sample previous;
   const auto encode_sample = [&](const Sample& current) {
     Json out = stats_json(deps, live->record, current, previous);
@@ -171,6 +173,7 @@ static Task<Result<>> top(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(auto args, parse_ps_args(call.request().param("ps_args")));
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_await wait_for_transition(deps.loop, live);
   const Phase phase = live->record.state.phase;
   if (phase == Phase::kRestarting) co_return fail(restarting_error(live->record));
   if (!is_up(phase)) co_return fail(Code::kConflict, "container " + live->record.id + " is not running");

@@ -6,6 +6,7 @@
 #include "api/containers/streams.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "engine/containers/transitions.h"
 #include "engine/logs/log_reader.h"
 #include "io/websocket.h"
 
@@ -91,17 +92,20 @@ static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transp
   co_return socket.get();
 }
 
-// Waits up to 30 seconds until the daemon has recorded the container's exit, if its process is gone. `run` is
+// Waits up to 30 seconds until the daemon has torn down the container's run, if its process is gone. `run` is
 // the container's `exit_count` from before that exit.
 //
-// conmon closes the streams before that, but a client that inspects the container right after the end of its
-// output must see the exit code.
-static Task<void> wait_for_recorded_exit(ApiDeps& deps, LivePtr live, uint64_t run, const bool& client_gone) {
+// conmon closes the streams before that, but right after the end of the output, a client must be able to read
+// the exit code and to remove the container's networks.
+static Task<void> wait_for_teardown(ApiDeps& deps, LivePtr live, uint64_t run, const bool& client_gone) {
   const MonoTime deadline = deps.loop.now() + 30s;
   const ContainerState& state = live->record.state;
   // A start time that differs from the recorded one means that the process is gone.
-  while (!client_gone && live->exit_count == run && is_up(state.phase) && deps.loop.now() < deadline &&
-         deps.containers.runtime().process_start_time(state.pid) != state.pid_start)
+  const auto is_exiting = [&] {
+    return live->state() == lifecycle::State::kExiting ||
+           (is_up(state.phase) && deps.containers.runtime().process_start_time(state.pid) != state.pid_start);
+  };
+  while (!client_gone && live->exit_count == run && deps.loop.now() < deadline && is_exiting())
     (void)co_await live->changed.wait(deps.loop, deadline - deps.loop.now());
 }
 
@@ -133,6 +137,8 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const HttpRequest& request = call.request();
   CO_TRY(const std::string keys, detach_keys_param(request));
+  // Any other start connects the client before the process runs, so that it misses no output.
+  if (live->record.state.phase == Phase::kRestarting) co_await wait_for_transition(deps.loop, live);
   CO_TRYV(check_can_attach(live->record));
   const bool tty = live->record.config.tty, stream = request.flag("stream"), logs = request.flag("logs");
   // Before API 1.42, a WebSocket client cannot select streams.
@@ -186,7 +192,7 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
     const uint64_t run = live->exit_count;
     co_await pump_output(*client, *process, raw, out, err);
     process->close();
-    co_await wait_for_recorded_exit(deps, live, run, client_gone);
+    co_await wait_for_teardown(deps, live, run, client_gone);
     if (socket) co_await socket->send_close();
     co_await close_hijacked(deps.loop, *client, scope);
   }

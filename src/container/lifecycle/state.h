@@ -2,6 +2,7 @@
 // stored record and from what the running daemon remembers. A "run" is one execution of a container's
 // process, from a start to its exit.
 #pragma once
+#include <optional>
 #include <string_view>
 
 #include "container/lifecycle/inputs.h"
@@ -20,6 +21,10 @@ struct Memory {
   bool interrupted = false;  // the daemon is stopping the current run on its own
   bool removed = false;
   Duration backoff{0};  // the latest restart delay; 0 after a manual start or a long run
+  // The pending restart is the first after an interruption, such as a reboot, rather than after a failure.
+  bool resuming = false;
+  // The last state of the run that is being torn down. Lists show it until the teardown is done.
+  std::optional<ContainerState> exiting_run;
   // These describe the start in progress.
   StartCause start_cause = StartCause::kStartCommand;
   DesiredState desired_before_start = DesiredState::kNone;  // restored if a start other than a restart fails
@@ -63,7 +68,7 @@ inline bool is_marked_for_removal(State state) {
 namespace panal {
 
 // Returns the rest of the 100 ms after a start, in which the process may not have written output or installed
-// signal handlers yet. Docker takes longer to respond to a start, so clients do not expect a stop or a log
+// signal handlers yet. Docker takes longer to respond to a start, so clients do not expect a signal or a log
 // request to come too early.
 Duration startup_grace_left(const Container& c, WallTime now);
 

@@ -140,6 +140,7 @@ Result<> Step::on(const StartRequested& input) {
 
   const DesiredState desired = stored_.desired_state;
   memory().activity = Activity::kStarting;
+  memory().resuming = false;
   memory().start_cause = input.cause;
   memory().desired_before_start = desired;
   // A start that the restart policy did not cause resets the backoff and the restart count.
@@ -352,22 +353,27 @@ Result<> Step::on(const Exited& input) {
   c.state.phase = Phase::kExited;
   if (!context_.stopping_containers) apply_restart_policy(c, input.trigger);
   memory().activity = Activity::kExiting;
+  memory().exiting_run = stored_.state;
+  memory().resuming =
+      memory().backoff == Duration{0} && (memory().interrupted || input.trigger == Trigger::kDaemonStart);
   memory().stopping = false;
   memory().interrupted = false;
 
   // If the record already has the flag, the event was emitted while the container was running.
   if (input.oom_killed && !stored_.state.oom_killed) then(Emit{"oom"});
-  then(Emit{"die",
-            {{"exitCode", std::to_string(input.exit_code)},
-             {"execDuration", std::to_string((context_.now - c.state.started_at) / 1s)}}});
   then(TearDown{write});
   return {};
 }
 
-// Waiters learn of the exit only now, when its ports, addresses and mounts can be reused.
+// Clients and waiters learn of the exit only now, when its ports, addresses and mounts can be reused.
 Result<> Step::on(const TornDown& input) {
   memory().activity = Activity::kNone;
+  memory().exiting_run.reset();
   ++memory().exit_count;
+  const ContainerState& run = stored_.state;
+  then(Emit{"die",
+            {{"exitCode", std::to_string(run.exit_code)},
+             {"execDuration", std::to_string((run.finished_at - run.started_at) / 1s)}}});
   then(NotifyWaiters{});
   // The next daemon performs the restart or the --rm removal; see on(FoundStopped).
   if (context_.exiting) return {};
@@ -462,6 +468,7 @@ Result<> Step::on(const FoundRunning& input) {
 Result<> Step::on(const FoundStopped&) {
   if (phase() != Phase::kRestarting && should_restart(stored_, Trigger::kDaemonStart))
     apply_restart_policy(edit(), Trigger::kDaemonStart);
+  memory().resuming = true;
   if (phase() == Phase::kRestarting)
     schedule_restart();
   else if (stored_.host.auto_remove && phase() == Phase::kExited)

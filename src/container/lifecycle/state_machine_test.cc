@@ -75,10 +75,10 @@ TEST_CASE("lifecycle: a run is recorded before its process starts, and its exit 
   CHECK(s.on(SetupDone{}) == "required: start");
   CHECK(s.on(ProcessStarted{}) == "-: <start>, notify, announce");
   CHECK(s.state() == "running");
-  CHECK(s.on(Exited{3}) == "write: <die>, tear down");
+  CHECK(s.on(Exited{3}) == "write: tear down");
   CHECK(s.state() == "exiting");
   CHECK(s.memory.exit_count == 0);
-  CHECK(s.on(TornDown{}) == "-: notify");
+  CHECK(s.on(TornDown{}) == "-: <die>, notify");
   CHECK(s.state() == "exited");
   CHECK(s.memory.exit_count == 1);
   CHECK(s.c.state.exit_code == 3);
@@ -88,8 +88,8 @@ TEST_CASE("lifecycle: a run is recorded before its process starts, and its exit 
 TEST_CASE("lifecycle: --rm takes one write after the exit, and no sync") {
   Subject s;
   s.c.host.auto_remove = true;
-  CHECK(s.run().on(Exited{}) == "delayed: <die>, tear down");
-  CHECK(s.on(TornDown{}) == "write: notify, cancel, delete");
+  CHECK(s.run().on(Exited{}) == "delayed: tear down");
+  CHECK(s.on(TornDown{}) == "write: <die>, notify, cancel, delete");
   CHECK(s.on(Deleted{}) == "-: delete volumes, <destroy>, notify");
   CHECK(s.state() == "removed");
   CHECK(s.on(StartRequested{}) == "error: No such container: id");
@@ -102,7 +102,7 @@ TEST_CASE("lifecycle: a stop stores the desired state first, and escalates to SI
   CHECK(std::get<AwaitExit>(s.last.actions[2]).timeout == Duration(10s));
   CHECK(s.state() == "stopping");
   CHECK(s.on(StopTimedOut{}) == "-: signal, <kill>, await");
-  CHECK(s.exit() == "-: notify");
+  CHECK(s.exit() == "-: <die>, notify");
   CHECK(s.on(StopRequested{}) == "error: container already stopped");
 
   CHECK(s.run(StartCause::kStartCommand, 10ms)
@@ -125,7 +125,7 @@ TEST_CASE("lifecycle: the kill event always precedes the die event") {
 TEST_CASE("lifecycle: only a terminating signal overrides the restart policy") {
   Subject s("always");
   CHECK(s.run().on(KillRequested{"HUP"}) == "-: signal, <kill>");
-  CHECK(s.exit() == "-: notify, schedule");
+  CHECK(s.exit() == "-: <die>, notify, schedule");
   CHECK(s.on(KillRequested{"HUP"}) == "-:");
   CHECK(s.on(KillRequested{"TERM"}) == "-: stop");
   CHECK(s.on(StopRequested{}) == "write sync: cancel, notify");
@@ -160,7 +160,7 @@ TEST_CASE("lifecycle: a failed start returns to the previous state, but a failed
   CHECK(s.c.desired_state == DesiredState::kNone);
 
   s.run().on(StopRequested{StopCause::kRestartCommand});
-  CHECK(s.exit() == "-: notify");
+  CHECK(s.exit() == "-: <die>, notify");
   s.on(StartRequested{StartCause::kRestartCommand});
   CHECK(s.fail_start() == "write: notify, schedule");
   CHECK(s.state() == "restarting");
@@ -182,7 +182,7 @@ TEST_CASE("lifecycle: a shutdown leaves the restart policy to the next daemon") 
   Subject s("on-failure");
   s.run().context.stopping_containers = true;
   CHECK(s.on(StopRequested{}) == "-: signal, <kill>, await, <stop>");
-  CHECK(s.exit(0) == "-: notify");
+  CHECK(s.exit(0) == "-: <die>, notify");
   s.context.stopping_containers = false;
   s.memory = {};
   CHECK(s.on(FoundStopped{}) == "write: schedule");
@@ -194,7 +194,7 @@ TEST_CASE("lifecycle: a container follows the owner of its namespaces only if it
   Subject s("on-failure");
   CHECK(s.run().on(NamespacesReplaced{7}) == "-:");
   CHECK(s.on(NamespacesReplaced{0}) == "-: signal, <kill>, await, <stop>");
-  CHECK(s.exit(0) == "-: notify, schedule");
+  CHECK(s.exit(0) == "-: <die>, notify, schedule");
 }
 
 TEST_CASE("lifecycle: the next daemon trusts the freezer, and ends the pause of a commit") {
@@ -225,7 +225,7 @@ TEST_CASE("lifecycle: only a new health status is written at once, and an OOM ki
   CHECK(s.run().on(HealthProbed{}) == "write: <health_status: healthy>, notify");
   CHECK(s.on(HealthProbed{}) == "lazy:");
   CHECK(s.on(OomKilled{}) == "write: <oom>");
-  CHECK(s.on(Exited{.oom_killed = true}) == "write: <die>, tear down");
+  CHECK(s.on(Exited{.oom_killed = true}) == "write: tear down");
   CHECK(s.on(HealthProbed{}) == "-:");
   CHECK(s.c.state.health == "unhealthy");
 }

@@ -2,6 +2,7 @@
 
 #include "engine/containers/container_user.h"
 #include "engine/containers/init_layer.h"
+#include "engine/containers/transitions.h"
 
 namespace panal {
 
@@ -83,6 +84,7 @@ Task<Result<>> ContainerFiles::export_rootfs(LivePtr live, Sink sink) {
 
 Task<Result<>> ContainerFiles::export_layer(LivePtr live, Pause pause, Sink sink,
                                             std::optional<int64_t> epoch) {
+  co_await wait_for_transition(deps_.loop, live);
   const Container& c = live->record;
   if (lifecycle::is_marked_for_removal(live->state()))
     co_return fail(Code::kConflict, "You cannot commit container " + c.id + " which is being removed");

@@ -9,6 +9,7 @@ namespace panal {
 class ContainerFiles {
  public:
   struct Deps {
+    Loop& loop;
     Runtime& runtime;
     HostFiles& files;
     LayerStore& layers;

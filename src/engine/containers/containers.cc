@@ -39,7 +39,7 @@ Containers::Containers(Deps deps, ContainerSettings settings)
                 paths_, records_, events_, conmon_pool_, links_, namespaces_, mount_resolver_}),
       updates_({deps.loop, deps.runtime, deps.files, deps.networks, settings_, paths_, records_, events_,
                 etc_files_}),
-      files_({deps.runtime, deps.files, deps.layers, deps.rootfs_files, paths_, records_, events_,
+      files_({deps.loop, deps.runtime, deps.files, deps.layers, deps.rootfs_files, paths_, records_, events_,
               namespaces_, mounts_, leases_, lifecycle_}) {
   deps.runtime.on_log_rotation([this](const std::string& id) {
     if (const LivePtr live = records_.get(id)) logs_.on_rotated(live);

@@ -7,6 +7,7 @@
 #include "engine/containers/container_user.h"
 #include "engine/containers/fencing.h"
 #include "engine/containers/process_tree.h"
+#include "engine/containers/transitions.h"
 
 namespace panal {
 
@@ -28,7 +29,12 @@ Result<ResolvedUser> Execs::resolve_user_in(const Container& c, const std::strin
                               c.host.group_add);
 }
 
-Result<ExecPtr> Execs::create(const LivePtr& live, ExecConfig config, Attach attach) {
+Task<Result<ExecPtr>> Execs::create(LivePtr live, ExecConfig config, Attach attach) {
+  co_await wait_for_transition(deps_.loop, live);
+  co_return add(live, std::move(config), attach);
+}
+
+Result<ExecPtr> Execs::add(const LivePtr& live, ExecConfig config, Attach attach) {
   const Container& c = live->record;
   if (config.cmd.empty()) return fail(Code::kInvalid, "No exec command specified");
   TRYV(check_can_exec(c));
@@ -186,7 +192,7 @@ static Task<std::string> read_probe_output(std::shared_ptr<RunningExec> process)
 
 Task<Result<Execs::ProbeResult>> Execs::run_internal_command(LivePtr live, ExecConfig config,
                                                              Duration timeout) {
-  CO_TRY(const ExecPtr exec, create(live, std::move(config), {.out = true, .err = true}));
+  CO_TRY(const ExecPtr exec, add(live, std::move(config), {.out = true, .err = true}));
   exec->is_internal_command = true;
   // The probe is not detached, because its output is part of the result.
   const auto process = co_await start(exec, /*detach=*/false);

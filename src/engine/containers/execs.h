@@ -37,7 +37,8 @@ class Execs {
 
   explicit Execs(Deps deps) : deps_(deps) {}
 
-  Result<ExecPtr> create(const LivePtr& live, ExecConfig config, Attach attach);
+  // Waits if the container is starting, exiting or restarting.
+  Task<Result<ExecPtr>> create(LivePtr live, ExecConfig config, Attach attach);
   Result<ExecPtr> find(const std::string& id) const;
   // The caller can keep the result to read the output after the process has exited.
   Task<Result<std::shared_ptr<RunningExec>>> start(ExecPtr exec, bool detach);
@@ -53,6 +54,7 @@ class Execs {
   bool is_idle() const { return scope_.size() == 0; }
 
  private:
+  Result<ExecPtr> add(const LivePtr& live, ExecConfig config, Attach attach);
   Result<ResolvedUser> resolve_user_in(const Container& c, const std::string& user);
   Result<> make_room(LiveContainer& live);
   void forget(LiveContainer& live, const std::string& id);

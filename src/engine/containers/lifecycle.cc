@@ -1,8 +1,11 @@
 #include "engine/containers/lifecycle.h"
 
 #include <algorithm>
+#include <csignal>
 
 #include "base/log.h"
+#include "container/signals.h"
+#include "engine/containers/transitions.h"
 
 namespace panal {
 
@@ -21,13 +24,13 @@ Task<Result<>> Lifecycle::start(LivePtr live) {
 }
 
 Task<Result<>> Lifecycle::stop(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
-  return deps_.driver.handle(std::move(live), lifecycle::StopRequested{lifecycle::StopCause::kStopCommand,
-                                                                       timeout_seconds, std::move(signal)});
+  co_await wait_for_transition(deps_.loop, live);
+  co_return co_await deps_.driver.handle(
+      live, lifecycle::StopRequested{lifecycle::StopCause::kStopCommand, timeout_seconds, std::move(signal)});
 }
 
 Task<Result<>> Lifecycle::restart(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
   CO_TRYV(check_not_finished_task(live->record));
-  // Inspect waits while a restart is pending, so that clients do not see the container between its two runs.
   ++live->pending_restarts;
   auto result = co_await stop_and_start(
       live, {lifecycle::StopCause::kRestartCommand, timeout_seconds, std::move(signal)});
@@ -50,12 +53,18 @@ Task<Result<>> Lifecycle::stop_and_start(LivePtr live, lifecycle::StopRequested 
 }
 
 Task<Result<>> Lifecycle::kill(LivePtr live, std::string signal) {
+  CO_TRY(const int number, parse_signal(signal.empty() ? "KILL" : signal));
+  // An init process loses any other signal until it has installed a handler.
+  if (number != SIGKILL) co_await wait_for_startup_grace(deps_.loop, live);
+  // A process that exists is killed at once, even if its start is blocked.
+  if (!is_up(live->record.state.phase)) co_await wait_for_transition(deps_.loop, live);
   // handle_now() does not wait for the container's mutex, so a kill works while another command is blocked.
-  return deps_.driver.handle_now(std::move(live), lifecycle::KillRequested{std::move(signal)});
+  co_return co_await deps_.driver.handle_now(live, lifecycle::KillRequested{std::move(signal)});
 }
 
 Task<Result<>> Lifecycle::pause(LivePtr live, lifecycle::PauseCause cause) {
-  return deps_.driver.handle(std::move(live), lifecycle::PauseRequested{cause});
+  co_await wait_for_transition(deps_.loop, live);
+  co_return co_await deps_.driver.handle(live, lifecycle::PauseRequested{cause});
 }
 
 Task<Result<>> Lifecycle::unpause(LivePtr live) {
@@ -66,6 +75,7 @@ Task<Result<>> Lifecycle::unpause(LivePtr live) {
 // again.
 Task<Result<>> Lifecycle::remove(LivePtr live, bool force, bool volumes) {
   constexpr int kMaxKills = 6;
+  if (!force) co_await wait_for_transition(deps_.loop, live);
   CO_TRYV(co_await deps_.driver.handle_now(live, lifecycle::RemoveRequested{force}));
   for (int attempt = 1;; ++attempt) {
     // RemoveRequested has refused a running container unless the removal is forced. Only a timeout of the

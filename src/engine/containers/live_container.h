@@ -67,7 +67,7 @@ class LiveContainer {
   AsyncMutex mutex;
   // Notified when the state, the health or the log has changed.
   Event changed;
-  // Counts the `docker restart` requests in progress. Inspect waits instead of showing the container as
+  // Counts the `docker restart` requests in progress. Other requests wait instead of finding the container
   // exited between the two runs.
   int pending_restarts = 0;
   std::unique_ptr<Images::Pin> layer_pin;  // keeps the image's layers from being deleted

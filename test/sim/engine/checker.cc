@@ -33,6 +33,9 @@ void check_event_order(Machine& machine, Daemon& daemon) {
     if (event->action == "kill" && exited.contains(event->id))
       machine.violate(event->id + " is killed after it has died");
   }
+  for (const auto& [id, live] : daemon.containers.all())
+    if (live->state() == lifecycle::State::kExiting && exited.contains(id))
+      machine.violate(id + " is reported as dead before its resources are released");
 }
 
 void check_resources(Machine& machine, const Daemon& daemon) {

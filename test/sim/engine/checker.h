@@ -7,7 +7,7 @@ namespace panal::engine_sim {
 
 // At any time: the rows equal the records, except for pending writes, and no name has two holders.
 void check_records(Machine& machine, const Daemon& daemon);
-// At any time: "kill" events occur only between "start" and "die".
+// At any time: "kill" events occur only between "start" and "die", and "die" only after the teardown.
 void check_event_order(Machine& machine, Daemon& daemon);
 // Once nothing is in progress: the machine holds exactly the resources of the running containers.
 void check_resources(Machine& machine, const Daemon& daemon);

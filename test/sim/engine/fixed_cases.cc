@@ -184,6 +184,56 @@ void reassigned_port(Script& script) {
   script.expect(script.machine.port_rules == rules, "the port does not lead to its owner");
 }
 
+// An init process loses a signal that arrives before it has installed its handler.
+void signal_right_after_start(Script& script) {
+  script.run("box");
+  const LivePtr box = script.find("box");
+  if (!box) return;
+  Lifecycle& lifecycle = script.containers().lifecycle();
+  const auto restart_and_signal = [&]() -> Task<Result<>> {
+    CO_TRYV(co_await lifecycle.restart(box, 1, ""));
+    CO_TRYV(co_await lifecycle.kill(box, "HUP"));
+    script.expect(script.daemon().loop.wall_now() - box->record.state.started_at >= 100ms,
+                  "the process has no time to install a handler");
+    co_return Result<>{};
+  };
+  script.send(restart_and_signal());
+}
+
+// Docker restarts containers before it serves requests, so clients expect to find them running.
+void exec_right_after_reboot(Script& script) {
+  HostConfig host;
+  host.restart_policy.name = "always";
+  script.run("box", std::move(host));
+  script.power_fails_with_next_crash = true;
+  script.restart_daemon();
+  while (!script.daemon().ready && script.machine.violation().empty()) script.run_for(1ms);
+  const LivePtr box = script.find("box");
+  if (!box) return script.machine.violate("the container is lost");
+  const auto create_exec = [&]() -> Task<Result<>> {
+    CO_TRYV(co_await script.containers().execs().create(box, {.cmd = {"app"}}, {}));
+    co_return Result<>{};
+  };
+  script.send(create_exec());
+}
+
+// A request stops waiting for a start that does not end.
+void exec_during_blocked_start(Script& script) {
+  script.run("box");
+  const LivePtr box = script.find("box");
+  if (!box) return;
+  script.send(script.containers().lifecycle().stop(box, 1, ""));
+  box->memory.activity = lifecycle::Activity::kStarting;  // no simulated call blocks
+  const MonoTime sent = script.daemon().loop.now();
+  const auto create_exec = [&]() -> Task<Result<>> {
+    const auto exec = co_await script.containers().execs().create(box, {.cmd = {"app"}}, {});
+    script.expect(!exec && script.daemon().loop.now() - sent >= 10s, "the request does not wait");
+    co_return Result<>{};
+  };
+  script.send(create_exec());
+  box->memory.activity = lifecycle::Activity::kNone;
+}
+
 struct FixedCase {
   const char* name;
   void (*run)(Script&);
@@ -197,6 +247,9 @@ constexpr FixedCase kFixedCases[] = {
     {"power loss during a removal", power_loss_during_removal},
     {"removal on a full disk", removal_on_full_disk},
     {"reassigned port", reassigned_port},
+    {"signal right after a start", signal_right_after_start},
+    {"exec right after a reboot", exec_right_after_reboot},
+    {"exec during a blocked start", exec_during_blocked_start},
 };
 
 }  // namespace

@@ -38,7 +38,9 @@ void Scenario::send_commands(int count) {
     if (daemon().ready) workload_.send_random_command(daemon());
     // Half of the commands arrive while the previous one is in progress.
     run_for(machine.random.between(Duration(0), machine.random.chance(0.5) ? Duration(10ms) : Duration(1s)));
-    if (daemon().ready && !daemon().io.dead) check_records(machine, daemon());
+    if (!daemon().ready || daemon().io.dead) continue;
+    check_records(machine, daemon());
+    check_event_order(machine, daemon());
   }
 }
 

@@ -4,6 +4,8 @@
 
 #include <array>
 
+#include "engine/containers/transitions.h"
+
 namespace panal::engine_sim {
 
 static constexpr std::array kCommandNames = {"start", "stop",   "restart", "kill",   "pause",   "unpause",
@@ -77,10 +79,17 @@ Task<void> Workload::send(Daemon& daemon, LivePtr live, Command command) {
   if (removes) promise.exists = false;
 
   machine_.note(label);
+  const MonoTime sent = daemon.loop.now();
   const Result<> result = co_await execute(daemon, live, command);
   --promise.commands_in_flight;
   if (daemon.io.dead) co_return;  // the client gets no response
   machine_.note(label + ": " + (result ? "ok" : result.error().message));
+  const bool needs_process = command == Command::kKill || command == Command::kExec;
+  const bool in_transition =
+      live->state() == lifecycle::State::kStarting || live->state() == lifecycle::State::kExiting;
+  if (needs_process && in_transition && !result && result.error().code == Code::kConflict &&
+      daemon.loop.now() - sent < kTransitionTimeout)
+    machine_.violate(label + " is refused in the middle of a transition");
   if (!result) co_return;
   promise.removed |= removes;
   // On a full disk, a stop succeeds even though its record is written only later.
@@ -96,7 +105,7 @@ static Task<Result<>> without_value(Task<Result<T>> task) {
 }
 
 static Task<Result<>> run_exec(Execs& execs, LivePtr live) {
-  CO_TRY(const ExecPtr exec, execs.create(live, {.cmd = {"app"}}, {}));
+  CO_TRY(const ExecPtr exec, co_await execs.create(live, {.cmd = {"app"}}, {}));
   co_return co_await without_value(execs.start(exec, true));
 }
 
