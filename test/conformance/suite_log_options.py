@@ -2,10 +2,10 @@
 
 from engines import EngineSuite
 
-COMMON = {"mode": "non-blocking", "max-buffer-size": "4m", "labels": "a", "labels-regex": "^a", "env": "A", "env-regex": "^A", "cache-disabled": "False",
-          "cache-max-size": "1m", "cache-max-file": "2", "cache-compress": "true",
-          "tag": "{{.ID}} {{.FullID}} {{.Name}} {{.ImageID}} {{.ImageFullID}} {{.ImageName}} {{.Command}} {{.DaemonName}} {{.ContainerID}} "
-                 "{{.ContainerName}} {{.ContainerImageID}} {{.ContainerImageName}} {{.ContainerEntrypoint}}"}
+COMMON = {"mode": "non-blocking", "max-buffer-size": "4m", "cache-disabled": "False", "cache-max-size": "1m", "cache-max-file": "2", "cache-compress": "true"}
+ATTRIBUTES = {"labels": "a", "labels-regex": "^a", "env": "A", "env-regex": "^A",
+              "tag": "{{.ID}} {{.FullID}} {{.Name}} {{.ImageID}} {{.ImageFullID}} {{.ImageName}} {{.Command}} {{.DaemonName}} {{.ContainerID}} "
+                     "{{.ContainerName}} {{.ContainerImageID}} {{.ContainerImageName}} {{.ContainerEntrypoint}}"}
 FILES = {"max-size": "1m", "max-file": "2", "compress": "true"}
 OWN = (
     ("json-file", FILES), ("json-file", {"cache-disabled": "true"}), ("local", FILES), ("local", {"cache-disabled": "true"}),
@@ -27,7 +27,8 @@ class LogOptions(EngineSuite):
 
     def scenario_accepted(self, side):
         for driver, options in OWN + FOREIGN:
-            body = {"Image": "alpine", "Cmd": ["true"], "HostConfig": {"LogConfig": {"Type": driver, "Config": COMMON | options}}}
+            config = COMMON | ({} if driver == "local" else ATTRIBUTES) | options  # Docker 29 added the attributes to `local`.
+            body = {"Image": "alpine", "Cmd": ["true"], "HostConfig": {"LogConfig": {"Type": driver, "Config": config}}}
             response = side.hosts[0].api("POST", "/containers/create", body)
             label = " ".join([driver, *options])
             side.record(label, response.status == 201, f"{driver} {options}  # {response.body[:200]}")
