@@ -326,7 +326,11 @@ int main(void) {
                 if client.recv(5) == bytes([0, 0, 0, 1, 11]):  # which keys are there?
                     client.sendall(bytes([0, 0, 0, 5, 12, 0, 0, 0, 0]))  # none
                 client.close()
-        threading.Thread(target=answer, daemon=True).start()
+        thread = threading.Thread(target=answer, daemon=True)
+        thread.start()
+        # close() does not end accept(). A signal would restart it on whichever socket has the descriptor's number by then.
+        self.addCleanup(thread.join, 10)
+        self.addCleanup(agent.shutdown, socket.SHUT_RDWR)
         result = self.build("--ssh", f"default={self.host.scratch}/agent", app).check()
         self.assertIn("/run/buildkit/ssh_agent.0 got 9 bytes, 12", result.err)
         self.assertFails(self.build("--no-cache", self.folder({"Dockerfile": "FROM alpine\nRUN --mount=type=ssh,required true\n"})), 'no SSH key "default" forwarded from the client')
