@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "base/fd.h"
 #include "base/path.h"
 
@@ -258,6 +260,10 @@ Task<Result<>> RunMounts::prepare(const Instruction& instruction) {
   for (size_t i = 0; i < mounts.size(); ++i) {
     cache_key_ += " " + expanded_flags[i];
     CO_TRYV(co_await add(std::move(mounts[i])));
+    // As in BuildKit, a mount replaces an earlier one with the same target.
+    if (mounts_.empty()) continue;
+    const auto replaced = std::ranges::find(mounts_, mounts_.back().target, &Mount::target);
+    if (&*replaced != &mounts_.back()) mounts_.erase(replaced);
   }
   co_return Result<>{};
 }
