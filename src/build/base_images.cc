@@ -30,7 +30,8 @@ Task<Result<std::string>> BaseImages::ensure(std::string name, std::optional<Ima
   const auto variant = !local     ? std::nullopt
                        : platform ? deps_.images.catalog().select_platform(*local, *platform)
                                   : std::optional(*local);
-  if (variant && !request_.pull) co_return variant->image->id;
+  // An image ID names no registry, so --pull does not apply to it.
+  if (variant && (!request_.pull || is_valid_digest(name))) co_return variant->image->id;
 
   CO_TRY(const ImageRef ref, parse_tagged_reference(name));
   PullOptions options;

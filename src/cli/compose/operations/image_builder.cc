@@ -1,7 +1,10 @@
 #include "cli/compose/operations/image_builder.h"
 
+#include <algorithm>
+
 #include "cli/compose/operations/containers.h"
 #include "cli/compose/operations/delegate.h"
+#include "client/images.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/plan/requests.h"
@@ -81,6 +84,7 @@ void add_flags(BuildArgv& argv, const YamlNode& build) {
 Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& build, BuildArgv& argv) {
   const YamlNode* values = build.find("additional_contexts");
   if (!values) return {};
+  const bool pulls = is_enabled(build, "pull") || std::ranges::find(flags_, "--pull") != flags_.end();
   for (const YamlEntry& entry : values->entries) {
     std::string location = entry.value.text;
     if (location.starts_with(kServiceContextPrefix)) {
@@ -89,8 +93,14 @@ Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& 
       if (!dependency)
         return fail(Code::kNotFound,
                     "services." + service + ".build.additional_contexts: no such service: " + other);
+      std::string image = service_image(project_, other);
       if (dependency->find("build")) TRYV(this->build(other));
-      location = "docker-image://" + service_image(project_, other);
+      // With --pull, the builder would look for the name in a registry instead of using the new image.
+      if (dependency->find("build") && pulls && !ctx_.dry_run) {
+        TRY(const Json built, ctx_.client.images().inspect_raw(image));
+        image = string_at(built, {"Id"});
+      }
+      location = "docker-image://" + image;
     }
     add_flag(argv, "--build-context", entry.key + "=" + location);
   }
