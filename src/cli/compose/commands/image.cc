@@ -62,7 +62,7 @@ Result<> push_images(const CommandContext& ctx, const Project& project,
         continue;
       }
       std::vector<std::string> argv = {"push", image};
-      if (ctx.args.get_bool("quiet")) argv.emplace_back("--quiet");
+      if (ctx.args.get_bool("quiet") || ctx.progress != ProgressMode::kText) argv.emplace_back("--quiet");
       TRY(const int code, run_cli(ctx, argv));
       if (code == 0) continue;
       const std::string message = "failed to push image " + image + " of service \"" + name + "\"";

@@ -4,6 +4,7 @@
 
 #include "cli/compose/operations/delegate.h"
 #include "cli/compose/operations/image_builder.h"
+#include "cli/image/pull_and_load.h"
 #include "client/images.h"
 #include "compose/plan/requests.h"
 
@@ -99,13 +100,22 @@ Result<> pull_image(const Context& ctx, const Project& project, const std::strin
     ctx.report("Image", image, "Pulled");
     return {};
   }
-  std::vector<std::string> args = {"pull"};
-  if (is_quiet || ctx.progress == ProgressMode::kJson) args.emplace_back("--quiet");
-  const std::string platform = project.find_service(service)->text_of("platform");
-  if (!platform.empty()) args.push_back("--platform=" + platform);
-  args.insert(args.end(), {"--", image});
-  TRY(const int code, run_cli(ctx, std::move(args)));
-  if (code) return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
+  std::string platform = project.find_service(service)->text_of("platform");
+  if (platform.empty()) platform = client::get_env("DOCKER_DEFAULT_PLATFORM");
+  const std::string failure = "failed to pull image " + image + " of service \"" + service + "\"";
+  // `panal pull --quiet` would still print the image's name.
+  if (is_quiet || ctx.progress != ProgressMode::kText) {
+    const auto pulled =
+        cli::pull_image(ctx.client, ctx.config, image, platform, /*all_tags=*/false, stdout, /*quiet=*/true);
+    if (!pulled) {
+      cli::print_error(pulled.error().message);
+      return fail(Code::kNotFound, failure);
+    }
+    if (ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pulled");
+    return {};
+  }
+  TRY(const int code, run_cli(ctx, {"pull", "--platform=" + platform, "--", image}));
+  if (code) return fail(Code::kNotFound, failure);
   return {};
 }
 
