@@ -359,15 +359,17 @@ class ChangesTest(SwarmCase):
         shell.sock.close()
         until(lambda: not page.ask("GET", f"/engine/exec/{name}/json").json["Running"], "a terminal that is closed ends its shell")
 
-    def test_the_preview_shows_that_only_a_versioned_config_can_be_updated(self):
+    def test_the_preview_shows_which_configs_can_be_updated(self):
         page = Page(self.cluster.host(1), "--no-browser").enter()
         text = ("services: {web: {image: hostname, deploy: {replicas: 0}, configs: [plain, versioned]}}\n"
                 "configs: {plain: {content: old}, versioned: {content: old, labels: {panal.versions: '2'}}}\n")
         self.assertIn(b'"done":true', page.ask("POST", "/stacks/deploy", {"stack": "app", "text": text}).expect().body)
         self.addCleanup(page.ask, "POST", "/stacks/remove", {"stack": "app"})
+        self.docker("config", "create", "foreign", "-", input="old").check()
+        text = text.replace("configs: {", "configs: {foreign: {name: foreign, content: old}, ")
         preview = page.ask("POST", "/stacks/look", {"stack": "app", "text": text.replace("old", "new")}).expect()
         plan = json.loads(preview.body.splitlines()[-1])["plan"]
-        self.assertEqual({entry["name"]: entry["act"] for entry in plan if entry["kind"] == "config"}, {"app_plain": "stuck", "app_versioned": "update"})
+        self.assertEqual({entry["name"]: entry["act"] for entry in plan if entry["kind"] == "config"}, {"foreign": "stuck", "app_plain": "update", "app_versioned": "update"})
 
     def test_a_stack_from_the_page_sees_no_file_and_no_variable_of_this_machine(self) -> None:
         page = Page(self.cluster.host(1), "--no-browser", SECRET="of panal ui").enter()

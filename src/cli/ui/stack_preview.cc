@@ -5,6 +5,7 @@
 #include "client/networks.h"
 #include "compose/stack/canonical.h"
 #include "compose/stack/diff.h"
+#include "compose/stack/stack.h"
 #include "model/cluster.h"
 
 namespace panal::cli {
@@ -61,7 +62,10 @@ class ChangeRecorder {
       // The API never returns the data of a secret, so only the real deployment can detect a change.
       const bool is_same =
           kind == "secret" || string_at(current, {"Spec", "Data"}) == string_at(request, {"Data"});
-      const char* const change = find_at(request, {"Labels", kVersionsLabel}) ? "update" : "stuck";
+      const bool is_owned = string_at(current, {"Spec", "Labels", compose::kStackLabel}) ==
+                            string_at(request, {"Labels", compose::kStackLabel});
+      const char* const change =
+          is_owned || find_at(request, {"Labels", kVersionsLabel}) ? "update" : "stuck";
       add_change(is_same ? "keep" : change, kind, name);
       return "{}";
     }

@@ -4,6 +4,7 @@
 
 #include "client/swarm.h"
 #include "compose/plan/convert.h"
+#include "model/cluster.h"
 
 namespace panal::compose {
 
@@ -48,8 +49,7 @@ class SecretSection {
 
  private:
   // Creates or updates one secret or config, or only checks that an external one exists. After an update, the
-  // returned ID is still the one from before it. The daemon rejects new content for an existing secret or
-  // config, unless it has the label `panal.versions`.
+  // returned ID is still the one from before it.
   Result<std::string> ensure(const YamlEntry& entry, const client::SecretInfo* current) const {
     const std::string name = entry.value.text_of("name");
     if (is_enabled(entry.value, "external")) {
@@ -64,11 +64,28 @@ class SecretSection {
       options_.report("Creating " + kind_ + " " + name);
       return id;
     }
-    const auto updated = api_.update(*current, spec);
+    const auto updated = update(*current, spec);
     if (updated) return current->id;
     return fail(updated.error().code,
                 name + ": " + updated.error().message +
                     "; to deploy different content, give it a new name in the Compose file");
+  }
+
+  // The daemon rejects new content without the label `panal.versions`. It never returns a secret's content,
+  // so only that rejection shows a change. An object of this stack then gets the label, and keeps it for
+  // rollbacks. Any other object may have users that do not expect a change.
+  Result<> update(const client::SecretInfo& current, JsonObject spec) const {
+    const auto stack = current.labels.find(kStackLabel);
+    if (stack == current.labels.end() || stack->second != project_.name) return api_.update(current, spec);
+    JsonObject& labels = spec["Labels"].as_object();
+    if (const auto versions = current.labels.find(kVersionsLabel); versions != current.labels.end())
+      labels.emplace(kVersionsLabel, versions->second);
+    Result<> updated = api_.update(current, spec);
+    if (updated || updated.error().code != Code::kInvalid || labels.contains(kVersionsLabel)) return updated;
+    labels[kVersionsLabel] = "5";
+    TRYV(api_.update(current, spec));
+    options_.report("Updating " + kind_ + " " + current.name);
+    return {};
   }
 
   Result<std::string> read_content(const YamlEntry& entry) const {
