@@ -6,6 +6,7 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 
@@ -88,13 +89,17 @@ static std::string suggest_command(const std::vector<std::string>& args, const s
 
 // Prints why the command is not supported if it is a known Docker command, and otherwise a usage error with a
 // suggestion. A group is a command with subcommands, such as `container`.
-static int report_unknown_command(const std::vector<std::string>& args, const std::string& program) {
+static int report_unknown_command(const Invocation& invocation, const std::vector<std::string>& args) {
+  const std::string& program = invocation.program;
   const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
   const std::string command_path = program + " " + args[0] + (in_group ? " " + args[1] : "");
   if (const std::string_view reason = explain_unsupported_command(args); !reason.empty()) {
     print_error(command_path + " is not supported: " + std::string(reason));
     return 1;
   }
+  // As in the Docker CLI, `nosuch --help` lists the commands that exist, but `help nosuch` fails.
+  if (std::ranges::find(args, "--help") != args.end() && invocation.global.positional[0] != "help")
+    return print_text(in_group ? group_help(args[0], program) : root_help(program));
   return report_usage_error(program + ": unknown command: " + command_path + suggest_command(args, program),
                             in_group ? "Usage:  " + program + " " + args[0] + " COMMAND" : "",
                             in_group ? program + " " + args[0] : program, 1);
@@ -219,7 +224,7 @@ static int dispatch(const Invocation& invocation, const std::vector<std::string>
   if (!group_description(name).empty() && (rest.empty() || rest[0].starts_with('-')))
     return show_group(invocation, name, rest);
   try_plugin();
-  return report_unknown_command(args, invocation.program);
+  return report_unknown_command(invocation, args);
 }
 
 // Runs the hidden commands behind shell completion and the generated documentation. Returns nullopt for any

@@ -54,7 +54,7 @@ class CompletionTest(_Case):
         self.assertEqual(commands, sorted(shown))
         self.assertIn("service", commands)
         for command in commands:
-            self.assertNotIn("unknown command", panal(command, "--help").stdout)
+            self.assertNotEqual(panal(command, "--help").stdout, panal("--help").stdout)
 
     def test_what_follows_a_command(self):
         self.assertLessEqual({"load", "import", "ls", "prune"}, {*self.after("image")})
