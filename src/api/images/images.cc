@@ -1,5 +1,7 @@
 // Handlers that list, inspect, load, save, tag, remove and prune local images. The handlers that contact a
 // registry are in pull_push_import.cc.
+#include <fnmatch.h>
+
 #include <algorithm>
 
 #include "api/api.h"
@@ -43,20 +45,18 @@ static Json repo_digests_json(const NamedImage& image, const std::vector<std::st
   return digests;
 }
 
-// Matches a glob pattern in which `*` and `?` do not match a slash.
-static bool matches_path_glob(const std::string& pattern, const std::string& name) {
-  const auto pattern_parts = split(pattern, '/'), name_parts = split(name, '/');
-  return pattern_parts.size() == name_parts.size() &&
-         std::ranges::equal(pattern_parts, name_parts,
-                            [](const auto& w, const auto& h) { return glob_match(w, h); });
-}
-
-// Returns whether a name such as "alpine:3" or "alpine@sha256:..." passes the `reference` filter.
+// Returns whether a name such as "alpine:3" or "alpine@sha256:..." passes the `reference` filter. A pattern
+// may match the short or the fully qualified name, with or without the tag or digest. No wildcard matches a
+// slash.
 static bool matches_reference_filter(const Filters& filters, const std::string& name) {
-  const size_t at = name.find('@');
+  if (!filters.has("reference")) return true;
+  const auto ref = parse_reference(name);
+  if (!ref) return false;
+  const std::string forms[] = {name, ref->familiar_name(), ref->full(), ref->domain + "/" + ref->path};
   return filters.matches_any("reference", [&](const std::string& pattern) {
-    return matches_path_glob(pattern, name) ||
-           matches_path_glob(pattern, name.substr(0, at == std::string::npos ? name.rfind(':') : at));
+    return std::ranges::any_of(forms, [&](const std::string& form) {
+      return ::fnmatch(pattern.c_str(), form.c_str(), FNM_PATHNAME) == 0;
+    });
   });
 }
 

@@ -9,6 +9,7 @@
 #include "api/images/manifests.h"
 #include "api/images/platform_param.h"
 #include "base/fd.h"
+#include "base/host_port.h"
 #include "base/text.h"
 #include "engine/containers/image_defaults.h"
 #include "engine/images/commit.h"
@@ -17,6 +18,7 @@
 #include "image/config.h"
 #include "image/progress.h"
 #include "image/reference.h"
+#include "image/url.h"
 #include "io/file_source.h"
 #include "model/container_json.h"
 #include "swarm/spec/image_platforms.h"
@@ -136,11 +138,27 @@ std::unexpected<Error> download_error(const std::string& url, int status) {
               "failed to GET " + url + " with status " + std::to_string(status));
 }
 
+// Returns the URL that `fromSrc` names. The scheme is optional, and spaces in the path need no escape.
+Result<std::string> parse_import_url(const std::string& source) {
+  const std::string lowered = lower(source);
+  const bool has_scheme = lowered.starts_with("http://") || lowered.starts_with("https://");
+  const std::string text = has_scheme ? source : "http://" + source;
+  const auto url = redirect_target("", text);
+  const auto endpoint = url ? endpoint_of(*url) : std::nullopt;
+  constexpr std::string_view kHostCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-._";
+  // An IPv6 address may be followed by a zone.
+  if (endpoint && (endpoint->host.find_first_not_of(kHostCharacters) == std::string::npos ||
+                   is_ip(endpoint->host.substr(0, endpoint->host.find('%')))))
+    return *url;
+  return fail(Code::kInvalid, "invalid URL \"" + to_utf8(redacted_url(text).substr(0, 200)) +
+                                  "\": expected [http[s]://]HOST[:PORT]/PATH");
+}
+
 // Downloads an archive to a temporary directory, imports it as an image, and streams the progress. The last
 // line is the image's ID.
-Task<Result<>> import_from_url(Api& api, Call& call, std::string url) {
+Task<Result<>> import_from_url(Api& api, Call& call, std::string source) {
   ApiDeps& deps = api.deps();
-  if (!url.starts_with("http://") && !url.starts_with("https://")) url = "http://" + url;
+  CO_TRY(const std::string url, parse_import_url(source));
   CO_TRY(const ImageImportOptions options, parse_import_options(call.request(), url));
   const auto cancel = std::make_shared<CancelToken>();
   ProgressStream progress(deps.loop, call, cancel);
