@@ -42,17 +42,16 @@ static Result<> check_privileges(const Privileges& privileges) {
   return {};
 }
 
-// Each kind of generic resource may be reserved either by one count or by distinct names.
+// Each kind of generic resource may be reserved by one count and by distinct names.
 static Result<> check_generic_reservations(const std::vector<GenericResource>& requested) {
   for (const auto& resource : requested) {
     // Each resource overlaps itself, so a second match is a conflict. An empty name stands for a count.
     const auto overlaps = [&](const GenericResource& other) {
-      return other.kind == resource.kind &&
-             (other.name == resource.name || other.name.empty() || resource.name.empty());
+      return other.kind == resource.kind && other.name == resource.name;
     };
     if (resource.kind.empty() || resource.count < 0 || std::ranges::count_if(requested, overlaps) > 1)
       return invalid_argument("invalid argument for resource " + resource.kind +
-                              ": reserve either a single count or a list of distinct names");
+                              ": reserve at most one count, and each name only once");
   }
   return {};
 }

@@ -55,6 +55,8 @@ std::optional<std::vector<GenericResource>> select_resources(const std::vector<G
     int64_t missing = request.count;
     for (const auto& r : free) {
       if (missing <= 0 || r.kind != request.kind) continue;
+      // A count is in addition to the resources that are requested by name.
+      if (!r.name.empty() && std::ranges::find(requested, r) != requested.end()) continue;
       if (r.name.empty() && r.count < missing) return std::nullopt;
       claimed.push_back(r.name.empty() ? GenericResource{r.kind, "", missing} : r);
       missing = r.name.empty() ? 0 : missing - 1;

@@ -80,6 +80,8 @@ TEST_CASE("a generic resource can be reserved by its name") {
   const std::vector<GenericResource> free = {{"gpu", "A", 0}, {"gpu", "B", 0}};
   CHECK(select_resources(free, {free[1]}) == std::vector{free[1]});
   CHECK(!select_resources(free, {{"gpu", "C", 0}}));
+  CHECK(select_resources(free, {{"gpu", "", 1}, free[0]}) == std::vector{free[1], free[0]});
+  CHECK(!select_resources(free, {free[0], {"gpu", "", 2}}));
   CHECK(!select_resources(subtract_resources(free, {free[1]}), {free[1]}));
 }
 
