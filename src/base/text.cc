@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <cmath>
 #include <cstdio>
+
+#include "base/go_number.h"
 
 namespace panal {
 
@@ -230,42 +231,7 @@ std::string human_size(double bytes) {
   return buf;
 }
 
-std::optional<int64_t> parse_bytes(std::string_view text) {
-  std::string body = lower(trim(text));
-  // Reduce a suffix such as "mib" or "mb" to its first letter.
-  if (body.ends_with("ib"))
-    body.resize(body.size() - 2);
-  else if (body.size() > 1 && body.ends_with("b") &&
-           !(body[body.size() - 2] >= '0' && body[body.size() - 2] <= '9'))
-    body.pop_back();
-  double scale = 1;
-  if (!body.empty()) {
-    const char unit = body.back();
-    if (unit == 'b') {
-      scale = 1;
-      body.pop_back();
-    } else if (unit == 'k') {
-      scale = 1024.0;
-      body.pop_back();
-    } else if (unit == 'm') {
-      scale = 1024.0 * 1024;
-      body.pop_back();
-    } else if (unit == 'g') {
-      scale = 1024.0 * 1024 * 1024;
-      body.pop_back();
-    } else if (unit == 't') {
-      scale = 1024.0 * 1024 * 1024 * 1024;
-      body.pop_back();
-    }
-  }
-  double value = 0;
-  const auto [end, error] = std::from_chars(body.data(), body.data() + body.size(), value);
-  // The negated comparison also rejects NaN, and the limit of 9e18 keeps the result within int64_t.
-  if (body.empty() || error != std::errc() || end != body.data() + body.size() || !(value >= 0) ||
-      value * scale > 9e18)
-    return std::nullopt;
-  return static_cast<int64_t>(value * scale);
-}
+std::optional<int64_t> parse_bytes(std::string_view text) { return parse_go_size(text, 1024); }
 
 bool is_valid_dns_component(std::string_view name) {
   const auto is_alphanumeric = [](char c) {

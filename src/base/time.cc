@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace panal {
 
 std::string rfc3339(WallTime time) {
@@ -98,10 +100,10 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
 
 // Removes a unit from the start of `text` and returns the duration that it stands for, such as 1min for "m".
 static std::optional<Duration> consume_duration_unit(std::string_view& text, DurationSyntax syntax) {
-  // The first match wins, so "ms" must precede "m".
+  // The first match wins, so "ms" must precede "m". The micro sign and the Greek letter mu look alike.
   static constexpr std::pair<std::string_view, Duration> kUnits[] = {
-      {"ns", 1ns}, {"us", 1us}, {"\u00b5s", 1us}, {"ms", 1ms},   {"s", 1s},
-      {"m", 1min}, {"h", 1h},   {"d", 24h},       {"w", 7 * 24h}};
+      {"ns", 1ns}, {"us", 1us}, {"\u00b5s", 1us}, {"\u03bcs", 1us}, {"ms", 1ms},
+      {"s", 1s},   {"m", 1min}, {"h", 1h},        {"d", 24h},       {"w", 7 * 24h}};
   for (const auto& [name, length] : kUnits) {
     if (!text.starts_with(name) || (length > 1h && syntax != DurationSyntax::kCompose)) continue;
     text.remove_prefix(name.size());
@@ -110,8 +112,29 @@ static std::optional<Duration> consume_duration_unit(std::string_view& text, Dur
   return std::nullopt;
 }
 
+static std::string_view consume_leading_digits(std::string_view& text) {
+  const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
+  text.remove_prefix(digits.size());
+  return digits;
+}
+
+// Removes a number with its unit, such as "1.5h", from the start of `text`. As in Go, the whole part is exact
+// and the fraction is rounded down to nanoseconds.
+static std::optional<Duration> consume_duration_term(std::string_view& text, DurationSyntax syntax) {
+  const std::string_view whole = consume_leading_digits(text);
+  if (text.starts_with('.')) text.remove_prefix(1);
+  const std::string_view decimals = consume_leading_digits(text).substr(0, 18);
+  const auto unit = consume_duration_unit(text, syntax);
+  const auto count = whole.empty() ? 0 : parse_int(whole);
+  if (!unit || !count || (whole.empty() && decimals.empty())) return std::nullopt;
+
+  const double step = static_cast<double>(unit->count()) / std::pow(10, decimals.size());
+  const Duration fraction(static_cast<int64_t>(static_cast<double>(parse_int(decimals).value_or(0)) * step));
+  if (*count > (Duration::max() - fraction) / *unit) return std::nullopt;
+  return *count * *unit + fraction;
+}
+
 std::optional<Duration> parse_duration(std::string_view text, DurationSyntax syntax) {
-  constexpr double kMaxNanoseconds = 9e18;
   const bool is_negative = text.starts_with('-');
   if (is_negative || text.starts_with('+')) {
     if (syntax != DurationSyntax::kGo) return std::nullopt;
@@ -121,19 +144,13 @@ std::optional<Duration> parse_duration(std::string_view text, DurationSyntax syn
   if (text == "0") return Duration(0);
   if (text.empty()) return std::nullopt;
 
+  // The limit is 285 years. It leaves room to round a duration, or to add a timeout to the monotonic clock.
+  constexpr Duration kLimit(9'000'000'000'000'000'000);
   Duration total(0);
   while (!text.empty()) {
-    double amount = 0;
-    const auto [end, error] =
-        std::from_chars(text.data(), text.data() + text.size(), amount, std::chars_format::fixed);
-    // from_chars() also accepts "nan" and a minus sign, including "-0".
-    if (error != std::errc() || !(amount >= 0) || text[0] == '-') return std::nullopt;
-    text.remove_prefix(static_cast<size_t>(end - text.data()));
-    const auto unit = consume_duration_unit(text, syntax);
-    if (!unit) return std::nullopt;
-    const double nanoseconds = amount * static_cast<double>(unit->count());
-    if (nanoseconds + static_cast<double>(total.count()) > kMaxNanoseconds) return std::nullopt;
-    total += Duration(std::llround(nanoseconds));
+    const auto term = consume_duration_term(text, syntax);
+    if (!term || *term > kLimit - total) return std::nullopt;
+    total += *term;
   }
   return is_negative ? -total : total;
 }

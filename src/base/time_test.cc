@@ -68,8 +68,12 @@ TEST_CASE("Go durations are parsed") {
   CHECK(!parse_duration("1d"));
   CHECK(parse_duration("1w1d12h", DurationSyntax::kCompose) == 204h);
   CHECK(!parse_duration("-2s", DurationSyntax::kCompose));
+  CHECK(parse_duration("3\u03bcs") == 3us);
+  CHECK(parse_duration("1.9ns") == 1ns);
+  CHECK(parse_duration("9007199254740993ns") == 9007199254740993ns);
+  CHECK(parse_duration(".5s1.m") == 60500ms);
   for (const auto* text :
-       {"", "5", "s", "1x", "1m-3s", "nans", "infs", "--1s", "99999999999h", "-99999999999h"})
+       {"", "5", "s", "1x", "1m-3s", "nans", "infs", "--1s", ".s", "1..s", "99999999999h", "-99999999999h"})
     CHECK_MESSAGE(!parse_duration(text), std::string(text));
 }
 

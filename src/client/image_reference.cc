@@ -1,5 +1,7 @@
 #include "client/image_reference.h"
 
+#include "base/text.h"
+
 namespace panal::client {
 
 std::string ImageReference::to_string() const {
@@ -29,11 +31,13 @@ Result<ImageReference> split_new_image_name(const std::string& text) {
 
 std::string qualify_repository(const std::string& repository) {
   const std::string first = repository.substr(0, repository.find('/'));
-  // As in Docker, the first component is a registry only if it has a dot or a port, or is "localhost".
-  const bool has_host =
-      first != repository && (first.find_first_of(".:") != first.npos || first == "localhost");
-  if (has_host) return repository;
-  return "docker.io/" + std::string(repository.contains('/') ? "" : "library/") + repository;
+  // As in Docker, the first component is a registry only if it has a dot, a port or an uppercase letter, or
+  // is "localhost".
+  const bool has_host = first != repository && (first.find_first_of(".:") != first.npos ||
+                                                first == "localhost" || lower(first) != first);
+  if (has_host && first != "docker.io" && first != "index.docker.io") return repository;
+  const std::string path = has_host ? repository.substr(first.size() + 1) : repository;
+  return "docker.io/" + std::string(path.contains('/') ? "" : "library/") + path;
 }
 
 }  // namespace panal::client

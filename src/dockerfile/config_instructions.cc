@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/go_number.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "container/oci_spec.h"
@@ -84,7 +85,7 @@ static Result<> apply_healthcheck(ImageDraft& draft, const Instruction& instruct
   TRYV(read_duration_flag(health.start_period, instruction, "start-period"));
   TRYV(read_duration_flag(health.start_interval, instruction, "start-interval"));
   if (const std::string retries = instruction.flag("retries"); !retries.empty()) {
-    const auto n = parse_int(retries);
+    const auto n = parse_go_decimal(retries);
     if (!n || *n < 0 || *n > 1'000'000)
       return fail(
           invalid("--retries cannot be negative and must be a number (" + retries.substr(0, 64) + ")"));

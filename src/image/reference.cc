@@ -43,8 +43,7 @@ static bool is_valid_domain(std::string_view domain) {
   // An IPv6 address in brackets contains colons itself, so only its characters are checked.
   if (colon != std::string_view::npos && domain.find(']') == std::string_view::npos) {
     const std::string_view port = domain.substr(colon + 1);
-    if (port.empty() || port.size() > 5 || port.find_first_not_of("0123456789") != std::string_view::npos)
-      return false;
+    if (port.empty() || port.find_first_not_of("0123456789") != std::string_view::npos) return false;
     domain = domain.substr(0, colon);
   }
   for (const char c : domain)
@@ -93,9 +92,10 @@ Result<ImageRef> parse_reference(std::string_view text) {
     ref.path = std::string(text);
   }
   if (ref.domain == "docker.io" && ref.path.find('/') == std::string::npos) ref.path = "library/" + ref.path;
-  if (ref.domain.size() + 1 + ref.path.size() > 255)
+  if (ref.path.size() > 255)
     return fail(Code::kInvalid, "repository name must not be more than 255 characters");
-  if (!is_valid_domain(ref.domain)) return invalid();
+  // A first component such as "my_app.v2" is no host name, but Docker accepts it as part of a local name.
+  if (!is_valid_domain(ref.domain) && !is_valid_path_component(ref.domain)) return invalid();
   if (lower(ref.path) != ref.path)
     return fail(Code::kInvalid,
                 "invalid reference format: repository name (" + ref.path + ") must be lowercase");

@@ -1,5 +1,6 @@
 // Fuzzes the small parsers for user input: times, durations, sizes, addresses, signals and user names.
 #include "base/text.h"
+#include "base/go_number.h"
 #include "base/time.h"
 #include "container/oci_spec.h"
 #include "fuzz.h"
@@ -13,6 +14,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto t = parse_timestamp(text, now)) (void)rfc3339(*t);
   if (const auto d = parse_duration(text)) (void)human_duration(*d);
   if (const auto n = parse_bytes(text)) MUST(*n >= 0);
+  if (const auto n = parse_int(text)) MUST(parse_go_decimal(text) == n);
+  if (const auto n = parse_go_integer(text)) MUST(parse_go_integer(std::to_string(*n)) == n);
+  if (const auto n = parse_go_float(text)) MUST(parse_go_float(format_go_number(*n)) == n);
   if (const auto c = parse_cidr(text)) MUST(c->contains(c->first()) && c->contains(c->last()));
   if (const auto s = parse_signal(text)) MUST(*s >= 1 && *s <= 64);
   MUST(url_decode(url_encode(text)) == text);

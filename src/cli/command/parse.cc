@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/go_number.h"
 #include "base/suggest.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -18,9 +19,10 @@ std::string double_quoted(std::string_view text) { return "\"" + std::string(tex
 // are those that the Docker CLI passes on from Go's libraries.
 std::string check_integer(std::string_view value, bool is_unsigned) {
   const std::string call = is_unsigned ? "strconv.ParseUint: parsing " : "strconv.ParseInt: parsing ";
-  const bool digits = value.find_first_not_of("0123456789", value.starts_with('-') ? 1 : 0) == value.npos;
-  const bool is_number = digits && value != "-" && !value.empty() && !(is_unsigned && value[0] == '-');
-  if (is_number && parse_int(value)) return "";
+  const bool is_negative = value.starts_with('-');
+  if (parse_go_integer(value) && !(is_unsigned && is_negative)) return "";
+  const bool digits = value.find_first_not_of("0123456789", is_negative ? 1 : 0) == value.npos;
+  const bool is_number = digits && value != "-" && !value.empty() && !(is_unsigned && is_negative);
   return call + double_quoted(value) + (is_number ? ": value out of range" : ": invalid syntax");
 }
 
@@ -35,11 +37,16 @@ std::string check_filter(const std::string& value) {
   return value.empty() || value.contains('=') ? "" : "bad format of filter (expected name=value)";
 }
 
-std::string check_float(const std::string& value) {
+// strtod() adds a few forms that Go lacks, such as a leading space.
+std::optional<double> parse_float_flag(const std::string& value) {
   char* end = nullptr;
   const double number = std::strtod(value.c_str(), &end);
-  const bool is_valid = !value.empty() && *end == '\0' && std::isfinite(number);
-  return is_valid ? "" : "strconv.ParseFloat: parsing " + double_quoted(value) + ": invalid syntax";
+  return !value.empty() && *end == '\0' && std::isfinite(number) ? number : parse_go_float(value);
+}
+
+std::string check_float(const std::string& value) {
+  if (parse_float_flag(value)) return "";
+  return "strconv.ParseFloat: parsing " + double_quoted(value) + ": invalid syntax";
 }
 
 std::string check_cpus(const std::string& value) {
@@ -162,7 +169,8 @@ class ArgParser {
     return {};
   }
 
-  // Validates and stores a value. A value given under an old flag name is stored under the current name.
+  // Validates a value and stores its plain form. A value given under an old flag name is stored under the
+  // current name.
   Result<> set_flag(const Flag& flag, std::string value) {
     if (const std::string value_error = check_flag_value(flag, value); !value_error.empty()) {
       const std::string name =
@@ -170,6 +178,9 @@ class ArgParser {
       return invalid_flag_value(name, value, value_error);
     }
     if (flag.type == FlagType::kBool) value = *parse_bool(value) ? "true" : "false";
+    if (flag.type == FlagType::kInt || flag.type == FlagType::kUint)
+      value = std::to_string(*parse_go_integer(value));
+    if (flag.type == FlagType::kFloat) value = format_go_number(*parse_float_flag(value));
     if (flag.replaced_by.empty()) {
       args_.add(flag, std::move(value));
       return {};
@@ -223,25 +234,22 @@ void Args::set_defaults(std::span<const Flags> flag_sets) {
 }
 
 std::optional<int64_t> parse_cpus(std::string_view text) {
+  // Up to this limit, a double holds every number of nano-CPUs exactly.
+  constexpr int64_t kMaxCpus = 1'000'000;
   if (const size_t slash = text.find('/'); slash != text.npos) {
-    // A fraction must be a whole number of nano-CPUs. The limit on the numerator prevents an overflow.
-    const auto numerator = parse_int(text.substr(0, slash)), denominator = parse_int(text.substr(slash + 1));
-    if (!numerator || !denominator || *denominator <= 0 || *numerator < 0 || *numerator > 1'000'000)
+    const auto numerator = parse_go_integer(text.substr(0, slash));
+    const auto denominator = parse_go_integer(text.substr(slash + 1));
+    if (!numerator || !denominator || *denominator <= 0 || *numerator < -kMaxCpus || *numerator > kMaxCpus)
       return std::nullopt;
     if (*numerator * 1'000'000'000 % *denominator != 0) return std::nullopt;
     return *numerator * 1'000'000'000 / *denominator;
   }
-  // Nine decimals are one nano-CPU. The limit of six integer digits prevents an overflow.
-  const size_t dot = std::min(text.find('.'), text.size());
-  const std::string_view integer_part = text.substr(0, dot);
-  std::string decimals(dot < text.size() ? text.substr(dot + 1) : "");
-  if ((integer_part.empty() && decimals.empty()) || decimals.size() > 9 || integer_part.size() > 6)
-    return std::nullopt;
-  if ((std::string(integer_part) + decimals).find_first_not_of("0123456789") != std::string::npos)
-    return std::nullopt;
-  decimals.resize(9, '0');
-  return parse_int(integer_part.empty() ? "0" : integer_part).value_or(0) * 1'000'000'000 +
-         *parse_int(decimals);
+  auto cpus = parse_go_float(text);
+  if (!cpus) cpus = parse_go_integer(text);  // such as "0x2"
+  if (!cpus || std::abs(*cpus) > kMaxCpus) return std::nullopt;
+  const int64_t nano_cpus = std::llround(*cpus * 1e9);
+  if (static_cast<double>(nano_cpus) / 1e9 != *cpus) return std::nullopt;
+  return nano_cpus;
 }
 
 Result<Args> parse_args(std::span<const std::string> argv, std::span<const Flags> flag_sets,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/go_number.h"
 #include "cli/options/key_values.h"
 
 namespace panal::cli {
@@ -43,7 +44,7 @@ Result<Json> parse_device_rate(const std::string& text, const char* key, bool in
   if (colon == text.npos) return fail(Code::kInvalid, "bad format: " + text);
   const std::string path = text.substr(0, colon), number = text.substr(colon + 1);
   if (!path.starts_with("/dev/")) return fail(Code::kInvalid, "bad format for device path: " + text);
-  const auto value = in_bytes ? parse_bytes(number) : parse_int(number);
+  const auto value = in_bytes ? parse_bytes(number) : parse_go_decimal(number);
   if (!value || *value < 0)
     return fail(Code::kInvalid, "invalid rate for device: " + text +
                                     ". The correct format is <device-path>:<number>" +
@@ -62,7 +63,7 @@ Result<Json> parse_gpu_request(const std::string& text) {
     const std::string key = equals == field.npos ? "count" : field.substr(0, equals);
     const std::string value = equals == field.npos ? field : field.substr(equals + 1);
     if (key == "count") {
-      const auto count = value == "all" ? std::optional<int64_t>(-1) : parse_int(value);
+      const auto count = value == "all" ? std::optional<int64_t>(-1) : parse_go_decimal(value);
       if (!count)
         return fail(Code::kInvalid,
                     "invalid count (" + value + "): value must be either \"all\" or an integer");

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "base/fd.h"
+#include "base/go_number.h"
 #include "base/shell_words.h"
 #include "base/text_encoding.h"
 
@@ -118,8 +119,8 @@ Result<Json> parse_ulimit(const std::string& text) {
     return fail(Code::kInvalid, "invalid ulimit type: " + text.substr(0, equals));
   const std::string limits = text.substr(equals + 1);
   const size_t colon = limits.find(':');
-  const auto soft = parse_int(limits.substr(0, colon));
-  const auto hard = colon == limits.npos ? soft : parse_int(limits.substr(colon + 1));
+  const auto soft = parse_go_decimal(limits.substr(0, colon));
+  const auto hard = colon == limits.npos ? soft : parse_go_decimal(limits.substr(colon + 1));
   if (!soft || !hard) return fail(Code::kInvalid, "invalid ulimit argument: " + text);
   // A limit of -1 means unlimited.
   if (*hard != -1 && (*soft == -1 || *soft > *hard))

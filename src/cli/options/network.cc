@@ -1,5 +1,6 @@
 #include "cli/options/network.h"
 
+#include "base/go_number.h"
 #include "cli/options/key_values.h"
 
 namespace panal::cli {
@@ -23,7 +24,7 @@ static Result<> set_network_option(NetworkAttachmentOptions& attachment, const s
     if (equals == value.npos) return fail(Code::kInvalid, "invalid key value pair format in driver options");
     attachment.driver_options[lower(trim(value.substr(0, equals)))] = lower(trim(value.substr(equals + 1)));
   } else if (key == "gw-priority") {
-    const auto number = parse_int(value);
+    const auto number = parse_go_decimal(value);
     if (!number) return fail(Code::kInvalid, "invalid gw-priority: " + value);
     attachment.gateway_priority = *number;
   } else {

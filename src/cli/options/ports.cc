@@ -55,9 +55,9 @@ Result<> add_published_port(const std::string& spec, JsonObject& bindings, JsonO
                                     " and " + host_ports);
   for (int64_t port = container_range->first; port <= container_range->last; ++port) {
     const std::string key = std::to_string(port) + "/" + protocol;
-    std::string host = host_ports;
-    if (!host_ports.empty() && !is_dynamic_range)
-      host = std::to_string(host_range->first + port - container_range->first);
+    std::string host;
+    if (!host_ports.empty()) host = std::to_string(host_range->first + port - container_range->first);
+    if (is_dynamic_range) host += "-" + std::to_string(host_range->last);
     exposed[key] = JsonObject{};
     if (!bindings.contains(key)) bindings[key] = JsonArray{};
     bindings[key].get_array().push_back(JsonObject{{"HostIp", ip}, {"HostPort", host}});

@@ -1,5 +1,6 @@
 #include "cli/options/resources.h"
 
+#include "base/go_number.h"
 #include "base/time.h"
 #include "cli/command/parse.h"
 
@@ -18,7 +19,7 @@ Result<Json> parse_restart_policy(const std::string& text) {
   if (colon == text.npos || (colon > 0 && colon + 1 == text.size())) return Json(out);
   if (colon == 0)
     return fail(Code::kInvalid, "invalid restart policy format: no policy provided before colon");
-  const auto count = parse_int(text.substr(colon + 1));
+  const auto count = parse_go_decimal(text.substr(colon + 1));
   if (!count)
     return fail(Code::kInvalid, "invalid restart policy format: maximum retry count must be an integer");
   out["MaximumRetryCount"] = *count;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <set>
 
+#include "base/go_number.h"
 #include "cli/options/addresses.h"
 #include "cli/options/key_values.h"
 #include "cli/options/mount.h"
@@ -215,7 +216,7 @@ Result<> update_generic_resources(const Args& args, JsonObject& task) {
   for (const auto& kind : args.get_list("generic-resource-rm")) remove_by_key(resources, key, kind);
   for (const auto& text : to_add) {
     const size_t equals = text.find('=');
-    const auto count = equals == text.npos ? std::nullopt : parse_int(text.substr(equals + 1));
+    const auto count = equals == text.npos ? std::nullopt : parse_go_decimal(text.substr(equals + 1));
     // Nodes can advertise named resources, such as gpu=UUID, but a service can reserve only a number.
     if (!count)
       return fail(Code::kInvalid,

@@ -26,7 +26,8 @@ TEST_CASE("the short syntax of ports") {
   CHECK(port("8000-8002:80") == "|8000-8002|80|tcp ");
   CHECK(port("127.0.0.1::80") == "127.0.0.1||80|tcp ");
   CHECK(port("[::1]:80:90") == "::1|80|90|tcp ");
-  CHECK(port("::1:80:90").find("an IPv6 address must be enclosed in brackets") != std::string::npos);
+  CHECK(port("::1:80:90") == port("[::1]:80:90"));
+  CHECK(port("::1:90").find("an IPv6 address must be enclosed in brackets") != std::string::npos);
   CHECK(port("80:81-82").find("port ranges must have the same length") != std::string::npos);
   CHECK(port("80:x").find("must be a number from 1 to 65535") != std::string::npos);
   CHECK(port("1-99999:80").find("up to 65535") != std::string::npos);

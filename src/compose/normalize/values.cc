@@ -15,15 +15,6 @@ namespace {
 
 using Kind = YamlNode::Kind;
 
-std::optional<double> parse_finite_number(std::string_view text) {
-  double number = 0;
-  const char* begin = text.data();
-  const char* end = begin + text.size();
-  const auto [stop, error] = std::from_chars(begin, end, number);
-  if (text.empty() || error != std::errc() || stop != end || !std::isfinite(number)) return std::nullopt;
-  return number;
-}
-
 bool is_pull_policy(const std::string& text) {
   static constexpr std::string_view kPolicies[] = {"always",  "never",   "build", "if_not_present",
                                                    "missing", "refresh", "daily", "weekly"};
@@ -35,7 +26,7 @@ bool is_restart_policy(const std::string& text) {
   static constexpr std::string_view kPolicies[] = {"", "no", "always", "on-failure", "unless-stopped"};
   constexpr std::string_view kCounted = "on-failure:";
   return std::ranges::find(kPolicies, text) != std::end(kPolicies) ||
-         (text.starts_with(kCounted) && parse_int(text.substr(kCounted.size())));
+         (text.starts_with(kCounted) && parse_go_decimal(text.substr(kCounted.size())));
 }
 
 // Validates a string against the field's allowed values. A field that accepts numbers converts them to
@@ -78,17 +69,17 @@ Result<> normalize_bool(YamlNode& node, const FieldContext& ctx) {
 
 Result<> normalize_integer(YamlNode& node, const FieldContext& ctx) {
   if (ctx.field.type == FieldType::kCount && node.text == "all") node.text = "-1";
-  const auto number = node.is_null() ? std::nullopt : parse_finite_number(node.text);
+  const auto number = node.is_null() ? std::nullopt : parse_go_float(node.text);
   // A whole number may also be written as 1.0 or 1e3. The bound keeps it within int64_t.
   if (!number || std::trunc(*number) != *number || std::abs(*number) > 9e18)
     return ctx.invalid(node, "must be an integer, not \"" + node.text + "\"");
-  if (!parse_int(node.text)) node.text = std::to_string(static_cast<int64_t>(*number));
+  node.text = std::to_string(parse_go_decimal(node.text).value_or(static_cast<int64_t>(*number)));
   node.kind = Kind::kInteger;
   return {};
 }
 
 Result<> normalize_number(YamlNode& node, const FieldContext& ctx) {
-  const auto number = node.is_null() ? std::nullopt : parse_finite_number(node.text);
+  const auto number = node.is_null() ? std::nullopt : parse_go_float(node.text);
   if (!number) return ctx.invalid(node, "must be a number, not \"" + node.text + "\"");
   // Replacing the node must keep a custom tag such as "!override".
   std::string tag = std::move(node.tag);
@@ -110,11 +101,14 @@ Result<> normalize_size(YamlNode& node, const FieldContext& ctx) {
 Result<> normalize_duration(YamlNode& node, const FieldContext& ctx) {
   if (!node.is_string())
     return ctx.invalid(node, "must be a string with a unit, such as \"" + node.text + "s\"");
-  const auto duration = parse_duration(node.text, DurationSyntax::kCompose);
+  // A sign is allowed, as in `stop_grace_period: -1s`, which waits without a limit.
+  const bool is_negative = node.text.starts_with('-');
+  const size_t sign_size = is_negative || node.text.starts_with('+') ? 1 : 0;
+  const auto duration = parse_duration(node.text.substr(sign_size), DurationSyntax::kCompose);
   if (!duration)
     return ctx.invalid(
         node, "has an invalid duration \"" + node.text + "\": use numbers with units, such as 1m30s");
-  node.text = format_go_duration(*duration);
+  node.text = format_go_duration(is_negative ? -*duration : *duration);
   return {};
 }
 

@@ -27,7 +27,8 @@ int64_t integer_field(const YamlNode& node, std::string_view name) {
   return found ? to_integer(*found) : 0;
 }
 int64_t nanoseconds_field(const YamlNode& node, std::string_view name) {
-  return parse_duration(node.text_of(name), DurationSyntax::kCompose).value_or(Duration(0)).count();
+  // Normalization has converted the duration to Go's syntax.
+  return parse_duration(node.text_of(name)).value_or(Duration(0)).count();
 }
 bool is_enabled(const YamlNode& node, std::string_view name) { return node.text_of(name) == "true"; }
 

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/go_number.h"
 #include "base/text.h"
 #include "compose/plan/convert.h"
 #include "compose/spec/security_option.h"
@@ -191,7 +192,7 @@ Result<> add_restart_policy(JsonObject& host, const YamlNode& service) {
   }
   // `restart` may include the maximum number of attempts, as in "on-failure:3".
   if (const size_t colon = name.find(':'); colon != std::string::npos) {
-    const auto number = parse_int(name.substr(colon + 1));
+    const auto number = parse_go_decimal(name.substr(colon + 1));
     if (!number) return fail(Code::kInvalid, "invalid restart policy: " + name);
     attempts = *number;
     name.resize(colon);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/host_port.h"
 #include "base/port_range.h"
 #include "base/text.h"
 #include "compose/spec/scalars.h"
@@ -30,7 +31,7 @@ YamlNode make_port(const YamlMark& mark, const std::string& host, int target, co
   return out;
 }
 
-// Expands [HOST:][PUBLISHED:]TARGET[/PROTOCOL], where HOST may be an IPv6 address in brackets.
+// Expands [HOST:][PUBLISHED:]TARGET[/PROTOCOL], where HOST may be an IPv6 address, usually in brackets.
 Result<Nodes> expand_ports(const YamlNode& node) {
   std::string_view text = node.text;
   const auto invalid = [&](const std::string& reason) {
@@ -55,7 +56,7 @@ Result<Nodes> expand_ports(const YamlNode& node) {
   std::string host(before_published == std::string_view::npos ? "" : text.substr(0, before_published));
   if (host.starts_with('[') && host.ends_with(']'))
     host = host.substr(1, host.size() - 2);
-  else if (host.find(':') != std::string::npos)
+  else if (host.contains(':') && !is_ip(host))
     return invalid("an IPv6 address must be enclosed in brackets");
 
   const auto published_range = PortRange::parse(published);
@@ -63,7 +64,9 @@ Result<Nodes> expand_ports(const YamlNode& node) {
     return invalid("the published port must be a number up to 65535, or a range");
   // A published range with a single target stays one entry, because the daemon picks one port from it.
   if (published_range && target->size() == 1 && published_range->size() > 1)
-    return Nodes{make_port(node.mark, host, target->first, published, protocol)};
+    return Nodes{make_port(
+        node.mark, host, target->first,
+        std::to_string(published_range->first) + "-" + std::to_string(published_range->last), protocol)};
   if (published_range && published_range->size() != target->size())
     return invalid("the published and container port ranges must have the same length");
   Nodes out;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/go_number.h"
 #include "base/text.h"
 #include "compose/plan/convert.h"
 #include "compose/spec/map_index.h"
@@ -205,7 +206,7 @@ class ServiceSpecBuilder {
     JsonObject out{{"Condition", "on-failure"}};
     // "on-failure:N" limits the number of attempts.
     if (const size_t colon = restart_field.find(':'); colon != std::string::npos)
-      out["MaxAttempts"] = parse_int(restart_field.substr(colon + 1)).value_or(0);
+      out["MaxAttempts"] = parse_go_decimal(restart_field.substr(colon + 1)).value_or(0);
     return out;
   }
 

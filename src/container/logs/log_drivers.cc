@@ -6,6 +6,7 @@
 #include <array>
 #include <set>
 
+#include "base/go_number.h"
 #include "base/text.h"
 #include "container/logs/forwarding_options.h"
 
@@ -67,31 +68,9 @@ class Pattern {
 
 // Parses a size such as "10m" or "1.5 GB" into bytes. Log sizes use powers of 1000, unlike memory sizes.
 Result<int64_t> parse_size(const std::string& text) {
-  const std::string body = lower(trim(text));
-  size_t digits = 0;
-  while (digits < body.size() && (body[digits] == '.' || (body[digits] >= '0' && body[digits] <= '9')))
-    ++digits;
-  std::string unit = body.substr(digits);
-  if (unit.starts_with(' ')) unit.erase(0, 1);
-  if (unit.ends_with("ib"))
-    unit.resize(unit.size() - 2);
-  else if (unit.ends_with("b"))
-    unit.pop_back();
-  double scale = 1;
-  for (const char u : {'k', 'm', 'g', 't', 'p'}) {
-    scale *= 1000;
-    if (unit == std::string(1, u)) break;
-  }
-  // An unknown unit clears `digits`, which causes the error below.
-  if (unit.empty())
-    scale = 1;
-  else if (std::string("kmgtp").find(unit) == std::string::npos || unit.size() != 1)
-    digits = 0;
-  char* end = nullptr;
-  const double value = std::strtod(body.c_str(), &end);
-  if (digits == 0 || end != body.c_str() + digits || value * scale > 9e18)
-    return fail(Code::kInvalid, "invalid size: '" + text + "'");
-  return static_cast<int64_t>(value * scale);
+  const auto bytes = parse_go_size(text, 1000);
+  if (!bytes) return fail(Code::kInvalid, "invalid size: '" + text + "'");
+  return *bytes;
 }
 
 const std::string* find_option(const std::map<std::string, std::string>& options, const std::string& key) {
@@ -116,7 +95,7 @@ Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::st
     limits.compress = false;
   }
   if (const auto* text = find_option(options, key_prefix + "max-file")) {
-    const auto n = parse_int(*text);
+    const auto n = parse_go_decimal(*text);
     if (!n) return fail(Code::kInvalid, "strconv.Atoi: parsing \"" + *text + "\": invalid syntax");
     if (*n < 1 || *n > 1000)
       return fail(Code::kInvalid,

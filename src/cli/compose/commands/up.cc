@@ -4,6 +4,7 @@
 // until they match the Compose files.
 #include <thread>
 
+#include "base/go_number.h"
 #include "base/text.h"
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/commands/foreground_up.h"
@@ -19,7 +20,7 @@ Result<std::map<std::string, int>> parse_scale_args(const std::vector<std::strin
   std::map<std::string, int> out;
   for (const std::string& arg : args) {
     const size_t equals = arg.find('=');
-    const auto count = equals == std::string::npos ? std::nullopt : parse_int(arg.substr(equals + 1));
+    const auto count = equals == std::string::npos ? std::nullopt : parse_go_decimal(arg.substr(equals + 1));
     if (!count || *count < 0 || *count > INT32_MAX)
       return fail(Code::kInvalid, "invalid --scale option \"" + arg + "\". Should be SERVICE=NUM");
     out[arg.substr(0, equals)] = static_cast<int>(*count);
