@@ -34,7 +34,7 @@ struct SystemInfo {
   int64_t memory_bytes = 0;
   int cpus = 1;
   bool cgroup_v2 = false, debug = false, live_restore = true, experimental = false;
-  bool allow_backup_get = true;
+  bool allow_backup_get = true, recommends_buildkit = true;
   bool memory_limit = false, swap_limit = false, oom_kill_disable = false, cpu_shares = false,
        cpu_quota = false, cpu_set = false, pids_limit = false;
   std::string file_system, logging_driver, default_runtime;

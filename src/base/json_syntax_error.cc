@@ -13,6 +13,10 @@ class JsonScanner {
     scan_value(0);
     return error_;
   }
+  size_t first_error_offset() {
+    if (scan_value(0)) skip_space();
+    return position_;
+  }
 
  private:
   // Records the first error, at the current position. Always returns false.
@@ -167,5 +171,7 @@ class JsonScanner {
 }  // namespace
 
 std::string json_syntax_error(std::string_view text) { return JsonScanner(text).first_error(); }
+
+size_t json_syntax_error_offset(std::string_view text) { return JsonScanner(text).first_error_offset(); }
 
 }  // namespace panal

@@ -118,6 +118,7 @@ SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
   for (const auto& pool : options.default_address_pools)
     info.address_pools.emplace_back(pool.base, pool.size);
   info.experimental = options.experimental;
+  info.recommends_buildkit = !options.features.contains("buildkit") || options.features.at("buildkit");
   apply_reloadable_info(info, options);
   for (const auto& warning : options.warnings) info.warnings.push_back("WARNING: " + warning);
   for (const auto& line : split(read_file("/etc/os-release").value_or(""), '\n')) {

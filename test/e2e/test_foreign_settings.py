@@ -11,10 +11,12 @@ class ForeignSettingsTest(test_daemon.DaemonCase):
     def test_it_starts(self):
         self.docker("volume", "create", "before").check()
         self.configure(exec_opts=["native.cgroupdriver=systemd"], storage_driver="overlay2", log_driver="json-file", log_opts={"max-size": "10m"},
-                       runtimes={"nvidia": {"args": [], "path": "nvidia-container-runtime"}}, default_runtime="nvidia", features={"buildkit": True},
+                       runtimes={"nvidia": {"args": [], "path": "nvidia-container-runtime"}}, default_runtime="nvidia", features={"containerd-snapshotter": True, "buildkit": False},
                        ipv6=True, fixed_cidr_v6="2001:db8:77::/64", cgroup_parent="limited", host_gateway_ip=HOST_ADDRESS, metrics_addr="127.0.0.1:9323",
+                       default_address_pools=[{"base": "172.16.0.0/12", "size": 16}, {"base": "2001:db8:88::/56", "size": 64}],
                        default_network_opts={"bridge": {"com.docker.network.driver.mtu": "1400"}}, proxies={"https-proxy": "http://user:word@192.0.2.9:3128"})
         info = self.info()
+        self.assertEqual(self.host.api("GET", "/_ping").headers["Builder-Version"], "1")
         told = [line for line in info["Warnings"] if "has no effect" in line]
         self.assertEqual(sorted(line.split()[1].split("=")[0] for line in told), ["default-runtime", "exec-opts", "feature", "runtimes"])
         self.assertIn("WARNING: exec-opts=[native.cgroupdriver=systemd] has no effect: the cgroup driver is cgroupfs", told)
@@ -29,6 +31,8 @@ class ForeignSettingsTest(test_daemon.DaemonCase):
         self.assertNotIn("word", out)
         self.docker("network", "create", "mine").check()
         self.assertIn("mtu 1400", self.inside("ip", "link", "show", "eth0", options=("--network", "mine")))
+        self.docker("network", "create", "--ipv6", "six").check()
+        self.assertEqual(self.host.inspect("six", "network")["IPAM"]["Config"][1]["Subnet"], "2001:db8:88::/64")
         box = self.docker("run", "-d", "alpine", "sleep", "1000").check().line
         self.assertTrue([root for root in self.host.cgroups if os.path.isdir(f"{root}/limited/{box}")])
         self.assertEqual(self.docker("volume", "ls", "-q").line, "before")

@@ -21,7 +21,7 @@ static Task<Result<>> ping(Api& api, Call& call) {
   // Every docker command starts with a ping, so a container start or an exec may follow.
   api.deps().containers.runtime().prepare_for_start();
   // Clients use BuildKit if the daemon reports builder version 2.
-  call.http.add_header("Builder-Version", "2");
+  call.http.add_header("Builder-Version", api.deps().system_info.recommends_buildkit ? "2" : "1");
   call.http.add_header("Cache-Control", "no-cache, no-store, must-revalidate");
   call.http.add_header("Pragma", "no-cache");
   call.http.add_header("Swarm", swarm_state(api.deps().swarm));

@@ -1,7 +1,13 @@
 #include "daemon/config/options.h"
 
+#include <fmt/core.h>
+
+#include <algorithm>
+
 #include "base/fd.h"
+#include "base/go_number.h"
 #include "base/json.h"
+#include "base/json_syntax_error.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
 #include "daemon/config/unsupported.h"
@@ -160,7 +166,7 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
     case SettingKind::kBoolMap:
       return add_named_bool(values, setting, text);
     case SettingKind::kNumber: {
-      const auto number = parse_int(text);
+      const auto number = parse_go_integer(text);
       if (!number)
         return bad_argument(text, setting, "strconv.ParseInt: parsing \"" + text + "\": invalid syntax");
       values[setting.key] = *number;
@@ -191,8 +197,8 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
     case SettingKind::kPools: {  // base=CIDR,size=BITS
       JsonObject pool;
       for (const auto& part : split(text, ',')) {
-        TRY(auto pair, split_key_value(part, setting));
-        const auto size = parse_int(pair.second);
+        TRY(auto pair, split_key_value(lower(part), setting));
+        const auto size = parse_go_decimal(pair.second);
         if (pair.first == "base")
           pool["base"] = pair.second;
         else if (pair.first == "size" && size)
@@ -207,7 +213,7 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
     case SettingKind::kUlimits: {  // NAME=SOFT[:HARD]
       TRY(auto pair, split_key_value(text, setting));
       const auto numbers = split(pair.second, ':');
-      const auto soft = parse_int(numbers[0]), hard = parse_int(numbers.back());
+      const auto soft = parse_go_decimal(numbers[0]), hard = parse_go_decimal(numbers.back());
       if (!soft || !hard || numbers.size() > 2)
         return bad_argument(text, setting, "invalid ulimit argument: " + text);
       if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
@@ -288,6 +294,24 @@ Result<> parse_flags(std::vector<std::string> args, JsonObject& values, DaemonOp
   return {};
 }
 
+// Parses a file that was written by hand. An error names the line, and the two most common mistakes.
+Result<Json> parse_config_json(std::string_view text) {
+  auto json = parse_json(text);
+  if (json) return json;
+  size_t offset = json_syntax_error_offset(text);
+  const std::string_view before = text.substr(0, text.substr(0, offset).find_last_not_of(" \t\r\n") + 1);
+  const std::string_view rest = text.substr(offset);
+  std::string message = json.error().message;
+  if (rest.starts_with("//") || rest.starts_with("/*") || rest.starts_with('#')) {
+    message = "invalid JSON: comments are not allowed";
+  } else if (before.ends_with(',') && (rest.starts_with('}') || rest.starts_with(']'))) {
+    message = fmt::format("invalid JSON: a comma is not allowed before '{}'", rest[0]);
+    offset = before.size();
+  }
+  const auto line = std::ranges::count(text.substr(0, offset), '\n') + 1;
+  return fail(Code::kInvalid, fmt::format("{} (line {})", message, line));
+}
+
 // Reads the configuration file, and rejects unknown keys and those that `flags` also sets. Only the default
 // file may be missing.
 Result<JsonObject> read_config(const DaemonOptions& options, const JsonObject& flags) {
@@ -297,16 +321,15 @@ Result<JsonObject> read_config(const DaemonOptions& options, const JsonObject& f
     return std::unexpected(text.error());
   }
   TRY(const std::string decoded, decode_text_file(*text));
-  const std::string_view body = trim(decoded);
-  if (body.empty()) return JsonObject{};
+  if (trim(decoded).empty()) return JsonObject{};
   if (const std::string location = locate_invalid_utf8(decoded); !location.empty())
     return fail(Code::kInvalid, location + " is not valid UTF-8: save the file with UTF-8 encoding");
-  TRY(Json json, parse_json(body));
+  TRY(Json json, parse_config_json(decoded));
   if (!json.is_object()) return fail(Code::kInvalid, "the configuration must be a JSON object");
   std::vector<std::string> unknown, conflicts;
   for (const auto& [key, value] : json.get_object()) {
     const auto setting = find_setting_by_key(sv(boost::json::string(key)));
-    if (!setting)
+    if (!setting && !find_setting_by_flag("--" + std::string(key)))
       unknown.emplace_back(key);
     else if (flags.contains(key))
       conflicts.push_back(std::string(key) + ": (from flag: " + format_setting_value(flags.at(key)) +

@@ -134,12 +134,41 @@ TEST_CASE("the firewall settings are accepted, and iptables=false warns that por
   CHECK(options->warnings[0].starts_with("iptables=false: Panal does not change the host's firewall"));
 }
 
+TEST_CASE("a syntax error in the settings names its line and cause") {
+  CHECK(error_of(parse_with_config("\n{\n  \"debug\": true,\n}")) ==
+        "invalid JSON: a comma is not allowed before '}' (line 3)");
+  CHECK(error_of(parse_with_config("{\"dns\": [\"192.0.2.1\",]}")) ==
+        "invalid JSON: a comma is not allowed before ']' (line 1)");
+  for (const auto* text : {"\n# note\n{}", "{\n// note\n}", "{\"debug\":\ntrue /* note */}", "{}\n// note"})
+    CHECK(error_of(parse_with_config(text)) == "invalid JSON: comments are not allowed (line 2)");
+  CHECK(error_of(parse_with_config("{\"debug\": true\n\"init\": true}")) ==
+        "invalid JSON: invalid character '\"' after object key:value pair (line 2)");
+  CHECK(error_of(parse_with_config("{\"a\\")) == "invalid JSON: unexpected EOF (line 1)");
+}
+
+TEST_CASE("settings with which dockerd starts do not stop the daemon") {
+  const auto options = parse_with_config(
+      R"({"registry-mirror": ["https://mirror.example"], "default-stop-timeout": 30, "deprecated-key-path": "/key",
+    "nri-opts": {"enable": false, "plugin-path": "/opt/nri"}, "features": {"buildkit": false},
+    "default-address-pools": [{"base": "2001:db8::/56", "size": 64}, {"base": "10.9.0.0/16", "size": 24}]})");
+  REQUIRE_MESSAGE(options, error_of(options));
+  CHECK(options->warnings.size() == 4);
+  CHECK(options->warnings[0] ==
+        "registry-mirror has no effect: in the configuration file, the key is registry-mirrors");
+  CHECK(options->registry_mirrors.empty());
+  CHECK(options->default_address_pools.size() == 2);
+
+  CHECK(parse_with_config("", {"--nri-opts", "enable=false"}));
+  CHECK(!parse_with_config("", {"--nri-opts", "plugin-path=/opt/nri,enable"}));
+  CHECK(!parse_with_config(R"({"nri-opts": {"enable": true}})"));
+}
+
 TEST_CASE("other unsupported settings cause warnings") {
   const auto options = parse_with_config(
       R"({"exec-opts": ["native.cgroupdriver=systemd"], "storage-driver": "btrfs", "ipv6": true,
     "fixed-cidr-v6": "2001:db8:1::/64", "runtimes": {"nvidia": {"path": "nvidia-container-runtime", "args": []}},
     "default-runtime": "nvidia", "metrics-addr": "127.0.0.1:9323", "experimental": true, "userland-proxy": true,
-    "features": {"buildkit": true}, "builder": {"gc": {"enabled": true}}, "cgroup-parent": "a-b.slice",
+    "features": {"containerd-snapshotter": true}, "builder": {"gc": {"enabled": true}}, "cgroup-parent": "a-b.slice",
     "log-driver": "splunk", "log-opts": {"splunk-url": "https://192.0.2.1:1"}, "storage-opts": ["overlay2.override_kernel_check=true"],
     "proxies": {"http-proxy": "http://proxy:3128", "no-proxy": "localhost"}, "host-gateway-ip": "192.0.2.7",
     "default-network-opts": {"bridge": {"com.docker.network.driver.mtu": "1450"}}})");

@@ -168,7 +168,7 @@ constexpr SettingDescription kSettings[] = {
     {"no-proxy", "no-proxy", 0, SettingKind::kString, "string",
      "Comma-separated hosts that the daemon contacts without a proxy (default: $NO_PROXY)"},
     {"features", "feature", 0, SettingKind::kBoolMap, "map",
-     "Enable or disable a feature, as NAME or NAME=false; only cdi has an effect"},
+     "Enable or disable a feature, as NAME or NAME=false; only buildkit and cdi have an effect"},
 };
 
 std::optional<Setting> find_setting(const std::function<bool(const Setting&)>& predicate) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/json_path.h"
 #include "base/text.h"
 
 namespace panal {
@@ -61,6 +62,10 @@ constexpr UnsupportedSetting kUnsupportedSettings[] = {
      "pass --advertise-addr to swarm init or swarm join instead"},
     {"allow-nondistributable-artifacts", "allow-nondistributable-artifacts", SettingKind::kList, "", kWarn,
      ""},
+    {"default-stop-timeout", "default-stop-timeout", SettingKind::kNumber, "10", kWarn,
+     "set --stop-timeout on each container instead"},
+    {"nri-opts", "nri-opts", SettingKind::kList, "", kWarn, "Panal does not run NRI plugins"},
+    {"deprecated-key-path", "", SettingKind::kFileOnly, "", kWarn, ""},
     // These are aliases of supported settings, and are rewritten before this table is applied.
     {"proxies", "", SettingKind::kFileOnly, "", kWarn, ""},
     {"host-gateway-ip", "", SettingKind::kString, "", kWarn, ""},
@@ -85,6 +90,7 @@ class UnsupportedSettingFilter {
   Result<> reject_unenforced_limits() const;
   void filter_log_driver();
   void warn_about_features();
+  void filter_flag_names();
   Result<> flatten_proxies();
   Result<> migrate_host_gateway_ip();
 
@@ -105,6 +111,17 @@ Result<> UnsupportedSettingFilter::filter_setting(const UnsupportedSetting& sett
   return {};
 }
 
+// The file has an object, and each flag a list of options such as "enable,plugin-path=/opt/nri".
+bool enables_nri(const Json& options) {
+  if (options.is_object()) return find_at(options, {"enable"}) && !is_blank(*find_at(options, {"enable"}));
+  if (!options.is_array()) return false;
+  for (const Json& flag : options.get_array())
+    for (const std::string& option : split(format_setting_value(flag), ','))
+      if (option == "enable" || (option.starts_with("enable=") && parse_bool(option.substr(7)) != false))
+        return true;
+  return false;
+}
+
 // Rejects the restrictions inside settings that otherwise only cause a warning.
 Result<> UnsupportedSettingFilter::reject_unenforced_limits() const {
   if (const Json* options = values_.if_contains("storage-opts"); options && options->is_array())
@@ -112,6 +129,8 @@ Result<> UnsupportedSettingFilter::reject_unenforced_limits() const {
       if (option.is_string() && str(option).starts_with("overlay2.size="))
         return unsupported_error("storage-opts=" + str(option),
                                  "the writable layers of containers would have no size limit");
+  if (const Json* nri = values_.if_contains("nri-opts"); nri && enables_nri(*nri))
+    return unsupported_error("nri-opts.enable=true", "NRI plugins would not check or adjust containers");
   const Json* builder = values_.if_contains("builder");
   const Json* entitlements =
       builder && builder->is_object() ? builder->get_object().if_contains("entitlements") : nullptr;
@@ -137,12 +156,24 @@ void UnsupportedSettingFilter::filter_log_driver() {
   values_.erase("log-opts");  // The options belong to that driver.
 }
 
-// Warns about each enabled entry of "features", except for "cdi".
+// Warns about each enabled entry of "features", except for "buildkit" and "cdi".
 void UnsupportedSettingFilter::warn_about_features() {
   const Json* features = values_.if_contains("features");
   if (!features || !features->is_object()) return;
   for (const auto& [name, enabled] : features->get_object())
-    if (name != "cdi" && !is_blank(enabled)) warn_no_effect("feature " + std::string(name), "");
+    if (name != "buildkit" && name != "cdi" && !is_blank(enabled))
+      warn_no_effect("feature " + std::string(name), "");
+}
+
+// dockerd ignores a key that is only the name of a flag, such as "registry-mirror", so working files have
+// them.
+void UnsupportedSettingFilter::filter_flag_names() {
+  for (const auto& [name, value] : JsonObject(values_)) {
+    const auto setting = find_setting_by_flag("--" + std::string(name));
+    if (!setting || find_setting_by_key(std::string(name))) continue;
+    warn_no_effect(std::string(name), "in the configuration file, the key is " + std::string(setting->key));
+    values_.erase(name);
+  }
 }
 
 // Moves the members of the "proxies" object to the top level.
@@ -174,6 +205,7 @@ Result<> UnsupportedSettingFilter::migrate_host_gateway_ip() {
 }
 
 Result<std::vector<std::string>> UnsupportedSettingFilter::run() {
+  filter_flag_names();
   TRYV(flatten_proxies());
   TRYV(migrate_host_gateway_ip());
   // This check precedes the loop below, which removes the settings that it inspects.

@@ -147,13 +147,13 @@ Result<> normalize_networks(DaemonOptions& options) {
   if (bip && fixed && (!bip->contains(fixed->first()) || !bip->contains(fixed->last())))
     return fail(Code::kInvalid, "fixed-cidr " + options.fixed_cidr + " is not inside bip " + options.bip);
   for (const auto& pool : options.default_address_pools) {
-    const auto base = parse_cidr(pool.base);
-    if (!base)
-      return fail(Code::kInvalid, "invalid base pool \"" + pool.base + "\": it must be an IPv4 CIDR");
-    if (pool.size < base->prefix || pool.size > 30)
+    const auto base = parse_subnet(pool.base);
+    if (!base) return fail(Code::kInvalid, "invalid base pool \"" + pool.base + "\": it must be a CIDR");
+    const int max_size = base->bits() - 2;
+    if (pool.size < base->prefix || pool.size > max_size)
       return fail(Code::kInvalid,
-                  fmt::format("invalid size {} for the address pool {}: it must be from {} to 30", pool.size,
-                              pool.base, base->prefix));
+                  fmt::format("invalid size {} for the address pool {}: it must be from {} to {}", pool.size,
+                              pool.base, base->prefix, max_size));
   }
   return {};
 }
