@@ -152,6 +152,20 @@ TEST_CASE("http ingress: routes follow their secrets and the Traefik setting") {
   CHECK(c.table()->settings.traefik_labels);
 }
 
+TEST_CASE("http ingress: with Traefik's exposedByDefault, a service needs no label traefik.enable") {
+  RoutedCluster c;
+  REQUIRE(c.create("shop", {{"panal.ingress", "shop.org"}}) == "");
+  REQUIRE(c.create("wiki", {{"traefik.http.routers.r.rule", "Host(`wiki.org`)"}}) == "");
+  ClusterSettings settings = c.store.cluster;
+  settings.ingress = {.is_configured = true, .traefik_labels = true};
+  c.put(Kind::kCluster, settings);
+  CHECK(c.table()->sources.size() == 1);
+
+  settings.ingress.traefik_options = {{"providers.swarm.exposedbydefault", "true"}};
+  c.put(Kind::kCluster, settings);
+  CHECK(c.table()->sources.size() == 2);
+}
+
 TEST_CASE("http ingress: a route in a stack names the stack's secrets without their prefix") {
   RoutedCluster c;
   c.put_secret("global", "$6$salt$global");

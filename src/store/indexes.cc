@@ -47,7 +47,10 @@ void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
   for (auto label = s.spec.labels.lower_bound(std::string(kExtensionPrefix));
        label != s.spec.labels.end() && label->first.starts_with(kExtensionPrefix); ++label)
     visit(services_by_label, label->first);
-  if (s.spec.labels.contains("traefik.enable")) visit(services_by_label, "traefik.enable");
+  // With Traefik's exposedByDefault, its other labels imply this one.
+  const auto traefik = s.spec.labels.lower_bound("traefik.");
+  if (traefik != s.spec.labels.end() && traefik->first.starts_with("traefik."))
+    visit(services_by_label, "traefik.enable");
   const bool is_rebalancing = s.rebalance && s.rebalance->completed == WallTime{};
   if (is_rebalancing) visit(services_by_label, "panal.rebalance");  // A manual rebalance needs no label.
 }
