@@ -4,6 +4,7 @@ import http.client
 import os
 
 import lab
+import net
 from case import EngineCase, SwarmCase
 from lab import until
 from proxy_client import HTTP1, PROXY, Client, panal
@@ -116,13 +117,16 @@ class FieldsTest(EngineCase):
         self.assertEqual(panal(self.host, "ingress", "log", "on"), "on\n")
         run_routed(self.host, "shop", "shop.test allow=198.51.100.0/24")
 
-        def status(source):
+        def status(source, port=80):
             try:
-                with self.client.connect("") as sock:
-                    sock.sendall(f'PROXY TCP4 {source} 192.0.2.1 5555 80\r\nGET /a"b HTTP/1.1\r\nHost: shop.test\r\n\r\n'.encode())
-                    response = http.client.HTTPResponse(sock)
-                    response.begin()
-                    return response.status
+                with net.connect(self.host, lab.HOST_ADDRESS, port) as plain:
+                    plain.settimeout(20 * lab.SLOW)
+                    plain.sendall(f"PROXY TCP4 {source} 192.0.2.1 5555 {port}\r\n".encode())
+                    with HTTP1.wrap_socket(plain, server_hostname="shop.test") if port == 443 else plain as sock:
+                        sock.sendall(b'GET /a"b HTTP/1.1\r\nHost: shop.test\r\n\r\n')
+                        response = http.client.HTTPResponse(sock)
+                        response.begin()
+                        return response.status
             except OSError:
                 return 0
         until(lambda: status("198.51.100.7") == 200, "the client is admitted")
@@ -132,6 +136,12 @@ class FieldsTest(EngineCase):
 
         panal(self.host, "ingress", "trust", "--proxy-protocol", "192.0.2.99")
         until(lambda: status("198.51.100.7") == 400, "only a trusted balancer may name the client")
+
+        panal(self.host, "ingress", "trust", "--proxy-protocol", "192.0.2.0/24")
+        until(lambda: [status("198.51.100.7", port) for port in (80, 443)] == [200, 200], "a balancer in the subnet names the client")
+        self.assertEqual([self.client.get("shop.test", tls=tls).status for tls in (None, HTTP1)], [403, 403])
+        panal(self.host, "ingress", "trust", "--proxy-protocol", "192.0.2.0/28")
+        until(lambda: status("198.51.100.7") == 400, "a peer outside the subnet cannot name the client")
 
 
 class BalancingTest(SwarmCase):

@@ -309,8 +309,9 @@ IngressSettingsUpdate settings_like_traefik(TraefikImport& imported, const Ingre
       .trusted_ranges = ranges_like_traefik(imported, "forwardedheaders", current.trusted_ranges),
       .proxy_protocol_ranges = ranges_like_traefik(imported, "proxyprotocol", current.proxy_protocol_ranges)};
   if (update.proxy_protocol_ranges)
-    imported.notes.push_back("Connections from " + join(*update.proxy_protocol_ranges, ", ") +
-                             " must start with a PROXY protocol header, which Traefik did not require.");
+    imported.notes.push_back("The PROXY protocol is turned on for " +
+                             join(*update.proxy_protocol_ranges, ", ") +
+                             ". Unlike in Traefik, its header is optional only if the list has a subnet.");
   if (has_section(imported.options, "accesslog")) update.access_log = true;
   return update;
 }

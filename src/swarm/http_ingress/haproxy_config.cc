@@ -76,14 +76,64 @@ defaults
 }
 
 // Both IP versions share a line, because HAProxy creates a TLS context for each line and certificate.
+static std::string bind_addresses(const HaproxyOptions& options, uint16_t port) {
+  return options.listens_on_ipv6 ? fmt::format("ipv4@:{0},ipv6@:{0} v6only", port)
+                                 : fmt::format("ipv4@:{}", port);
+}
+
+static std::string render_balancer_acl(const HaproxyOptions& options) {
+  HaproxyLines lines;
+  for (const std::string& range : options.proxy_protocol_ranges)
+    lines.add("acl via_balancer src -m ip " + haproxy_word(range));
+  return lines.text();
+}
+
+// A subnet of load balancers may also contain clients, which send no PROXY protocol header.
+static bool needs_relay(const HaproxyOptions& options) {
+  return std::ranges::any_of(options.proxy_protocol_ranges, [](const std::string& range) {
+    return !range.ends_with(range.contains(':') ? "/128" : "/32");
+  });
+}
+
+// A listener can only require the header. The relay therefore adds one to each connection, unless a balancer
+// has sent it. The two patterns start a header of version 1 and 2. Each connection counts twice towards the
+// global limit.
+static std::string render_relay(const HaproxyOptions& options) {
+  return fmt::format(R"(
+listen relay
+  mode tcp
+  no option idle-close-on-response
+  maxconn {}
+  bind {}
+  bind {}
+{}  acl to_https dst_port {}
+  acl has_header req.payload(0,6) -m bin 50524f585920 0d0a0d0a000d
+  tcp-request inspect-delay 15s
+  tcp-request content accept if !via_balancer || {{ req.len ge 6 }}
+  use-server https-as-sent if via_balancer has_header to_https
+  use-server http-as-sent if via_balancer has_header
+  use-server https if to_https
+  server https-as-sent abns@https weight 0
+  server http-as-sent abns@http weight 0
+  server https abns@https send-proxy-v2 weight 0
+  server http abns@http send-proxy-v2
+)",
+                     options.max_connections / 2, bind_addresses(options, options.http_port),
+                     bind_addresses(options, options.https_port), render_balancer_acl(options),
+                     options.https_port);
+}
+
 static std::string render_binds(const HaproxyOptions& options, const std::string& directory) {
-  const auto addresses = [&options](uint16_t port) {
-    return options.listens_on_ipv6 ? fmt::format("ipv4@:{0},ipv6@:{0} v6only", port)
-                                   : fmt::format("ipv4@:{}", port);
-  };
-  return fmt::format("  bind {}\n  bind {} ssl strict-sni alpn h2,http/1.1 crt-list {}/{}\n",
-                     addresses(options.http_port), addresses(options.https_port), directory,
-                     kHaproxyCertificateList);
+  const std::string tls =
+      fmt::format("ssl strict-sni alpn h2,http/1.1 crt-list {}/{}", directory, kHaproxyCertificateList);
+  if (needs_relay(options))
+    return fmt::format("  bind abns@http accept-proxy\n  bind abns@https accept-proxy {}\n", tls);
+  const std::string binds =
+      fmt::format("  bind {}\n  bind {} {}\n", bind_addresses(options, options.http_port),
+                  bind_addresses(options, options.https_port), tls);
+  if (options.proxy_protocol_ranges.empty()) return binds;
+  return binds + render_balancer_acl(options) +
+         "  tcp-request connection expect-proxy layer4 if via_balancer\n";
 }
 
 // CGI and its successors do not distinguish underscores from dashes in a header's name.
@@ -152,14 +202,6 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
 )";
 }
 
-static std::string render_proxy_protocol(const std::vector<std::string>& ranges) {
-  if (ranges.empty()) return "";
-  HaproxyLines lines;
-  for (const std::string& range : ranges) lines.add("acl via_balancer src -m ip " + haproxy_word(range));
-  lines.add("tcp-request connection expect-proxy layer4 if via_balancer");
-  return lines.text();
-}
-
 // The line starts like the Common Log Format. HAProxy escapes the text of the request.
 static std::string render_access_log(const HaproxyOptions& options) {
   if (!options.writes_access_log) return "";
@@ -172,8 +214,7 @@ static std::string render_access_log(const HaproxyOptions& options) {
 
 // Accepts the clients' connections, and sets txn.scheme and the forwarding headers.
 static std::string render_entry(const HaproxyOptions& options, const std::string& directory) {
-  return render_binds(options, directory) + render_proxy_protocol(options.proxy_protocol_ranges) +
-         render_access_log(options) +
+  return render_binds(options, directory) + render_access_log(options) +
          "  tcp-request session set-var-fmt(sess.peer) %[src]\n"
          "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
          (options.trusted_ranges.empty() ? render_forwarding_headers()
@@ -237,6 +278,7 @@ std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> rou
   const bool uses_lua = std::ranges::any_of(routes, needs_lua);
   std::string config =
       render_haproxy_globals(options, uses_lua) + (uses_lua ? std::string(kAuthFrontend) : "");
+  if (needs_relay(options)) config += render_relay(options);
   config +=
       "\nfrontend ingress\n" + render_entry(options, directory) + render_site_lookup(maps, rules, directory);
   if (!thumbprints.empty()) config += render_acme_response(directory);
