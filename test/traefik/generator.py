@@ -9,7 +9,7 @@ from test_ingress_routes import HASH, login
 
 HOSTS = ("a.example.org", "b.example.org", "www.a.example.org", "c.example.net")
 PATHS = ("/", "/api", "/api/users?id=1", "/admin", "/admin/x", "/health", "/old/page", "/static/a.js")
-ODD_PATHS = ("//admin", "/%61dmin", "/api/../admin", "/ADMIN", "/api/%2e%2e/admin", "/static/..%2fadmin", "/admin;x", "/apis", "/api//x")
+ODD_PATHS = ("//admin", "/%61dmin", "/api/../admin", "/ADMIN", "/api/%2e%2e/admin", "/static/..%2fadmin", "/admin;x", "/apis", "/api//x", "/?a=b;id=1")
 ORIGIN = "https://app.example.org"
 SHA_HASH = "{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ="  # of "secret"
 
@@ -26,7 +26,8 @@ MIDDLEWARES = {
                {"headers.stsSeconds": 600, "headers.forceSTSHeader": True, "headers.customFrameOptionsValue": "SAMEORIGIN", "headers.sslRedirect": True,
                 "headers.contentSecurityPolicy": "default-src 'self'", "headers.permissionsPolicy": "camera=(), usb=()"}],
     "custom": [{"headers.customRequestHeaders.X-Custom": "a b", "headers.customResponseHeaders.X-Frame-Options": "ALLOW"},
-               {"headers.customRequestHeaders.Remote-User": "", "headers.customResponseHeaders.X-Custom": "100%"}],
+               {"headers.customRequestHeaders.Remote-User": "", "headers.customResponseHeaders.X-Custom": "100%"},
+               {"headers.customRequestHeaders.X-Forwarded-For": "203.0.113.5", "headers.customRequestHeaders.X-Forwarded-Port": "443"}],
     "cors": [{"headers.accessControlAllowOriginList": ORIGIN + ",https://b.org", "headers.accessControlAllowMethods": "GET,PUT", "headers.addVaryHeader": True,
               "headers.accessControlAllowCredentials": True, "headers.accessControlMaxAge": 100},
              {"headers.accessControlAllowOriginList": "*", "headers.accessControlAllowHeaders": "*", "headers.accessControlExposeHeaders": "X-Custom"},
@@ -41,9 +42,11 @@ MIDDLEWARES = {
 UNSUPPORTED = ({"digestAuth.users": "ana:traefik:a2688e031edb4be6a3797f3882655c05"}, {"ipAllowList.sourceRange": "0.0.0.0/0", "ipAllowList.ipStrategy.depth": 1})
 LISTS = ("users", "sourcerange", "authresponseheaders", "authrequestheaders", "prefixes", "middlewares", "accesscontrolalloworiginlist",
          "accesscontrolallowmethods", "accesscontrolallowheaders", "accesscontrolexposeheaders", "accesscontrolalloworiginlistregex")
-HOST_PATTERNS = (r"HostRegexp(`^.+\.example\.org$`)", r"HostRegexp(`^(www\.)?a\.example\.org$`)", "HostRegexp(`.+`)", r"HostRegexp(`^[a-c]\.`)")
+HOST_PATTERNS = (r"HostRegexp(`^.+\.example\.org$`)", r"HostRegexp(`^(www\.)?a\.example\.org$`)", "HostRegexp(`.+`)", r"HostRegexp(`^[a-c]\.`)",
+                 r"HostRegexp(`^[a-z0-9-_]{1,3}\.example\.org$`)", "(Host(`a.example.org`) || HostRegexp(`{name:[a-z]{1,9}}.example.org`))")
 CONDITIONS = ("!PathPrefix(`/admin`)", "!(Path(`/health`) || PathPrefix(`/api`))", r"PathRegexp(`\.(js|css)$`)", "Method(`POST`)", "ClientIP(`0.0.0.0/0`)",
-              "!ClientIP(`198.51.100.0/24`)", "Header(`X-Beta`, `yes`)", "!Host(`b.example.org`)")
+              "!ClientIP(`198.51.100.0/24`)", "Header(`X-Beta`, `yes`)", "!Host(`b.example.org`)", "Query(`id`, `1`)", "!Query(`id`, `1`)", "Query(`debug`)")
+QUERIES = ("id=1", "%69d=%31", "id=2&id=1", "id=12", "xid=1", "id%3D1", "debug", "debug=", "debug=1")
 
 
 def text_of(value):
@@ -162,4 +165,7 @@ class Scenario:
             if method == "OPTIONS":
                 headers = {"Origin": self.random.choice([ORIGIN, "https://other.org"]), "Access-Control-Request-Method": "PUT"}
             host = self.random.choice(HOSTS * 4 + ("A.example.org", "other.example.org"))
-            yield self.chance(55), method, host, self.random.choice(ODD_PATHS if self.chance(12) else PATHS), headers
+            path = self.random.choice(ODD_PATHS if self.chance(12) else PATHS)
+            if path in PATHS and "?" not in path and self.chance(25):
+                path += "?" + self.random.choice(QUERIES)
+            yield self.chance(55), method, host, path, headers

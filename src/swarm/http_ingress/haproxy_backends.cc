@@ -169,6 +169,11 @@ class RuleWriter {
 
   void add_step(const middleware::Headers& headers) {
     for (const auto& [name, value] : headers.request) line("http-request " + header_action(name, value));
+    if (headers.appends_peer) {
+      const std::string& chain = headers.request.at("x-forwarded-for");
+      line("http-request set-header x-forwarded-for " +
+           (chain.empty() ? "" : haproxy_format_word(chain + ", ")) + "%[var(sess.peer)]");
+    }
     if (headers.response.empty() && headers.https_response.empty()) return;
     const std::string reached = mark_reached();
     for (const auto& [name, value] : headers.response) on_response(header_action(name, value), reached);

@@ -128,6 +128,7 @@ class RuleConditions {
     if (c.kind != Kind::kPath) {
       const std::string test = c.kind == Kind::kHost     ? "var(txn.host) -m reg"
                                : c.kind == Kind::kMethod ? "method -m reg"
+                               : c.kind == Kind::kQuery  ? "query -m reg"
                                : c.kind == Kind::kPeer   ? "src -m ip"
                                                          : "req.fhdr(" + haproxy_word(c.header) + ") -m reg";
       common += declare(test, c.value, c.is_negated);

@@ -88,6 +88,7 @@ struct StickyCookie {
 struct Headers {
   std::map<std::string, std::string> request = {}, response = {};  // an empty value removes the header
   std::map<std::string, std::string> https_response = {};
+  bool appends_peer = false;  // to a custom X-Forwarded-For, as Traefik does
   bool operator==(const Headers&) const = default;
 };
 struct Compress {

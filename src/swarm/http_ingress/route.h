@@ -52,7 +52,7 @@ enum class PathMatch {
 
 // A part of a Traefik rule that is neither a literal host nor a literal path.
 struct RouteCondition {
-  enum class Kind { kHost, kPath, kHeader, kMethod, kPeer };
+  enum class Kind { kHost, kPath, kHeader, kMethod, kPeer, kQuery };
   Kind kind = Kind::kHost;
   std::string value = {};  // a subnet for kPeer, and otherwise a regular expression
   std::string header = {};

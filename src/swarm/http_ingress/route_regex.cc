@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -11,6 +12,7 @@ namespace {
 constexpr size_t kMaxRegexBytes = 512;
 constexpr int kMaxRegexGroups = 7;  // HAProxy has nine, and two capture the text around the match.
 constexpr int kMaxRegexLoops = 4;
+constexpr int64_t kMaxRegexCount = 255;
 constexpr int kMaxRegexChoices = 12;  // Each "?" and "|" may double the time.
 
 bool is_plausible_regex(std::string_view text) {
@@ -35,15 +37,32 @@ size_t character_class_length(std::string_view text) {
     const std::string_view three = text.substr(i, 3);
     const bool is_range = three.size() == 3 && three[1] == '-' && is_alphanumeric_or(three, "-") &&
                           three[0] != '-' && three[0] <= three[2];
-    // An empty class, a nested "[", and a "-" that is neither first, last nor part of a range between letters
-    // or digits are not supported.
+    // An empty class and a nested "[" are not supported. A "-" must be first, last, part of a range between
+    // letters or digits, or follow such a range.
     if (text[i] == ']') return i == first ? 0 : i + 1;
     if (text[i] == '[' || (text[i] == '-' && i != first && !three.starts_with("-]"))) return 0;
-    if (is_range) i += 2;
+    if (is_range) i += text.substr(i + 3).starts_with('-') ? 3 : 2;
     if (text[i] != '\\') continue;
     if (!is_supported_escape(text.substr(++i, 1))) return 0;
   }
   return 0;
+}
+
+// Returns the length of the count at the start of `text`, such as "{2}", "{2,}" or "{2,5}", or 0.
+size_t count_length(std::string_view text) {
+  const size_t close = text.find_first_not_of("0123456789,", 1);
+  if (close == std::string_view::npos || text[close] != '}') return 0;
+  const std::string_view inner = text.substr(1, close - 1);
+  const size_t comma = inner.find(',');
+  const auto least = parse_int(inner.substr(0, comma));
+  const auto most = comma == std::string_view::npos || comma + 1 == inner.size()
+                        ? least
+                        : parse_int(inner.substr(comma + 1));
+  if (!least || !most || *least > *most || *most > kMaxRegexCount) return 0;
+  // Go reads a number with a leading zero as text.
+  const std::string exact = std::to_string(*least);
+  return inner == exact || inner == exact + "," || inner == exact + "," + std::to_string(*most) ? close + 1
+                                                                                                : 0;
 }
 
 // Reads an expression token by token, and counts its groups.
@@ -92,9 +111,11 @@ class RegexChecker {
       case '^':
       case '$':
         return 1;
-      // Counted repetitions such as "a{2}" are not supported.
       case '{':
-        return 0;
+        // Before a letter, a brace is text, as in a placeholder that remains from Traefik 2.
+        if (text.size() > 1 && std::isalpha(static_cast<unsigned char>(text[1]))) return 1;
+        ++loops_;
+        return previous == Token::kCharacter ? count_length(text) : 0;
       default:
         last_ = Token::kCharacter;
         if (text.front() == '\\') return is_supported_escape(text.substr(1, 1)) ? 2 : 0;
@@ -136,7 +157,7 @@ static Result<int> count_regex_groups(std::string_view regex) {
   const auto groups = is_plausible_regex(regex) ? RegexChecker().check(regex) : std::nullopt;
   if (groups) return *groups;
   return fail(Code::kInvalid, "the regular expression " + quote_label_text(regex) +
-                                  " is invalid, too complex, or has flags, counts or repeated groups");
+                                  " is invalid, too complex, or has flags or repeated groups");
 }
 
 Result<> check_route_regex(std::string_view regex) {

@@ -277,7 +277,7 @@ TEST_CASE("traefik labels: whatever is not understood returns 503 and warns") {
       {{"routers.admin.rule", admin + " && Query(`a`, `b`)"}},
       {{"routers.admin.rule", admin + " && !Query(`a`, `b`)"}},
       {{"routers.admin.rule", "HostRegexp(`(a+)+`) && PathPrefix(`/admin`)"}},
-      {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/{page:a{2}}`)"}},
+      {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/{page:(ab){2}}`)"}},
       {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/admin`"}},
       {{"services.s.loadbalancer.server.scheme", "ftp"}},
   };
@@ -539,9 +539,11 @@ TEST_CASE("traefik labels: redirectregex accepts only expressions without expone
   const auto rewrite = translate_rewrite(R"(^https?://(?:www\.)?([a-z0-9.-]+)/(.*))", "https://${1}/$2");
   REQUIRE(rewrite);
   CHECK(rewrite->replacement == R"(\1https://\2/\3\4)");
-  for (const char* regex :
-       {"(a+)+", "(a|aa)*", "(?i)a", "a{9}", "(a", "a)", "*a", "[z-a]", "[a", "\\", "\\1", "a++", "(*UTF)"})
+  for (const char* regex : {"(a+)+", "(a|aa)*", "(?i)a", "(ab){9}", "a{999}", "a{3,2}", "a{,2}", "a{02}",
+                            "a{2}+", "(a", "a)", "*a", "[z-a]", "[a", "\\", "\\1", "a++", "(*UTF)"})
     CHECK_MESSAGE(!translate_rewrite(regex, "x"), std::string(regex));
+  for (const char* regex : {"a{9}", "[a-z]{2,}", R"(\d{0,61})", "[a-z0-9-_]+", "{name:[a-z]+}"})
+    CHECK_MESSAGE(translate_rewrite(regex, "x"), std::string(regex));
   for (const char* replacement : {"$2", "$1x", "${name}", "\\1", "a b", "$"})
     CHECK_MESSAGE(!translate_rewrite("(a)", replacement), std::string(replacement));
 }

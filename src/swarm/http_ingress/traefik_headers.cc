@@ -107,6 +107,7 @@ Result<> take_traefik_headers(TraefikOptions& middleware, const std::string& ver
   if (cors != middleware::Cors{}) route.middlewares.emplace_back(std::move(cors));
 
   middleware::Headers headers{.request = take_traefik_options_below(options, "customrequestheaders.")};
+  headers.appends_peer = headers.request.contains("x-forwarded-for");
   TRYV(take_version_2_options(options, version, headers, route));
   TRYV(take_security_headers(options, headers));
   for (const auto& [name, value] : take_traefik_options_below(options, "customresponseheaders.")) {

@@ -177,7 +177,7 @@ TEST_CASE(
 
 TEST_CASE("traefik labels: an unsupported router closes only its service's hosts, and they say so") {
   for (const char* rule :
-       {"Host(`x.org`) && Query(`k`, `v`)", "Host(`x.org`, `y.org`) && Path(`/long/enough`)"}) {
+       {"Host(`x.org`) && QueryRegexp(`k`, `v`)", "Host(`x.org`, `y.org`) && Path(`/long/enough`)"}) {
     const std::array sources = {service_with("other", {{"routers.o.rule", "Host(`b.org`)"}}),
                                 service_with("s", {{"routers.a.rule", "Host(`x.org`)"},
                                                    {"routers.p.rule", "HostRegexp(`^a`)"},
@@ -196,6 +196,7 @@ TEST_CASE("traefik rules: a host pattern yields the names of its certificates") 
   };
   CHECK(names(R"(HostRegexp(`^.+\.example\.org$`))") == "*.example.org");
   CHECK(names("HostRegexp(`{name:[a-z]+}.example.org`)") == "*.example.org");
+  CHECK(names("HostRegexp(`{name:[a-z][a-z0-9-]{0,62}}.example.org`)") == "*.example.org");
   CHECK(names(R"(HostRegexp("^(www\\.)?example\\.org$"))") == "example.org *.example.org");
   CHECK(names(R"(HostRegexp(`^app\..+`))") == "");
   CHECK(names(R"(HostRegexp(`.+\.org`))") == "");

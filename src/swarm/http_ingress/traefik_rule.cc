@@ -14,6 +14,7 @@ constexpr size_t kMaxRuleBytes = 16 << 10;
 constexpr size_t kMaxRuleMatches = 256;
 constexpr size_t kMaxMatchConditions =
     24;  // HAProxy reads 64 words of a line, and a rule may join two matches.
+constexpr size_t kMaxQueryBytes = 256;
 constexpr int kMaxRuleDepth = 16;
 
 using RuleMatches = std::vector<RouteMatch>;  // A request matches if any of them does.
@@ -49,12 +50,22 @@ bool has_placeholder(std::string_view text) {
          std::isalpha(static_cast<unsigned char>(text[brace + 1]));
 }
 
+// Returns the position of the brace that closes the one at `open`, or else the last position.
+size_t closing_brace(std::string_view text, size_t open) {
+  int depth = 0;
+  for (size_t i = open; i < text.size(); ++i) {
+    if (text[i] == '{') ++depth;
+    if (text[i] == '}' && --depth == 0) return i;
+  }
+  return text.size() - 1;
+}
+
 // Converts text with placeholders to a regular expression without anchors. `any` is that of a bare
 // placeholder.
 std::string expand_placeholders(std::string_view text, std::string_view any) {
   std::string out;
   for (size_t open = text.find('{'); open != std::string_view::npos; open = text.find('{')) {
-    const size_t close = std::min(text.find('}', open), text.size() - 1);
+    const size_t close = closing_brace(text, open);
     const std::string_view inner = text.substr(open + 1, close - open - 1);
     out += regex_literal(text.substr(0, open)) + "(?:";
     out += inner.contains(':') ? inner.substr(inner.find(':') + 1) : any;
@@ -62,6 +73,30 @@ std::string expand_placeholders(std::string_view text, std::string_view any) {
     text.remove_prefix(close + 1);
   }
   return out + regex_literal(text);
+}
+
+// Returns an expression for each encoding of `text` in a query, apart from the characters in `reserved`,
+// which count only if they are escaped.
+std::string query_text_regex(std::string_view text, std::string_view reserved) {
+  std::string out;
+  for (const char byte : text) {
+    out += "(?:%(?i:" + hex({&byte, 1}) + ")";
+    if (byte == ' ')
+      out += "|\\+";
+    else if (byte > ' ' && byte <= '~' && !reserved.contains(byte))
+      out += "|" + regex_literal({&byte, 1});
+    out += ')';
+  }
+  return out;
+}
+
+// Like Traefik, this reads a semicolon as a separator, and a parameter without "=" as an empty one.
+Result<RouteMatch> query_match(const std::string& name, const std::string& value) {
+  if (name.empty() || name.size() + value.size() > kMaxQueryBytes)
+    return fail(Code::kInvalid, "the matcher \"query\" needs a name, and at most 256 bytes");
+  return match_if(ConditionKind::kQuery, "(?:^|[&;])" + query_text_regex(name, "%&+;=") +
+                                             (value.empty() ? "=?" : "=") + query_text_regex(value, "%&+;") +
+                                             "(?:[&;]|$)");
 }
 
 bool matches_any_host(std::string regex) {
@@ -152,7 +187,8 @@ class TraefikRuleParser {
     return inner;
   }
 
-  // Parses a call such as Host(`a`, `b`). Its arguments are alternatives, except for those of a header.
+  // Parses a call such as Host(`a`, `b`). Its arguments are alternatives, except for those of a header or a
+  // query.
   Result<RuleMatches> parse_matcher(bool negates) {
     const std::string written(trim(rest_.substr(0, rest_.find('('))));
     if (written.empty() || !is_alphanumeric_or(written, "") || !consume(written) || !consume("("))
@@ -172,6 +208,11 @@ class TraefikRuleParser {
     if (name.starts_with("header") && arguments.size() == 2) {
       header = lower(arguments.front());
       arguments.erase(arguments.begin());
+    }
+    if (syntax_ == "v3" && name == "query" && arguments.size() <= 2) {
+      const auto match = query_match(arguments.front(), arguments.size() == 2 ? arguments.back() : "");
+      if (!match) return unsupported(RuleGap::kConditions, match.error().message);
+      return negates ? negated(*match) : RuleMatches{*match};
     }
     if (syntax_ == "v3" && arguments.size() > 1 && !name.starts_with("query"))
       return fail(Code::kInvalid, "in Traefik 3, " + quote_label_text(written) + " takes one argument");
