@@ -31,7 +31,8 @@ MIDDLEWARES = {
     "cors": [{"headers.accessControlAllowOriginList": ORIGIN + ",https://b.org", "headers.accessControlAllowMethods": "GET,PUT", "headers.addVaryHeader": True,
               "headers.accessControlAllowCredentials": True, "headers.accessControlMaxAge": 100},
              {"headers.accessControlAllowOriginList": "*", "headers.accessControlAllowHeaders": "*", "headers.accessControlExposeHeaders": "X-Custom"},
-             {"headers.accessControlAllowOriginListRegex": r"^https://[a-z]+\.example\.org$"}],
+             {"headers.accessControlAllowOriginListRegex": r"^https://[a-z]+\.example\.org$"},
+             {"headers.accessControlAllowOriginListRegex": r"^https://([a-z0-9-]+\.)*example\.org$"}],
     "https": [{"redirectScheme.scheme": "https"}, {"redirectScheme.scheme": "https", "redirectScheme.permanent": True}],
     "www": [{"redirectRegex.regex": r"^(https?)://www\.(.+)", "redirectRegex.replacement": "${1}://${2}", "redirectRegex.permanent": True},
             {"redirectRegex.regex": "/old/(.*)", "redirectRegex.replacement": "/new/$1"}],
@@ -43,7 +44,8 @@ UNSUPPORTED = ({"digestAuth.users": "ana:traefik:a2688e031edb4be6a3797f3882655c0
 LISTS = ("users", "sourcerange", "authresponseheaders", "authrequestheaders", "prefixes", "middlewares", "accesscontrolalloworiginlist",
          "accesscontrolallowmethods", "accesscontrolallowheaders", "accesscontrolexposeheaders", "accesscontrolalloworiginlistregex")
 HOST_PATTERNS = (r"HostRegexp(`^.+\.example\.org$`)", r"HostRegexp(`^(www\.)?a\.example\.org$`)", "HostRegexp(`.+`)", r"HostRegexp(`^[a-c]\.`)",
-                 r"HostRegexp(`^[a-z0-9-_]{1,3}\.example\.org$`)", "(Host(`a.example.org`) || HostRegexp(`{name:[a-z]{1,9}}.example.org`))")
+                 r"HostRegexp(`^[a-z0-9-_]{1,3}\.example\.org$`)", "(Host(`a.example.org`) || HostRegexp(`{name:[a-z]{1,9}}.example.org`))",
+                 r"HostRegexp(`^([a-z]+\.)*a\.example\.org$`)")
 CONDITIONS = ("!PathPrefix(`/admin`)", "!(Path(`/health`) || PathPrefix(`/api`))", r"PathRegexp(`\.(js|css)$`)", "Method(`POST`)", "ClientIP(`0.0.0.0/0`)",
               "!ClientIP(`198.51.100.0/24`)", "Header(`X-Beta`, `yes`)", "!Host(`b.example.org`)", "Query(`id`, `1`)", "!Query(`id`, `1`)", "Query(`debug`)")
 QUERIES = ("id=1", "%69d=%31", "id=2&id=1", "id=12", "xid=1", "id%3D1", "debug", "debug=", "debug=1")

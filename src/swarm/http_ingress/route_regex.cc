@@ -65,9 +65,24 @@ size_t count_length(std::string_view text) {
                                                                                                 : 0;
 }
 
+// Returns true if the content of a group is a class without a dot, a "+" and a dot. Such a group can match a
+// text in only one way, however often it repeats.
+bool is_label_group(std::string_view content) {
+  if (content.starts_with("?:")) content.remove_prefix(2);
+  if (!content.ends_with("+\\.")) return false;
+  content.remove_suffix(3);
+  return content == "\\w" || content == "[^.]" ||
+         (content.starts_with('[') && character_class_length(content) == content.size() &&
+          is_alphanumeric_or(content.substr(1, content.size() - 2), "-_"));
+}
+
+enum class RegexSubject { kAnyText, kHost };
+
 // Reads an expression token by token, and counts its groups.
 class RegexChecker {
  public:
+  explicit RegexChecker(RegexSubject subject) : subject_(subject) {}
+
   // Returns the number of capturing groups, or nullopt if the expression is not supported.
   std::optional<int> check(std::string_view regex) {
     while (!regex.empty()) {
@@ -81,7 +96,7 @@ class RegexChecker {
   }
 
  private:
-  enum class Token { kOther, kCharacter, kGroup };
+  enum class Token { kOther, kCharacter, kGroup, kLabel };
 
   // Returns the length of the first token, or 0 if it is not supported.
   size_t read_token(std::string_view text) {
@@ -91,19 +106,20 @@ class RegexChecker {
     switch (text.front()) {
       case '*':
       case '+':
-        // Only a single character or class may repeat, because a repeated group can take exponential time.
+        // Any other repeated group can take exponential time.
         ++loops_;
-        return previous == Token::kCharacter ? quantifier_length : 0;
+        return previous == Token::kCharacter || previous == Token::kLabel ? quantifier_length : 0;
       case '?':
         ++choices_;
         return previous == Token::kOther ? 0 : quantifier_length;
       case '(':
         ++depth_;
+        is_in_label_ = subject_ == RegexSubject::kHost && is_label_group(text.substr(1, text.find(')') - 1));
         if (text.starts_with("(?:")) return 3;
         ++groups_;
         return 1;
       case ')':
-        last_ = Token::kGroup;
+        last_ = std::exchange(is_in_label_, false) ? Token::kLabel : Token::kGroup;
         return --depth_ < 0 ? 0 : 1;
       case '|':
         ++choices_;
@@ -123,7 +139,9 @@ class RegexChecker {
     }
   }
 
+  const RegexSubject subject_;
   Token last_ = Token::kOther;
+  bool is_in_label_ = false;
   int depth_ = 0, groups_ = 0, loops_ = 0, choices_ = 0;
 };
 
@@ -153,18 +171,24 @@ std::optional<std::string> translate_replacement(std::string_view text, int grou
 
 }  // namespace
 
-static Result<int> count_regex_groups(std::string_view regex) {
-  const auto groups = is_plausible_regex(regex) ? RegexChecker().check(regex) : std::nullopt;
+static Result<int> count_regex_groups(std::string_view regex, RegexSubject subject) {
+  const auto groups = is_plausible_regex(regex) ? RegexChecker(subject).check(regex) : std::nullopt;
   if (groups) return *groups;
   return fail(Code::kInvalid, "the regular expression " + quote_label_text(regex) +
                                   " is invalid, too complex, or has flags or repeated groups");
 }
 
-Result<> check_route_regex(std::string_view regex) {
+static Result<> check_matcher_regex(std::string_view regex, RegexSubject subject) {
   constexpr std::string_view kIgnoreCase = "(?i)";
-  TRYV(count_regex_groups(regex.substr(regex.starts_with(kIgnoreCase) ? kIgnoreCase.size() : 0)));
+  TRYV(count_regex_groups(regex.substr(regex.starts_with(kIgnoreCase) ? kIgnoreCase.size() : 0), subject));
   return {};
 }
+
+Result<> check_route_regex(std::string_view regex) {
+  return check_matcher_regex(regex, RegexSubject::kAnyText);
+}
+
+Result<> check_host_regex(std::string_view regex) { return check_matcher_regex(regex, RegexSubject::kHost); }
 
 std::string regex_literal(std::string_view text) {
   std::string out;
@@ -176,7 +200,7 @@ std::string regex_literal(std::string_view text) {
 }
 
 Result<RegexRewrite> translate_rewrite(const std::string& regex, const std::string& replacement) {
-  TRY(const int groups, count_regex_groups(regex));
+  TRY(const int groups, count_regex_groups(regex, RegexSubject::kAnyText));
   const auto translated =
       is_plausible_regex(replacement) ? translate_replacement(replacement, groups) : std::nullopt;
   if (!translated)

@@ -9,6 +9,9 @@ namespace panal {
 
 // Fails unless HAProxy can search for the expression as it is. It may start with the flag "(?i)".
 Result<> check_route_regex(std::string_view regex);
+// Like check_route_regex(), for a host or an origin. It may also repeat a label, as in "([a-z]+\.)*". Other
+// text is too long for that, because each repetition takes space on the engine's stack.
+Result<> check_host_regex(std::string_view regex);
 // Escapes text so that a regular expression matches it literally.
 std::string regex_literal(std::string_view text);
 

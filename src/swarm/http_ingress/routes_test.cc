@@ -544,6 +544,10 @@ TEST_CASE("traefik labels: redirectregex accepts only expressions without expone
     CHECK_MESSAGE(!translate_rewrite(regex, "x"), std::string(regex));
   for (const char* regex : {"a{9}", "[a-z]{2,}", R"(\d{0,61})", "[a-z0-9-_]+", "{name:[a-z]+}"})
     CHECK_MESSAGE(translate_rewrite(regex, "x"), std::string(regex));
+  CHECK(!check_route_regex(R"(([a-z]+\.)*org)"));
+  CHECK(check_host_regex(R"(^https://([a-z0-9-]+\.)*org$)"));
+  for (const char* regex : {R"(([a-z.]+\.)*)", R"(([a-z]+\.?)*)", R"((([a-z]+\.)+)*)", R"((a+|[a]+\.)*)"})
+    CHECK_MESSAGE(!check_host_regex(regex), std::string(regex));
   for (const char* replacement : {"$2", "$1x", "${name}", "\\1", "a b", "$"})
     CHECK_MESSAGE(!translate_rewrite("(a)", replacement), std::string(replacement));
 }

@@ -30,7 +30,7 @@ static Result<middleware::Cors> take_cors(TraefikOptions& options) {
   if (cors.origins.size() + cors.origin_regexes.size() > kMaxCorsOrigins)
     return fail(Code::kInvalid, "it has too many origins");
   for (const std::string& origin : cors.origins) TRYV(check_custom_headers({{"origin", origin}}));
-  for (const std::string& regex : cors.origin_regexes) TRYV(check_route_regex(regex));
+  for (const std::string& regex : cors.origin_regexes) TRYV(check_host_regex(regex));
   TRY(cors.adds_vary, take_traefik_flag(options, "addvaryheader"));
 
   TRY(const bool allows_credentials, take_traefik_flag(options, "accesscontrolallowcredentials"));

@@ -198,6 +198,7 @@ TEST_CASE("traefik rules: a host pattern yields the names of its certificates") 
   CHECK(names("HostRegexp(`{name:[a-z]+}.example.org`)") == "*.example.org");
   CHECK(names("HostRegexp(`{name:[a-z][a-z0-9-]{0,62}}.example.org`)") == "*.example.org");
   CHECK(names(R"(HostRegexp("^(www\\.)?example\\.org$"))") == "example.org *.example.org");
+  CHECK(names(R"(HostRegexp(`^([a-z]+\.)*example\.org$`))") == "example.org *.example.org");
   CHECK(names(R"(HostRegexp(`^app\..+`))") == "");
   CHECK(names(R"(HostRegexp(`.+\.org`))") == "");
 }

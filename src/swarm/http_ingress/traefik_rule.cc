@@ -107,7 +107,7 @@ bool matches_any_host(std::string regex) {
 }
 
 Result<RouteMatch> match_if_regex(ConditionKind kind, std::string regex, std::string header = {}) {
-  TRYV(check_route_regex(regex));
+  TRYV(kind == ConditionKind::kHost ? check_host_regex(regex) : check_route_regex(regex));
   if (kind == ConditionKind::kHost && matches_any_host(regex)) return every_request();
   return match_if(kind, std::move(regex), std::move(header));
 }
@@ -302,9 +302,9 @@ std::vector<std::string> certificates_for_host_pattern(std::string_view regex) {
   std::erase(suffix, '\\');
   const char before = start == 0 ? '^' : regex[start - 1];
   // In "^(www\.)?example\.org", the literal end is a host itself, and the parent of others.
-  const bool is_whole_name = !suffix.starts_with('.') && (before == '^' || before == '?');
+  const bool is_whole_name = !suffix.starts_with('.') && std::string_view("^?*").contains(before);
   std::vector<std::string> names = {is_whole_name ? suffix : wildcard_of(suffix)};
-  if (is_whole_name && before == '?') names.push_back("*." + suffix);
+  if (is_whole_name && before != '^') names.push_back("*." + suffix);
   std::erase_if(names, [](const std::string& name) {
     return parse_route_host(name) != name ||
            (std::ranges::count(name, '.') < (name.starts_with('*') ? 2 : 1) && !is_private_host(name));
