@@ -9,6 +9,7 @@ namespace panal {
 
 static constexpr Duration kTaskDependencyTimeout = 15s;
 static constexpr Duration kEndpointTableTimeout = 5s;
+static constexpr Duration kFirstTablesTimeout = 30s;
 
 ClusterNetworks::ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& interfaces,
                                  NodeTables& tables)
@@ -70,6 +71,12 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
   co_await mtus_.apply_all();
   co_await remove_idle_networks(assignments);
   co_return result;
+}
+
+Task<void> ClusterNetworks::wait_for_first_tables() {
+  const MonoTime deadline = started_at_ + kFirstTablesTimeout;
+  while (tables_.version == 0 && !interrupted_ && loop_.now() < deadline)
+    (void)co_await tables_.changed.wait(loop_, deadline - loop_.now());
 }
 
 Task<void> ClusterNetworks::remove_idle_networks(const Assignments& assigned) {

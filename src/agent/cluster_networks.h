@@ -40,6 +40,8 @@ class ClusterNetworks {
   Task<void> remove_abandoned_networks();
   Task<void> remove_all();
 
+  // Waits until this process has any tables, saved or current, but only during its first seconds.
+  Task<void> wait_for_first_tables();
   // Waits for the task's tables, secrets and configs, and creates its networks. After the timeout, only a
   // missing network is an error.
   Task<Result<>> prepare_task(const ClusterTask& task);
@@ -60,6 +62,7 @@ class ClusterNetworks {
   Loop& loop_;
   Networks& networks_;
   NodeTables& tables_;
+  const MonoTime started_at_ = loop_.now();
   OverlayNetworks overlays_;
   IngressMesh mesh_;
   ServiceVips vips_;

@@ -31,6 +31,7 @@ class ContainerAttachments final : public SwarmNetworking {
 
   // SwarmNetworking
   bool is_in_swarm() const override { return deps_.call_leader != nullptr; }
+  Task<void> wait_for_tables() override { return deps_.networks.wait_for_first_tables(); }
   std::optional<std::vector<std::string>> lookup_name(const std::string& network_id,
                                                       const NameQuery& query) const override;
   std::optional<std::string> lookup_address(const std::string& network_id,

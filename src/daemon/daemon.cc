@@ -10,6 +10,7 @@
 #include "base/version.h"
 #include "daemon/config/reload.h"
 #include "daemon/system_info.h"
+#include "sys/network/dns_servers.h"
 
 namespace panal {
 
@@ -53,11 +54,13 @@ Task<Result<>> Daemon::start_services() {
   const bool has_running_containers = std::ranges::any_of(
       deps_.containers.all(), [](const auto& entry) { return entry.second->record.state.pid > 0; });
   CO_TRYV(co_await deps_.networks.setup(has_running_containers));
+  deps_.dns_servers.take_over();
   co_await deps_.api.deps().images.recover();
   const DaemonOptions& options = deps_.options;
   // Without live-restore, the containers that still run are stopped with this timeout.
   CO_TRYV(co_await deps_.containers.adopt(
       options.live_restore ? std::nullopt : std::optional(options.shutdown_timeout_seconds)));
+  deps_.dns_servers.close_unclaimed();
   scope_.spawn(deps_.builder.remove_stale_dirs());
   CO_TRYV(co_await deps_.swarm.resume());
   CO_TRYV(deps_.swarm.executor().ingress->start());
@@ -114,12 +117,14 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   co_await deps_.containers.lifecycle().kill_build_containers();
   // If the containers keep running, prepare_restart() extends the leases of their cluster volumes, so that no
   // task is paused while the daemon is away.
-  if (!deps_.options.live_restore || signal == SIGPWR)
+  const bool stops_containers = !deps_.options.live_restore || signal == SIGPWR;
+  if (stops_containers)
     co_await deps_.containers.lifecycle().stop_for_shutdown(deps_.options.shutdown_timeout_seconds);
   else
     co_await deps_.swarm.prepare_restart();
   deps_.containers.shutdown();
   deps_.swarm.shutdown();
+  if (!stops_containers) deps_.dns_servers.hand_over();
   // The calls above only signal their coroutines to stop, so the loop runs a little longer to let them
   // finish.
   deps_.loop.call_after(300ms, [this] { deps_.loop.stop(); });

@@ -10,12 +10,15 @@
 
 namespace panal {
 
+class DnsServers;
+
 struct DaemonDeps {
   AsioLoop& loop;
   DaemonOptions& options;
   Systemd& supervisor;
   Events& events;
   Networks& networks;
+  DnsServers& dns_servers;
   Containers& containers;
   Builder& builder;
   SwarmNode& swarm;

@@ -446,8 +446,8 @@ Result<> run(DaemonOptions options) {
     registry.client.set_options(registry_options(new_options));
     cluster_volumes.set_options(new_options);
   };
-  Daemon daemon({loop, options, supervisor, events, networks, containers, build_services.builder, swarm, api,
-                 server, on_reload});
+  Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
+                 build_services.builder, swarm, api, server, on_reload});
   run_and_exit(daemon, kernel);
 }
 

@@ -45,6 +45,14 @@ Task<Result<>> EmbeddedResolver::start(const Container& container) {
 // Answers a query, and truncates the response to the size that the transport and the client allow.
 Task<std::string> EmbeddedResolver::handle_query(std::string container_id, std::string query,
                                                  KernelNetwork::DnsTransport transport) {
+  // The daemon adopts its containers before it resumes the swarm, whose names must not be denied meanwhile.
+  const auto is_overlay = [this](const std::string& id) {
+    const Network* network = registry_.find_by_id(id);
+    return network && network->driver == "overlay";
+  };
+  if (hooks_.swarm && std::ranges::any_of(registry_.networks_of(container_id), is_overlay))
+    co_await hooks_.swarm->wait_for_tables();
+
   const size_t max_size = transport == KernelNetwork::DnsTransport::kUdp ? dns_max_udp_size(query) : 65535;
   co_return truncate_dns_response(
       co_await resolve_query(std::move(container_id), std::move(query), transport), max_size);

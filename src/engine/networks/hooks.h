@@ -44,6 +44,8 @@ class SwarmNetworking {
   virtual ~SwarmNetworking() = default;
   // Returns whether this node is in a swarm, so that an unknown network name may be a swarm network.
   virtual bool is_in_swarm() const = 0;
+  // Waits, for a limited time, until a daemon that has just started has loaded the endpoint tables.
+  virtual Task<void> wait_for_tables() = 0;
   // These query the endpoint table of an overlay network, and return nullopt if it has no match.
   virtual std::optional<std::vector<std::string>> lookup_name(const std::string& network_id,
                                                               const NameQuery& query) const = 0;

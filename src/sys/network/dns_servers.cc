@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <array>
 
@@ -28,6 +29,8 @@ struct DnsServers::Listener {
 namespace {
 
 constexpr int kMaxDnsInFlight = 256;
+// Without a daemon, queries wait for this long. Later ones are refused.
+constexpr std::chrono::seconds kDnsHoldTime = 60s;
 
 struct DnsSockets {
   Fd udp, tcp;
@@ -39,52 +42,71 @@ struct OpenedDnsSockets {
   uint32_t generation = 0;
 };
 
-// Returns a socket on 127.0.0.11 and its port. If `port` is 0, the kernel chooses a free one.
-Result<std::pair<Fd, uint16_t>> bound_socket(int type, uint16_t port) {
+// Returns the port of a socket of this type, or 0 if it is closed or has another type.
+uint16_t dns_socket_port(const Fd& socket, int type) {
+  int actual_type = 0;
+  socklen_t length = sizeof actual_type;
+  if (::getsockopt(socket.get(), SOL_SOCKET, SO_TYPE, &actual_type, &length) != 0 || actual_type != type)
+    return 0;
+  sockaddr_in address{};
+  length = sizeof address;
+  ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&address), &length);
+  return ntohs(address.sin_port);
+}
+
+// Returns a socket on 127.0.0.11 and its port. If `port` is 0, the kernel chooses a free one. A suitable
+// socket among the `held` ones is preferred, because queries may be waiting in it.
+Result<std::pair<Fd, uint16_t>> bound_socket(int type, uint16_t port, std::vector<Fd>& held) {
+  for (Fd& socket : held) {
+    const uint16_t held_port = dns_socket_port(socket, type);
+    const bool is_chosen_by_kernel = held_port != 0 && held_port != 53 && held_port != nft::kIptablesDnsPort;
+    if (port == 0 ? is_chosen_by_kernel : held_port == port) return std::pair{std::move(socket), held_port};
+  }
+
   Fd fd(::socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) return fail(sys_error(errno, "socket"));
   const int one = 1;
   if (port != 0) ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
   sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(port)};
-  socklen_t length = sizeof address;
   ::inet_pton(AF_INET, "127.0.0.11", &address.sin_addr);
-  if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), length) != 0)
+  if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
     return fail(sys_error(errno, "bind", "127.0.0.11"));
   if (type == SOCK_STREAM && ::listen(fd.get(), 64) != 0)
     return fail(sys_error(errno, "listen", "127.0.0.11"));
-  ::getsockname(fd.get(), reinterpret_cast<sockaddr*>(&address), &length);
-  return std::pair{std::move(fd), ntohs(address.sin_port)};
+  const uint16_t bound_port = dns_socket_port(fd, type);
+  return std::pair{std::move(fd), bound_port};
 }
 
 // Opens the sockets to which the iptables rules for 127.0.0.11 lead, and adds those rules. The sockets need
 // their own port, because redirect_dns() rewrites responses from its ports before conntrack sees them.
-Result<DnsSockets> open_for_iptables() {
-  TRY(auto udp, bound_socket(SOCK_DGRAM, nft::kIptablesDnsPort));
-  TRY(auto tcp, bound_socket(SOCK_STREAM, nft::kIptablesDnsPort));
+Result<DnsSockets> open_for_iptables(std::vector<Fd>& held) {
+  TRY(auto udp, bound_socket(SOCK_DGRAM, nft::kIptablesDnsPort, held));
+  TRY(auto tcp, bound_socket(SOCK_STREAM, nft::kIptablesDnsPort, held));
   TRYV(nft::add_dns_iptables_rules());
   return DnsSockets{std::move(udp.first), std::move(tcp.first)};
 }
 
 // Opens the resolver's sockets on free ports in a container's namespace, and redirects port 53 to them. If
 // the redirect fails, it binds port 53 itself. With kVisible, it also opens a second pair for iptables.
-Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetwork::DnsIptables iptables) {
+Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetwork::DnsIptables iptables,
+                                          std::vector<Fd>& held) {
   TRY(auto ns, NamespaceGuard::enter(ns_path));
-  TRY(auto udp, bound_socket(SOCK_DGRAM, /*port=*/0));
-  TRY(auto tcp, bound_socket(SOCK_STREAM, /*port=*/0));
+  TRY(auto udp, bound_socket(SOCK_DGRAM, /*port=*/0, held));
+  TRY(auto tcp, bound_socket(SOCK_STREAM, /*port=*/0, held));
 
   OpenedDnsSockets out;
   out.redirect = {udp.second, tcp.second};
   if (auto redirected = nft::redirect_dns(udp.second, tcp.second); !redirected) {
     log::warn("failed to redirect DNS queries; the resolver occupies port 53 in the container",
               {{"error", redirected.error().message}});
-    TRY(udp, bound_socket(SOCK_DGRAM, 53));
-    TRY(tcp, bound_socket(SOCK_STREAM, 53));
+    TRY(udp, bound_socket(SOCK_DGRAM, 53, held));
+    TRY(tcp, bound_socket(SOCK_STREAM, 53, held));
     out.redirect = {};
   }
   out.sockets.push_back({std::move(udp.first), std::move(tcp.first)});
 
   if (iptables == KernelNetwork::DnsIptables::kVisible) {
-    if (auto sockets = open_for_iptables())
+    if (auto sockets = open_for_iptables(held))
       out.sockets.push_back(std::move(*sockets));
     else
       log::warn("failed to add the resolver's iptables rules in a container",
@@ -100,7 +122,10 @@ Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetw
 Task<Result<>> DnsServers::start(std::string ns_path, KernelNetwork::DnsHandler handler,
                                  KernelNetwork::DnsIptables iptables) {
   if (listeners_.contains(ns_path)) co_return Result<>{};
-  auto open = [ns_path, iptables] { return open_dns_sockets(ns_path, iptables); };
+  const auto held = std::make_shared<std::vector<Fd>>();
+  if (struct stat ns{}; !unclaimed_.empty() && ::stat(ns_path.c_str(), &ns) == 0)
+    held->swap(unclaimed_[ns.st_ino]);
+  auto open = [ns_path, iptables, held] { return open_dns_sockets(ns_path, iptables, *held); };
   CO_TRY(auto opened, co_await blocking(loop_, open));
   rules_.track_dns_redirect(ns_path, opened.redirect, opened.generation);
   for (auto& sockets : opened.sockets) {
@@ -127,11 +152,34 @@ void DnsServers::stop_all() {
   while (!listeners_.empty()) stop(std::string(listeners_.begin()->first));
 }
 
+void DnsServers::hand_over() {
+  std::vector<int> sockets;
+  for (const auto& [ns_path, listeners] : listeners_)
+    for (const auto& listener : listeners)
+      sockets.insert(sockets.end(), {listener->udp.get(), listener->tcp.get()});
+  if (sockets.empty()) return;
+  if (const auto held = hold_sockets(holder_file_, std::move(sockets), kDnsHoldTime); !held)
+    return log::warn("failed to keep the DNS sockets open for the next daemon",
+                     {{"error", held.error().message}});
+
+  // The UDP sockets stay open for the remaining responses.
+  is_handed_over_ = true;
+  for (const auto& [ns_path, listeners] : listeners_)
+    for (const auto& listener : listeners) listener->tcp.close();
+}
+
+void DnsServers::take_over() {
+  if (auto held = take_held_sockets(holder_file_))
+    unclaimed_ = std::move(*held);
+  else
+    log::warn("failed to take over the previous daemon's DNS sockets", {{"error", held.error().message}});
+}
+
 Task<void> DnsServers::serve_udp(std::shared_ptr<Listener> listener) {
   std::array<char, 4096> packet;
   for (;;) {
     const auto ready = co_await listener->udp.readable();
-    if (ready == AsyncFd::Ready::kClosed) co_return;
+    if (ready == AsyncFd::Ready::kClosed || is_handed_over_) co_return;
     sockaddr_in peer{};
     socklen_t length = sizeof peer;
     const ssize_t n = ::recvfrom(listener->udp.get(), packet.data(), packet.size(), MSG_DONTWAIT,

@@ -112,6 +112,7 @@ class LinuxNetwork final : public KernelNetwork {
   TunnelSandbox& tunnel_sandbox() { return tunnel_sandbox_; }
 
   // ---- DNS
+  DnsServers& dns_servers() { return dns_servers_; }
   Task<Result<>> serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) override;
   void stop_dns(const std::string& ns_path) override { dns_servers_.stop(ns_path); }
   Task<Result<std::string>> forward_dns(std::string query, std::vector<DnsUpstream> servers,
@@ -137,7 +138,7 @@ class LinuxNetwork final : public KernelNetwork {
   LinuxPathProber prober_{loop_, host_rules_, namespaces_dir_};
   LinuxInterfaceMtus interface_mtus_{loop_};
   ContainerRules container_rules_{loop_, scope_};
-  DnsServers dns_servers_{loop_, scope_, container_rules_};
+  DnsServers dns_servers_{loop_, scope_, container_rules_, namespaces_dir_ + "/../dns-holder"};
   DriftMonitor drift_monitor_{{loop_, tunnel_, overlays_, ipsec_, mesh_, container_rules_}};
 };
 

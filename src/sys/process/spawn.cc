@@ -55,6 +55,8 @@ Result<int> spawn(const SpawnOptions& options) {
     }
     posix_spawn_file_actions_adddup2(&actions, moved_fds.back().get(), child_fd);
   }
+  // Duplicating a descriptor onto itself clears its close-on-exec flag in the child.
+  for (const int fd : options.inherited_fds) posix_spawn_file_actions_adddup2(&actions, fd, fd);
   if (!options.cwd.empty()) posix_spawn_file_actions_addchdir_np(&actions, options.cwd.c_str());
 
   posix_spawnattr_t attributes;

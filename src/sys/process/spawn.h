@@ -16,6 +16,7 @@ struct SpawnOptions {
   std::string cwd;
   bool new_process_group = false;        // The group's ID is the child's PID.
   std::vector<std::pair<int, int>> fds;  // {parent's, child's} descriptor; 0 to 2 default to /dev/null.
+  std::vector<int> inherited_fds;        // These keep their numbers, which `fds` must not assign.
 };
 
 // Returns the child's PID. The caller must reap it with wait_status(). `argv` must not be empty, each entry
