@@ -14,6 +14,8 @@
 
 namespace panal {
 
+static constexpr Duration kHostResolverPollInterval = 3s;
+
 static sigset_t handled_signals() {
   sigset_t signals;
   sigemptyset(&signals);
@@ -61,6 +63,7 @@ Task<Result<>> Daemon::start_services() {
   CO_TRYV(co_await deps_.containers.adopt(
       options.live_restore ? std::nullopt : std::optional(options.shutdown_timeout_seconds)));
   deps_.dns_servers.close_unclaimed();
+  scope_.spawn(watch_host_resolver());
   scope_.spawn(deps_.builder.remove_stale_dirs());
   CO_TRYV(co_await deps_.swarm.resume());
   CO_TRYV(deps_.swarm.executor().ingress->start());
@@ -142,6 +145,19 @@ Task<void> Daemon::handle_signals() {
     } else {
       scope_.spawn(shut_down(info.ssi_signo));
     }
+  }
+}
+
+// Updates the containers whenever the host's resolver configuration changes, and once at startup. It polls,
+// because the file may be rewritten, replaced, a link that is redirected, or a bind mount.
+Task<void> Daemon::watch_host_resolver() {
+  for (ResolvConf applied;; co_await deps_.loop.sleep(kHostResolverPollInterval)) {
+    ResolvConf current = host_resolver();
+    // A host without servers is between two networks, or its file is being written.
+    if (current == applied || current.servers.empty()) continue;
+    applied = std::move(current);
+    for (const LivePtr& live : deps_.containers.records().snapshot())
+      scope_.spawn(deps_.containers.networking().follow_host_resolver(live));
   }
 }
 

@@ -46,6 +46,7 @@ class Daemon {
   Task<void> shut_down(uint32_t signal);
   Task<void> handle_signals();
   Task<void> run_watchdog();
+  Task<void> watch_host_resolver();
 
   DaemonDeps deps_;
   AsyncFd signals_;

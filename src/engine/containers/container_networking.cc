@@ -355,4 +355,20 @@ Task<void> ContainerNetworking::adopt(LivePtr live) {
     (void)co_await networks.resolver().start(c);
 }
 
+Task<void> ContainerNetworking::follow_host_resolver(LivePtr live) {
+  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const Container& c = live->record;
+  if (!is_up(c.state.phase) || c.config.network_disabled || joins_network(c)) co_return;
+  const bool needs_server = uses_embedded_resolver(resolver_of(c, deps_.networks));
+  // The embedded server follows the host by itself, and programs may have cached its address.
+  if (!needs_server && deps_.etc_files.lists_embedded_resolver(c)) co_return;
+
+  Result<> result;
+  if (needs_server) result = co_await deps_.networks.resolver().start(c);
+  if (result) result = deps_.etc_files.update_resolv_conf(c);
+  if (!result)
+    log::warn("failed to update the container's resolv.conf",
+              {{"container", c.id}, {"error", result.error().message}});
+}
+
 }  // namespace panal

@@ -37,6 +37,8 @@ class ContainerNetworking final : public StaticAllocations {
   // Restores the interfaces, port rules and DNS server of a container that was found running. That also
   // undoes a disconnect that the previous daemon did not record.
   Task<void> adopt(LivePtr live);
+  // Passes a change of the host's resolv.conf on to a running container that has not edited its own.
+  Task<void> follow_host_resolver(LivePtr live);
 
   std::set<std::string> static_addresses(const std::string& network_name) const override;
   std::set<std::pair<std::string, uint16_t>> static_ports() const override;

@@ -27,6 +27,8 @@ class EtcFiles {
   // Creates the three files for a container that is about to start, or updates the hosts file and resolv.conf
   // of a running one. `c` may be a draft that is about to replace the stored record.
   Result<> write(const Container& c);
+  // Updates only the resolv.conf of a running container, after the host's has changed.
+  Result<> update_resolv_conf(const Container& c) { return update_resolv_conf(c, c); }
   // Updates the containers that link to `target`, which has started or changed its address.
   void update_linking_containers(const Container& target);
   // Deletes the three files, so that the next write() creates new ones.
