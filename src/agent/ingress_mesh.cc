@@ -81,6 +81,8 @@ MeshTable IngressMesh::make_table(const Assignments& assignments) const {
     if (!spans_nodes(overlay.network) || overlay.network.network.ingress) continue;
     for (const auto& pool : overlay.network.network.pools) table.overlay_subnets.push_back(pool.subnet);
   }
+  if (const auto egress = networks_.find(kEgressBridge))
+    for (const auto& pool : (*egress)->pools) table.overlay_subnets.push_back(pool.subnet);
   return table;
 }
 

@@ -7,7 +7,9 @@
 #include "agent/task_readiness.h"
 #include "base/host_port.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "engine/volumes/plugins.h"
+#include "network/endpoint_options.h"
 #include "network/tunnel_address.h"
 #include "swarm/http_ingress/route.h"
 #include "swarm/path_summary.h"
@@ -195,6 +197,22 @@ static Endpoint make_endpoint(const ClusterTask& task, const std::string& id, co
   return endpoint;
 }
 
+// Lists the task's UDP and SCTP ports in the routing mesh, with consecutive ones merged into ranges.
+static void add_mesh_port_options(const ClusterTask& task, Endpoint& endpoint) {
+  for (const auto& [protocol, option] :
+       {std::pair{"udp", kMeshUdpPortsOption}, {"sctp", kMeshSctpPortsOption}}) {
+    std::set<uint32_t> targets;
+    for (const PortConfig& port : task.ports)
+      if (port.mode == PublishMode::kIngress && port.protocol == protocol) targets.insert(port.target);
+    std::vector<std::string> ranges;
+    for (const uint32_t target : targets) {
+      if (!targets.contains(target - 1)) ranges.push_back(std::to_string(target) + "-");
+      if (!targets.contains(target + 1)) ranges.back() += std::to_string(target);
+    }
+    if (!ranges.empty()) endpoint.driver_opts[option] = join(ranges, ",");
+  }
+}
+
 // Returns the endpoints of the task's container by network name, including the egress bridge if the task
 // needs it. It also adds the task's host-mode ports to `host`.
 Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const ClusterTask& task,
@@ -214,6 +232,7 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
 
     Endpoint endpoint = make_endpoint(task, network->id, network->name);
     endpoint.ipam.ipv4_address = attachment.address.substr(0, attachment.address.find('/'));
+    if (network->ingress) add_mesh_port_options(task, endpoint);
     if (!is_overlay) {  // On overlay networks, the names come from the leader's table.
       endpoint.aliases = attachment.aliases;
       endpoint.aliases.push_back(task.service_name);
@@ -231,9 +250,9 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
         std::vector<PortBinding>{{"", port.published ? std::to_string(port.published) : ""}};
   }
 
-  // The ingress network or a node-local one provides the default route, and otherwise the egress bridge does.
-  // A task on the ingress network needs that bridge only for its host-mode ports.
-  if (is_on_ingress ? has_host_ports : wants_external_access && !has_local_gateway) {
+  // A node-local network provides the default route, and otherwise the egress bridge does. A task on the
+  // ingress network also uses that bridge for its host-mode ports.
+  if (is_on_ingress ? has_host_ports || !has_local_gateway : wants_external_access && !has_local_gateway) {
     CO_TRYV(co_await deps_.networks.ensure_egress_bridge());
     endpoints[kEgressBridge] = {};
   }

@@ -121,8 +121,7 @@ class KernelNetwork {
   virtual Task<Result<>> set_mesh(MeshTable table) = 0;
   virtual Task<Result<>> remove_mesh() = 0;
   // Connects a container to the mesh sandbox.
-  virtual Task<Result<>> attach_mesh(std::string ns_path, std::string sandbox_interface,
-                                     std::string task_interface, std::string task_ip) = 0;
+  virtual Task<Result<>> attach_mesh(MeshAttachPlan plan) = 0;
 
   // serve_dns() serves DNS at 127.0.0.11:53 in a namespace. The handler maps a query packet to a response
   // packet that fits the transport.

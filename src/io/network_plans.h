@@ -41,7 +41,7 @@ struct AttachPlan {
   std::vector<std::string> gateways;   // For the default routes.
   std::vector<std::string> on_link;    // Other subnets on the same link, in CIDR form.
   // Packets from this IPv4 address leave through this gateway. Both fields are set if the container is on the
-  // ingress network, because its default route then leads to the routing mesh.
+  // ingress network, because its replies could otherwise enter the routing mesh.
   std::string reply_address, reply_gateway;
   std::vector<std::pair<std::string, std::string>> sysctls;  // IFNAME is replaced by `name`.
   int mtu = 1500;                                            // 0 to use the parent's MTU.
@@ -101,6 +101,18 @@ struct MeshPort {
   auto operator<=>(const MeshPort&) const = default;
 };
 
+// A task's interface to the routing mesh.
+struct MeshAttachPlan {
+  std::string ns_path;  // The task's network namespace.
+  std::string sandbox_interface, task_interface;
+  std::string task_ip;  // Its IPv4 address on the ingress network, without a prefix length.
+  struct Ports {
+    std::string protocol;  // "udp" or "sctp"
+    uint16_t first = 0, last = 0;
+  };
+  std::vector<Ports> datagram_ports;  // The task's ports that the mesh publishes, apart from those of TCP.
+};
+
 struct MeshNode {
   uint32_t index = 0;  // The node's number in the mesh, from 1 to 65535.
   std::string mesh_address, node_address;
@@ -122,8 +134,8 @@ struct MeshTable {
   std::vector<MeshTask> tasks;  // All live tasks, including draining ones.
   std::vector<MeshPort> ports;
   std::vector<std::string> vips;  // The services' virtual IPs on the ingress network.
-  // The IPv4 subnets of this node's other overlay networks. The mesh masquerades UDP packets that it forwards
-  // from them to a task.
+  // The subnets of this node's other overlay networks and of its egress bridge. The mesh masquerades UDP
+  // packets that it forwards from the IPv4 ones to a task.
   std::vector<std::string> overlay_subnets;
   uint16_t port = kDataPort;  // The VXLAN port.
   int mtu = 1450;             // Of the mesh's interfaces. It leaves 50 of 1500 bytes for VXLAN.

@@ -17,6 +17,11 @@ struct EndpointOptions {
 // Uses Docker's error messages, and rejects unsupported options that start with "com.docker.network.".
 Result<EndpointOptions> parse_endpoint_options(const std::map<std::string, std::string>& options);
 
+// The agent sets these on a task's endpoint on the ingress network. Each lists the task's ports of one
+// protocol that the mesh publishes, as in "53-53,5000-5010".
+constexpr const char* kMeshUdpPortsOption = "panal.mesh.udp-ports";
+constexpr const char* kMeshSctpPortsOption = "panal.mesh.sctp-ports";
+
 // Returns whether a container's sysctls (--sysctl) disable IPv6 on all of its interfaces.
 bool disables_ipv6(const std::map<std::string, std::string>& sysctls);
 constexpr const char* kDisableIpv6Sysctl = "net.ipv6.conf.all.disable_ipv6";

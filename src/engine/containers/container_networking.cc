@@ -84,6 +84,7 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   for (auto& [name, endpoint] : draft.networks) endpoint.index = -1;  // The namespace is new.
   DefaultRoutes missing_routes{.ipv4 = true, .ipv6 = true};
   bool needs_egress = false;  // an overlay network has no gateway
+  bool is_on_mesh = false;    // the mesh is the default route of last resort
   for (const auto& name : networks.registry().gateway_order(draft)) {
     // The daemon's settings can disable the default bridge, whose containers then get no interface on it.
     if (networks.is_disabled(name)) continue;
@@ -91,14 +92,13 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
     CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, missing_routes));
     const Network* network = networks.find(name).value_or(nullptr);
     if (!network) continue;
-    // On the ingress network, the mesh provides the IPv4 default route.
-    if (!default_gateway_of(*network, endpoint, /*ipv6=*/false).empty() || network->ingress)
-      missing_routes.ipv4 = false;
+    is_on_mesh |= network->ingress;
+    if (!default_gateway_of(*network, endpoint, /*ipv6=*/false).empty()) missing_routes.ipv4 = false;
     if (!default_gateway_of(*network, endpoint, /*ipv6=*/true).empty()) missing_routes.ipv6 = false;
     needs_egress |= network->driver == "overlay" && !network->internal;
   }
   // The egress bridge (docker_gwbridge) provides the default route that no other network has provided.
-  if (needs_egress && missing_routes.ipv4 && !draft.networks.contains(kEgressBridge)) {
+  if (needs_egress && !is_on_mesh && missing_routes.ipv4 && !draft.networks.contains(kEgressBridge)) {
     CO_TRYV(co_await networks.ensure_egress_bridge());
     Endpoint egress;
     CO_TRYV(co_await networks.endpoints().connect(draft, kEgressBridge, egress, missing_routes));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "network/ipv4.h"
 #include "network/overlay_options.h"
 #include "swarm/assignments.h"
 
@@ -132,7 +133,7 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
     const Network* other = deps_.registry.find_by_id(id);
     return other && other->ingress;
   };
-  // On the ingress network, the container's default route leads to the routing mesh. Replies from this
+  // On the ingress network, replies from a published UDP port are routed into the mesh. Those from this
   // endpoint's address must leave through its own gateway instead.
   if (!endpoint.gateway.empty() &&
       std::ranges::any_of(deps_.registry.networks_of(container.id), is_ingress)) {
@@ -169,6 +170,16 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
   return plan;
 }
 
+static std::vector<MeshAttachPlan::Ports> mesh_datagram_ports(const Endpoint& endpoint) {
+  std::vector<MeshAttachPlan::Ports> out;
+  for (const auto& [protocol, option] :
+       {std::pair{"udp", kMeshUdpPortsOption}, {"sctp", kMeshSctpPortsOption}})
+    if (const auto list = endpoint.driver_opts.find(option); list != endpoint.driver_opts.end())
+      for (const auto& text : split(list->second, ','))
+        if (const auto range = parse_port_range(text)) out.push_back({protocol, range->first, range->second});
+  return out;
+}
+
 // Does the node-local part of connect(): assigns the addresses, registers the member, creates the interface
 // and publishes the event. `requested` is an IPv4 address or empty.
 Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, const std::string& network_name,
@@ -198,9 +209,9 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   Result<> result;
   if (network.ingress) {
     // The host-side name is that of a veth with "t-" in place of "veth".
-    result =
-        co_await deps_.kernel.attach_mesh(ns, "t-" + host_interface_name(container, number).substr(4),
-                                          interface_name(network, endpoint, number), endpoint.ip_address);
+    result = co_await deps_.kernel.attach_mesh({ns, "t-" + host_interface_name(container, number).substr(4),
+                                                interface_name(network, endpoint, number),
+                                                endpoint.ip_address, mesh_datagram_ports(endpoint)});
   } else {
     // The parent may have appeared or been recreated since. If it is still missing, attach() reports that.
     if (uses_parent_interface(network.driver)) (void)co_await deps_.interfaces.ensure(network);
@@ -251,7 +262,6 @@ Task<Result<>> NetworkEndpoints::update_default_routes(const Container& containe
     const Network* network = deps_.registry.find(name).value_or(nullptr);
     const Endpoint& endpoint = container.networks.at(name);
     if (!network || endpoint.index < 0) continue;
-    if (network->ingress) has_route.ipv4 = true;  // The mesh provides the default route.
     std::vector<std::string> gateways;
     const std::string ipv4 = default_gateway_of(*network, endpoint, /*ipv6=*/false);
     const std::string ipv6 = default_gateway_of(*network, endpoint, /*ipv6=*/true);

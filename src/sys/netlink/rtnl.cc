@@ -402,8 +402,12 @@ Result<> Rtnl::add_rule(const PolicyRule& rule) {
     mnl_attr_put_u32(message.header, FRA_FWMASK, rule.mark);
   }
   mnl_attr_put_u32(message.header, FRA_TABLE, rule.table);
-  // Priority 100 puts the rule before the lookup in the main table, which has 32766.
-  mnl_attr_put_u32(message.header, FRA_PRIORITY, 100);
+  mnl_attr_put_u32(message.header, FRA_PRIORITY, rule.priority);
+  if (rule.protocol != 0) mnl_attr_put_u8(message.header, FRA_IP_PROTO, rule.protocol);
+  if (const fib_rule_port_range ports{rule.first_source_port, rule.last_source_port};
+      ports.start != 0 && ports.end != UINT16_MAX)
+    mnl_attr_put(message.header, FRA_SPORT_RANGE, sizeof ports, &ports);
+  if (rule.skips_default_route) mnl_attr_put_u32(message.header, FRA_SUPPRESS_PREFIXLEN, 0);
   return request(message.header, "add rule", std::to_string(rule.table), {EEXIST});
 }
 

@@ -30,11 +30,18 @@ struct Route {
   uint32_t mtu = 0;         // 0 for the MTU of the device.
 };
 
+constexpr uint32_t kDefaultRulePriority = 100;  // Before the lookup in the main table, which has 32766.
+
 // Routes packets from `source` (CIDR) that have `mark` by `table`. An empty source or a mark of 0 matches all
 // packets.
 struct PolicyRule {
   std::string source;
   uint32_t mark = 0, table = 0;
+  uint32_t priority = kDefaultRulePriority;
+  uint8_t protocol = 0;  // 0 for any.
+  // 0 for any. So is a range that ends at 65535, which the kernel does not support.
+  uint16_t first_source_port = 0, last_source_port = 0;
+  bool skips_default_route = false;  // The next rule applies if the table has no other route for the packet.
 };
 
 struct LinkInfo {

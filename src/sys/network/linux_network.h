@@ -97,11 +97,7 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<bool>> ensure_mesh(MeshTable table) override;
   Task<Result<>> set_mesh(MeshTable table) override;
   Task<Result<>> remove_mesh() override { return mesh_.remove(); }
-  Task<Result<>> attach_mesh(std::string ns_path, std::string sandbox_interface, std::string task_interface,
-                             std::string task_ip) override {
-    return mesh_.attach(std::move(ns_path), std::move(sandbox_interface), std::move(task_interface),
-                        std::move(task_ip));
-  }
+  Task<Result<>> attach_mesh(MeshAttachPlan plan) override { return mesh_.attach(std::move(plan)); }
 
   // ---- Paths between nodes
   PathProber& path_prober() { return prober_; }

@@ -10,11 +10,9 @@
 
 namespace panal::mesh6 {
 
-// In the sandbox, replies to other nodes have this mark and use kSteeringTable. kReplyTable is in a task's
-// namespace, and routes its replies into the mesh.
+// In the sandbox, replies to other nodes have this mark and use kSteeringTable.
 static constexpr uint32_t kSteeringMark = 0x10000;
 static constexpr uint32_t kSteeringTable = 100;
-static constexpr uint32_t kReplyTable = 100;
 
 std::string ipv6_of(const std::string& ipv4) {
   const auto address = netlink::parse_address(ipv4);

@@ -11,6 +11,7 @@
 namespace panal::mesh6 {
 
 constexpr const char *kNodeSide = "fd70:616e:616c:1::1", *kSandboxSide = "fd70:616e:616c:1::2";
+constexpr uint32_t kReplyTable = 100;  // In a task's namespace, it routes replies into the mesh.
 
 // Returns the mesh prefix followed by the IPv4 address, or an empty string if the address is invalid.
 std::string ipv6_of(const std::string& ipv4);

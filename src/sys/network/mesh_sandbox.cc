@@ -32,8 +32,7 @@ static constexpr const char* kGateway = "172.31.255.253";
 static constexpr const char* kSandboxSide = "172.31.255.254";
 // Replies are routed to this placeholder, and an egress rule replaces it with the ingress node's address.
 static constexpr const char* kDummyHopMac = "02:42:00:00:00:01";
-static constexpr uint32_t kMarkBase = 0x10000;   // A reply's mark is this plus the index of its ingress node.
-static constexpr uint32_t kResponseTable = 999;  // A routing table in a task's namespace.
+static constexpr uint32_t kMarkBase = 0x10000;  // A reply's mark is this plus the index of its ingress node.
 
 std::string mesh_host_ruleset(const MeshTable& table) {
   return nft::mesh_node_table({kSandboxSide, mesh6::kSandboxSide}, table.subnet);
@@ -367,47 +366,6 @@ Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTabl
   status.links &= is_current;
   if (!status.links) TRYV(program_mesh_routes(rtnl, table));
   return status;
-}
-
-// ---- Tasks
-
-// Routes all packets from the task's mesh `address` through `device`, so that responses leave through the
-// mesh even if the client's address is in another network of the task. Call it in the task's namespace.
-static Result<> route_responses_through_mesh(Rtnl& rtnl, const std::string& device,
-                                             const std::string& address, const std::string& gateway) {
-  TRYV(rtnl.add_route({.via = gateway, .device = device, .table = kResponseTable, .onlink = true}));
-  return rtnl.add_rule({.source = address + "/32", .table = kResponseTable});
-}
-
-Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
-                              const std::string& sandbox_interface, const std::string& task_interface,
-                              const std::string& task_ip, int mtu) {
-  Fd container(::open(ns_path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!container) return fail(sys_error(errno, "open", ns_path));
-  // A task's gateway is the address .1 of its /24.
-  const std::string gateway = task_ip.substr(0, task_ip.rfind('.')) + ".1";
-  {
-    TRY(auto ns, NamespaceGuard::enter(sandbox));
-    TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.remove(sandbox_interface));
-    TRYV(netlink::add_veth(rtnl, sandbox_interface, task_interface, container.get(), mesh_mac(task_ip), mtu,
-                           /*master=*/""));
-    TRYV(sysctl("net/ipv4/conf/" + sandbox_interface + "/rp_filter", "0"));
-    TRYV(rtnl.set_mac(sandbox_interface, mesh_mac(gateway)));
-    TRYV(rtnl.add_address(sandbox_interface, gateway + "/32"));
-    TRYV(rtnl.set_up(sandbox_interface));
-    TRYV(rtnl.add_route({.destination = task_ip + "/32", .device = sandbox_interface, .link_scope = true}));
-    TRYV(netlink::set_neighbor(rtnl, sandbox_interface, task_ip, mesh_mac(task_ip)));
-    TRYV(mesh6::add_sandbox_end(rtnl, sandbox_interface, task_ip));
-  }
-  TRY(auto ns, NamespaceGuard::enter(ns_path));
-  TRY(auto rtnl, Rtnl::open());
-  TRYV(rtnl.add_address(task_interface, task_ip + "/32"));
-  TRYV(rtnl.set_up(task_interface));
-  TRYV(netlink::set_neighbor(rtnl, task_interface, gateway, mesh_mac(gateway)));
-  TRYV(rtnl.add_route({.via = gateway, .device = task_interface, .onlink = true}));
-  TRYV(route_responses_through_mesh(rtnl, task_interface, task_ip, gateway));
-  return mesh6::add_task_end(rtnl, task_interface, task_ip, gateway);
 }
 
 }  // namespace panal

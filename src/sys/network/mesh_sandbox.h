@@ -54,11 +54,4 @@ Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const 
 // Programs only the nftables elements, after the rules were reloaded.
 Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& table);
 
-// Creates a point-to-point veth pair between the sandbox and a task, and makes it the task's IPv4 default
-// route. `task_ip` is the task's IPv4 address in the mesh, without a prefix length, and `ns_path` is its
-// network namespace.
-Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
-                              const std::string& sandbox_interface, const std::string& task_interface,
-                              const std::string& task_ip, int mtu);
-
 }  // namespace panal

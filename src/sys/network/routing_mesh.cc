@@ -7,6 +7,7 @@
 #include "sys/network/conntrack_purge.h"
 #include "sys/network/mesh_ipv6.h"
 #include "sys/network/mesh_sandbox.h"
+#include "sys/network/mesh_task_link.h"
 #include "sys/nft/nat_and_filter_tables.h"
 
 namespace panal {
@@ -114,10 +115,9 @@ Task<Result<>> RoutingMesh::stop_repairing(Underlay underlay) {
   co_return co_await release_device();
 }
 
-Task<Result<>> RoutingMesh::attach(std::string ns_path, std::string sandbox_interface,
-                                   std::string task_interface, std::string task_ip) {
-  auto work = [=, sandbox = sandbox_, mtu = table_.mtu] {
-    return connect_task_to_mesh(sandbox, ns_path, sandbox_interface, task_interface, task_ip, mtu);
+Task<Result<>> RoutingMesh::attach(MeshAttachPlan plan) {
+  auto work = [plan, sandbox = sandbox_, subnet = table_.subnet, mtu = table_.mtu] {
+    return connect_task_to_mesh(sandbox, plan, subnet, mtu);
   };
   co_return co_await blocking(loop_, work);
 }

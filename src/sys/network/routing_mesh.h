@@ -30,10 +30,8 @@ class RoutingMesh {
   // Suspends the repair of the VXLAN device if it is on this underlay, so that the caller can remove it. The
   // next ensure() or set_table() recreates the device.
   Task<Result<>> stop_repairing(Underlay underlay);
-  // Connects a task's namespace to the sandbox with a veth pair. `task_ip` is its IPv4 address on the
-  // ingress network, without a prefix length.
-  Task<Result<>> attach(std::string ns_path, std::string sandbox_interface, std::string task_interface,
-                        std::string task_ip);
+  // Connects a task's namespace to the sandbox with a veth pair.
+  Task<Result<>> attach(MeshAttachPlan plan);
   Task<Result<>> remove();
   // Stops watching the rules. The mesh keeps working.
   void stop();

@@ -58,9 +58,7 @@ class SimKernelNetwork final : public KernelNetwork {
   Task<Result<bool>> ensure_mesh(MeshTable) override { return not_simulated<bool>(); }
   Task<Result<>> set_mesh(MeshTable) override { return not_simulated(); }
   Task<Result<>> remove_mesh() override { return not_simulated(); }
-  Task<Result<>> attach_mesh(std::string, std::string, std::string, std::string) override {
-    return not_simulated();
-  }
+  Task<Result<>> attach_mesh(MeshAttachPlan) override { return not_simulated(); }
   Task<Result<std::string>> forward_dns(std::string, std::vector<DnsUpstream>, DnsTransport) override {
     return not_simulated<std::string>();
   }
