@@ -299,6 +299,21 @@ Problem changed_address(const MembershipFacts& swarm) {
   return problem;
 }
 
+Problem address_on_own_interface(const HostFacts& facts) {
+  const auto& routes = facts.daemon.routes;
+  const auto default_route = std::ranges::find(routes, "0.0.0.0/0", &HostRoute::subnet);
+  return {.check = "address",
+          .message = fmt::format("This node advertises the address {} of Panal's own interface {}, so other "
+                                 "hosts cannot join it or reach it.",
+                                 facts.swarm.address, facts.swarm.own_interface),
+          .fix = fmt::format("Advertise the interface that leads to the other nodes. If they are all "
+                             "containers on this host, advertise {} by its name instead.",
+                             facts.swarm.own_interface),
+          .commands = {"panal swarm update --advertise-addr " +
+                       (default_route == routes.end() ? "INTERFACE" : shell_quote(default_route->interface))},
+          .kind = "address-on-bridge"};
+}
+
 void check_membership(const HostFacts& facts, Problems& out) {
   const MembershipFacts& swarm = facts.swarm;
   if (!swarm.join_error.empty())
@@ -323,6 +338,7 @@ void check_membership(const HostFacts& facts, Problems& out) {
                    "Fix that cause and the other problems. If none is known, run this on a manager.",
                    {"panal doctor"}});
   if (swarm.needs_address && !swarm.has_address) out.push_back(changed_address(swarm));
+  if (!swarm.own_interface.empty()) out.push_back(address_on_own_interface(facts));
 
   const auto& certificate = swarm.certificate;
   // Nodes renew their certificate before four fifths of its lifetime have passed, so with less than a tenth

@@ -83,7 +83,8 @@ struct MembershipFacts {
   // Other nodes use the advertised address, and it is meant to be the host's own instead of a router's.
   bool needs_address = true;
   std::string address;
-  bool has_address = true;  // on one of the host's interfaces
+  bool has_address = true;    // on one of the host's interfaces
+  std::string own_interface;  // set if the user gave an IP address that is on one of the daemon's interfaces
   std::optional<Validity> certificate;
 };
 

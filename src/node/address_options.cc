@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/log.h"
 #include "base/text.h"
+#include "network/subnet.h"
 #include "network/tunnel_address.h"
 #include "node/addresses.h"
 
@@ -53,6 +55,9 @@ Task<Result<NetworkFacts>> gather_network_facts(HostNetwork& network, std::strin
   NetworkFacts facts;
   CO_TRY(facts.host, network.addresses());
   const std::string name = host_of(advertise);
+  // These addresses are reserved for documentation, so only the default route leads to them.
+  if (is_ip(name))
+    facts.default_source = network.source_address(is_ipv6_address(name) ? "2001:db8:ffff::1" : "203.0.113.1");
   if (!is_host_name(name) || is_interface(facts, name)) co_return facts;
   // An unknown name gets Docker's error for an invalid advertise address later.
   if (auto resolved = co_await network.resolve(name)) facts.resolved = std::move(*resolved);
@@ -101,6 +106,27 @@ Result<> check_address_options(const AddressOptions& options, const NetworkFacts
   return options.advertise.empty() ? Result<>{} : set_advertise(options, facts, unused);
 }
 
+// Installers that look for a private IP address skip docker0, but find this daemon's own bridges, which no
+// other host reaches. A user who means such a bridge names the interface, or listens only there.
+static void replace_own_bridge_address(const AddressOptions& options, const NetworkFacts& facts,
+                                       const std::string& observed, Membership& membership) {
+  const AddressSource& source = membership.sources.advertise;
+  if (source.kind != Kind::kLiteral || !is_own_interface(source.name, options.bridges) ||
+      host_of(membership.listen) == membership.address)
+    return;
+  const std::string only_address =
+      advertised_address(by_interface(facts), "", membership.port, options.bridges).value_or(HostPort{}).host;
+  for (const std::string& candidate : {observed, facts.default_source, only_address}) {
+    const InterfaceAddress* local = find_address(facts.host, candidate);
+    if (!local || is_own_interface(local->interface, options.bridges)) continue;
+    log::warn("advertising another address, because the requested one is on the daemon's own interface",
+              {{"requested", membership.address}, {"address", candidate}});
+    membership.address = candidate;
+    membership.sources.advertise = source_of(facts, /*option=*/"", candidate);
+    return;
+  }
+}
+
 // A joining node prefers the address that the manager observed, if it belongs to this host. Behind NAT it
 // does not, and the host's only address is the better guess.
 Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& facts,
@@ -116,6 +142,7 @@ Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& fac
   } else if (!advertised) {
     return advertised;
   }
+  replace_own_bridge_address(options, facts, observed, membership);
   return set_data_path(options.data_path, facts, membership);
 }
 

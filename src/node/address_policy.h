@@ -20,6 +20,8 @@ struct NetworkFacts {
   std::vector<InterfaceAddress> host;
   std::string route_source = {};           // The source address of the host's route to the other nodes.
   std::vector<std::string> resolved = {};  // The addresses of the advertised host name, if they are known.
+  // The source address of the default route, if an IP address of that version is to be advertised.
+  std::string default_source = {};
 };
 
 struct AddressPlan {

@@ -66,6 +66,10 @@ bool is_engine_bridge(const std::string& interface, const std::set<std::string>&
          interface == "docker_gwbridge" || bridges.contains(interface);
 }
 
+bool is_own_interface(const std::string& interface, const std::set<std::string>& bridges) {
+  return interface == "panal-gw" || bridges.contains(interface);
+}
+
 Result<HostPort> advertised_address(const HostAddresses& host, const std::string& requested, uint16_t port,
                                     const std::set<std::string>& bridges) {
   if (!requested.empty()) {

@@ -23,6 +23,9 @@ Result<HostPort> advertised_address(const HostAddresses& host, const std::string
 // Recognizes the bridges of Panal and Docker by name, so that address detection can skip them.
 bool is_engine_bridge(const std::string& interface, const std::set<std::string>& bridges);
 
+// Returns whether this daemon has created the interface. Every node may have the same addresses on those.
+bool is_own_interface(const std::string& interface, const std::set<std::string>& bridges);
+
 // Accepts an interface or an address. Returns an empty string if `requested` is empty.
 Result<std::string> data_path_address(const HostAddresses& host, const std::string& requested);
 

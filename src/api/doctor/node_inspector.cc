@@ -1,10 +1,12 @@
 #include "api/doctor/node_inspector.h"
 
+#include "api/cluster/common.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "doctor/certificate_file.h"
 #include "doctor/problem_list.h"
 #include "model/swarm_ports.h"
+#include "node/addresses.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -123,6 +125,9 @@ MembershipFacts NodeInspector::membership() const {
                         .needs_address = !is_alone && !uses_tunnel && !may_be_forwarded,
                         .address = swarm.address(),
                         .has_address = has_address(swarm.address())};
+  if (const std::string interface = swarm.address_sources().advertise.name;
+      source == AddressSource::Kind::kLiteral && is_own_interface(interface, managed_bridges(deps_.networks)))
+    facts.own_interface = interface;
   if (const auto certificate = read_node_certificate(crypto_, deps_.system_info.data_root))
     facts.certificate = {certificate->issued, certificate->expires};
   return facts;

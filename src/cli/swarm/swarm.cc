@@ -178,6 +178,17 @@ void print_transport_warnings(const Session& session) {
   for (const Json& warning : array_at(*info, {"Swarm", "TransportWarnings"})) print_error(str(warning));
 }
 
+// The daemon replaces an IP address that is on one of its own interfaces.
+void print_address_warning(const Session& session) {
+  const std::string requested =
+      parse_host_port(session.args.get("advertise-addr"), /*default_port=*/2377).value_or(HostPort{}).host;
+  if (!is_ip(requested)) return;
+  if (const auto local = session.client.swarm().local_node(); local && local->address != requested)
+    print_error("WARNING: Other hosts cannot reach " + requested +
+                ", which is on one of Panal's own interfaces. This node advertises " +
+                escape_control_characters(local->address) + " instead.");
+}
+
 Result<int> init_swarm(Session& session) {
   const Args& args = session.args;
   JsonObject request{{"ListenAddr", args.get("listen-addr")},
@@ -206,6 +217,7 @@ Result<int> init_swarm(Session& session) {
   std::printf(
       "To add a manager to this swarm, run '%s swarm join-token manager' and follow the instructions.\n\n",
       session.program.c_str());
+  print_address_warning(session);
   print_transport_warnings(session);
   if (args.get_bool("autolock")) {
     TRY(const std::string key, fetch_unlock_key(session));
@@ -224,6 +236,9 @@ Result<int> join_swarm(Session& session) {
                                               {"Availability", lower(args.get("availability"))}}));
   TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
   std::printf("This node joined a swarm as a %s.\n", local.is_manager ? "manager" : "worker");
+  // Programs that run `docker swarm join`, such as CapRover, take any text on stderr for a failure.
+  if (session.program == "docker") return 0;
+  print_address_warning(session);
   // These warnings are about public addresses and NAT.
   print_exposure_warnings(session);
   return 0;
