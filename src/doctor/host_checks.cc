@@ -241,6 +241,7 @@ Problem overlap_problem(const HostFacts& facts, const NetworkSubnet& network, co
     return problem;
   }
   problem.fix = "Remove what uses the network, and create it again with its options and an unused SUBNET.";
+  if (network.is_ingress) problem.fix += " On a manager, `panal doctor` prints the complete commands.";
   problem.commands = {"panal network rm " + name,
                       fmt::format("panal network create {}--subnet SUBNET {}",
                                   network.is_ingress ? "--driver overlay --ingress " : "", name)};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "doctor/ingress_subnet_fix.h"
 #include "doctor/node_checks.h"
 #include "doctor/problem_list.h"
 #include "doctor/service_checks.h"
@@ -269,6 +270,7 @@ DoctorReport check_swarm(const Store& store, const SwarmFacts& facts) {
 
   // Without a leader, the store may be outdated, and no command can change it.
   if (facts.has_leader) {
+    add_ingress_subnet_fix(store, report.problems);
     check_swarm_ca(store, facts, report.problems);
     check_manager_count(store, facts, report.problems);
     check_services(store, facts.now, report);
