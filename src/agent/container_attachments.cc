@@ -37,9 +37,8 @@ Executor::AttachmentState ContainerAttachments::state(const std::string& attachm
                                             : Executor::AttachmentState::kNone;
 }
 
-Task<Result<ClusterAttachment>> ContainerAttachments::attach(const Container& container, std::string network,
-                                                             const Endpoint& endpoint) {
-  if (!is_in_swarm()) co_return fail(Code::kNotFound, "network " + network + " not found");
+static AttachRequest make_attach_request(const Container& container, const std::string& network,
+                                         const Endpoint& endpoint) {
   AttachRequest request{.id = endpoint.attachment,
                         .network = network,
                         .container_id = container.id,
@@ -54,7 +53,13 @@ Task<Result<ClusterAttachment>> ContainerAttachments::attach(const Container& co
         name == container.name || std::ranges::find(request.aliases, name) != request.aliases.end();
     if (!name.empty() && !is_known) request.aliases.push_back(name);
   }
+  return request;
+}
 
+Task<Result<ClusterAttachment>> ContainerAttachments::attach(const Container& container, std::string network,
+                                                             const Endpoint& endpoint) {
+  if (!is_in_swarm()) co_return fail(Code::kNotFound, "network " + network + " not found");
+  const AttachRequest request = make_attach_request(container, network, endpoint);
   requested_.insert(request.id);
   auto attachment = co_await request_attachment(request.id, encode_json(request));
   if (!attachment) detach(request.id);
@@ -74,8 +79,41 @@ Task<Result<ClusterAttachment>> ContainerAttachments::request_attachment(std::st
 // The leader removes the attachment's task once the worker has reported it as shut down.
 void ContainerAttachments::detach(const std::string& attachment_id) {
   requested_.erase(attachment_id);
+  reclaiming_.erase(attachment_id);
   deps_.networks.release_attachment(attachment_id);
   deps_.on_changed();
+}
+
+// `assignments` is used only before the first co_await. If it is merely older than an attachment, the leader
+// takes the request for a retry.
+Task<void> ContainerAttachments::reclaim_lost(const Assignments& assignments) {
+  const auto is_assigned = [&](const std::string& id) {
+    return std::ranges::any_of(assignments.tasks,
+                               [&](const ClusterTask& task) { return task.meta.id == id; });
+  };
+  std::vector<AttachRequest> requests;
+  for (const std::string& container_id : attached_containers_) {
+    const LivePtr live = deps_.containers.records().get(container_id);
+    // The ingress proxy reconnects by itself.
+    if (!live || !is_up(live->record.state.phase) || live->record.is_ingress_proxy) continue;
+    for (const auto& [name, endpoint] : live->record.networks) {
+      if (endpoint.attachment.empty() || is_assigned(endpoint.attachment) ||
+          !reclaiming_.insert(endpoint.attachment).second)
+        continue;
+      requests.push_back(make_attach_request(live->record, endpoint.network_id, endpoint));
+      requests.back().address = endpoint.ip_address;
+    }
+  }
+
+  for (const AttachRequest& request : requests) {
+    if (!is_in_swarm()) co_return;
+    const auto response = co_await deps_.call_leader(kAttachMethod, encode_json(request));
+    if (!response && (response.error().code == Code::kForbidden || response.error().code == Code::kNotFound))
+      log::warn("failed to restore a container's attachment to a swarm network; restart the container",
+                {{"container", request.container_id}, {"error", response.error().message}});
+    else
+      reclaiming_.erase(request.id);
+  }
 }
 
 Task<void> ContainerAttachments::disconnect_all() {

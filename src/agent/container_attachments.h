@@ -25,6 +25,9 @@ class ContainerAttachments final : public SwarmNetworking {
   // Returns kRunning if a running container is connected through the attachment, kPending if this daemon
   // process has only requested it, and otherwise kNone.
   Executor::AttachmentState state(const std::string& attachment_id) const;
+  // Requests the attachments of running containers again if the leader does not know them, as after the
+  // restore of an older backup. Each keeps its address.
+  Task<void> reclaim_lost(const Assignments& assignments);
   // Disconnects all standalone containers from the swarm's networks. They keep running without those
   // networks, and restart without them.
   Task<void> disconnect_all();
@@ -49,6 +52,7 @@ class ContainerAttachments final : public SwarmNetworking {
   Deps deps_;
   std::set<std::string> requested_;            // The attachments that this daemon process has requested.
   std::set<std::string> attached_containers_;  // Those that had an attachment at their last change.
+  std::set<std::string> reclaiming_;  // The lost attachments that are being requested, or have been rejected.
 };
 
 }  // namespace panal

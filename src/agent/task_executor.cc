@@ -148,6 +148,8 @@ Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments,
     if (node.meta.id != tables_.node_id && !node.address.empty())
       peers.push_back(HostPort{node.address, kPeerPort}.text());
   deps_.images.set_peers(std::move(peers));
+  // Saved tables have the index 0, and list no tasks.
+  if (assignments.index != 0) scope_.spawn(attachments_.reclaim_lost(assignments));
   return cluster_networks_.apply_tables(assignments);
 }
 

@@ -75,7 +75,9 @@ static Json endpoint_json(const Endpoint& e) {
     o.erase(internal_key);
   // Docker reports these fields as null if they are empty.
   if (e.links.empty()) o["Links"] = nullptr;
-  if (e.driver_opts.empty()) o["DriverOpts"] = nullptr;
+  // The agent's options on the ingress network are private, too.
+  if (e.driver_opts.empty() || e.driver_opts.begin()->first.starts_with("panal.mesh."))
+    o["DriverOpts"] = nullptr;
   if (o.at("IPAMConfig").get_object().empty()) o["IPAMConfig"] = nullptr;
   if (e.aliases.empty()) o["Aliases"] = nullptr;
   if (!o.contains("DNSNames")) o["DNSNames"] = nullptr;
