@@ -216,15 +216,16 @@ Result<> update_generic_resources(const Args& args, JsonObject& task) {
   for (const auto& kind : args.get_list("generic-resource-rm")) remove_by_key(resources, key, kind);
   for (const auto& text : to_add) {
     const size_t equals = text.find('=');
-    const auto count = equals == text.npos ? std::nullopt : parse_go_decimal(text.substr(equals + 1));
+    const auto count = equals == text.npos ? std::nullopt : parse_go_decimal(trim(text.substr(equals + 1)));
     // Nodes can advertise named resources, such as gpu=UUID, but a service can reserve only a number.
     if (!count)
       return fail(Code::kInvalid,
                   "invalid generic-resource request `" + text +
                       "`, Named Generic Resources is not supported for service create or update");
-    replace_by_key(resources, key,
-                   JsonObject{{"DiscreteResourceSpec",
-                               JsonObject{{"Kind", text.substr(0, equals)}, {"Value", *count}}}});
+    replace_by_key(
+        resources, key,
+        JsonObject{{"DiscreteResourceSpec",
+                    JsonObject{{"Kind", std::string(trim(text.substr(0, equals)))}, {"Value", *count}}}});
   }
   return {};
 }
