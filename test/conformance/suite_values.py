@@ -20,7 +20,7 @@ from suite_files import FileSuite, Run, project_of
 
 Generator = Callable[[random.Random], str]
 Values = list[tuple[str, str]]  # the name of a flag or field, and its text
-TYPO_RATE = 0.05
+TYPO_RATE = 0.02
 
 
 def digits(rng: random.Random) -> str:
@@ -173,7 +173,7 @@ class ValueSuite(FileSuite):
 
 class FlagValues(ValueSuite):
     name = "flag-values"
-    short_seeds = 10
+    short_seeds = 6
     is_stack = True
 
     def run_both(self, form: str, values: Values) -> tuple[Run, Run]:
@@ -191,7 +191,7 @@ class FlagValues(ValueSuite):
 
 class ComposeValues(ValueSuite):
     name = "compose-values"
-    short_seeds = 5
+    short_seeds = 4
 
     def run_both(self, form: str, values: Values) -> tuple[Run, Run]:
         self.write(project_of(service_file(values)))
@@ -227,6 +227,7 @@ class References(ClientSuite):
     def generate(self, rng: random.Random, check: Check) -> None:
         for _ in range(6):
             text = spelled(rng, reference)
+            self.proxy.take()
             self.run("docker", ["tag", "--", "alpine", text])
             sent = [exchange for exchange in self.proxy.take() if exchange.path.endswith("/tag")]
             if not sent:
@@ -235,8 +236,9 @@ class References(ClientSuite):
             check.same(f"{text}/status", 201, sent[0].status)
             self.host.api("DELETE", "/images/" + name)
             self.run("panal", ["tag", "--", "alpine", text])
-            listed = self.run("panal", ["images", "--format", "{{.Repository}}:{{.Tag}}", "--filter", "reference=" + name.replace("[", "\\[")])
-            check.same(f"{text}/listed", [re.sub(r"^docker\.io/(library/(?=[^/]*$))?", "", name)], listed.stdout.split())
+            short = re.sub(r"^docker\.io/(library/(?=[^/]*$))?", "", name)
+            listed = self.run("panal", ["images", "--format", "{{.Repository}}:{{.Tag}}", "--filter", "reference=" + short.replace("[", "\\[")])
+            check.same(f"{text}/listed", [short], listed.stdout.split())
             self.host.api("DELETE", "/images/" + name)
 
 

@@ -366,7 +366,7 @@ class ChangesTest(SwarmCase):
         self.assertIn(b'"done":true', page.ask("POST", "/stacks/deploy", {"stack": "app", "text": text}).expect().body)
         self.addCleanup(page.ask, "POST", "/stacks/remove", {"stack": "app"})
         self.docker("config", "create", "foreign", "-", input="old").check()
-        text = text.replace("configs: {", "configs: {foreign: {name: foreign, content: old}, ")
+        text = text.replace("configs: {", "configs: {foreign: {name: foreign, content: old}, ").replace("[plain,", "[foreign, plain,")
         preview = page.ask("POST", "/stacks/look", {"stack": "app", "text": text.replace("old", "new")}).expect()
         plan = json.loads(preview.body.splitlines()[-1])["plan"]
         self.assertEqual({entry["name"]: entry["act"] for entry in plan if entry["kind"] == "config"}, {"foreign": "stuck", "app_plain": "update", "app_versioned": "update"})
