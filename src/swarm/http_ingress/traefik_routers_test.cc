@@ -75,6 +75,13 @@ TEST_CASE("traefik options: what cannot restrict access only warns") {
   CHECK(route.warnings.size() == 2);
 }
 
+TEST_CASE("traefik options: a router for HTTPS without a host warns that it has no certificate") {
+  TraefikOptions labels = {{"routers.r.rule", "PathPrefix(`/app`)"}};
+  CHECK(join(first_route(labels, known_traefik()).warnings, "").contains("its rule has no host"));
+  labels["routers.r.tls.domains[0].main"] = "a.org";
+  CHECK(first_route(labels, known_traefik()).warnings.empty());
+}
+
 TEST_CASE("traefik options: the provider decides which labels count") {
   TraefikOptions labels = {{"traefik.http.routers.r.rule", "Host(`a.org`)"}};
   CHECK(routing_labels(labels, known_traefik()).empty());

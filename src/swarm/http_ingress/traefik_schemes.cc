@@ -104,6 +104,9 @@ static void choose_certificates(std::vector<std::string> domains, const IngressS
       names = certificates_for_host_pattern(host.substr(1));
       if (names.empty())
         route.warnings.emplace_back("HTTPS needs the names of a pattern's hosts: list them in tls.domains");
+    } else if (names.empty() && !route.has_guessed_schemes) {
+      route.warnings.emplace_back(
+          "its rule has no host, so HTTPS works only for the hosts of other routers and of tls.domains");
     }
     for (const std::string& name : names)
       route.pattern_certificates[name] =
