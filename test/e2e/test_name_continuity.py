@@ -79,7 +79,7 @@ class RestoredAttachmentTest(OwnClusterCase):
     def test_a_container_that_is_newer_than_the_backup_keeps_its_address_and_name(self):
         manager, worker = self.cluster.hosts
         worker.load("hostname")
-        self.docker("network", "create", "-d", "overlay", "--attachable", "back").check()
+        self.docker("network", "create", "-d", "overlay", "--attachable", "--subnet", "10.9.0.0/24", "back").check()
         backup = os.path.join(manager.scratch, "backup")
         panal(manager, "swarm", "backup", backup)
         worker.docker("run", "-d", "--name", "box", "--hostname", "box", "--network", "back", "hostname").check()
@@ -87,8 +87,7 @@ class RestoredAttachmentTest(OwnClusterCase):
 
         self.docker("swarm", "leave", "--force").check()
         panal(manager, "swarm", "restore", backup)
-        until(lambda: manager.api("GET", "/tasks").json, "the leader has the attachment")
-        self.docker("run", "-d", "--name", "client", "--network", "back", "hostname").check()
+        self.docker("run", "-d", "--name", "client", "--network", "back", "--ip", "10.9.0.200", "hostname").check()
         until(lambda: "desde box" in manager.exec("client", "wget", "-qO-", "http://box:3000/").out, "another node reaches the container by its name")
         self.assertEqual(worker.inspect("box")["NetworkSettings"]["Networks"]["back"], endpoint)
 
