@@ -117,10 +117,14 @@ static Result<std::string> detach_keys_param(const HttpRequest& request) {
   return keys;
 }
 
-static Result<> check_can_attach(const Container& c) {
-  TRYV(check_not_paused_for_attach(c));
-  if (c.state.phase == Phase::kRestarting) return fail(restarting_error(c));
-  return {};
+// Only a restart is waited for. Any other start connects the client before the process runs, so that it
+// misses no output.
+static Task<Result<>> wait_until_attachable(Loop& loop, LivePtr live) {
+  if (live->record.state.phase == Phase::kRestarting) co_await wait_for_transition(loop, live);
+  const Container& c = live->record;
+  CO_TRYV(check_not_paused_for_attach(c));
+  if (c.state.phase == Phase::kRestarting) co_return fail(restarting_error(c));
+  co_return Result<>{};
 }
 
 static Task<Result<>> replay_log(ApiDeps& deps, LivePtr live, LogQuery query, Stream& client, bool raw) {
@@ -137,9 +141,7 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const HttpRequest& request = call.request();
   CO_TRY(const std::string keys, detach_keys_param(request));
-  // Any other start connects the client before the process runs, so that it misses no output.
-  if (live->record.state.phase == Phase::kRestarting) co_await wait_for_transition(deps.loop, live);
-  CO_TRYV(check_can_attach(live->record));
+  CO_TRYV(co_await wait_until_attachable(deps.loop, live));
   const bool tty = live->record.config.tty, stream = request.flag("stream"), logs = request.flag("logs");
   // Before API 1.42, a WebSocket client cannot select streams.
   const bool all_streams = transport == AttachProtocol::kWebSocket && api_minor_version(request) < 42;
