@@ -93,7 +93,7 @@ class RemainsTest(OwnHostCase):
             file.write("somebody's")
         self.host.start()
         until(lambda: sorted(os.listdir(root)) == ["foreign", "whole"], "only what holds something is left")
-        self.assertEqual(self.volumes(), ["whole"])
+        self.assertEqual(self.volumes(), ["foreign", "whole"])  # as in Docker
 
     def test_a_volume_that_was_being_filled_is_filled_anew(self):
         self.docker("volume", "create", "data").check()
