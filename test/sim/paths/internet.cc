@@ -25,11 +25,7 @@ void Internet::place(int host, int site) {
   hosts_[host] = {site, ip};
 }
 
-void Internet::forward_port(int host) {
-  Site& site = sites_[site_of(host)];
-  site.forwarded_ip = address_of(host);
-  site.stable_ports[site.forwarded_ip] = kTunnelPort;  // Responses leave through the forwarded port.
-}
+void Internet::forward_port(int host) { sites_[site_of(host)].forwarded_ip = address_of(host); }
 
 void Internet::change_public_address(int site) {
   sites_[site].public_ip = ++last_public_ip_;
@@ -74,24 +70,30 @@ SocketAddress Internet::translate_outbound(Site& site, Ip4 inner, SocketAddress 
     if (port == 0) port = site.stable_ports.size() == 1 ? kTunnelPort : ++last_port_;
     flow.outer_port = port;
   } else if (flow.expires_at <= loop_.now()) {
-    flow.outer_port = ++last_port_;
+    const bool keeps_port = site.nat == Nat::kFirstKeepsPort && !find_flow(site, destination, kTunnelPort);
+    flow.outer_port = keeps_port ? kTunnelPort : ++last_port_;
   }
   flow.expires_at = loop_.now() + kFlowTimeout;
   return {site.public_ip, flow.outer_port};
+}
+
+std::optional<Ip4> Internet::find_flow(const Site& site, SocketAddress remote, uint16_t outer_port) const {
+  for (auto it = site.flows.lower_bound({remote, 0}); it != site.flows.end() && it->first.first == remote;
+       ++it)
+    if (it->second.outer_port == outer_port && it->second.expires_at > loop_.now()) return it->first.second;
+  return std::nullopt;
 }
 
 std::optional<int> Internet::route_inbound(SocketAddress source, SocketAddress destination) {
   for (int index = kPublicSite + 1; index < site_count(); ++index) {
     Site& site = sites_[index];
     if (site.public_ip != destination.ip || source.ip == destination.ip) continue;
-    for (auto it = site.flows.lower_bound({source, 0}); it != site.flows.end() && it->first.first == source;
-         ++it) {
-      Flow& flow = it->second;
-      if (flow.outer_port != destination.port || flow.expires_at <= loop_.now()) continue;
-      flow.expires_at = loop_.now() + kFlowTimeout;
-      return find_host(index, {it->first.second, kTunnelPort});
-    }
-    if (site.forwarded_ip != 0) return find_host(index, {site.forwarded_ip, destination.port});
+    const bool is_forwarded = site.forwarded_ip != 0 && destination.port == kTunnelPort;
+    const auto inner = find_flow(site, source, destination.port);
+    if (!inner && !is_forwarded) continue;
+    const Ip4 receiver = inner.value_or(site.forwarded_ip);
+    site.flows[{source, receiver}] = {destination.port, loop_.now() + kFlowTimeout};
+    return find_host(index, {receiver, kTunnelPort});
   }
   return find_host(kPublicSite, destination);
 }

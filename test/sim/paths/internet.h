@@ -21,6 +21,8 @@ enum class Nat {
   kNone,
   kStablePorts,  // A host has one outer port for all destinations.
   kRandomPorts,  // Each flow has an outer port of its own.
+  // As on Linux, the first host that sends to a destination keeps its port, even if that port is forwarded.
+  kFirstKeepsPort,
 };
 
 class Internet {
@@ -75,6 +77,8 @@ class Internet {
   };
 
   SocketAddress translate_outbound(Site& site, Ip4 inner, SocketAddress destination);
+  // Returns the inner address of the live flow that uses this port.
+  std::optional<Ip4> find_flow(const Site& site, SocketAddress remote, uint16_t outer_port) const;
   std::optional<int> route_inbound(SocketAddress source, SocketAddress destination);
   std::optional<int> find_host(int site, SocketAddress address) const;
 

@@ -291,24 +291,25 @@ void Scenario::choose_relay() {
 
 // The only manager is at home, behind a router that forwards its port. A laptop that has been home must find
 // it from outside: it has either joined through the public address, or been told that address at home.
+// The server beside the manager must not take the forwarded port by looking for the laptop.
 std::string roam_from_home(sim::Random random, bool verbose) {
   Swarm swarm(random.fork(1), verbose);
   Checker checker(swarm);
-  const int home = swarm.internet().add_site(Nat::kStablePorts);
+  const int home = swarm.internet().add_site(Nat::kFirstKeepsPort);
   const int cafe = swarm.internet().add_site(random.chance(0.5) ? Nat::kRandomPorts : Nat::kStablePorts);
   const std::string router = format_ip4(swarm.internet().public_address(home));
   const bool joins_at_home = random.chance(0.5);
   const int manager = swarm.relay = swarm.add_node(home);
   const int laptop = swarm.add_node(joins_at_home ? home : cafe);
+  const int server = swarm.add_node(home);
   swarm.internet().forward_port(manager);
   swarm.nodes.at(manager).member.is_manager = true;
   if (joins_at_home) swarm.nodes.at(manager).member.public_addresses = {router};
-  swarm.start_daemon(manager);
-  swarm.start_daemon(laptop);
+  for (const int node : {manager, laptop, server}) swarm.start_daemon(node);
   if (!joins_at_home) swarm.nodes.at(laptop).daemon->paths().add_address_hint("n1", router);
 
-  const std::set<Pair> pair{{manager, laptop}};
-  std::string violation = checker.await_paths(pair, kConvergenceLimit);
+  const std::set<Pair> pairs{{manager, laptop}, {laptop, server}};
+  std::string violation = checker.await_paths(pairs, kConvergenceLimit);
   for (const int site : {home, cafe}) {
     if (!violation.empty()) break;
     swarm.run_for(kEndpointSaveDelay);
@@ -316,7 +317,7 @@ std::string roam_from_home(sim::Random random, bool verbose) {
     swarm.run_for(1min);  // The NAT mappings expire.
     swarm.move(laptop, site);
     swarm.start_daemon(laptop);
-    violation = checker.await_paths(pair, kConvergenceLimit);
+    violation = checker.await_paths(pairs, kConvergenceLimit);
   }
   return violation.empty() ? "" : "a laptop does not find the manager at home: " + violation;
 }
