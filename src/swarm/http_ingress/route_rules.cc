@@ -51,13 +51,16 @@ void add_rules(const MatchOfRoute& m, const std::set<std::string>& protected_hos
                                       : protected_hosts.contains(host) ||
                                             protected_hosts.contains(wildcard_of(host)) ||
                                             protected_hosts.contains("");
+  const bool excludes_path = std::ranges::any_of(m.match.conditions, [](const RouteCondition& condition) {
+    return condition.kind == RouteCondition::Kind::kPath && condition.is_negated;
+  });
   RouteRule rule{.is_https = true,
                  .match = m.match,
                  .backend = m.route.id,
                  .is_protected = is_protected(m.route),
                  .beats_labels = is_protected(m.route) && !host.empty(),
                  .rewrites_path = rewrites_path(m.route),
-                 .is_strict = is_near_protection};
+                 .is_strict = is_near_protection || excludes_path};
   rule.match.priority = shifted_priority(m.match);
   if (m.route.serves_https) out.rules.push_back(rule);
   rule.is_https = false;

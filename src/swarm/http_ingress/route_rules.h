@@ -18,7 +18,8 @@ struct RouteRule {
   bool is_protected = false;  // It wins a tie.
   bool beats_labels = false;  // It also wins against a "panal.ingress" label.
   bool rewrites_path = false;
-  // A protected route is involved, so all readings of a request's path must agree on whether it matches.
+  // A protected route or an excluded path is involved, so all readings of a request's path must agree on
+  // whether it matches.
   bool is_strict = false;
 };
 
