@@ -52,6 +52,17 @@ class ImportTest(OwnHostCase):
         self.assertIn("removes a password, an allowlist", self.run_traefik_command("--unset", "entrypoints.web.http.middlewares").check().err)
         client.wait("shop.test")
 
+    def test_an_excluded_path_and_a_trusted_proxy_behave_as_in_traefik(self):
+        self.run_traefik_command("on", "--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
+        panal(self.host, "ingress", "trust", lab.CLIENT_ADDRESS)
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`) && !PathPrefix(`/admin`)"}), "echo").check()
+        client = Client(self.host)
+        client.wait("shop.test")
+        self.assertEqual([client.get("shop.test", path).status for path in ("/admin", "/%61dmin", "//admin", "/a%20b")], [404, 400, 400, 200])
+        forwarded = {"X-Forwarded-For": "198.51.100.7"}
+        self.assertEqual(client.get("shop.test", headers=forwarded).seen("X-Real-IP"), [lab.CLIENT_ADDRESS])
+        self.assertEqual(client.get("shop.test", headers={**forwarded, "X-Real-IP": "198.51.100.8"}).seen("X-Real-IP"), ["198.51.100.8"])
+
 
 class RestoredSwarmTest(OwnClusterCase):
     long = True

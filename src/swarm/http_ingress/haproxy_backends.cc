@@ -254,6 +254,9 @@ std::string render_haproxy_backends(std::span<const HttpRoute> routes, const Rou
   std::string out;
   for (const HttpRoute& route : routes) {
     out += "\nbackend " + haproxy_word(route.id) + "\n";
+    if (route.real_ip_is_peer && !options.trusted_ranges.empty())
+      out +=
+          "  http-request set-header x-real-ip %[var(sess.peer)] unless { var(txn.has_real_ip) -m found }\n";
     // A route with an error keeps its backend, so that its requests cannot fall through to an unprotected
     // route.
     out += route.error.empty() ? RuleWriter(client, passwords).write(route)

@@ -193,7 +193,8 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
   return out +
          R"(  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https }
   http-request set-header x-forwarded-for %[var(txn.chain)]
-  http-request add-header x-real-ip %[var(txn.client)] if !{ req.fhdr(x-real-ip) -m found } { var(txn.client) -m ip 0.0.0.0/0 ::/0 }
+  http-request set-var(txn.has_real_ip) req.fhdr(x-real-ip)
+  http-request add-header x-real-ip %[var(txn.client)] if !{ var(txn.has_real_ip) -m found } { var(txn.client) -m ip 0.0.0.0/0 ::/0 }
   http-request add-header x-forwarded-proto %[var(txn.scheme)] unless { req.fhdr(x-forwarded-proto) -m found }
   http-request add-header x-forwarded-host %[req.fhdr(host)] unless { req.fhdr(x-forwarded-host) -m found }
   http-request set-var(txn.has_port) req.fhdr(x-forwarded-port)

@@ -98,6 +98,8 @@ struct HttpRoute {
   std::map<std::string, RouteTls> pattern_certificates = {};  // for the hosts that no match names, by name
   // A Traefik router whose entry points are known only by their names. Traefik may have redirected them.
   bool has_guessed_schemes = false;
+  // As in Traefik, X-Real-IP names a trusted proxy that has not sent this header, instead of its client.
+  bool real_ip_is_peer = false;
   std::vector<Middleware> middlewares = {};  // in the order in which they run
 
   bool has_servers = true;  // false if the route only redirects; it then has no network and no port

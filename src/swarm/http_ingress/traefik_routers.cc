@@ -64,6 +64,7 @@ static std::vector<ParsedRouter> parse_router(const std::string& name, const Rou
   const TraefikInstance& instance = context.instance;
   ParsedRouter common{.route = new_route(source, "traefik.http.routers." + name)};
   common.route.has_guessed_schemes = !instance.is_known();
+  common.route.real_ip_is_peer = instance.is_known();
   TraefikOptions router = labels.routers.at(name);
   const bool names_entry_points = !traefik_option(router, "entrypoints").empty();
   take_traefik_section(router, "observability");  // It cannot restrict access.
