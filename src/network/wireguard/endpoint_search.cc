@@ -58,6 +58,12 @@ void EndpointSearch::set_observed(NodeIndex manager, const Endpoint& endpoint) {
   speed_up();
 }
 
+void EndpointSearch::forget_observed() {
+  if (observed_.empty()) return;
+  observed_.clear();
+  speed_up();
+}
+
 void EndpointSearch::set_public_addresses(const std::vector<std::string>& addresses) {
   std::vector<Endpoint> endpoints;
   for (const std::string& address : addresses)

@@ -22,6 +22,7 @@ class EndpointSearch {
   void set_advertised(std::optional<Endpoint> endpoint);
   void set_peer_addresses(const std::vector<IpAddress>& addresses);
   void set_observed(NodeIndex manager, const Endpoint& endpoint);
+  void forget_observed();
   void set_public_addresses(const std::vector<std::string>& addresses);
   // Records an endpoint that works. It keeps the last `limit` of them, with one for each address.
   void add_working(const Endpoint& endpoint, size_t limit);

@@ -163,9 +163,14 @@ void PeerSession::probe(const Context& context, Output& output) {
 
   const bool was_path_down = path_.is_down();
   output.probe_path = path_.poll(now, probe_interval(path_, context));
-  // A new exchange of offers shows whether the peer's daemon is running. If it is not, fall_back() takes
-  // over.
-  if (!was_path_down && path_.is_down()) negotiation_.renew();
+  if (!was_path_down && path_.is_down()) {
+    // A new exchange of offers shows whether the peer's daemon is running. If it is not, fall_back() takes
+    // over.
+    negotiation_.renew();
+    // An attempt at an endpoint that no manager uses can take the port that this site's router forwards to a
+    // manager. A peer that returns to that endpoint would then reach only this node.
+    search_.forget_observed();
+  }
 
   if (!is_searching()) return;
   const Duration max_duration = path_.is_up() ? kRelayedAttemptDuration : kUnreachableAttemptDuration;
