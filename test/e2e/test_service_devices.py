@@ -77,6 +77,7 @@ class Devices:
 
     def host_config(self, service):
         self.cluster.wait_tasks(service, 1)
+        until(lambda: len(self.cluster.containers(service)) == 1, "the replaced container has stopped")
         (node, container), = self.cluster.containers(service)
         return self.cluster.host(node).inspect(container)["HostConfig"]
 
