@@ -116,6 +116,14 @@ class NameTest(_Discovery):
         self.wait("a", "b")
         self.wait_resolves("a", "b", self.vip("b", "ring"))
 
+    def test_members_of_a_stack_that_need_each_other_to_be_healthy(self):
+        def member(name, peer, port):
+            check = {"test": f"timeout 1 wget -qO- http://{peer}:3000/", "interval": "200ms", "start_interval": "200ms", "start_period": "5m"}
+            return {"image": "hostname", "hostname": name, "ports": [f"{port}:3000"], "healthcheck": check}
+        file = json.dumps({"services": {"a": member("a", "b", 8301), "b": member("b", "a", 8302)}})
+        self.docker("stack", "deploy", "-d", "-c", "-", "pair", input=file).check()
+        self.wait("pair_a", "pair_b")
+
 
 class RoutingTest(_Discovery):
     def add_client_address(self, address):
