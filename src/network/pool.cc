@@ -18,6 +18,12 @@ static std::set<IpAddress> addresses_unfit_for_gateway(const IpamPool& pool, con
   return out;
 }
 
+std::optional<int> requested_prefix(const IpamPool& pool) {
+  const auto subnet = parse_subnet(pool.subnet);
+  if (!subnet || subnet->base.value != 0 || subnet->prefix == 0) return std::nullopt;
+  return subnet->prefix;
+}
+
 Result<> validate_pool(const IpamPool& pool) {
   const auto subnet = parse_subnet(pool.subnet);
   if (!subnet)

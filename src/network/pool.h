@@ -7,6 +7,8 @@
 
 namespace panal {
 
+// As in Docker 29, a subnet such as 0.0.0.0/24 or ::/64 requests any free subnet with that prefix length.
+std::optional<int> requested_prefix(const IpamPool& pool);
 // Checks that the subnet is valid and contains the IP range, the gateway and the auxiliary addresses.
 Result<> validate_pool(const IpamPool& pool);
 // Returns the first address of the subnet that is not reserved.

@@ -104,6 +104,14 @@ class InterfaceTest(OptionsCase):
             self.assertEqual(self.endpoint("box")["IPAddress"], "10.61.0.2")
             self.docker("rm", "-f", "box").check()
 
+    def test_a_subnet_without_an_address_requests_a_prefix_length(self):
+        self.docker("swarm", "init", "--advertise-addr", HOST_ADDRESS).check()
+        self.addCleanup(self.docker, "swarm", "leave", "--force")
+        for driver, start in (("bridge", "172"), ("overlay", "10")):
+            self.docker("network", "create", "-d", driver, "--ipv6", "--subnet", "0.0.0.0/27", "--subnet", "::/64", "sized-" + driver).check()
+            subnets = sorted(pool["Subnet"] for pool in self.host.inspect("sized-" + driver, "network")["IPAM"]["Config"])
+            self.assertRegex(" ".join(subnets), rf"^{start}\.[\d.]+/27 fd[\w:]+/64$")
+
 
 class RelayTest(OptionsCase):
     def test_link_local_client(self):

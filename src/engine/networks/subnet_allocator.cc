@@ -39,14 +39,17 @@ std::vector<std::string> SubnetAllocator::external_routes() const {
 
 Result<IpamPool> SubnetAllocator::choose_subnet(IpamPool pool, bool ipv6, bool needs_gateway) const {
   auto used = subnets_in_use();
-  if (pool.subnet.empty()) {
+  const auto prefix = requested_prefix(pool);
+  if (pool.subnet.empty() || prefix) {
+    std::vector<SubnetPool> pools = pools_;
+    for (SubnetPool& source : pools) source.prefix = prefix.value_or(source.prefix);
     const auto routes = host_routes();  // Routes change, so they are read each time.
     used.insert(used.end(), routes.begin(), routes.end());
-    auto found = find_free_subnet(pools_, ipv6, used);
+    auto found = find_free_subnet(pools, ipv6, used);
     // If the pools have no free IPv6 subnet, a random unique local prefix (RFC 4193) is used.
-    for (int attempt = 0; ipv6 && !found && attempt < 16; ++attempt) {
-      // The /64 consists of 0xfd, a random 40-bit global ID and the subnet ID 0.
-      IpSubnet random{{true, 0xfd}, 64};
+    for (int attempt = 0; ipv6 && !found && prefix.value_or(64) >= 48 && attempt < 16; ++attempt) {
+      // The prefix consists of 0xfd, a random 40-bit global ID and the subnet ID 0.
+      IpSubnet random{{true, 0xfd}, prefix.value_or(64)};
       for (const char c : entropy_.bytes(5))
         random.base.value = random.base.value << 8 | static_cast<uint8_t>(c);
       random.base.value <<= 80;

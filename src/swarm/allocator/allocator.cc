@@ -49,8 +49,8 @@ static std::optional<Cidr> default_subnet(const Store& store, int prefix, const 
 // Validates `pool` and fills in its subnet and gateway if they are missing. Returns the subnet.
 static Result<Cidr> choose_pool(const Store& store, int prefix, const std::vector<Cidr>& taken,
                                 const std::vector<std::string>& local_routes, IpamPool& pool) {
-  if (pool.subnet.empty()) {
-    const auto found = default_subnet(store, prefix, taken, local_routes);
+  if (const auto requested = requested_prefix(pool); requested || pool.subnet.empty()) {
+    const auto found = default_subnet(store, requested.value_or(prefix), taken, local_routes);
     if (!found) return fail(Code::kInvalid, "no available network address pool");
     pool.subnet = format_cidr(*found);
   }

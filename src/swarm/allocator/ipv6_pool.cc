@@ -37,7 +37,11 @@ Result<> choose_ipv6_pool(const Store& store, ClusterNetwork& network, Entropy& 
     return fail(Code::kUnsupported, "an overlay network with more than one IPv6 subnet is not supported yet");
   if (network.pools6.empty()) network.pools6.emplace_back();
   IpamPool& pool = network.pools6[0];
-  if (pool.subnet.empty()) pool.subnet = random_ula_subnet(entropy);
+  const auto prefix = requested_prefix(pool);
+  if (prefix.value_or(64) != 64)
+    return fail(Code::kUnsupported,
+                "an overlay network chooses only IPv6 subnets of /64: use --subnet ::/64");
+  if (prefix || pool.subnet.empty()) pool.subnet = random_ula_subnet(entropy);
   if (!pool.ip_range.empty())
     return fail(Code::kUnsupported,
                 "an IPv6 --ip-range is not supported on overlay networks: IPv6 addresses are derived from "
