@@ -1,5 +1,6 @@
 """Service discovery and routing in a swarm: hostnames, shared names, stacks, virtual IPs, and clients in conflicting subnets."""
 
+import json
 import socket
 import unittest
 
