@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the list of differences from Docker, and that the compatibility page shows exactly that list.
+"""Checks the list of differences from Docker, and that its reference page shows exactly that list.
 
     test/lint/compatibility.py            check
     test/lint/compatibility.py --update   rewrite the generated part of the page
@@ -13,7 +13,7 @@ import tomllib
 from typing import Any
 
 LIST = "test/conformance/differences.toml"
-PAGE = "docs/compatibility.md"
+PAGE = "docs/reference/differences.md"
 GENERATED = re.compile(r"(<!-- generated[^>]*-->\n).*(<!-- end of generated part -->)", re.S)
 KINDS = {"unsupported": "Unsupported features", "bug": "Known bugs", "design": "Differences by design"}
 AREAS = ("Containers", "Logs", "Builds", "Images", "Networks", "Volumes", "Swarm", "Services", "Daemon", "Compose", "Stacks", "Command line")
@@ -83,7 +83,7 @@ def check(root: str) -> tuple[int, list[str]]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description="checks the compatibility page against the list of differences")
+    parser = argparse.ArgumentParser(description="checks the page of differences from Docker against their list")
     parser.add_argument("--update", action="store_true", help="rewrite the generated part of the page")
     root = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
     if parser.parse_args().update:
