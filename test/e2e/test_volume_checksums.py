@@ -58,7 +58,7 @@ class DamagedSectorTest(StreamCase):
     def assert_content(self, *contents):
         self.assertEqual([read_from_disk(self.file(node)) == content for node, content in zip((1, 2), contents)], [True, True])
 
-    def test_verify_repairs_the_damaged_side_and_keeps_both_if_it_cannot(self):
+    def replicate_ledger(self):
         primary = self.create_service()
         if not os.path.exists(pool_image(self.cluster, 1)):
             self.skipTest("the data root has reflinks, so the pool has no image")
@@ -66,7 +66,24 @@ class DamagedSectorTest(StreamCase):
             file.write(CONTENT)
         os.rename(primary + "/new", primary + "/ledger")
         wait_replicated(self.cluster, "files", 2)
+        return primary
 
+    def test_a_move_neither_hides_a_difference_nor_destroys_a_side(self):
+        self.replicate_ledger()
+        self.damage(1, 0, b"p")
+        self.damage(2, 0, b"r")
+        self.assertFails(self.volume("verify", "files"), "/ledger")
+        self.volume("move", "files", "node2").check()
+        until(lambda: "previous primary had found damaged data" in self.volume("status", "files").out, "the new primary reports it", PATIENCE)
+        saved = until(lambda: self.docker("volume", "ls", "-q", "-f", "label=panal.diverged-from").lines, "node1 saves its side", PATIENCE)[0]
+        until(lambda: saved in self.volume("inspect", "files").out, "the copy is complete", PATIENCE)
+        self.assertEqual(self.docker("run", "--rm", "-v", saved + ":/saved", "alpine", "head", "-c", "4", "/saved/ledger").check().out, "pppp")
+        self.docker("volume", "rm", saved).check()
+        until(lambda: self.volume("verify", "--trust-primary", "files").code == 0, "a verification accepts the data", PATIENCE)
+        until(lambda: self.volume("status", "--check", "files").code == 0, "the volume is healthy", PATIENCE)
+
+    def test_verify_repairs_the_damaged_side_and_keeps_both_if_it_cannot(self):
+        primary = self.replicate_ledger()
         self.damage(1, 8192)
         self.assertIn("repaired", self.volume("verify", "files").check().out)
         self.assert_content(CONTENT, CONTENT)

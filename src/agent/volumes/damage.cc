@@ -82,7 +82,18 @@ Task<void> set_damage(const VolumeContext& context, CopyPtr copy, std::string me
   const auto saved =
       co_await context.copies.update(copy, [&](CopyRecord& record) { record.damage = message; });
   if (!saved) set_outcome(context, *copy, "verification", saved);
+  for (const auto& [node_id, link] : copy->primary.links) link->request();  // The next offer passes it on.
   context.copies.notify(*copy);
+}
+
+Task<Result<>> inherit_damage(const VolumeContext& context, CopyPtr copy, bool has_damage) {
+  if (const bool is_recorded = !copy->record.damage.empty(); is_recorded == has_damage) co_return Result<>{};
+  const std::string message =
+      "its previous primary had found damaged data, which may be in this copy; check the data, and restore a "
+      "backup or the diverged volume of that node, or accept it with: panal volume verify " +
+      copy->volume.name;
+  co_return co_await context.copies.update(
+      copy, [&](CopyRecord& record) { record.damage = has_damage ? message : ""; });
 }
 
 }  // namespace panal

@@ -15,5 +15,7 @@ std::string describe_unrepaired(const VolumeContext& context, const VolumeCopy& 
 Task<Result<>> check_backup_source(const VolumeContext& context, CopyPtr copy, const BackupResult& result);
 // An empty message clears the damage.
 Task<void> set_damage(const VolumeContext& context, CopyPtr copy, std::string message);
+// Records on a replica whether its primary has damage, so that a move or a failover does not hide it.
+Task<Result<>> inherit_damage(const VolumeContext& context, CopyPtr copy, bool has_damage);
 
 }  // namespace panal

@@ -76,6 +76,8 @@ Task<Result<bool>> VolumeDivergence::has_unsent_writes(CopyPtr copy) {
   const CopyRecord& record = copy->record;
   // Without a data directory, there is nothing to lose.
   if (!copy->has_directory) co_return false;
+  // A verification has kept both sides, and the new primary is about to overwrite this one.
+  if (!record.damage.empty()) co_return true;
   if (record.was_standalone || !record.version.is_promotable ||
       !descends_from(copy->volume, record.version.snapshot))
     co_return true;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/volumes/damage.h"
 #include "agent/volumes/lineage.h"
 #include "agent/volumes/received_version.h"
 #include "agent/volumes/retention.h"
@@ -117,6 +118,7 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   if (reception->is_cancelled()) co_return fail(Code::kCancelled, "the transfer was cancelled");
 
   CO_TRYV(co_await prepare_directory(copy, offer));
+  CO_TRYV(co_await inherit_damage(context_, copy, offer.has_damage));
   // A primary before 0.9.0 does not say what it has.
   const bool has_lineage = offer.latest.snapshot.is_set();
   const bool is_ahead = has_lineage && is_replica_ahead(copy->version(), offer.latest, offer.epoch);

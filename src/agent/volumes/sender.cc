@@ -39,6 +39,7 @@ static TransferOffer describe_offer(const VolumeCopy& copy, const PoolStatus& po
   for (const auto& [node_id, link] : copy.primary.links)
     offer.replicas.push_back({node_id, link->progress.snapshot, link->progress.synced_at});
   offer.latest = copy.version();
+  offer.has_damage = !copy.record.damage.empty();
   return offer;
 }
 

@@ -27,6 +27,7 @@ struct TransferOffer {
   std::vector<KeptSnapshot> named;
   std::vector<ReplicaProgress> replicas = {};  // See ReplicaTerm::progress_from_primary.
   DataVersion latest = {};                     // Releases before 0.9.0 leave it unset.
+  bool has_damage = false;                     // The primary has found damage that is not resolved.
 };
 template <class A>
 void fields(A& a, TransferOffer& o) {
@@ -37,6 +38,7 @@ void fields(A& a, TransferOffer& o) {
   a.opt("NamedSnapshots", o.named);
   a.opt("Replicas", o.replicas);
   a("Latest", o.latest);
+  a.opt("HasDamage", o.has_damage);
 }
 
 template <class A>
