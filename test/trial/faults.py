@@ -71,6 +71,8 @@ def damage_and_verify(trial: Trial, node: int) -> None:
     result = trial.machines.shell(MANAGER, "panal volume verify " + VOLUMES[0])
     print(f"    verify exited with {result.code}: {(result.out + result.err).strip()}", flush=True)
     if node != trial.household.primary():
+        if "no checksum shows" in result.out + result.err:  # The replica has lost its power before it recorded them.
+            trial.household.run("panal volume verify --trust-primary " + VOLUMES[0])
         trial.household.run(f"panal volume move {VOLUMES[0]} node{node}")
 
 
