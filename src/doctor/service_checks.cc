@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/shell_words.h"
 #include "model/cluster_state.h"
@@ -21,6 +22,8 @@ constexpr Duration kSlowStartAge = 1min;
 constexpr Duration kStuckUpdateAge = 10min;
 // How long a new task may wait for the host ports and devices of the task that it replaces.
 constexpr Duration kHandoverGrace = 15s;
+// How long the tasks of a paused rollout must have run before it no longer counts as a problem.
+constexpr Duration kSettledAge = 20s;
 // A task that follows this many failures in a row counts as failing until it has run for kSlowStartAge.
 constexpr uint64_t kCrashLoopFailures = 3;
 
@@ -127,6 +130,7 @@ class ServiceCheck {
     problem.commands = {(is_rollback ? "panal service update --force " : "panal service rollback ") + name_};
     problem.remedy = can_roll_back() ? Remedy::kRun : Remedy::kManual;
     if (is_paused) {
+      if (has_converged()) return std::nullopt;
       problem.kind = "update-paused";
       problem.message = fmt::format("{} is paused: {}.", subject, service_.update->message);
       problem.since = service_.meta.updated;
@@ -175,6 +179,15 @@ class ServiceCheck {
   }
 
   bool is_current(const ClusterTask& task) const { return task.spec_version == service_.spec_version; }
+
+  // A failure can pause a rollout that has already reached every slot, as when a node reboots just after it.
+  bool has_converged() const {
+    return std::ranges::all_of(slots_ | std::views::values, [this](const SlotTasks& slot) {
+      return !is_wanted(slot) || (slot.running && is_current(*slot.running) &&
+                                  find_fault(slot).reason == SlotFault::Reason::kNone &&
+                                  has_elapsed(now_, slot.running->started_at, kSettledAge));
+    });
+  }
 
   bool is_node_usable(const ClusterTask& task) const {
     const Node* node = store_.node(task.node_id);

@@ -134,6 +134,17 @@ TEST_CASE("doctor: an update that pauses, finds no node or makes no progress is 
     CHECK(problem.kind == "update-paused");
     CHECK(problem.remedy == Remedy::kRun);
   }
+  SUBCASE("a task fails once after all were replaced") {
+    spec.update->parallelism = 0;
+    spec.update->order = UpdateOrder::kStopFirst;
+    c.fail_image("image:2");
+    c.update(id, spec);
+    c.advance(10s);
+    c.fail_image("");
+    c.advance(10min);
+    CHECK(is_rollout_paused(*c.store.service(id)));
+    CHECK(c.problems().empty());
+  }
   SUBCASE("no node has the memory") {
     spec.task.reservations.memory_bytes = 1LL << 40;
     c.update(id, spec);
