@@ -7,7 +7,7 @@ import time
 import lab
 from case import OwnClusterCase, OwnHostCase
 from lab import until
-from proxy_client import PROXY, Client, panal
+from proxy_client import PROXY, Client, make_certificate, panal
 from test_ingress_routes import ELSEWHERE, traefik
 
 FLAGS = ("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=:80", "--entrypoints.web.http.middlewares=lan@file",
@@ -51,6 +51,28 @@ class ImportTest(OwnHostCase):
         self.assertEqual((self.run_traefik_command("--show").check().out, client.get("shop.test").status), (stored, 403))
         self.assertIn("removes a password, an allowlist", self.run_traefik_command("--unset", "entrypoints.web.http.middlewares").check().err)
         client.wait("shop.test")
+
+    def test_a_second_switch_keeps_what_traefik_protects_by_then(self):
+        dynamic = self.write("dynamic.toml", f'[http.middlewares.lan.ipAllowList]\nsourceRange = ["{ELSEWHERE}"]\n')
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
+        self.run_traefik_command("on", "--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
+        self.run_traefik_command("off").check()
+        self.docker("create", "--name", "proxy", "-p", "80:80", "-v", dynamic + ":/dynamic.toml", "--entrypoint", "traefik", "traefik:v3.1", *FLAGS).check()
+        self.assertIn("removes a password, an allowlist", self.run_traefik_command("on", "--dry-run").check().out)
+        self.assertFails(self.run_traefik_command("on"), "would open", "--from")
+        self.assertEqual(self.run_traefik_command().out, "off\n")
+        self.run_traefik_command("on", "--from", "proxy").check()
+        Client(self.host).wait("shop.test", 403)
+
+    def test_a_local_file_imports_its_certificates(self):
+        pem = make_certificate(self.host.scratch, "shop.test")[0]
+        self.run_traefik_command("on").check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)", "routers.shop.tls": "true"}), "echo").check()
+        files = [self.write(f"{name}.yml", f"tls: {{certificates: [{{certFile: {path}, keyFile: {path}}}]}}") for name, path in (("lost", "/none"), ("new", pem))]
+        self.assertIn("a certificate was not imported", self.run_traefik_command("--file", files[0]).check().err)
+        self.run_traefik_command("--file", files[1]).check()
+        until(lambda: "imported" in panal(self.host, "ingress", "ls"), "the route has the certificate")
 
     def test_an_excluded_path_and_a_trusted_proxy_behave_as_in_traefik(self):
         self.run_traefik_command("on", "--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()

@@ -39,6 +39,16 @@ constexpr Flag kTraefikFlags[] = {
     {"unset", 0, FlagType::kStringList, "Remove a stored option of Traefik, or a section of them"},
 };
 
+// Traefik may have changed since its configuration was stored, so the sites are compared with what it has
+// now.
+void add_running_traefik(const TraefikFinder& finder, const std::string& name, TraefikImport& stored) {
+  const auto traefik = finder.describe(name);
+  auto running = traefik ? import_traefik(finder, *traefik) : fail(traefik.error());
+  if (!running || !running->is_complete()) return;
+  stored.running_options = stored_traefik_options(running->options);
+  stored.certificates = std::move(running->certificates);
+}
+
 // Returns what the running Traefik has, or else the stored options. An incomplete import never replaces any.
 Result<TraefikImport> read_traefik(const Session& session, const IngressSettings& current) {
   const std::string name = session.args.get("from");
@@ -50,10 +60,12 @@ Result<TraefikImport> read_traefik(const Session& session, const IngressSettings
   TraefikImport stored{.options = current.traefik_options};
   const std::vector<std::string> candidates = finder.candidates();
   if (name.empty() && (candidates.size() != 1 || (!stored.options.empty() && stored.is_complete()))) {
-    if (!candidates.empty())
-      stored.notes.push_back("The configuration of " + join(candidates, " and ") + " was not read" +
+    if (candidates.size() == 1 && (!current.traefik_labels || !session.args.positional.empty()))
+      add_running_traefik(finder, candidates.front(), stored);
+    if (!candidates.empty() && (stored.options.empty() || stored.options != stored.running_options))
+      stored.notes.push_back("The configuration of " + join(candidates, " and ") + " was not imported" +
                              (stored.options.empty() ? "" : ", because one is stored") +
-                             ". To read it, add --from " + candidates.front() + ".");
+                             ". To import it, add --from " + candidates.front() + ".");
     return stored;
   }
   TRY(const TraefikDeployment traefik, finder.describe(name.empty() ? candidates.front() : name));
@@ -64,6 +76,24 @@ Result<TraefikImport> read_traefik(const Session& session, const IngressSettings
                                      imported.notes.front());
   stored.notes = {imported.notes.front()};
   return stored;
+}
+
+// The file may name the paths in Traefik's container, so a missing one is no error.
+void import_local_certificates(const TraefikOptions& file, TraefikImport& imported) {
+  const auto read_pem = [](const std::string& value) -> Result<std::string> {
+    if (value.contains("-----BEGIN")) return value;
+    return read_file(value, kMaxTraefikFileBytes);
+  };
+  for (const auto& [key, value] : file) {
+    if (!key.starts_with("tls.") || !key.ends_with(".certfile")) continue;
+    const auto chain = read_pem(value);
+    const auto private_key = read_pem(traefik_option(file, key.substr(0, key.rfind('.')) + ".keyfile"));
+    if (chain && private_key)
+      imported.certificates.push_back({*chain, *private_key});
+    else
+      imported.notes.push_back("WARNING: a certificate was not imported: " +
+                               (chain ? private_key : chain).error().message);
+  }
 }
 
 Result<> import_local_file(const std::string& path, TraefikImport& imported) {
@@ -79,7 +109,8 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
     if (!traefik_options_below(file, section).empty())
       return fail(Code::kInvalid, "it has the unknown section " + section.substr(0, section.size() - 1) +
                                       ": use http.middlewares or http.routers");
-  if (stored_traefik_options(file).empty())
+  import_local_certificates(file, imported);
+  if (stored_traefik_options(file).empty() && traefik_options_below(file, "tls.").empty())
     return fail(Code::kInvalid,
                 "it has no entry points, providers, middlewares, routers or TLS options of Traefik");
   normalize_providers(file, "", imported.notes);
@@ -164,8 +195,7 @@ JsonObject site_row(RouteReport route, const std::set<std::string>& certified, b
 
 // Warns of each site that has fewer restrictions than with other options, and of each blocking router that is
 // gone.
-void compare_restrictions(const IngressReport& before, IngressReport& after,
-                          std::vector<std::string>& notes) {
+void compare_restrictions(const IngressReport& before, IngressReport& after, TraefikImport& imported) {
   using Site = std::tuple<std::string, std::string, std::string, std::string>;
   const auto site_of = [](const RouteReport& route) {
     return Site(route.service, route.label, route.host, route.path);
@@ -178,15 +208,19 @@ void compare_restrictions(const IngressReport& before, IngressReport& after,
     counts[site_of(route)] -= std::min(counts[site_of(route)], route.restrictions);
   }
   for (RouteReport& route : after.routes)
-    if (counts[site_of(route)] > 0)
+    if (counts[site_of(route)] > 0) {
       route.warnings.emplace_back("this change removes a password, an allowlist or a forward authentication");
+      imported.removes_protection = true;
+    }
   for (const RouteReport& route : before.routes)
     if (!route.host.empty() && (route.restrictions > 0 || !route.error.empty()) &&
-        remaining.insert(site_of(route)).second)
-      notes.push_back(
+        remaining.insert(site_of(route)).second) {
+      imported.removes_protection = true;
+      imported.notes.push_back(
           fmt::format("WARNING: this change removes the router that guards {}{}, so other routers may serve "
                       "its requests.",
                       route.host, route.path));
+    }
 }
 
 // Returns one row for each host and path of Traefik's routers. `baseline` are the options that apply today.
@@ -200,7 +234,7 @@ Result<std::vector<JsonObject>> compare_sites(const Session& session, IngressSet
   if (IngressSettings before = settings; !baseline.empty() && baseline != settings.traefik_options) {
     before.traefik_options = baseline;
     TRY(const IngressReport earlier, client::preview_ingress(session.client, before));
-    compare_restrictions(earlier, preview, imported.notes);
+    compare_restrictions(earlier, preview, imported);
   }
   TRY(const auto certified, certified_hosts(session, imported));
 
@@ -224,8 +258,9 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   if (node.state == "active" && !node.is_manager)
     return fail(Code::kUnavailable, "this node is not a swarm manager: run the command on a manager");
   TRY(TraefikImport imported, read_traefik(session, current));
-  const TraefikOptions baseline =
-      current.traefik_options.empty() ? stored_traefik_options(imported.options) : current.traefik_options;
+  const TraefikOptions baseline = !imported.running_options.empty() ? imported.running_options
+                                  : current.traefik_options.empty() ? stored_traefik_options(imported.options)
+                                                                    : current.traefik_options;
   TRYV(apply_option_flags(session.args, imported));
   IngressSettingsUpdate update = settings_like_traefik(imported, current);
   auto rows = compare_sites(session, current, baseline, update, imported);
@@ -241,6 +276,11 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
         .columns = {{"SITE", "Site"}, {"SERVICE", "Service"}, {"RESULT", "Result"}, {"REASON", "Reason"}},
         .extra_columns = {{"LABEL", "Label"}}};
     TRYV(print_list(session, list_spec, *rows));
+  } else if (imported.removes_protection && !imported.running_options.empty() && turns_on) {
+    return fail(Code::kConflict,
+                "the running Traefik protects a site that the stored configuration would open, so nothing "
+                "has changed: "
+                "--dry-run lists the sites, and --from NAME imports Traefik's configuration again");
   } else if (is_older_daemon) {
     TRYV(client::IngressSettingsApi(session.client)
              .update({.traefik_labels = turns_on || current.traefik_labels}));

@@ -247,7 +247,7 @@ std::optional<AcmeSettingsUpdate> acme_like_traefik(TraefikImport& imported, con
     update.eab_key_id = chosen.at("eab.kid");
     update.eab_hmac_key = traefik_option(chosen, "eab.hmacencoded");
   }
-  imported.notes.push_back("ACME is turned on with Traefik's CA, " + chosen.at("caserver") + ".");
+  imported.notes.push_back("The switch turns on ACME with Traefik's CA, " + chosen.at("caserver") + ".");
   return update;
 }
 

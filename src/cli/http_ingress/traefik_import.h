@@ -12,6 +12,9 @@ struct TraefikImport {
   std::vector<ImportedCertificate> certificates;
   std::string acme_ca_bundle;
   std::vector<std::string> notes;  // what will not work as it does today
+  // If `options` are the stored ones: those of the Traefik that still serves the sites.
+  TraefikOptions running_options;
+  bool removes_protection = false;
   bool is_complete() const { return !options.contains(kIncompleteImportOption); }
 };
 
