@@ -73,6 +73,7 @@ class DamagedSectorTest(StreamCase):
         self.damage(1, 0, b"p")
         self.damage(2, 0, b"r")
         self.assertFails(self.volume("verify", "files"), "/ledger")
+        self.assert_content(b"p" * 512 + CONTENT[512:], b"r" * 512 + CONTENT[512:])
         self.volume("move", "files", "node2").check()
         until(lambda: "previous primary had found damaged data" in self.volume("status", "files").out, "the new primary reports it", PATIENCE)
         saved = until(lambda: self.docker("volume", "ls", "-q", "-f", "label=panal.diverged-from").lines, "node1 saves its side", PATIENCE)[0]
