@@ -128,9 +128,8 @@ static std::string render_binds(const HaproxyOptions& options, const std::string
       fmt::format("ssl strict-sni alpn h2,http/1.1 crt-list {}/{}", directory, kHaproxyCertificateList);
   if (needs_relay(options))
     return fmt::format("  bind abns@http accept-proxy\n  bind abns@https accept-proxy {}\n", tls);
-  const std::string binds =
-      fmt::format("  bind {}\n  bind {} {}\n", bind_addresses(options, options.http_port),
-                  bind_addresses(options, options.https_port), tls);
+  std::string binds = fmt::format("  bind {}\n  bind {} {}\n", bind_addresses(options, options.http_port),
+                                  bind_addresses(options, options.https_port), tls);
   if (options.proxy_protocol_ranges.empty()) return binds;
   return binds + render_balancer_acl(options) +
          "  tcp-request connection expect-proxy layer4 if via_balancer\n";
