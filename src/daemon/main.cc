@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
-#include "build/buildkit/server.h"
+#include "builder/buildkit/server.h"
 #include "daemon/battery.h"
 #include "daemon/cgroup_view.h"
 #include "daemon/cluster_volumes.h"

@@ -36,10 +36,10 @@ FLOORS = {
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
     "filesync": _LOW,
     "filetree": _LOW,
-    "build": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
+    "builder": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats, network for addresses
     "sys": _LOW + ["raft", "image", "network", "filetree"],
-    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "manager", "agent", "node", "doctor", "build"],
+    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "manager", "agent", "node", "doctor", "builder"],
     "compose": ["base", "model"],
     "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone

@@ -2,7 +2,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "build/classic_progress.h"
+#include "builder/classic_progress.h"
 #include "image/progress.h"
 #include "image/reference.h"
 

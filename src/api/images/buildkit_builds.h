@@ -5,7 +5,7 @@
 // A solve is BuildKit's term for one build request and its state.
 #pragma once
 #include "api/api.h"
-#include "build/buildkit/server.h"
+#include "builder/buildkit/server.h"
 
 namespace panal {
 

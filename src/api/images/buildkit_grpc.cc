@@ -1,7 +1,7 @@
 // Handlers for POST /grpc and POST /session. Both upgrade the connection to HTTP/2 and pass it to
 // BuildKitServer.
 #include "api/api.h"
-#include "build/buildkit/server.h"
+#include "builder/buildkit/server.h"
 
 namespace panal {
 

@@ -7,7 +7,7 @@
 #include "api/images/manifests.h"
 #include "api/system/disk_usage_summary.h"
 #include "base/json.h"
-#include "build/buildkit/server.h"
+#include "builder/buildkit/server.h"
 #include "engine/disk/disk_usage.h"
 
 namespace panal {
