@@ -11,6 +11,8 @@ TEST_CASE("backoff: the delay doubles up to the limit, and a reset starts again"
   CHECK(backoff.next_delay() == 1s);
 }
 
-TEST_CASE("backoff: any number of failures gives the limit") { CHECK(backoff_delay(1ms, 24h, UINT64_MAX) == 24h); }
+TEST_CASE("backoff: any number of failures gives the limit") {
+  CHECK(backoff_delay(1ms, 24h, UINT64_MAX) == 24h);
+}
 
 }  // namespace panal

@@ -22,7 +22,9 @@ class Signal {
     return subscription;
   }
   // For a subscriber that stays valid for as long as the signal is emitted.
-  void subscribe_permanently(Subscriber subscriber) { permanent_.push_back(subscribe(std::move(subscriber))); }
+  void subscribe_permanently(Subscriber subscriber) {
+    permanent_.push_back(subscribe(std::move(subscriber)));
+  }
 
   // A subscriber may end any subscription, which takes effect at once, or add one for the next emission.
   void emit(Args... args) const {

@@ -119,7 +119,10 @@ class Scope {
     struct Awaiter {
       Scope* scope;
       bool await_ready() const { return scope->count_ == 0; }
-      void await_suspend(std::coroutine_handle<> handle) { scope->joiner_ = handle; }
+      void await_suspend(std::coroutine_handle<> handle) {
+        CHECK(!scope->joiner_);  // The earlier waiter would never resume.
+        scope->joiner_ = handle;
+      }
       void await_resume() {}
     };
     return Awaiter{this};
