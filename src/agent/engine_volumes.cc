@@ -39,11 +39,7 @@ void EngineVolumes::connect(VolumeAccess& access) {
   // The driver lives as long as the daemon, so the pointer owns nothing.
   deps_.volumes.add_driver(kClusterVolumeDriver,
                            std::shared_ptr<VolumeDriver>(std::shared_ptr<void>(), this));
-  deps_.containers.on_change = [this,
-                                next = std::move(deps_.containers.on_change)](const Container& container) {
-    if (next) next(container);
-    on_container_changed(container);
-  };
+  deps_.containers.changed.subscribe_permanently(std::bind_front(&EngineVolumes::on_container_changed, this));
 }
 
 // Reports a possible change of users for each watched volume that the container mounts, and wakes

@@ -40,13 +40,13 @@ TaskExecutor::TaskExecutor(Deps deps)
   deps_.devices.on_offer_changed = [this] {
     if (on_description_changed) on_description_changed();
   };
-  deps_.containers.on_change = [this](const Container& container) {
+  deps_.containers.changed.subscribe_permanently([this](const Container& container) {
     secrets_.on_container_changed(container);
     attachments_.on_container_changed(container);
     if (ingress) ingress->on_container_changed(container);
     if (cluster_networks_.has_abandoned_networks())
       scope_.spawn(cluster_networks_.remove_abandoned_networks());
-  };
+  });
   cluster_networks_.on_endpoints_changed = [this] {
     if (ingress)
       ingress->on_tables_changed({tables_.assignments, tables_.unreachable_nodes, tables_.outdated_networks});

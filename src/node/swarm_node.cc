@@ -60,7 +60,7 @@ SwarmNode::SwarmNode(Deps deps)
                        announcer_.reconcile();
                        lan_search_.reconcile();
                        transport_.on_identity_saved();
-                       on_membership_changed();
+                       membership_changed.emit();
                      }}),
       ca_(deps_.loop, deps_.entropy, deps_.crypto, deps_.http, identity_.credentials()),
       host_({.loop = deps_.loop,
@@ -74,14 +74,12 @@ SwarmNode::SwarmNode(Deps deps)
              .retention = deps_.retention,
              .heartbeat_scale_nodes = deps_.heartbeat_scale_nodes,
              .resolve_digest = resolve_digest,
-             .on_command =
-                 [this](const Store& store, const Command* command) {
-                   if (on_command) on_command(store, command);
-                 },
+             .on_command = [this](const Store& store,
+                                  const Command* command) { command_committed.emit(store, command); },
              .on_applied =
                  [this](const Store& store) {
                    autolock_.reconcile();
-                   if (on_applied) on_applied(store);
+                   store_applied.emit(store);
                  },
              .on_recovered = [this] { roles_.reconcile(); }}),
       client_(deps_.loop, deps_.transport, identity_, host_, directory_,

@@ -12,6 +12,7 @@
 #include <functional>
 
 #include "agent/agent.h"
+#include "base/signal.h"
 #include "ca/root_rotation.h"
 #include "node/address_tracker.h"
 #include "node/autolock.h"
@@ -127,12 +128,10 @@ class SwarmNode {
 
   // The API is constructed after the node and sets these before resume(). See Manager::Deps.
   DigestResolver resolve_digest;
-  // Events, metrics, certificates and the change feed share these two callbacks, so each new subscriber must
-  // call the function that it replaces.
-  std::function<void(const Store&)> on_applied;
-  std::function<void(const Store&, const Command*)> on_command;
-  // Called whenever the membership is saved or cleared. It wakes the clients of /panal/changes.
-  std::function<void()> on_membership_changed = [] {};
+  // See Manager::Deps::on_command and on_applied.
+  Signal<const Store&, const Command*> command_committed;
+  Signal<const Store&> store_applied;
+  Signal<> membership_changed;
 
  private:
   // Starts this node from its saved credentials, after a daemon restart or an unlock.

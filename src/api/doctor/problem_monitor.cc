@@ -23,10 +23,7 @@ ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& 
                                SummarizeVolumes summarize_volumes)
     : deps_(deps), inspector_(inspector), crypto_(crypto), summarize_volumes_(std::move(summarize_volumes)) {
   SwarmNode& swarm = *deps_.swarm;
-  swarm.on_applied = [this, next = swarm.on_applied](const Store& store) {
-    if (next) next(store);
-    follow_leader();
-  };
+  swarm.store_applied.subscribe_permanently([this](const Store&) { follow_leader(); });
 }
 
 bool ProblemMonitor::is_follower() const {

@@ -21,15 +21,11 @@ MetricsEndpoint::MetricsEndpoint(ApiDeps& deps, Crypto& crypto)
 // Feeds the commands that the store applies to `counters_`. The observers that are already set keep running.
 void MetricsEndpoint::observe_store() {
   SwarmNode& swarm = *deps_.swarm;
-  swarm.on_command = [this, next = swarm.on_command](const Store& store, const Command* command) {
+  swarm.command_committed.subscribe_permanently([this](const Store& store, const Command* command) {
     counters_.prepare(store, command);
     if (command) record_latency(*command);
-    if (next) next(store, command);
-  };
-  swarm.on_applied = [this, next = swarm.on_applied](const Store& store) {
-    counters_.applied();
-    if (next) next(store);
-  };
+  });
+  swarm.store_applied.subscribe_permanently([this](const Store&) { counters_.applied(); });
 }
 
 // On the leader, records the time from the creation of a command until it is applied. A leader that is ready

@@ -93,10 +93,8 @@ static Task<Result<>> handle_changes(Api& api, ClusterFeed& feed, Call& call) {
 void add_change_routes(Api& api) {
   ApiDeps& deps = api.deps();
   const auto feed = std::make_shared<ClusterFeed>(deps.loop, *deps.swarm);
-  deps.swarm->on_command = [feed](const Store& store, const Command* command) {
-    feed->on_command(store, command);
-  };
-  deps.swarm->on_membership_changed = [&deps] { deps.events.changed().notify(deps.loop); };
+  deps.swarm->command_committed.subscribe_permanently(std::bind_front(&ClusterFeed::on_command, feed));
+  deps.swarm->membership_changed.subscribe_permanently([&deps] { deps.events.changed().notify(deps.loop); });
   api.route("GET", "/panal/changes", [&api, feed](Call& c) { return handle_changes(api, *feed, c); });
 }
 

@@ -7,10 +7,7 @@ Containers::Containers(Deps deps, ContainerSettings settings)
       settings_(std::move(settings)),
       paths_(settings_.containers_dir, settings_.mapped_roots_dir),
       records_(deps.loop, deps.db),
-      events_(deps.loop, deps.events,
-              [this](const Container& c) {
-                if (on_change) on_change(c);
-              }),
+      events_(deps.loop, deps.events, [this](const Container& c) { changed.emit(c); }),
       conmon_pool_(deps.loop, deps.entropy, deps.runtime, deps.files, settings_.containers_dir,
                    settings_.execs_dir),
       logs_(deps.loop, settings_.log, settings_.containers_dir, settings_.boot_id),

@@ -4,6 +4,7 @@
 //
 // Call load() and adopt() before any other method.
 #pragma once
+#include "base/signal.h"
 #include "engine/containers/adopter.h"
 #include "engine/containers/container_files.h"
 #include "engine/containers/container_updates.h"
@@ -70,9 +71,8 @@ class Containers {
                            std::move(platform));
   }
 
-  // Called after each change of a container's state, health or networks. The swarm's task executor sets it,
-  // and the cluster volume driver wraps it, so a further subscriber must also call the previous function.
-  std::function<void(const Container&)> on_change;
+  // Emitted after each change of a container's state, health or networks.
+  Signal<const Container&> changed;
 
  private:
   // Each component depends only on those above it.

@@ -33,10 +33,7 @@ IngressCertificates::IngressCertificates(Deps deps)
           acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_, name_servers_}) {
   swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
   swarm_store_.on_proxy_started = [this] { swarm_issuers_.ordering.wake(); };
-  deps_.swarm.on_applied = [this, next = deps_.swarm.on_applied](const Store& store) {
-    if (next) next(store);
-    on_applied(store);
-  };
+  deps_.swarm.store_applied.subscribe_permanently([this](const Store& store) { on_applied(store); });
 
   // The wakeup is posted, because the local store may be changed by the proxy in the middle of an update, or
   // by one of the issuers itself.
