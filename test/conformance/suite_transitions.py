@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from engines import EngineSuite
 from talk import LONGEST_WAIT, SLOW, UnixConnection
-from test_volume_plugins import MockPlugin
+from volumes.test_plugins import MockPlugin
 
 HOLD_SECONDS = 0.3  # An engine that does not wait responds in this time.
 IDLE = "exec sleep 600"

@@ -1,6 +1,6 @@
 """An in-memory registry for MockWeb that follows the OCI distribution specification and distribution's token authentication.
 
-registry_profiles.py derives the behavior of particular registries from it. Repositories with "public" in their name can be pulled
+registries/profiles.py derives the behavior of particular registries from it. Repositories with "public" in their name can be pulled
 anonymously.
 """
 

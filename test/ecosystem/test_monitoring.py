@@ -9,7 +9,7 @@ import lab
 import net
 from case import OwnClusterCase
 from lab import until
-from test_examples import run
+from guides.test_examples import run
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Panal's own metrics")

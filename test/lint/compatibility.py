@@ -27,11 +27,12 @@ def read(root: str, path: str) -> str:
 
 
 def test_exists(root: str, name: str) -> bool:
-    """The name is the path of a test file, or an end-to-end test as MODULE.CLASS or MODULE.CLASS.METHOD."""
+    """The name is the path of a test file, or an end-to-end test as [PACKAGE.]MODULE.CLASS[.METHOD]."""
     if "/" in name:
         return os.path.isfile(os.path.join(root, name))
-    module, *parts = name.split(".")
-    path = f"test/e2e/{module}.py"
+    words = name.split(".")
+    depth = 1 if name.startswith("test_") else 2
+    path, parts = f"test/e2e/{'/'.join(words[:depth])}.py", words[depth:]
     if not parts or not os.path.isfile(os.path.join(root, path)):
         return False
     return all(re.search(rf"^\s*(class|def) {re.escape(part)}\(", read(root, path), re.M) for part in parts)

@@ -4,8 +4,8 @@ import json
 from random import Random
 
 from sso import SESSION
-from test_ingress_fields import APR1_HASH
-from test_ingress_routes import HASH, login
+from ingress.test_fields import APR1_HASH
+from ingress.test_routes import HASH, login
 
 HOSTS = ("a.example.org", "b.example.org", "www.a.example.org", "c.example.net")
 PATHS = ("/", "/api", "/api/users?id=1", "/admin", "/admin/x", "/health", "/old/page", "/static/a.js")

@@ -15,7 +15,7 @@ from pebble import Pebble
 from programs import IMAGE, TRAEFIK, load_traefik
 from proxy_client import Client, panal
 from sso import SESSION, sso_mount
-from test_manual import BLOCK, commands_of
+from guides.test_manual import BLOCK, commands_of
 from tools import DEFAULT_SOCKET
 
 SHOP, WIKI = "shop.example.org", "wiki.example.org"

@@ -1,0 +1,1 @@
+"""The Engine API: its versions and its differences from Docker's."""

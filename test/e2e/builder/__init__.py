@@ -1,0 +1,1 @@
+"""Image builds, with the classic builder's API and with BuildKit's protocol."""

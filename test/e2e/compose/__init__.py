@@ -1,0 +1,1 @@
+"""Compose projects and stacks, with `panal` and with Docker's clients."""

@@ -1,0 +1,1 @@
+"""The daemon on its host: settings, disk space, restarts and packaging."""

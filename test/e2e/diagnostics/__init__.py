@@ -1,0 +1,1 @@
+"""`panal doctor`, the list of problems and the metrics."""

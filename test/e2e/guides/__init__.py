@@ -1,0 +1,1 @@
+"""The commands of the manual, the examples and the tutorials."""

@@ -1,0 +1,1 @@
+"""The image store, image archives and platforms."""

@@ -1,0 +1,167 @@
+"""The fields of panal.ingress that real sites need, and the proxy's defaults for real applications."""
+
+import http.client
+import os
+
+import lab
+import net
+from case import EngineCase, SwarmCase
+from ingress.test_proxy import run_routed
+from ingress.test_routes import login, traefik
+from lab import until
+from proxy_client import HTTP1, PROXY, Client, panal
+from sso import LOGIN, SESSION, sso_mount
+
+APR1_HASH = "$apr1$abcdefgh$h9FWgUz3n9YxylKLlR5SQ/"  # of "secret"
+SLOW_HASH = "$2y$12$abcdefghijklmnopqrstuuT1Iwu6o8Wx7BoOyIMHfgVJq6JO/IJhW"  # of "secret", with the highest cost
+
+
+def request(client, host, path="/", headers=None, method="GET", tls=None):
+    connection = client.connection(host, tls)
+    try:
+        connection.request(method, path, headers=headers or {})
+        response = connection.getresponse()
+        response.body = response.read().decode()
+        return response
+    finally:
+        connection.close()
+
+
+class FieldsTest(EngineCase):
+    images = ("echo", "nginx", "alpine")
+
+    def setUp(self):
+        super().setUp()
+        self.client = Client(self.host)
+
+    def test_sign_on_headers_paths_and_limits(self):
+        self.docker("run", "-d", "--name", "sso", "--label", "panal.ingress=secure.test port=8443 protocol=https", "-v", sso_mount(self.host.scratch), "nginx").check()
+        run_routed(self.host, "wiki", "wiki.test forward-auth=http://sso:9091/verify auth-headers=Remote-User hsts=365d",
+                   "--label=panal.ingress.api=api.test/v1 strip=yes prefix=/api cors=https://app.test header.X-Note=a%20b request-header.X-Drop=",
+                   "--label=panal.ingress.slow=limited.test rate=3/h")
+        self.client.wait("wiki.test", 302, tls=HTTP1)
+
+        with self.subTest("forward authentication"):
+            refused = request(self.client, "wiki.test", "/a?b", {"X-Forwarded-Host": "open.test", "X-Panal-Backend": "unrouted"}, tls=HTTP1)
+            self.assertEqual([refused.getheader(name) for name in ("Location", "Strict-Transport-Security")], [LOGIN + "?rd=wiki.test/a?b", "max-age=31536000"])
+            self.assertEqual(self.client.get("wiki.test", "/api"), (401, "sign in first"))
+            reply = self.client.get("wiki.test", headers={**SESSION, "Remote-User": "forged", "Remote_User": "forged"})
+            self.assertEqual((reply.seen("Remote-User"), reply.seen("Remote_User")), (["valid"], []))
+
+        with self.subTest("paths, headers and CORS"):
+            response = request(self.client, "api.test", "/v1/x", {"Origin": "https://app.test", "X-Drop": "1"})
+            self.assertEqual([response.getheader(name) for name in ("X-Note", "Access-Control-Allow-Origin")], ["a b", "https://app.test"])
+            self.assertRegex(response.body, r"GET /api/x HTTP")
+            self.assertNotIn("x-drop", response.body.lower())
+            for origin, allowed in (("https://app.test", "https://app.test"), ("https://app.test.evil", None)):
+                response = request(self.client, "api.test", "/v1", {"Origin": origin, "Access-Control-Request-Method": "PUT"}, "OPTIONS")
+                self.assertEqual([response.getheader("Access-Control-Allow-" + name) for name in ("Origin", "Methods")], [allowed, "PUT"])
+            self.assertEqual(self.client.get("api.test:8080", "/v1").seen("X-Forwarded-Port"), ["8080"])
+
+        with self.subTest("a rate limit"):
+            self.assertEqual([self.client.get("limited.test").status for _ in range(4)], [200, 200, 200, 429])
+
+        with self.subTest("an HTTPS backend, and 32 KiB of headers in both directions"):
+            large = "x" * 32768
+            response = request(self.client, "secure.test", headers={"X-Large": large})
+            self.assertEqual((response.body, response.getheader("X-Copy")), ("secure\nGET / HTTP/1.1", large))
+            result = self.host.run_in("curl", "-ski", "--noproxy", "*", "--http2", "-H", "X-Large: " + large, "--resolve", f"secure.test:443:{lab.HOST_ADDRESS}",
+                                      "https://secure.test/", netns="client").check()
+            self.assertEqual((result.lines[0].strip(), large in result.out), ("HTTP/2 200", True))
+
+        with self.subTest("the site stays closed without its authentication service"):
+            self.docker("kill", "sso").check()
+            self.assertIn(self.client.get("wiki.test", headers=SESSION).status, (500, 503))
+            until(lambda: "forward authentication is not ready" in panal(self.host, "ingress", "ls"), "the route names the cause")
+            self.docker("rm", "sso").check()
+            until(lambda: 'no service with routing labels has the name "sso"' in panal(self.host, "ingress", "ls"), "the route has an error")
+            self.assertIn(self.client.get("wiki.test", headers=SESSION).status, (500, 503))
+
+    def test_wrong_passwords_are_limited_before_they_are_hashed(self):
+        path = os.path.join(self.host.scratch, "users")
+        with open(path, "w") as file:
+            file.write(f"ana:{SLOW_HASH}\nbo:{APR1_HASH}\n")
+        run_routed(self.host, "shop", "shop.test auth=users", f"--volume={path}:/run/secrets/users")
+        self.client.wait("shop.test", 401)
+
+        def status(user, password):
+            return self.client.get("shop.test", headers=login(user, password)).status
+        self.assertEqual([status("ana", "secret"), status("bo", "secret")], [200, 200])
+        self.assertEqual({status("bo", "repeated") for _ in range(10)}, {401})
+        self.assertIn(429, [status("ana", f"guess{number}") for number in range(10)])
+        self.assertEqual([status("ana", "secret"), status("bo", "secret")], [200, 200])
+
+    def test_an_application_learns_that_its_client_has_left(self):
+        for name, response in (("poll", ""), ("stream", r"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n")):
+            with self.subTest(name):
+                self.docker("run", "-d", "--name", name, "--label", f"panal.ingress={name}.test port=3000", "alpine", "nc", "-lp", "3000", "-e",
+                            "sh", "-c", f"read -r line; touch /got; printf '{response}'; cat > /dev/null").check()
+                until(lambda: self.try_handshake(name + ".test"), "the proxy has the route")
+                with self.client.connect("") as sock:
+                    sock.sendall(f"GET / HTTP/1.1\r\nHost: {name}.test\r\n\r\n".encode())
+                    until(lambda: self.host.exec(name, "ls", "/got").code == 0, "the request has arrived")
+                    if response:
+                        sock.recv(4096)
+                self.host.wait_exited(name)
+
+    def try_handshake(self, host):
+        try:
+            return self.client.certificate(host)
+        except OSError:
+            return None
+
+    def test_a_balancer_names_the_client_and_the_access_log_shows_it(self):
+        self.addCleanup(panal, self.host, "ingress", "trust", "--proxy-protocol", "none")
+        self.addCleanup(panal, self.host, "ingress", "log", "off")
+        panal(self.host, "ingress", "trust", "--proxy-protocol", lab.CLIENT_ADDRESS)
+        self.assertEqual(panal(self.host, "ingress", "log", "on"), "on\n")
+        run_routed(self.host, "shop", "shop.test allow=198.51.100.0/24")
+
+        def status(source, port=80):
+            try:
+                with net.connect(self.host, lab.HOST_ADDRESS, port) as plain:
+                    plain.settimeout(20 * lab.SLOW)
+                    plain.sendall(f"PROXY TCP4 {source} 192.0.2.1 5555 {port}\r\n".encode())
+                    with HTTP1.wrap_socket(plain, server_hostname="shop.test") if port == 443 else plain as sock:
+                        sock.sendall(b'GET /a"b HTTP/1.1\r\nHost: shop.test\r\n\r\n')
+                        response = http.client.HTTPResponse(sock)
+                        response.begin()
+                        return response.status
+            except OSError:
+                return 0
+        until(lambda: status("198.51.100.7") == 200, "the client is admitted")
+        self.assertEqual((status("203.0.113.7"), self.client.try_get("shop.test").status), (403, 0))
+        until(lambda: "203.0.113.7" in self.docker("logs", PROXY).out, "the request is logged")
+        self.assertRegex(self.docker("logs", PROXY).out, r'(?m)^198\.51\.100\.7 - - \[.*\] "GET /a#22b HTTP/1.1" 200 \d+ "shop.test" ')
+
+        panal(self.host, "ingress", "trust", "--proxy-protocol", "192.0.2.99")
+        until(lambda: status("198.51.100.7") == 400, "only a trusted balancer may name the client")
+
+        panal(self.host, "ingress", "trust", "--proxy-protocol", "192.0.2.0/24")
+        until(lambda: [status("198.51.100.7", port) for port in (80, 443)] == [200, 200], "a balancer in the subnet names the client")
+        self.assertEqual([self.client.get("shop.test", tls=tls).status for tls in (None, HTTP1)], [403, 403])
+        panal(self.host, "ingress", "trust", "--proxy-protocol", "192.0.2.0/28")
+        until(lambda: status("198.51.100.7") == 400, "a peer outside the subnet cannot name the client")
+
+
+class BalancingTest(SwarmCase):
+    long = True
+    managers, workers = 1, 1
+    images = ("echo",)
+
+    def test_a_session_stays_on_its_task_on_every_node_and_two_services_share_a_router(self):
+        manager, clients = self.cluster.host(1), [Client.of_node(self.cluster, number) for number in self.cluster.numbers]
+        self.addCleanup(panal, manager, "ingress", "traefik", "off")
+        panal(manager, "ingress", "traefik", "on")
+        for name in ("blue", "green"):
+            self.create(name, "--hostname", name, *traefik({"routers.shop.rule": "Host(`shop.test`)", "services.s.loadbalancer.sticky.cookie": "true"}), image="echo")
+        for client in clients:
+            until(lambda: {client.try_get("shop.test").container for _ in range(4)} == {"blue", "green"}, "both services receive requests")
+
+        first = request(clients[0], "shop.test")
+        name, cookie = first.body.splitlines()[0], {"Cookie": first.getheader("Set-Cookie").partition(";")[0]}
+        responses = [request(client, "shop.test", headers=cookie) for client in clients * 4]
+        self.assertEqual({(response.body.splitlines()[0], response.getheader("Set-Cookie")) for response in responses}, {(name, None)})
+        self.docker("service", "rm", name).check()
+        until(lambda: clients[1].try_get("shop.test", headers=cookie).container == ({"blue", "green"} - {name}).pop(), "the other service takes over")
+        clients[1].wait("shop.test", tls=HTTP1)

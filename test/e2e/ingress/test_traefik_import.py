@@ -1,0 +1,112 @@
+"""Mistakes with `panal ingress traefik`, and the proxies after a restore. test/traefik compares the import with the real Traefik."""
+
+import json
+import os
+import time
+
+import lab
+from case import OwnClusterCase, OwnHostCase
+from ingress.test_routes import ELSEWHERE, traefik
+from lab import until
+from proxy_client import PROXY, Client, make_certificate, panal
+
+FLAGS = ("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=:80", "--entrypoints.web.http.middlewares=lan@file",
+         "--providers.file.filename=/dynamic.toml")
+
+
+class ImportTest(OwnHostCase):
+    images = ("echo",)
+
+    def run_traefik_command(self, *arguments):
+        return self.host.run_in(os.path.join(lab.BIN, "panal"), "--host", "unix://" + self.host.socket, "ingress", "traefik", *arguments)
+
+    def write(self, name, text):
+        path = os.path.join(self.host.scratch, name)
+        with open(path, "w", encoding="utf-16", newline="\r\n") as file:
+            file.write(text)
+        return path
+
+    def test_no_mistake_silently_removes_a_protection(self):
+        dynamic = self.write("dynamic.toml", f'[http.middlewares.lan.ipAllowList]\nsourceRange = ["{ELSEWHERE}"]\n')
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.docker("create", "--name", "proxy", "-p", "80:80", "-v", dynamic + ":/dynamic.toml", "--entrypoint", "traefik", "traefik:v3.1", *FLAGS).check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
+        site = json.loads(self.run_traefik_command("on", "--dry-run", "--format", "json").check().out)
+        self.assertEqual((site["Site"], site["Result"], self.run_traefik_command().out), ("shop.test", "same", "off\n"))
+        self.assertEqual(self.run_traefik_command("on").check().out, "on\n")
+        self.docker("rm", "proxy").check()
+        client = Client(self.host)
+        client.wait("shop.test", 403)
+
+        stored = self.run_traefik_command("--show").check().out
+        for arguments, text in ((("--from", "shop"), "nothing has changed"), (("--from", ""), "is empty"), (("--set", "entrypoints.web.http.middlewares="), "--unset"),
+                                (("--set", "entrypoints.wbe.http.middlewares=lan@file"), "needs entrypoints.wbe.address"), (("--unset", "http.middleware"), "--show"),
+                                (("--set", "providers.docker.exposedbydefault=flase"), "true or false"), (("--file", self.write("empty.yml", "")), "it has no"),
+                                (("--file", self.write("typo.yml", "http: {middleware: {a: {compress: {}}}}")), "unknown section")):
+            with self.subTest(arguments):
+                result = self.run_traefik_command(*arguments)
+                self.assertNotEqual(result.code, 0)
+                self.assertIn(text, result.err)
+        self.host.restart()
+        self.assertEqual((self.run_traefik_command("--show").check().out, client.get("shop.test").status), (stored, 403))
+        self.assertIn("removes a password, an allowlist", self.run_traefik_command("--unset", "entrypoints.web.http.middlewares").check().err)
+        client.wait("shop.test")
+
+    def test_a_second_switch_keeps_what_traefik_protects_by_then(self):
+        dynamic = self.write("dynamic.toml", f'[http.middlewares.lan.ipAllowList]\nsourceRange = ["{ELSEWHERE}"]\n')
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
+        self.run_traefik_command("on", "--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
+        self.run_traefik_command("off").check()
+        self.docker("create", "--name", "proxy", "-p", "80:80", "-v", dynamic + ":/dynamic.toml", "--entrypoint", "traefik", "traefik:v3.1", *FLAGS).check()
+        self.assertIn("removes a password, an allowlist", self.run_traefik_command("on", "--dry-run").check().out)
+        self.assertFails(self.run_traefik_command("on"), "would open", "--from")
+        self.assertEqual(self.run_traefik_command().out, "off\n")
+        self.run_traefik_command("on", "--from", "proxy").check()
+        Client(self.host).wait("shop.test", 403)
+
+    def test_a_local_file_imports_its_certificates(self):
+        pem = make_certificate(self.host.scratch, "shop.test")[0]
+        self.run_traefik_command("on").check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)", "routers.shop.tls": "true"}), "echo").check()
+        files = [self.write(f"{name}.yml", f"tls: {{certificates: [{{certFile: {path}, keyFile: {path}}}]}}") for name, path in (("lost", "/none"), ("new", pem))]
+        self.assertIn("a certificate was not imported", self.run_traefik_command("--file", files[0]).check().err)
+        self.run_traefik_command("--file", files[1]).check()
+        until(lambda: "imported" in panal(self.host, "ingress", "ls"), "the route has the certificate")
+
+    def test_an_excluded_path_and_a_trusted_proxy_behave_as_in_traefik(self):
+        self.run_traefik_command("on", "--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
+        panal(self.host, "ingress", "trust", lab.CLIENT_ADDRESS)
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`) && !PathPrefix(`/admin`)"}), "echo").check()
+        client = Client(self.host)
+        client.wait("shop.test")
+        self.assertEqual([client.get("shop.test", path).status for path in ("/admin", "/%61dmin", "//admin", "/a%20b")], [404, 400, 400, 200])
+        forwarded = {"X-Forwarded-For": "198.51.100.7"}
+        self.assertEqual(client.get("shop.test", headers=forwarded).seen("X-Real-IP"), [lab.CLIENT_ADDRESS])
+        self.assertEqual(client.get("shop.test", headers={**forwarded, "X-Real-IP": "198.51.100.8"}).seen("X-Real-IP"), ["198.51.100.8"])
+
+
+class RestoredSwarmTest(OwnClusterCase):
+    long = True
+    managers, workers = 1, 1
+    images = ("echo",)
+
+    def test_a_proxy_gives_up_an_address_that_the_restored_swarm_does_not_know(self):
+        manager, worker, client = self.cluster.host(1), self.cluster.host(2), Client.of_node(self.cluster, 2)
+        self.docker("network", "create", "--driver", "overlay", "front").check()
+        self.create("shop", "--network", "front", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "--label", "panal.ingress=www.test redirect=shop.test", image="echo")
+        self.cluster.wait_tasks("shop", 1)
+        backup = os.path.join(manager.scratch, "backup")
+        panal(manager, "swarm", "backup", backup)
+        panal(manager, "ingress", "traefik", "on")
+        client.wait("shop.test")
+        time.sleep(10)  # The proxy trusts a new attachment for this long.
+
+        def endpoint():
+            return worker.inspect(PROXY)["NetworkSettings"]["Networks"].get("front", {}).get("EndpointID")
+        lost = endpoint()
+        self.docker("swarm", "leave", "--force").check()
+        panal(manager, "swarm", "restore", backup)
+        until(lambda: endpoint() != lost, "the proxy has left the network")
+        panal(manager, "ingress", "traefik", "on")
+        client.wait("shop.test")

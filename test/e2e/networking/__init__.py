@@ -1,0 +1,1 @@
+"""The networks of a single host, and the host's firewall."""

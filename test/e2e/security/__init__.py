@@ -1,0 +1,1 @@
+"""What users, images and other hosts must not be able to do."""

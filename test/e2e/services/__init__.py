@@ -1,0 +1,1 @@
+"""Swarm services and their tasks."""

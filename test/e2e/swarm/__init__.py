@@ -1,0 +1,1 @@
+"""Swarm membership, certificates and backups."""

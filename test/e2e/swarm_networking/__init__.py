@@ -1,0 +1,1 @@
+"""Overlay networks, the routing mesh and service discovery."""

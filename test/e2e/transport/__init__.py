@@ -1,0 +1,1 @@
+"""The paths between nodes: WireGuard, NAT and address changes."""

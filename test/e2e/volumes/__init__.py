@@ -1,0 +1,1 @@
+"""Cluster volumes and volume plugins."""

@@ -1,0 +1,156 @@
+"""A single replica stays with its `local` volume, and never silently starts without it."""
+
+import json
+import time
+import unittest
+
+import lab
+from case import OwnClusterCase, SwarmCase
+from cluster import PATIENCE
+from lab import until
+from volumes.test_commands import panal
+
+REQUIRED = "panal.volume-affinity=required"
+STACK = """services:
+  db:
+    image: alpine
+    command: sleep 1000
+    stop_signal: SIGKILL
+    volumes: ["data:/data"]
+volumes:
+  data:
+"""
+
+
+class Database:
+    """Runs the service `db` on node2, with a file in its volume."""
+
+    def create_database(self, *options):
+        created = self.create_service("--constraint", "node.hostname==node2", *options)
+        self.wait_on("node2")
+        self.cluster.exec("db", "sh", "-c", "echo kept > /data/row && sync /data/row /data").check()
+        self.docker("service", "update", "-d", "--constraint-rm", "node.hostname==node2", "db").check()
+        return created
+
+    def create_service(self, *options):
+        common = ("--name", "db", "--mount", "src=data,dst=/data", "--stop-signal", "KILL", "--restart-delay", "100ms")
+        return self.docker("service", "create", "-d", *common, *options, "alpine", "sleep", "1000").check()
+
+    def wait_on(self, node, after=None):
+        return self.cluster.wait_tasks("db", 1, where=lambda row: node in (None, row["Node"]) and row["ID"] != after)[0]
+
+    def assert_has_data(self, task):
+        self.assertEqual((task["Node"], task["Error"]), ("node2", ""))
+        self.assertEqual(self.cluster.exec("db", "cat", "/data/row").check().line, "kept")
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Docker ignores volumes when it schedules")
+class VolumeAffinityTest(SwarmCase, Database):
+    managers, workers = 1, 1
+    images = ("alpine", "nginx")
+
+    def test_the_task_returns_to_its_volume(self):
+        self.create_database()
+        self.create("ballast", "--constraint", "node.hostname==node2", "--replicas", "2", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
+        self.cluster.wait_tasks("ballast", 2)
+        task = self.wait_on("node2")
+
+        self.docker("service", "update", "-d", "--env-add", "A=1", "db").check()
+        task = self.wait_on(None, after=task["ID"])
+        self.assert_has_data(task)
+
+        self.docker("kill", "db.1").check()
+        task = self.wait_on(None, after=task["ID"])
+        self.assert_has_data(task)
+
+        self.docker("service", "rm", "db").check()
+        until(lambda: not self.cluster.containers("db"), "the old task is gone")
+        created = self.create_service()
+        self.assertIn("service db keeps volume data on one node", created.err)
+        self.assert_has_data(self.wait_on(None))
+
+    def test_a_start_without_the_data_is_reported(self):
+        start = time.time()
+        self.assertEqual(self.create_database().err, "", "a pinned service needs no warning")
+        self.docker("node", "update", "--availability", "drain", "node2").check()
+        task = self.wait_on("node1")
+        warning = "data left on node2: volume data is empty or outdated on this node"
+        self.assertIn(warning, self.docker("service", "ps", "--no-trunc", "db").out)
+        self.assertIn(warning, self.inspect(task["ID"], "task")["Status"]["Message"])
+
+        def events():
+            lines = self.docker("events", "--since", start, "--until", time.time(), "--filter", "event=data-left-behind", "--format", "{{json .}}").check().lines
+            return [json.loads(line)["Actor"]["Attributes"] for line in lines]
+        self.assertEqual(until(events, "the event is emitted"), [{"name": "data", "driver": "local", "service": "db", "node.old": "node2", "node.new": "node1"}])
+        problems = self.cluster.host(1).api("GET", "/panal/doctor").expect().json["Problems"]
+        self.assertTrue(any(problem["Check"] == "volumes" and warning in problem["Message"] for problem in problems), problems)
+
+        manager = self.cluster.host(1)
+        self.docker("node", "update", "--availability", "active", "node2").check()
+        self.docker("service", "update", "-d", "--force", "db").check()
+        self.wait_on("node1", after=task["ID"])
+        self.assertIn("panal volume dismiss data node2", panal(manager, "volume", "status").check().err)
+        self.assertRegex(panal(manager, "volume", "adopt", "data").err, r"on node1 \(0B, created .*\) and on node2 \(5B, created .*--node")
+        self.docker("container", "prune", "--force", node=2).check()
+        until(lambda: self.docker("volume", "rm", "data", node=2).code == 0, "the left copy is removed", PATIENCE)
+        self.assertEqual(panal(manager, "volume", "status").check().err, "")
+
+    def test_a_required_node_is_awaited(self):
+        self.create_database("--label", REQUIRED)
+        self.docker("node", "update", "--availability", "drain", "node2").check()
+        self.cluster.wait_task_error("db", "waiting for node2, which has volume data but is drained")
+        self.docker("node", "update", "--availability", "active", "node2").check()
+        self.assert_has_data(self.wait_on(None))
+        self.assertFails(self.docker("service", "update", "-d", "--label-add", "panal.volume-affinity=always", "db"), "expected preferred, required or none")
+
+    def test_a_stack_gets_the_warning(self):
+        deployed = self.cluster.host(1).run_in("env", "DOCKER_HOST=unix://" + self.cluster.host(1).socket, lab.BIN + "/panal", "stack", "deploy", "-d", "-c", "-", "shop", input=STACK)
+        self.assertIn("service shop_db keeps volume shop_data on one node", deployed.check().err)
+        # The Docker CLI prints the warnings of updates only.
+        self.assertIn("keeps volume shop_data", self.docker("stack", "deploy", "-d", "-c", "-", "shop", input=STACK).check().err)
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Docker ignores volumes when it schedules")
+class VolumeAffinityOutageTest(OwnClusterCase, Database):
+    managers, workers = 1, 1
+    images = ("alpine",)
+
+    def test_a_power_cut_and_then_a_failed_node(self):
+        self.create_database()
+        task = self.wait_on("node2")
+        for number in (1, 2):
+            self.cluster.power_off(number)
+        self.cluster.power_on(1)
+        self.cluster.wait_task_error("db", "waiting for node2, which has volume data but is down")
+        self.cluster.power_on(2)
+        self.assert_has_data(self.wait_on(None, after=task["ID"]))
+
+        # Only one node fails, so nothing suggests that it will return soon.
+        self.cluster.power_off(2)
+        self.assertIn("data left on node2", self.wait_on("node1")["Error"])
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Docker ignores volumes when it schedules")
+class VolumeAffinityManagersTest(OwnClusterCase, Database):
+    long = True
+    managers, workers = 3, 0
+    images = ("alpine",)
+
+    def test_the_manager_with_the_data_boots_last(self):
+        self.create_database()
+        task = self.wait_on("node2")
+        for number in (1, 2, 3):
+            self.cluster.power_off(number)
+        for number in (1, 3):
+            self.cluster.power_on(number)
+        self.cluster.wait_task_error("db", "waiting for node2")
+        self.cluster.power_on(2)
+        self.assert_has_data(self.wait_on(None, after=task["ID"]))
+
+    def test_a_removed_node_is_still_named(self):
+        self.create_database("--label", REQUIRED)
+        self.docker("node", "demote", "node2").check()
+        until(lambda: self.docker("node", "rm", "--force", "node2").code == 0, "node2 is removed", PATIENCE)
+        self.cluster.wait_task_error("db", "waiting for node2, which has volume data but was removed from the swarm")
+        self.docker("service", "update", "-d", "--label-rm", "panal.volume-affinity", "db").check()
+        self.assertIn("data left on node2", self.wait_on(None)["Error"])
