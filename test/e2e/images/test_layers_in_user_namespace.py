@@ -13,7 +13,7 @@ from images.test_formats import archive, contents, image_archive, member
 class LayersInUserNamespaceTest(EngineCase):
     @classmethod
     def setUpClass(cls):
-        cls.host = lab.Host(cls.images, engine=os.path.join(lab.HERE, "images", "panald_in_user_namespace"))
+        cls.host = lab.Host(cls.images, engine=os.path.join(lab.HERE, "panald_in_user_namespace"))
         cls.addClassCleanup(cls.host.close)
         cls.host.__enter__()
 

@@ -9,22 +9,8 @@ import sites
 from case import OwnClusterCase, SwarmCase, _Case
 from lab import until
 from labs import test_sites
-from path_checks import (
-    BYTES,
-    FILE_SERVER,
-    container_namespace,
-    filter_input,
-    json_lines,
-    panal,
-    paths,
-    problems,
-    remove_filter,
-    send_datagram,
-    transfer,
-    vpn,
-    wait_mtu,
-    warnings,
-)
+from path_checks import (BYTES, FILE_SERVER, container_namespace, filter_input, json_lines, panal, paths, problems, remove_filter, send_datagram,
+                         transfer, vpn, wait_mtu, warnings)
 
 BLOCKED = "node2 gets no packets on 4789/udp from node1"
 BLOCK_NODE1 = "ip saddr 10.77.0.1 udp dport 4789 drop"
