@@ -15,6 +15,7 @@ from sealed import certificate_with_key
 
 PAGE = os.path.join(lab.REPO, "docs/reference/swarm-security.md")
 ROLES = ("no certificate", "removed", "worker", "manager")
+CALLERS = {"Anyone": ROLES, "Workers and managers": ("worker", "manager"), "Managers only": ("manager",)}  # by the page's headings
 REFUSALS = ("is not allowed to call", "is not part of this swarm")
 PORTS = {"Images": 7946, "Node": 7946}  # the others: a manager's
 PARALLEL_CALLS = 12  # A node closes the oldest connection of a peer that has more than 32.
@@ -23,9 +24,8 @@ PARALLEL_CALLS = 12  # A node closes the oldest connection of a peer that has mo
 def promised():
     """{call: {who: whether it is let in}}"""
     with open(PAGE, encoding="utf-8") as file:
-        rows = [[cell.strip() for cell in line.strip().strip("|").split("|")] for line in file if line.startswith("| `/panal.") or line.startswith("| Call |")]
-    heads = [head.lower() for head in rows[0]]
-    return {row[0].strip("`"): {who: {"yes": True, "no": False}[row[heads.index(who)]] for who in ROLES} for row in rows[1:]}
+        sections = re.findall(r"^### ([^\n]+)\n(.*?)(?=^#|\Z)", file.read(), re.M | re.S)
+    return {call: {who: who in CALLERS[heading] for who in ROLES} for heading, text in sections for call in re.findall(r"`(/panal\.\w+/\w+)`", text)}
 
 
 def served():
