@@ -1,7 +1,8 @@
 // The client for external CAs, which hold a root's private key outside the swarm. The manager authenticates
 // with its own node certificate, and verifies every certificate that it receives.
 #pragma once
-#include "ca/identity.h"
+#include "ca/credentials.h"
+#include "io/crypto.h"
 #include "io/http_client.h"
 #include "io/loop.h"
 

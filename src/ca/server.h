@@ -4,6 +4,7 @@
 #pragma once
 #include "ca/config.h"
 #include "ca/external_ca.h"
+#include "ca/rotation_status.h"
 #include "io/entropy.h"
 #include "store/store.h"
 
@@ -16,6 +17,11 @@ class CaServer {
 
   // Returns an empty string if the root certificate cannot be read.
   std::string join_token(const ClusterSettings& settings, NodeRole role) const;
+  RotationStatus rotation_status(const Store& store) const { return panal::rotation_status(store, crypto_); }
+  // Returns the subject and the public key of the root certificate.
+  Result<Crypto::IssuerInfo> issuer(const ClusterSettings& settings) const {
+    return crypto_.issuer_info(settings.ca_certificate);
+  }
   // Returns the role that the secret of a join token grants.
   static Result<NodeRole> authenticate_secret(const ClusterSettings& settings, const std::string& secret);
   // Returns the node ID in a certificate of this swarm, even an expired one, if the CSR proves possession of

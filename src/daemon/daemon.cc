@@ -65,7 +65,7 @@ Task<Result<>> Daemon::start_services() {
   deps_.dns_servers.close_unclaimed();
   scope_.spawn(watch_host_resolver());
   scope_.spawn(deps_.builder.remove_stale_dirs());
-  CO_TRYV(co_await deps_.swarm.resume());
+  CO_TRYV(deps_.swarm.driver().resume());
   CO_TRYV(deps_.swarm.executor().ingress->start());
   monitoring_.start();
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));

@@ -405,11 +405,22 @@ Result<> run(DaemonOptions options) {
                               secrets_dir);
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
-      {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,
-       [&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
-       [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
-       options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel(),
-       default_transport(options), &cluster_volumes.node});
+      {loop,
+       entropy,
+       transport,
+       *crypto,
+       http,
+       executor,
+       &peers,
+       make_posix_files(),
+       host_network,
+       {[&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
+        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); }},
+       options.data_root + "/swarm",
+       open_vault(options.data_root + "/swarm"),
+       &kernel.tunnel(),
+       default_transport(options),
+       &cluster_volumes.node});
   DiskUsage disk({loop, images, layers, containers, storage.volumes, options.data_root});
   Api api({loop,
            entropy,

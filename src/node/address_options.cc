@@ -12,7 +12,6 @@ namespace panal {
 
 using Kind = AddressSource::Kind;
 
-static constexpr size_t kMaxJoinHosts = 8;
 static constexpr size_t kMaxHostNameBytes = 253;
 
 // Returns the host's addresses as pairs of an interface name and an IP address.
@@ -64,43 +63,44 @@ Task<Result<NetworkFacts>> gather_network_facts(HostNetwork& network, std::strin
   co_return facts;
 }
 
-static Result<> set_listen(const std::string& option, const NetworkFacts& facts, Membership& membership) {
+static Result<> set_listen(const std::string& option, const NetworkFacts& facts, NodeAddresses& addresses) {
   TRY(const HostPort listen, listen_address(by_interface(facts), option));
-  membership.listen = listen.text();
-  membership.sources.listen = source_of(facts, host_of(option), listen.host);
+  addresses.listen = listen.text();
+  addresses.sources.listen = source_of(facts, host_of(option), listen.host);
   return {};
 }
 
-static Result<> set_data_path(const std::string& option, const NetworkFacts& facts, Membership& membership) {
-  TRY(membership.data_address, data_path_address(by_interface(facts), option));
-  membership.sources.data_path =
-      option.empty() ? AddressSource{} : source_of(facts, option, membership.data_address);
+static Result<> set_data_path(const std::string& option, const NetworkFacts& facts,
+                              NodeAddresses& addresses) {
+  TRY(addresses.data_address, data_path_address(by_interface(facts), option));
+  addresses.sources.data_path =
+      option.empty() ? AddressSource{} : source_of(facts, option, addresses.data_address);
   return {};
 }
 
 // Sets the advertised address and port, and records how the address was chosen. If the option has no port,
-// `membership.port` keeps its value.
+// `addresses.port` keeps its value.
 static Result<> set_advertise(const AddressOptions& options, const NetworkFacts& facts,
-                              Membership& membership) {
+                              NodeAddresses& addresses) {
   std::string requested = options.advertise;
   // If the option is a host name, `facts` has its resolved addresses, and one of those is used instead.
   if (const std::string ip = pick_resolved_address(facts, /*current=*/""); !ip.empty())
-    requested = HostPort{ip, parse_host_port(requested, membership.port).value_or(HostPort{}).port}.text();
+    requested = HostPort{ip, parse_host_port(requested, addresses.port).value_or(HostPort{}).port}.text();
   TRY(const HostPort advertised,
-      advertised_address(by_interface(facts), requested, membership.port, options.bridges));
-  membership.address = advertised.host;
-  membership.port = advertised.port;
-  membership.sources.advertise = source_of(facts, host_of(options.advertise), advertised.host);
+      advertised_address(by_interface(facts), requested, addresses.port, options.bridges));
+  addresses.address = advertised.host;
+  addresses.port = advertised.port;
+  addresses.sources.advertise = source_of(facts, host_of(options.advertise), advertised.host);
   return {};
 }
 
-static uint16_t listen_port(const Membership& membership) {
-  return parse_host_port(membership.listen, kManagementPort).value_or(HostPort{"", kManagementPort}).port;
+HostPort listen_endpoint(const NodeAddresses& addresses) {
+  return parse_host_port(addresses.listen, kManagementPort).value_or(HostPort{"0.0.0.0", kManagementPort});
 }
 
 Result<> check_address_options(const AddressOptions& options, const NetworkFacts& facts) {
   // The setters validate each option, and their results are discarded.
-  Membership unused;
+  NodeAddresses unused;
   TRYV(set_listen(options.listen, facts, unused));
   TRYV(set_data_path(options.data_path, facts, unused));
   return options.advertise.empty() ? Result<>{} : set_advertise(options, facts, unused);
@@ -109,67 +109,70 @@ Result<> check_address_options(const AddressOptions& options, const NetworkFacts
 // Installers that look for a private IP address skip docker0, but find this daemon's own bridges, which no
 // other host reaches. A user who means such a bridge names the interface, or listens only there.
 static void replace_own_bridge_address(const AddressOptions& options, const NetworkFacts& facts,
-                                       const std::string& observed, Membership& membership) {
-  const AddressSource& source = membership.sources.advertise;
+                                       const std::string& observed, NodeAddresses& addresses) {
+  const AddressSource& source = addresses.sources.advertise;
   if (source.kind != Kind::kLiteral || !is_own_interface(source.name, options.bridges) ||
-      host_of(membership.listen) == membership.address)
+      host_of(addresses.listen) == addresses.address)
     return;
   const std::string only_address =
-      advertised_address(by_interface(facts), "", membership.port, options.bridges).value_or(HostPort{}).host;
+      advertised_address(by_interface(facts), "", addresses.port, options.bridges).value_or(HostPort{}).host;
   for (const std::string& candidate : {observed, facts.default_source, only_address}) {
     const InterfaceAddress* local = find_address(facts.host, candidate);
     if (!local || is_own_interface(local->interface, options.bridges)) continue;
     log::warn("advertising another address, because the requested one is on the daemon's own interface",
-              {{"requested", membership.address}, {"address", candidate}});
-    membership.address = candidate;
-    membership.sources.advertise = source_of(facts, /*option=*/"", candidate);
+              {{"requested", addresses.address}, {"address", candidate}});
+    addresses.address = candidate;
+    addresses.sources.advertise = source_of(facts, /*option=*/"", candidate);
     return;
   }
 }
 
 // A joining node prefers the address that the manager observed, if it belongs to this host. Behind NAT it
 // does not, and the host's only address is the better guess.
-Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& facts,
-                          const std::string& observed, Membership& membership) {
-  TRYV(set_listen(options.listen, facts, membership));
-  membership.port = listen_port(membership);
+Result<NodeAddresses> choose_addresses(const AddressOptions& options, const NetworkFacts& facts,
+                                       const std::string& observed) {
+  NodeAddresses addresses;
+  TRYV(set_listen(options.listen, facts, addresses));
+  addresses.port = listen_endpoint(addresses).port;
 
-  const Result<> advertised = set_advertise(options, facts, membership);
+  const Result<> advertised = set_advertise(options, facts, addresses);
   const bool may_use_observed = options.advertise.empty() && !observed.empty();
   if (may_use_observed && (!advertised || find_address(facts.host, observed))) {
-    membership.address = observed;
-    membership.sources.advertise = source_of(facts, /*option=*/"", observed);
+    addresses.address = observed;
+    addresses.sources.advertise = source_of(facts, /*option=*/"", observed);
   } else if (!advertised) {
-    return advertised;
+    return fail(advertised.error());
   }
-  replace_own_bridge_address(options, facts, observed, membership);
-  return set_data_path(options.data_path, facts, membership);
+  replace_own_bridge_address(options, facts, observed, addresses);
+  TRYV(set_data_path(options.data_path, facts, addresses));
+  return addresses;
 }
 
-Result<> change_addresses(const AddressOptions& options, const NetworkFacts& facts, Membership& membership) {
-  const std::string previous = membership.address;
-  const uint16_t previous_listen_port = listen_port(membership);
-  if (!options.listen.empty()) TRYV(set_listen(options.listen, facts, membership));
+Result<NodeAddresses> change_addresses(const AddressOptions& options, const NetworkFacts& facts,
+                                       NodeAddresses addresses) {
+  const std::string previous = addresses.address;
+  const uint16_t previous_listen_port = listen_endpoint(addresses).port;
+  if (!options.listen.empty()) TRYV(set_listen(options.listen, facts, addresses));
   // The advertised port follows the listen port, unless the user has chosen a different one.
-  if (membership.port == previous_listen_port) membership.port = listen_port(membership);
-  if (!options.data_path.empty()) TRYV(set_data_path(options.data_path, facts, membership));
-  if (options.advertise.empty()) return {};
+  if (addresses.port == previous_listen_port) addresses.port = listen_endpoint(addresses).port;
+  if (!options.data_path.empty()) TRYV(set_data_path(options.data_path, facts, addresses));
+  if (options.advertise.empty()) return addresses;
 
-  TRYV(set_advertise(options, facts, membership));
+  TRYV(set_advertise(options, facts, addresses));
   // The node can neither listen on nor send from an address that a router forwards to it.
-  if (!find_address(facts.host, membership.address)) return {};
+  if (!find_address(facts.host, addresses.address)) return addresses;
   // The data path and listen addresses follow the advertised one if they were equal to it. An empty data path
   // address stands for the advertised one.
-  const AddressSource& source = membership.sources.advertise;
-  if (options.data_path.empty() && membership.data_address == previous) {
-    membership.data_address.clear();
-    membership.sources.data_path = {};
+  const AddressSource& source = addresses.sources.advertise;
+  if (options.data_path.empty() && addresses.data_address == previous) {
+    addresses.data_address.clear();
+    addresses.sources.data_path = {};
   }
-  if (options.listen.empty() && host_of(membership.listen) == previous) {
-    membership.listen = HostPort{membership.address, listen_port(membership)}.text();
-    membership.sources.listen = source;
+  if (options.listen.empty() && host_of(addresses.listen) == previous) {
+    addresses.listen = HostPort{addresses.address, listen_endpoint(addresses).port}.text();
+    addresses.sources.listen = source;
   }
-  return {};
+  return addresses;
 }
 
 static bool is_manager_host(std::string host) {
@@ -180,17 +183,12 @@ static bool is_manager_host(std::string host) {
          std::ranges::all_of(split(host, '.'), is_valid);
 }
 
-Result<std::string> add_join_host(const std::string& option, Membership& membership) {
+Result<std::string> parse_manager_address(const std::string& option) {
   const auto parsed = parse_host_port(option, kManagementPort);
   if (!parsed || !is_manager_host(parsed->host))
     return fail(Code::kInvalid, "invalid manager address \"" + option +
                                     "\": it must be an IP address or a host name, with an optional :PORT");
-  std::string address = parsed->text();
-  std::vector<std::string>& hosts = membership.join_hosts;
-  std::erase(hosts, address);
-  hosts.insert(hosts.begin(), address);
-  if (hosts.size() > kMaxJoinHosts) hosts.resize(kMaxJoinHosts);
-  return address;
+  return parsed->text();
 }
 
 }  // namespace panal

@@ -3,8 +3,9 @@
 #pragma once
 #include <set>
 
-#include "ca/identity.h"
+#include "base/host_port.h"
 #include "node/address_policy.h"
+#include "node/membership/state_machine.h"
 
 namespace panal {
 
@@ -20,15 +21,16 @@ Task<Result<NetworkFacts>> gather_network_facts(HostNetwork& network, std::strin
 
 // Fails if an option is invalid. It accepts an empty advertise option even if no address can be detected.
 Result<> check_address_options(const AddressOptions& options, const NetworkFacts& facts);
-// Sets all addresses of a new membership. `observed` is this node's address as a manager saw it, or empty.
-Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& facts,
-                          const std::string& observed, Membership& membership);
+// Returns all addresses of a new member. `observed` is this node's address as a manager saw it, or empty.
+Result<NodeAddresses> choose_addresses(const AddressOptions& options, const NetworkFacts& facts,
+                                       const std::string& observed);
 // Changes only the addresses whose option is not empty, and those that were equal to the advertised one.
-// After an error, `membership` may be partly changed.
-Result<> change_addresses(const AddressOptions& options, const NetworkFacts& facts, Membership& membership);
+Result<NodeAddresses> change_addresses(const AddressOptions& options, const NetworkFacts& facts,
+                                       NodeAddresses addresses);
+// Returns the host and port of a node's listen address.
+HostPort listen_endpoint(const NodeAddresses& addresses);
 
-// Puts the value of --manager-addr first among the join hosts, of which it keeps the newest few. Returns it
-// with a port.
-Result<std::string> add_join_host(const std::string& option, Membership& membership);
+// Returns the value of --manager-addr with a port.
+Result<std::string> parse_manager_address(const std::string& option);
 
 }  // namespace panal

@@ -18,32 +18,12 @@ static constexpr Duration kResolveInterval = 30s;
 // After this time, a leader without a network marks the other nodes as down and takes over their tasks.
 static constexpr Duration kMaxOfflineGrace = 1min;
 
-static HostPort listen_address_of(const Membership& membership) {
-  return parse_host_port(membership.listen, kManagementPort).value_or(HostPort{"0.0.0.0", kManagementPort});
-}
-
 void AddressTracker::start() {
-  if (std::exchange(running_, true)) return;
+  has_started_ = true;
   deps_.network.watch([this] { recheck(); });
+  deps_.stop.on_cancel(this, [this] { deps_.network.watch(nullptr); });
   needs_check_ = true;
-  deps_.background.spawn(run(generation_));
-}
-
-void AddressTracker::stop() {
-  if (!std::exchange(running_, false)) return;
-  deps_.network.watch(nullptr);
-  ++generation_;
-  wake_.notify(deps_.loop);
-}
-
-void AddressTracker::reset() {
-  resolved_.clear();
-  removed_.clear();
-  missing_since_.reset();
-  error_since_.reset();
-  error_.clear();
-  needs_save_ = false;
-  needs_listen_ = false;
+  deps_.background.spawn(run());
 }
 
 void AddressTracker::recheck() {
@@ -51,34 +31,30 @@ void AddressTracker::recheck() {
   wake_.notify(deps_.loop);
 }
 
-// Reconciles the addresses after each notification or poll interval, until stop() changes the generation.
-Task<void> AddressTracker::run(uint64_t generation) {
-  while (generation == generation_) {
-    if (!needs_check_) (void)co_await wake_.wait(deps_.loop, poll_interval());
-    if (generation != generation_) break;
-    co_await deps_.loop.sleep(kSettleDelay);
-    if (generation != generation_) break;
+// Reconciles the addresses after each notification or poll interval.
+Task<void> AddressTracker::run() {
+  for (;;) {
+    if (!needs_check_) (void)co_await wake_.wait(deps_.loop, poll_interval(), &deps_.stop);
+    if (!co_await sleep_unless_cancelled(deps_.loop, kSettleDelay, deps_.stop)) break;
     needs_check_ = false;
     reconcile();
-    if (deps_.identity.membership().sources.advertise.kind == AddressSource::Kind::kHostName)
-      co_await resolve_name(generation);
+    if (deps_.membership().sources.advertise.kind == AddressSource::Kind::kHostName) co_await resolve_name();
   }
 }
 
-// Resolves the advertised host name and reconciles with the result, unless the tracker has stopped or the
-// name has changed meanwhile.
-Task<void> AddressTracker::resolve_name(uint64_t generation) {
-  const AddressSource source = deps_.identity.membership().sources.advertise;
+// Resolves the advertised host name and reconciles with the result, unless the name has changed meanwhile.
+Task<void> AddressTracker::resolve_name() {
+  const AddressSource source = deps_.membership().sources.advertise;
   auto resolved = co_await deps_.network.resolve(source.name);
-  if (!resolved || generation != generation_ || source != deps_.identity.membership().sources.advertise)
-    co_return;
+  if (!resolved || !is_running() || source != deps_.membership().sources.advertise) co_return;
   resolved_ = std::move(*resolved);
   reconcile();
 }
 
 // Returns nullopt if only a notification can change anything.
 std::optional<Duration> AddressTracker::poll_interval() const {
-  if (missing_since_ || error_since_ || needs_listen_ || needs_save_) return kRetryInterval;
+  if (missing_since_ || error_since_ || needs_listen_ || deps_.identity.has_unsaved_changes())
+    return kRetryInterval;
   if (deps_.identity.membership().sources.advertise.kind != AddressSource::Kind::kHostName)
     return std::nullopt;
   return deps_.loop.now() - last_host_change_ < kDnsUpdatePeriod ? kRetryInterval : kResolveInterval;
@@ -100,8 +76,8 @@ void AddressTracker::reconcile() {
   const bool has_host_changed = *host != host_;
   if (has_host_changed) update_host(std::move(*host));
 
-  Membership next = deps_.identity.membership();
-  const HostPort listen = listen_address_of(next);
+  NodeAddresses next = deps_.membership();
+  const HostPort listen = listen_endpoint(next);
   const LocalAddresses current{next.address, next.data_address, listen.host, next.sources};
   AddressPlan plan =
       reconcile_addresses(current, {host_, deps_.network.source_address(route_destination()), resolved_});
@@ -112,7 +88,7 @@ void AddressTracker::reconcile() {
     next.data_address = plan.addresses.data_path;
     next.listen = HostPort{plan.addresses.listen, listen.port}.text();
     next.sources = plan.addresses.sources;
-    apply(std::move(next));
+    apply(next);
   }
   if (!plan.lacks_advertise_address)
     missing_since_.reset();
@@ -121,10 +97,10 @@ void AddressTracker::reconcile() {
   update_error(std::move(plan.error));
 
   // Before start(), the node does not listen yet. The first check after start() does the rest.
-  if (!running_) return;
+  if (!is_running()) return;
   extend_node_grace();
   finish_changes();
-  if (has_host_changed) deps_.on_host_changed();
+  if (has_host_changed) host_changed.emit();
 }
 
 // Records the host's new addresses, and closes the connections of those that it has lost. Connections survive
@@ -143,11 +119,10 @@ void AddressTracker::update_host(std::vector<InterfaceAddress> host) {
     for (const std::string& ip : std::exchange(removed_, {})) deps_.transport.disconnect(ip);
 }
 
-// Makes `next` the membership, and reports a changed address to the local manager and the owner.
-// finish_changes() later moves the listeners and saves it. `next` differs from the membership only in its
-// addresses and their sources.
-void AddressTracker::apply(Membership next) {
-  Membership& membership = deps_.identity.membership();
+// Gives the node new addresses, and reports them to the local manager. finish_changes() later moves the
+// listeners and saves them.
+void AddressTracker::apply(const NodeAddresses& next) {
+  const Membership& membership = deps_.membership();
   const bool has_moved = next.manager_address() != membership.manager_address();
   const bool concerns_other_nodes = has_moved || next.data_address != membership.data_address;
   if (concerns_other_nodes)
@@ -155,12 +130,7 @@ void AddressTracker::apply(Membership next) {
         "the address of this node has changed",
         {{"previous", membership.address}, {"address", next.address}, {"data_path", next.data_address}});
 
-  // The flag is saved, and makes a manager announce itself to nodes that know only an earlier address.
-  next.has_moved |= has_moved;
-  for (auto& [id, address] : next.managers)
-    if (id == next.node_id) address = next.manager_address();
-  membership = std::move(next);
-  needs_save_ = true;
+  deps_.identity.observe(membership::AddressesChanged{next});
   needs_listen_ = true;
 
   if (const ManagerPtr& manager = deps_.host.manager(); manager && has_moved) {
@@ -168,7 +138,7 @@ void AddressTracker::apply(Membership next) {
     // The other nodes need time to find the new address, so a leader must not mark them as down yet.
     manager->node_monitor().restart_grace(deps_.loop.now());
   }
-  if (concerns_other_nodes && running_) deps_.on_changed();
+  if (concerns_other_nodes && is_running()) changed.emit();
 }
 
 // Publishes an error only after it has lasted for kLostAddressGrace, and clears it at once.
@@ -182,7 +152,7 @@ void AddressTracker::update_error(std::string error) {
 
   error_ = std::move(error);
   if (!error_.empty()) log::error("other nodes cannot reach this node", {{"error", error_}});
-  if (running_) deps_.on_changed();
+  if (is_running()) changed.emit();
 }
 
 // Keeps this manager from marking other nodes as down while it lacks its own address. The nodes cannot reach
@@ -208,32 +178,25 @@ void AddressTracker::finish_changes() {
     needs_listen_ = !listening;
     if (!listening) log::warn("failed to listen on the new address", {{"error", listening.error().message}});
   }
-  if (needs_save_) {
-    const auto saved = deps_.identity.save();
-    needs_save_ = !saved;
-    if (!saved) log::warn("failed to save the address of this node", {{"error", saved.error().message}});
-  }
+  if (deps_.identity.has_unsaved_changes())
+    if (const auto saved = deps_.identity.save(); !saved)
+      log::warn("failed to save the address of this node", {{"error", saved.error().message}});
 }
 
 Task<Result<>> AddressTracker::update(AddressOptions options) {
-  const std::string node_id = deps_.identity.membership().node_id;
   CO_TRY(const NetworkFacts facts, co_await gather_network_facts(deps_.network, options.advertise));
-  Membership& membership = deps_.identity.membership();
-  if (membership.node_id != node_id) co_return fail(Code::kUnavailable, "this node has left the swarm");
-
-  Membership next = membership;
-  CO_TRYV(change_addresses(options, facts, next));
+  if (deps_.stop.is_cancelled())
+    co_return fail(Code::kUnavailable, "this node has left the swarm or is stopping");
+  CO_TRY(const NodeAddresses next, change_addresses(options, facts, deps_.membership()));
 
   // Try the new listen address first, so that a port that is in use changes nothing.
-  const std::string previous_listen = std::exchange(membership.listen, next.listen);
-  const bool changes_listen = previous_listen != next.listen;
+  NodeAddresses trial = deps_.membership();
   // This turns off the listener's fallback to loopback, which would hide an unusable address.
-  if (changes_listen) deps_.listener.set_address_missing(false);
-  const auto listening = deps_.listener.listen();
-  membership.listen = previous_listen;
+  if (std::exchange(trial.listen, next.listen) != next.listen) deps_.listener.set_address_missing(false);
+  const auto listening = deps_.listener.listen_at(trial);
   if (listening) {
     resolved_ = facts.resolved;
-    apply(std::move(next));
+    apply(next);
   }
   // After a failure, this makes the node listen on its previous address again.
   needs_listen_ = true;
@@ -242,7 +205,7 @@ Task<Result<>> AddressTracker::update(AddressOptions options) {
   CO_TRYV(listening);
   // After a restart, the node cannot derive the user's choice from the host's addresses, so a failure to save
   // it is an error.
-  co_return needs_save_ ? deps_.identity.save() : Result<>{};
+  co_return deps_.identity.has_unsaved_changes() ? deps_.identity.save() : Result<>{};
 }
 
 }  // namespace panal

@@ -1,7 +1,6 @@
 #include "node/autolock.h"
 
 #include "base/log.h"
-#include "node/unlock_key.h"
 
 namespace panal {
 
@@ -11,17 +10,15 @@ void Autolock::reconcile() {
   const ManagerPtr& manager = deps_.host.manager();
   if (!manager) return;  // The manager is stopping.
   const auto applied = apply(manager->store().cluster);
-  // One retry loop is enough, because each of its attempts reads the current settings.
-  if (applied || stopping_ || std::exchange(retrying_, true)) return;
+  if (applied || retry_timer_.is_pending()) return;
   log::error("failed to apply the new unlock key; retrying", {{"error", applied.error().message}});
-  deps_.background.spawn(retry());
+  schedule_retry();
 }
 
-Task<void> Autolock::retry() {
-  const ManagerPtr& manager = deps_.host.manager();  // A reference, so that it follows a demotion.
-  do co_await deps_.loop.sleep(kAutolockRetryInterval);
-  while (manager && !stopping_ && !apply(manager->store().cluster));
-  retrying_ = false;
+void Autolock::schedule_retry() {
+  retry_timer_.start(kAutolockRetryInterval, [this] {
+    if (deps_.host.manager() && !apply(deps_.host.manager()->store().cluster)) schedule_retry();
+  });
 }
 
 // Gives the vault the unlock key in `settings` if that is newer, and encrypts the node's private key again.
@@ -40,20 +37,6 @@ Result<> Autolock::apply(const ClusterSettings& settings) {
     log::warn("failed to re-encrypt the node's private key", {{"error", saved.error().message}});
   if (is_enabled && !was_enabled) deps_.renewer.schedule_soon();  // The old private key was readable on disk.
   return {};
-}
-
-Result<> Autolock::unlock(const std::string& input) {
-  TRY(const std::string key, parse_unlock_key(input));
-  auto unlocked = deps_.vault.unlock(key);
-  if (!unlocked && unlocked.error().code == Code::kForbidden)
-    return fail(Code::kInvalid, "swarm could not be unlocked: invalid key provided");
-  return unlocked;
-}
-
-void Autolock::lock() {
-  // The reset discards the decrypted keys. Opening the vault again finds them encrypted, so it is locked.
-  deps_.vault.reset();
-  (void)deps_.vault.open();  // The caller reports the error that made it lock again.
 }
 
 }  // namespace panal

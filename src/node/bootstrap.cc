@@ -4,6 +4,9 @@
 
 namespace panal {
 
+static constexpr Duration kBecomeVoterTimeout = 20s;
+static constexpr Duration kBecomeLeaderTimeout = 10s;
+
 // Returns the ingress network of a new swarm. Its subnet avoids the routes of the first node, `self`.
 static Result<ClusterNetwork> make_ingress(const ClusterSettings& settings, const Node& self, std::string id,
                                            WallTime now) {
@@ -49,14 +52,39 @@ static uint32_t unused_mesh_index(const Store& store) {
     if (!used.contains(index) && reserved-- == 0) return index;
 }
 
+// The manager does not announce every change, so this also polls.
+static Task<bool> wait_for_manager(Loop& loop, Manager& manager, bool (Manager::*condition)() const,
+                                   Duration timeout) {
+  const MonoTime deadline = loop.now() + timeout;
+  while (!(manager.*condition)() && loop.now() < deadline) (void)co_await manager.changed().wait(loop, 100ms);
+  co_return (manager.*condition)();
+}
+
+Task<Result<>> SwarmBootstrap::join(Admission admission) {
+  assign_identity(std::move(admission.membership));
+  CO_TRYV(deps_.identity.use_credentials(std::move(admission.credentials)));
+  CO_TRYV(deps_.identity.save());
+  if (admission.tunnel_remote) CO_TRYV(co_await deps_.swarm_transport.join(*admission.tunnel_remote));
+  if (deps_.membership().role == NodeRole::kWorker) co_return deps_.listener.listen();
+
+  CO_TRYV(deps_.host.start(RaftStartMode::kJoin));
+  CO_TRYV(deps_.listener.listen());
+  CO_TRYV(co_await deps_.client.join_raft_group());
+
+  // Wait until this manager has the swarm's state and votes, because the user's next command may stop the
+  // manager that it replaces. After the timeout, it continues to catch up in the background.
+  const ManagerPtr manager = deps_.host.manager();
+  (void)co_await wait_for_manager(deps_.loop, *manager, &Manager::is_voter, kBecomeVoterTimeout);
+  co_return Result<>{};
+}
+
 Task<Result<>> SwarmBootstrap::create(InitOptions options) {
   CO_TRYV(co_await begin_membership(options, /*cluster_id=*/""));
   const Membership& membership = deps_.identity.membership();
 
   // A swarm always starts with a generated root. One that the user supplies replaces it by a rotation.
   CO_TRY(const KeyPair root, deps_.crypto.create_ca(/*serial_number=*/""));
-  // An empty key generates a new one. `csr.certificate` holds the signing request.
-  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(/*key=*/""));
   options.spec.meta.id = membership.cluster_id;
   options.spec.ca_certificate = root.certificate;
   options.spec.ca_key = root.key;
@@ -121,8 +149,7 @@ Task<Result<>> SwarmBootstrap::force_new_cluster() {
 
 Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::string snapshot) {
   CO_TRYV(co_await begin_membership(options, backup.cluster.meta.id));
-  // An empty key generates a new one. `csr.certificate` holds the signing request.
-  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(/*key=*/""));
   CO_TRY(const std::string certificate,
          co_await deps_.ca.issue(backup.cluster, csr.certificate, deps_.identity.membership().node_id,
                                  NodeRole::kManager));
@@ -160,25 +187,26 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
 // Gives this node its addresses and new IDs as a manager. An empty `cluster_id` stands for a new swarm.
 Task<Result<>> SwarmBootstrap::begin_membership(const InitOptions& options, std::string cluster_id) {
   CO_TRY(const NetworkFacts facts, co_await gather_network_facts(deps_.network, options.advertise));
-  Membership membership{.node_id = deps_.entropy.swarm_id(),
-                        .cluster_id = cluster_id.empty() ? deps_.entropy.swarm_id() : cluster_id,
-                        .role = NodeRole::kManager,
-                        .data_port = options.data_port};
-  CO_TRYV(choose_addresses(address_options(options), facts, /*observed=*/"", membership));
-
-  (void)deps_.identity.remove_files();  // Usually there are none, but a crash may have left some.
-  deps_.identity.membership() = std::move(membership);
-  deps_.host.assign_raft_id();
+  CO_TRY(const NodeAddresses addresses, choose_addresses(address_options(options), facts, /*observed=*/""));
+  Membership membership{addresses};
+  membership.node_id = deps_.entropy.swarm_id();
+  membership.cluster_id = cluster_id.empty() ? deps_.entropy.swarm_id() : cluster_id;
+  membership.role = NodeRole::kManager;
+  membership.data_port = options.data_port;
+  assign_identity(std::move(membership));
   co_return Result<>{};
 }
 
-// Returns false if this node's manager is not the leader after at most 10 seconds. A single voter becomes the
-// leader as soon as it has written one entry.
+void SwarmBootstrap::assign_identity(Membership membership) {
+  (void)deps_.identity.remove_files();  // Usually there are none, but a crash may have left some.
+  deps_.identity.observe(membership::IdentityAssigned{std::move(membership)});
+  if (deps_.membership().role == NodeRole::kManager) deps_.host.assign_raft_id();
+}
+
+// A single voter becomes the leader as soon as it has written one entry.
 Task<bool> SwarmBootstrap::wait_for_leadership() {
   const ManagerPtr manager = deps_.host.manager();
-  for (int attempt = 0; !manager->is_leader() && attempt < 100; ++attempt)
-    (void)co_await manager->changed().wait(deps_.loop, 100ms);
-  co_return manager->is_leader();
+  co_return co_await wait_for_manager(deps_.loop, *manager, &Manager::is_leader, kBecomeLeaderTimeout);
 }
 
 // Returns this node's object. If the swarm has a WireGuard tunnel, this opens it. The tunnel address depends
@@ -190,14 +218,14 @@ Task<Result<Node>> SwarmBootstrap::prepare_own_node(Availability availability, T
   node.meta.id = membership.node_id;
   node.spec.role = NodeRole::kManager;
   node.spec.availability = availability;
-  node.description = deps_.describe_node();
+  node.description = deps_.agent.describe();
   node.address = membership.address;
   node.raft_id = membership.raft_id;
   node.manager_address = membership.manager_address();
   if (!transport.has_tunnel()) co_return node;
 
   node.mesh_index = free_index;
-  CO_TRY(node.transport, co_await deps_.transport.create(std::move(transport), free_index));
+  CO_TRY(node.transport, co_await deps_.swarm_transport.create(std::move(transport), free_index));
   co_return node;
 }
 

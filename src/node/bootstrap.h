@@ -1,9 +1,9 @@
-// The three ways to make this node the only manager of a swarm: create a new one, recover from a lost quorum,
-// or restore a backup. On success, the manager is the leader and listens. The caller holds the identity lock,
-// starts the agent afterwards, and cleans up after a failure.
+// The ways into a swarm: create one, join one, restore a backup, or recover from a lost quorum. On success,
+// the node listens, and except after a join, it is the only manager and the leader. The caller starts the
+// agent afterwards, and cleans up after a failure.
 #pragma once
 #include "ca/server.h"
-#include "node/options.h"
+#include "node/joiner.h"
 #include "node/peer_listener.h"
 #include "node/transport/reconciler.h"
 
@@ -11,20 +11,17 @@ namespace panal {
 
 class SwarmBootstrap {
  public:
-  struct Deps {
-    Loop& loop;
-    Entropy& entropy;
-    Crypto& crypto;
-    NodeIdentity& identity;
+  struct Deps : MemberContext {
     CaServer& ca;
     ManagerHost& host;
+    ManagerClient& client;
     PeerListener& listener;
-    HostNetwork& network;
-    std::function<NodeDescription()> describe_node;
-    TransportReconciler& transport;
+    const AgentHost& agent;
+    TransportReconciler& swarm_transport;
   };
-  explicit SwarmBootstrap(Deps deps) : deps_(std::move(deps)) {}
+  explicit SwarmBootstrap(Deps deps) : deps_(deps) {}
 
+  Task<Result<>> join(Admission admission);
   Task<Result<>> create(InitOptions options);
   // Keeps the saved state and demotes all other managers. No manager may be running on this node.
   Task<Result<>> force_new_cluster();
@@ -34,6 +31,7 @@ class SwarmBootstrap {
 
  private:
   Task<Result<>> begin_membership(const InitOptions& options, std::string cluster_id);
+  void assign_identity(Membership membership);
   Task<bool> wait_for_leadership();
   Task<Result<Node>> prepare_own_node(Availability availability, TransportSettings transport,
                                       uint32_t free_index);

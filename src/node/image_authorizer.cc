@@ -4,6 +4,7 @@
 
 #include "model/cluster_json.h"
 #include "node/image_references.h"
+#include "node/swarm_node.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/image_platforms.h"
 
@@ -59,18 +60,18 @@ static bool is_needed(const Store& store, const ImageNeed& need) {
   return has_task_with_image(store, need) || std::ranges::any_of(store.services, will_be_needed);
 }
 
-ImageAuthorizer::ImageAuthorizer(Transport& transport, const ManagerHost& host, const ManagerClient& client)
-    : transport_(transport), host_(host), client_(client) {
-  transport_.serve(kNeedsImageMethod, {"worker", "manager"},
-                   [this](Peer, std::string request) { return on_needs_image(std::move(request)); });
-  transport_.serve(kNodePlatformMethod, {"worker", "manager"},
-                   [this](Peer, std::string node_id) { return on_node_platform(std::move(node_id)); });
+ImageAuthorizer::ImageAuthorizer(SwarmNode& swarm) : swarm_(swarm) {
+  swarm_.transport().serve(kNeedsImageMethod, {"worker", "manager"},
+                           [this](Peer, std::string request) { return on_needs_image(std::move(request)); });
+  swarm_.transport().serve(kNodePlatformMethod, {"worker", "manager"}, [this](Peer, std::string node_id) {
+    return on_node_platform(std::move(node_id));
+  });
 }
 
 // Serves kNeedsImageMethod, and fails with kNotFound unless the node needs the image. This manager may apply
 // a new task later than the node that runs it, so it catches up before it rejects.
 Task<Result<std::string>> ImageAuthorizer::on_needs_image(std::string request) {
-  CO_TRY(const ManagerPtr manager, host_.require_manager());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   CO_TRY(const auto need, decode_json<ImageNeed>(request));
   if (!is_needed(manager->store(), need)) CO_TRYV(co_await manager->catch_up());
   if (!is_needed(manager->store(), need))
@@ -79,7 +80,7 @@ Task<Result<std::string>> ImageAuthorizer::on_needs_image(std::string request) {
 }
 
 Task<Result<std::string>> ImageAuthorizer::on_node_platform(std::string node_id) {
-  CO_TRY(const ManagerPtr manager, host_.require_manager());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   const Node* node = manager->store().node(node_id);
   if (!node) co_return fail(Code::kNotFound, "node " + node_id + " not found");
   co_return node_platform(node->description).text();
@@ -88,22 +89,22 @@ Task<Result<std::string>> ImageAuthorizer::on_node_platform(std::string node_id)
 // Tries the managers in turn, until one succeeds or responds with kNotFound.
 Task<Result<std::string>> ImageAuthorizer::call_manager(std::string method, std::string request) {
   Result<std::string> response = fail(Code::kUnavailable, "no manager responded");
-  for (const auto& address : client_.manager_addresses()) {
-    response = co_await transport_.call(address, method, request, kManagerTimeout);
+  for (const auto& address : swarm_.manager_addresses()) {
+    response = co_await swarm_.transport().call(address, method, request, kManagerTimeout);
     if (response || response.error().code == Code::kNotFound) break;
   }
   co_return response;
 }
 
 Task<Result<ImagePlatform>> ImageAuthorizer::platform_of(std::string node_id) {
-  auto call = host_.manager() ? on_node_platform(node_id) : call_manager(kNodePlatformMethod, node_id);
+  auto call = swarm_.manager() ? on_node_platform(node_id) : call_manager(kNodePlatformMethod, node_id);
   CO_TRY(const std::string platform, co_await std::move(call));
   co_return parse_platform(platform);
 }
 
 Task<Result<>> ImageAuthorizer::authorize(std::string node_id, ImagePeers::ImageNames names) {
   const std::string request = encode_json(ImageNeed{std::move(node_id), std::move(names)});
-  auto call = host_.manager() ? on_needs_image(request) : call_manager(kNeedsImageMethod, request);
+  auto call = swarm_.manager() ? on_needs_image(request) : call_manager(kNeedsImageMethod, request);
   const Result<std::string> response = co_await std::move(call);
   // A manager of release 0.3.0 does not implement this RPC, and the transfer is then allowed.
   if (!response && response.error().code != Code::kUnsupported) co_return fail(response.error());

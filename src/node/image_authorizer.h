@@ -2,14 +2,15 @@
 // node that has the image checks with a manager first. This class is both sides of that check.
 #pragma once
 #include "engine/images/peers.h"
-#include "node/manager_client.h"
 
 namespace panal {
+
+class SwarmNode;
 
 class ImageAuthorizer {
  public:
   // Registers the RPC handler.
-  ImageAuthorizer(Transport& transport, const ManagerHost& host, const ManagerClient& client);
+  explicit ImageAuthorizer(SwarmNode& swarm);
 
   // Succeeds if a current or planned task of the node runs the image, or if the manager is too old to check
   // that.
@@ -23,9 +24,7 @@ class ImageAuthorizer {
   Task<Result<std::string>> on_node_platform(std::string node_id);
   Task<Result<std::string>> on_needs_image(std::string request);
 
-  Transport& transport_;
-  const ManagerHost& host_;
-  const ManagerClient& client_;
+  SwarmNode& swarm_;
 };
 
 }  // namespace panal

@@ -2,6 +2,7 @@
 
 #include "ca/join_messages.h"
 #include "manager/leader_errors.h"
+#include "node/swarm_node.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
@@ -22,7 +23,9 @@ static JoinResponse make_join_response(const Store& store, const std::string& no
   return response;
 }
 
-void JoinServer::serve(Transport& transport) {
+JoinServer::JoinServer(Loop& loop, Entropy& entropy, SwarmNode& swarm)
+    : loop_(loop), entropy_(entropy), swarm_(swarm) {
+  Transport& transport = swarm_.transport();
   // The empty role admits callers without a certificate.
   transport.serve(kJoinMethod, {"", "worker", "manager"}, [this](Peer peer, std::string bytes) {
     return on_join(std::move(peer), std::move(bytes));
@@ -41,12 +44,12 @@ void JoinServer::serve(Transport& transport) {
 // Serves kJoinMethod. A new node presents a join token, and a member whose certificate has expired presents
 // that certificate.
 Task<Result<std::string>> JoinServer::on_join(Peer peer, std::string bytes) {
-  CO_TRY(const ManagerPtr manager, deps_.host.require_manager());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   CO_TRY(const auto request, decode_json<JoinRequest>(bytes));
   if (request.certificate.empty()) co_return co_await admit_node(manager, std::move(peer), request);
 
   CO_TRY(const std::string node_id,
-         deps_.ca.authenticate_certificate(manager->store().cluster, request.certificate, request.csr));
+         swarm_.ca().authenticate_certificate(manager->store().cluster, request.certificate, request.csr));
   co_return co_await reissue_certificate(manager, node_id, request.csr);
 }
 
@@ -61,15 +64,15 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   if (role == NodeRole::kManager) CO_TRYV(check_manager_release(store, "this node", version));
 
   Node node;
-  node.meta.id = deps_.entropy.swarm_id();
+  node.meta.id = entropy_.swarm_id();
   node.spec.role = role;
   if (!request.availability.empty() && !from_name(request.availability, node.spec.availability))
     co_return fail(Code::kInvalid, "invalid availability " + request.availability);
   CO_TRY(const std::string certificate,
-         co_await deps_.ca.issue(store.cluster, request.csr, node.meta.id, role));
+         co_await swarm_.ca().issue(store.cluster, request.csr, node.meta.id, role));
 
   Command command;
-  command.time = deps_.loop.wall_now();
+  command.time = loop_.wall_now();
   command.put(Kind::kNode, node);
   CO_TRYV(co_await manager->propose(std::move(command)));
 
@@ -77,7 +80,7 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   // A node without --advertise-addr may advertise the address from which its request came.
   response.address = peer.address;
   response.has_tunnel = store.cluster.transport.has_tunnel();
-  const Membership& own = deps_.identity.membership();
+  const Membership& own = swarm_.membership();
   response.data_port = own.data_port;
   // The store may not have this manager's new address yet, and the node needs one that works to finish
   // joining.
@@ -87,7 +90,7 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
 }
 
 Task<Result<std::string>> JoinServer::on_renew(Peer peer, std::string bytes) {
-  CO_TRY(const ManagerPtr manager, deps_.host.require_manager());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   CO_TRY(const auto request, decode_json<JoinRequest>(bytes));
   co_return co_await reissue_certificate(manager, peer.node_id, request.csr);
 }
@@ -101,13 +104,13 @@ Task<Result<std::string>> JoinServer::reissue_certificate(ManagerPtr manager, st
 
   // A demoted node keeps its manager certificate until it has left the Raft group, which may need its vote.
   const NodeRole role = manager->is_member(node->raft_id) ? NodeRole::kManager : node->spec.role;
-  CO_TRY(std::string certificate, co_await deps_.ca.issue(store.cluster, csr, node_id, role));
+  CO_TRY(std::string certificate, co_await swarm_.ca().issue(store.cluster, csr, node_id, role));
   co_return encode_json(make_join_response(store, node_id, role, std::move(certificate)));
 }
 
 // Adds the calling node to the Raft group or removes it. Only the leader serves this.
 Task<Result<std::string>> JoinServer::on_member_request(Peer peer, std::string bytes) {
-  CO_TRY(const ManagerPtr manager, deps_.host.require_manager());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   if (!manager->is_leader()) co_return redirect_to_leader(manager->leader_address());
   CO_TRY(const auto request, decode_json<MemberRequest>(bytes));
   // A new member starts without a vote. The leader makes it a voter once its log has caught up.
@@ -117,7 +120,7 @@ Task<Result<std::string>> JoinServer::on_member_request(Peer peer, std::string b
 }
 
 Task<Result<std::string>> JoinServer::on_leave(Peer peer) {
-  CO_TRY(const ManagerPtr manager, deps_.host.require_manager());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   if (!manager->is_leader()) co_return redirect_to_leader(manager->leader_address());
   manager->mark_node_left(peer.node_id);
   co_return std::string("{}");

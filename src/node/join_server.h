@@ -1,25 +1,17 @@
 // Serves the RPCs with which other nodes join the swarm, renew their certificates, enter or leave the Raft
 // group, and leave the swarm. The handlers are registered on every node and fail unless it runs a manager.
 #pragma once
-#include "ca/server.h"
-#include "node/manager_host.h"
+#include "io/entropy.h"
+#include "manager/manager.h"
 
 namespace panal {
 
+class SwarmNode;
 struct JoinRequest;
 
 class JoinServer {
  public:
-  struct Deps {
-    Loop& loop;
-    Entropy& entropy;
-    const NodeIdentity& identity;
-    const ManagerHost& host;
-    CaServer& ca;
-  };
-  explicit JoinServer(Deps deps) : deps_(deps) {}
-
-  void serve(Transport& transport);
+  JoinServer(Loop& loop, Entropy& entropy, SwarmNode& swarm);
 
  private:
   Task<Result<std::string>> on_join(Peer peer, std::string bytes);
@@ -29,7 +21,9 @@ class JoinServer {
   Task<Result<std::string>> admit_node(ManagerPtr manager, Peer peer, JoinRequest request);
   Task<Result<std::string>> reissue_certificate(ManagerPtr manager, std::string node_id, std::string csr);
 
-  Deps deps_;
+  Loop& loop_;
+  Entropy& entropy_;
+  SwarmNode& swarm_;
 };
 
 }  // namespace panal

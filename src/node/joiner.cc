@@ -21,6 +21,7 @@ struct Joiner::Attempt {
   bool detached = false;  // The user's request has timed out.
   std::optional<Result<>> result;
   Event finished;
+  CancelToken cancel;
 };
 
 // As in Docker, a refused connection fails the join at once, unless the attempt already runs in the
@@ -31,21 +32,27 @@ static bool is_retryable_join_error(const Error& error, bool in_background) {
 }
 
 Task<Result<>> Joiner::join(JoinOptions options) {
+  CO_TRYV(
+      next(deps_.identity.state(), membership::Request::kJoin));  // This error precedes those of the options.
   CO_TRY(const AttemptPtr attempt, make_attempt(std::move(options)));
-  error_.clear();
-  attempt_ = attempt;
+  CO_TRYV(deps_.identity.request(membership::Request::kJoin));
+  pending_ = attempt;
   deps_.background.spawn(run(attempt));
 
   // The timeout applies only until the node is admitted; the remaining steps have their own.
-  const MonoTime deadline = deps_.loop.now() + kJoinTimeout;
-  while (!attempt->result && (deps_.loop.now() < deadline || attempt_ != attempt))
-    (void)co_await attempt->finished.wait(deps_.loop, 1s);
+  const auto has_result = [&attempt] { return attempt->result.has_value(); };
+  (void)co_await attempt->finished.wait_until(deps_.loop, has_result, kJoinTimeout);
+  if (pending_ != attempt) (void)co_await attempt->finished.wait_until(deps_.loop, has_result);
   if (attempt->result) co_return *attempt->result;
 
   attempt->detached = true;
   co_return fail(Code::kUnavailable,
                  "Timeout was reached before node joined. The attempt to join the swarm will continue in the "
                  "background. Use the \"docker info\" command to see the current swarm status of your node.");
+}
+
+void Joiner::cancel() {
+  if (const AttemptPtr attempt = std::exchange(pending_, nullptr)) attempt->cancel.cancel();
 }
 
 // Validates the options, except for the addresses, whose check may need a name lookup.
@@ -71,23 +78,22 @@ Result<Joiner::AttemptPtr> Joiner::make_attempt(JoinOptions options) const {
 // and stores the result in the attempt.
 Task<void> Joiner::run(AttemptPtr attempt) {
   Result<JoinResponse> response = co_await request_admission(attempt);
-  while (!response && attempt_ == attempt && is_retryable_join_error(response.error(), attempt->detached)) {
+  while (!response && pending_ == attempt && is_retryable_join_error(response.error(), attempt->detached)) {
     log::info("no manager has responded to the join request; retrying",
               {{"error", response.error().message}});
-    co_await deps_.loop.sleep(kJoinRetryInterval);
-    if (attempt_ == attempt) response = co_await request_admission(attempt);
+    if (co_await sleep_unless_cancelled(deps_.loop, kJoinRetryInterval, attempt->cancel))
+      response = co_await request_admission(attempt);
   }
 
-  // If `attempt_` has changed, this attempt was cancelled. Otherwise it stops being pending here. Once the
-  // user's request has timed out, a failure can only be reported through error().
   Result<> result = fail(Code::kCancelled, "the attempt to join the swarm was canceled");
-  if (attempt_ == attempt) {
-    attempt_.reset();
-    if (response)
-      result = co_await complete(attempt, std::move(*response));
+  if (pending_ == attempt) {
+    pending_.reset();
+    if (auto admission = response ? make_admission(*attempt, *response) : fail(response.error()))
+      result = co_await deps_.on_admitted(std::move(*admission));
     else
-      result = fail(response.error());
-    if (!result && attempt->detached) error_ = result.error().message;
+      result = fail(admission.error());
+    if (!result)
+      deps_.identity.observe(membership::JoinFailed{attempt->detached ? result.error().message : ""});
   }
   attempt->result = std::move(result);
   attempt->finished.notify(deps_.loop);
@@ -98,8 +104,7 @@ Task<void> Joiner::run(AttemptPtr attempt) {
 Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
   CO_TRY(attempt->network, co_await gather_network_facts(deps_.network, attempt->options.advertise));
   CO_TRYV(check_address_options(address_options(attempt->options), attempt->network));
-  // An empty key generates a new one. `csr.certificate` holds the signing request.
-  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(/*key=*/""));
   attempt->key = csr.key;
   const std::string request =
       encode_json(JoinRequest{.secret = attempt->token.secret,
@@ -112,7 +117,7 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
     attempt->remote = remote;
     body = co_await deps_.transport.call_pinned(remote, kJoinMethod, request, attempt->token.fingerprint,
                                                 kJoinCallTimeout);
-    if (body || attempt_ != attempt) break;
+    if (body || attempt->cancel.is_cancelled()) break;
   }
   const bool is_unreachable = !body && is_retryable_join_error(body.error(), /*in_background=*/true);
   // Once a manager is reachable, a missing token is the error to report.
@@ -128,25 +133,23 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
   co_return response;
 }
 
-// Builds the membership from the manager's response, chooses this node's addresses, and passes the result to
-// `on_admitted`.
-Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
-  const JoinOptions& options = attempt->options;
-  Membership membership{.node_id = response.node_id,
-                        .cluster_id = response.cluster_id,
-                        .role = response.role,
-                        .data_port = response.data_port,
-                        .managers = response.managers,
-                        .join_hosts = options.remotes};
-  auto chosen = choose_addresses(address_options(options), attempt->network, response.address, membership);
+Result<Admission> Joiner::make_admission(const Attempt& attempt, const JoinResponse& response) const {
+  const auto addresses =
+      choose_addresses(address_options(attempt.options), attempt.network, response.address);
   // The options have been validated, so only the detection of an address to advertise can still fail. The
   // docker CLI appends this hint to a failed init, but not to a join.
-  if (!chosen)
-    co_return fail(chosen.error().code, chosen.error().message + " - specify one with --advertise-addr");
+  if (!addresses)
+    return fail(addresses.error().code, addresses.error().message + " - specify one with --advertise-addr");
 
-  Admission admission{std::move(membership), {response.certificate, attempt->key, response.ca}};
-  if (response.has_tunnel) admission.tunnel_remote = attempt->remote;
-  co_return co_await deps_.on_admitted(std::move(admission));
+  Admission admission{{*addresses}, {response.certificate, attempt.key, response.ca}};
+  admission.membership.node_id = response.node_id;
+  admission.membership.cluster_id = response.cluster_id;
+  admission.membership.role = response.role;
+  admission.membership.data_port = response.data_port;
+  admission.membership.managers = response.managers;
+  admission.membership.join_hosts = attempt.options.remotes;
+  if (response.has_tunnel) admission.tunnel_remote = attempt.remote;
+  return admission;
 }
 
 }  // namespace panal

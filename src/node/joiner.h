@@ -3,9 +3,9 @@
 // retried only in the background. As in Docker, an attempt that outlasts the user's request continues in the
 // background.
 #pragma once
-#include "ca/identity.h"
 #include "ca/join_token.h"
 #include "io/loop.h"
+#include "node/membership/identity.h"
 #include "node/options.h"
 
 namespace panal {
@@ -28,19 +28,15 @@ class Joiner {
     Transport& transport;
     Scope& background;
     HostNetwork& network;
+    NodeIdentity& identity;
     // Makes the node a member once it has been admitted.
     std::function<Task<Result<>>(Admission)> on_admitted;
   };
   explicit Joiner(Deps deps) : deps_(std::move(deps)) {}
 
   Task<Result<>> join(JoinOptions options);
-  // Returns true from join() until a manager has admitted the node, or the attempt has failed or been
-  // cancelled.
-  bool is_pending() const { return attempt_ != nullptr; }
-  // Returns why the last background attempt failed, or an empty string.
-  const std::string& error() const { return error_; }
-  void clear_error() { error_.clear(); }
-  void cancel() { attempt_.reset(); }
+  // Cancels an attempt that no manager has admitted yet.
+  void cancel();
 
  private:
   struct Attempt;
@@ -49,11 +45,10 @@ class Joiner {
   Result<AttemptPtr> make_attempt(JoinOptions options) const;
   Task<void> run(AttemptPtr attempt);
   Task<Result<JoinResponse>> request_admission(AttemptPtr attempt);
-  Task<Result<>> complete(AttemptPtr attempt, JoinResponse response);
+  Result<Admission> make_admission(const Attempt& attempt, const JoinResponse& response) const;
 
   Deps deps_;
-  AttemptPtr attempt_;  // A running attempt that differs from this one has been cancelled.
-  std::string error_;
+  AttemptPtr pending_;  // Until it is admitted, has failed or is cancelled.
 };
 
 }  // namespace panal

@@ -8,10 +8,10 @@
 #include <deque>
 #include <set>
 
-#include "ca/identity.h"
 #include "io/entropy.h"
 #include "io/host_network.h"
 #include "io/loop.h"
+#include "node/membership/identity.h"
 
 namespace panal {
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
+
 namespace panal {
 
 // The leader first needs a moment to notice which sessions have ended.
@@ -14,7 +16,8 @@ static constexpr size_t kMaxTargetsPerRound = 16;
 
 bool ManagerAnnouncer::has_work() const {
   const Membership& membership = deps_.identity.membership();
-  return enabled_ && membership.has_moved && membership.role == NodeRole::kManager;
+  return enabled_ && !deps_.stop.is_cancelled() && membership.has_moved &&
+         membership.role == NodeRole::kManager;
 }
 
 void ManagerAnnouncer::start() {
@@ -34,14 +37,13 @@ void ManagerAnnouncer::stop() {
   wake_.notify(deps_.loop);
 }
 
-// Runs rounds at an interval that doubles up to kMaxRoundInterval. A round is skipped while the node's
-// manager is not running.
+// A round of calls is skipped while the node's manager is not running.
 Task<void> ManagerAnnouncer::run() {
-  Duration interval = kFirstRoundDelay;
+  Backoff interval(kFirstRoundDelay, kMaxRoundInterval);
   while (has_work()) {
-    if (std::exchange(restarted_, false)) interval = kFirstRoundDelay;
-    if (co_await wake_.wait(deps_.loop, interval)) continue;  // start() or stop() was called.
-    interval = std::min(interval * 2, kMaxRoundInterval);
+    if (std::exchange(restarted_, false)) interval.reset();
+    if (co_await wake_.wait(deps_.loop, interval.next_delay(), &deps_.stop))
+      continue;  // start() or stop() was called.
     if (!has_work() || !deps_.host.manager()) continue;
 
     std::vector<std::string> targets = next_targets();
@@ -67,7 +69,8 @@ std::vector<std::string> ManagerAnnouncer::next_targets() {
   const bool is_first_round =
       std::exchange(last_round_address_, membership.manager_address()) != membership.manager_address();
   if (manager.replica().leader_id() == 0 || (is_first_round && !manager.replica().is_leader())) {
-    if (!saved_nodes_) saved_nodes_ = deps_.saved_nodes();
+    // Without a leader, the store may be empty or outdated.
+    if (!saved_nodes_) saved_nodes_ = deps_.agent.saved_tables().value_or(Assignments{}).mesh_nodes;
     for (const Node& node : *saved_nodes_) add(&node);
   } else {
     saved_nodes_.reset();

@@ -2,9 +2,6 @@
 // and a manager without a leader calls any nodes that it knows, because they pass its address on to the other
 // managers. This works across routers, where multicast does not. A manager that has never moved sends
 // nothing.
-//
-// A manager has moved if its address has changed. A round is one batch of calls, and its targets are the
-// nodes that it calls.
 #pragma once
 #include "node/manager_locator.h"
 
@@ -12,17 +9,12 @@ namespace panal {
 
 class ManagerAnnouncer {
  public:
-  struct Deps {
-    Loop& loop;
-    Transport& transport;
-    const NodeIdentity& identity;
+  struct Deps : MemberContext {
     const ManagerHost& host;
     ManagerLocator& locator;
-    Scope& background;
-    // Returns the nodes of the last assignments. Without a leader, the store may be empty or outdated.
-    std::function<std::vector<Node>()> saved_nodes;
+    const AgentHost& agent;
   };
-  explicit ManagerAnnouncer(Deps deps) : deps_(std::move(deps)) {}
+  explicit ManagerAnnouncer(Deps deps) : deps_(deps) {}
 
   // Call it when the node starts and whenever it moves.
   void start();

@@ -2,34 +2,29 @@
 // the local manager, if there is one, and follows redirects to the leader. With WireGuard, it uses their
 // tunnel addresses.
 #pragma once
-#include "ca/cluster_access.h"
 #include "node/manager_host.h"
 
 namespace panal {
 
-class ManagerClient final : public ClusterAccess {
+class ManagerClient {
  public:
-  // `outer_addresses` returns where the managers may respond outside the tunnel.
-  ManagerClient(Loop& loop, Transport& transport, const NodeIdentity& identity, const ManagerHost& host,
-                const PeerDirectory& directory, std::function<std::vector<std::string>()> outer_addresses)
-      : loop_(loop),
-        transport_(transport),
-        identity_(identity),
-        host_(host),
-        directory_(directory),
-        outer_addresses_(std::move(outer_addresses)) {}
+  struct Deps : MemberContext {
+    const ManagerHost& host;
+    const PeerDirectory& directory;
+  };
+  explicit ManagerClient(Deps deps) : deps_(deps) {}
+
+  // Returns the addresses to try, the likely leader first.
+  std::vector<std::string> manager_addresses() const;
+  // Sets addresses that are tried before those in the membership, for the duration of a search.
+  void set_preferred_addresses(std::vector<std::string> addresses) { preferred_ = std::move(addresses); }
 
   // What to do when a manager has handled the request and rejected it.
   enum class OnRejection { kRetry, kFail };
   // Returns the leader's response. It retries for a limited time, and then fails with the last error.
   Task<Result<std::string>> call_leader(std::string method, std::string request, OnRejection on_rejection);
-  // While this is set, call_leader() gives up after its current round of calls. RoleManager uses it to abort
-  // a role change when the node leaves the swarm.
+  // While this is set, call_leader() gives up after its current round of calls.
   void set_aborting(bool aborting) { aborting_ = aborting; }
-
-  // Sets addresses that are tried before those in the membership. ManagerLocator sets them for the duration
-  // of a search.
-  void set_preferred_addresses(std::vector<std::string> addresses) { preferred_ = std::move(addresses); }
 
   Task<Result<>> join_raft_group();
   Task<Result<>> leave_raft_group();
@@ -37,21 +32,8 @@ class ManagerClient final : public ClusterAccess {
   // responds, the leader detects the departure by the heartbeat timeout.
   Task<void> notify_leave();
 
-  // ClusterAccess
-  std::vector<std::string> manager_addresses() const override;
-  std::vector<std::string> recovery_addresses() const override;
-  const Store* local_store() const override { return host_.manager() ? &host_.manager()->store() : nullptr; }
-  bool is_raft_member() const override;
-  bool is_leader() const override { return host_.manager() && host_.manager()->is_leader(); }
-  Task<Result<>> propose(Command command) override;
-
  private:
-  Loop& loop_;
-  Transport& transport_;
-  const NodeIdentity& identity_;
-  const ManagerHost& host_;
-  const PeerDirectory& directory_;
-  const std::function<std::vector<std::string>()> outer_addresses_;
+  Deps deps_;
   std::vector<std::string> preferred_;
   bool aborting_ = false;
 };

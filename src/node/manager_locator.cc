@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/log.h"
 
 namespace panal {
@@ -33,24 +34,25 @@ static Duration search_spread(Entropy& entropy, size_t node_count) {
   return kSearchIntervalPerNode * (entropy.number() % (2 * node_count + 1));
 }
 
-ManagerLocator::ManagerLocator(Deps deps)
-    : deps_(std::move(deps)), lan_(lan_deps(deps_.background, kPeerPort)) {
+ManagerLocator::ManagerLocator(Deps deps) : deps_(deps), lan_(lan_deps(deps_.background, kPeerPort)) {
   deps_.transport.serve(kAnnounceMethod, {"manager"}, std::bind_front(&ManagerLocator::on_announce, this));
   deps_.transport.serve(kLocationMethod, {"worker", "manager"},
                         [this](Peer, std::string) { return on_location_request(); });
+  deps_.agent.session_lost.subscribe_permanently([this] { on_session_lost(); });
+  deps_.agent.peers_listed.subscribe_permanently(
+      [this](const Assignments& assignments) { node_count_ = assignments.mesh_nodes.size(); });
+  deps_.stop.on_cancel(this, [this] { lan_.close(); });
 }
 
 void ManagerLocator::start() {
-  const bool was_running = std::exchange(running_, true);
+  has_started_ = true;
   reconcile_socket();
-  if (!was_running) deps_.background.spawn(run_fallback_search());
+  deps_.background.spawn(run_fallback_search());
 }
 
-void ManagerLocator::stop() {
-  running_ = false;
-  announced_.clear();
-  reconcile_socket();
-  wake_.notify(deps_.loop);
+Task<void> ManagerLocator::stop_serving() {
+  co_await deps_.transport.stop_serving(kAnnounceMethod);
+  co_await deps_.transport.stop_serving(kLocationMethod);
 }
 
 void ManagerLocator::set_enabled(bool enabled) {
@@ -61,7 +63,7 @@ void ManagerLocator::set_enabled(bool enabled) {
 
 // The port stays open between searches, because some firewalls take seconds to open it.
 void ManagerLocator::reconcile_socket() {
-  if (!running_ || !enabled_) return lan_.close();
+  if (!is_running() || !enabled_) return lan_.close();
   const auto opened = lan_.open();
   if (!opened && !std::exchange(has_logged_socket_error_, true))
     log::warn("failed to open the port for finding managers on the LAN", {{"error", opened.error().message}});
@@ -76,12 +78,13 @@ std::optional<ManagerLocation> ManagerLocator::own_location() const {
 
 // ---- Searching
 
+// Starts a search unless the agent has a session within a second.
 void ManagerLocator::on_session_lost() {
   if (should_search() && !std::exchange(searching_, true)) deps_.background.spawn(search());
 }
 
 bool ManagerLocator::should_search() const {
-  return running_ && enabled_ && !deps_.identity.is_locked() && !deps_.is_connected();
+  return is_running() && enabled_ && !deps_.identity.is_locked() && !deps_.agent.is_connected();
 }
 
 // Returns the locations of the managers that currently respond to this one's Raft node. Raft may have found a
@@ -101,11 +104,12 @@ static std::vector<ManagerLocation> raft_peers_in_contact(const ManagerPtr& mana
 // Asks Raft, the LAN and the known addresses for the managers, at growing intervals, until should_search() is
 // false.
 Task<void> ManagerLocator::search() {
-  for (Duration interval = kSearchDelay;; interval = std::min(interval * 2, kMaxSearchInterval)) {
-    (void)co_await wake_.wait(deps_.loop, interval + search_spread(deps_.entropy, node_count_));
+  for (Backoff interval(kSearchDelay, kMaxSearchInterval);;) {
+    const Duration delay = interval.next_delay() + search_spread(deps_.entropy, node_count_);
+    (void)co_await sleep_unless_cancelled(deps_.loop, delay, deps_.stop);
     if (!should_search()) break;
 
-    deps_.on_searching();
+    searching.emit();
     for (const ManagerLocation& location : raft_peers_in_contact(deps_.host.manager()))
       record_location(location);
     reconcile_socket();
@@ -126,14 +130,12 @@ Task<void> ManagerLocator::run_fallback_search() {
   Scope receiving;
   LanDiscovery lan(lan_deps(receiving, kManagementPort));
   std::optional<MonoTime> next_query;  // Set while the node has no session.
-  while (running_) {
-    const bool was_stopped = co_await wake_.wait(deps_.loop, kFallbackInterval);
-    if (was_stopped || !running_) break;
+  while (co_await sleep_unless_cancelled(deps_.loop, kFallbackInterval, deps_.stop)) {
     const ManagerPtr& manager = deps_.host.manager();
     // The generation counts the phases of switches, so it is 0 in a swarm that has never had a tunnel.
     // `enabled_` is false while WireGuard has the usual port.
     const bool serves = manager && (!enabled_ || manager->store().cluster.transport.generation != 0);
-    if (deps_.is_connected() || deps_.identity.is_locked()) next_query.reset();
+    if (deps_.agent.is_connected() || deps_.identity.is_locked()) next_query.reset();
     const bool searches = next_query.has_value();
 
     if (serves || searches)
@@ -146,7 +148,7 @@ Task<void> ManagerLocator::run_fallback_search() {
     const bool is_due = searches && now >= *next_query;
     if (is_due) lan.query();
     // The first round without a session only schedules a query, which a later round sends.
-    if (is_due || (!searches && !deps_.is_connected()))
+    if (is_due || (!searches && !deps_.agent.is_connected()))
       next_query = now + search_spread(deps_.entropy, node_count_);
   }
   lan.close();
@@ -186,8 +188,7 @@ Task<void> ManagerLocator::ask_managers() {
 }
 
 Task<void> ManagerLocator::ask_manager(std::string address) {
-  if (const auto located = co_await locate(std::move(address)); !located)
-    deps_.on_call_failed(located.error());
+  if (const auto located = co_await locate(std::move(address)); !located) call_failed.emit(located.error());
 }
 
 Task<Result<std::optional<ManagerLocation>>> ManagerLocator::locate(std::string address) {
@@ -202,7 +203,7 @@ Task<Result<std::optional<ManagerLocation>>> ManagerLocator::locate(std::string 
   if (location) record_location(*location);
   responsive_.push_back(std::move(address));
   deps_.client.set_preferred_addresses(responsive_);
-  deps_.on_manager_moved();
+  deps_.agent.retry_now();
   co_return location;
 }
 
@@ -233,7 +234,7 @@ Task<Result<std::string>> ManagerLocator::on_announce(Peer peer, std::string req
   CO_TRY(const auto locations, decode_manager_locations(request));
   if (locations.size() != 1 || locations.front().node_id != peer.node_id)
     co_return fail(Code::kForbidden, "a manager may announce only its own address");
-  if (!running_) co_return fail(Code::kUnavailable, "this node is not running as a member of the swarm");
+  if (!is_running()) co_return fail(Code::kUnavailable, "this node is not running as a member of the swarm");
   record_location(locations.front());
 
   const MonoTime now = deps_.loop.now();
@@ -273,16 +274,16 @@ static bool claims_raft_id_of_another_node(const Store& store, const ManagerLoca
 // Gives Raft the manager's address, and updates and saves the membership's list if it has that manager at
 // another one.
 void ManagerLocator::record_location(const ManagerLocation& location) {
-  Membership& membership = deps_.identity.membership();
-  if (!running_ || location.node_id == membership.node_id) return;
+  const Membership& membership = deps_.membership();
+  if (!is_running() || location.node_id == membership.node_id) return;
   const ManagerPtr& manager = deps_.host.manager();
   if (manager && !claims_raft_id_of_another_node(manager->store(), location))
     manager->learn_address(location.raft_id, location.address);
 
-  const auto known = std::ranges::find_if(membership.managers,
-                                          [&](const auto& entry) { return entry.first == location.node_id; });
-  if (known == membership.managers.end() || known->second == location.address) return;
-  const std::string previous = std::exchange(known->second, location.address);
+  const std::string* known = membership.address_of_manager(location.node_id);
+  if (!known || *known == location.address) return;
+  const std::string previous = *known;
+  deps_.identity.observe(membership::ManagerFound{location.node_id, location.address});
   log::info("found a manager at a new address",
             {{"node", location.node_id}, {"previous", previous}, {"address", location.address}});
   (void)deps_.identity.save();  // After a restart, the node finds the manager again.
@@ -291,7 +292,7 @@ void ManagerLocator::record_location(const ManagerLocation& location) {
   // been given that address.
   const auto old = parse_host_port(previous, 0);
   if (old && old->host != membership.address) deps_.transport.disconnect(old->host);
-  deps_.on_manager_moved();
+  deps_.agent.retry_now();
 }
 
 // Adds a manager to the membership's list if this node has no leader and is in that manager's Raft group. All
@@ -299,16 +300,16 @@ void ManagerLocator::record_location(const ManagerLocation& location) {
 // moved or its certificate has expired.
 void ManagerLocator::add_if_unknown_raft_peer(const ManagerLocation& location) {
   const ManagerPtr& manager = deps_.host.manager();
-  if (!running_ || deps_.is_connected() || !manager || manager->replica().leader_id() != 0) return;
-  Membership& membership = deps_.identity.membership();
-  const bool is_known = std::ranges::any_of(
-      membership.managers, [&](const auto& entry) { return entry.first == location.node_id; });
-  if (is_known || std::ranges::count(location.raft_members, membership.raft_id) == 0) return;
+  if (!is_running() || deps_.agent.is_connected() || !manager || manager->replica().leader_id() != 0) return;
+  const Membership& membership = deps_.membership();
+  if (membership.address_of_manager(location.node_id) ||
+      std::ranges::count(location.raft_members, membership.raft_id) == 0)
+    return;
 
-  membership.managers.emplace_back(location.node_id, location.address);
+  deps_.identity.observe(membership::ManagerFound{location.node_id, location.address});
   log::info("found a new manager", {{"node", location.node_id}, {"address", location.address}});
   (void)deps_.identity.save();  // After a restart, the node finds the manager again.
-  deps_.on_manager_moved();
+  deps_.agent.retry_now();
 }
 
 }  // namespace panal

@@ -5,48 +5,29 @@
 //
 // It only accepts known managers, and those that have this node in their Raft group. A restored copy of the
 // swarm on the same LAN is neither, so it cannot take over the nodes.
-//
-// A session is the agent's connection to a manager. A node is locked while autolock waits for the unlock key.
 #pragma once
+#include "node/agent_host.h"
 #include "node/lan_discovery.h"
-#include "node/manager_client.h"
 #include "node/manager_location.h"
 
 namespace panal {
 
 class ManagerLocator {
  public:
-  struct Deps {
-    Loop& loop;
-    Entropy& entropy;
-    Crypto& crypto;
-    HostNetwork& network;
-    Transport& transport;
-    NodeIdentity& identity;
+  struct Deps : MemberContext {
     ManagerHost& host;
     ManagerClient& client;
-    Scope& background;
-    std::function<bool()> is_connected;  // Whether the agent has a session.
-    // Called before each round of a search, so that the node also rechecks its own addresses.
-    std::function<void()> on_searching;
-    // Makes the agent reconnect at once. Called when a manager has a new address or responds to the search.
-    std::function<void()> on_manager_moved;
-    std::function<void(const Error&)> on_call_failed;
+    AgentHost& agent;
   };
   explicit ManagerLocator(Deps deps);
 
-  // It runs from start() until stop(). The pair may be repeated.
   void start();
-  void stop();
+  Task<void> stop_serving();
   // Disabling releases 7946/udp before this returns. Only run_fallback_search(), which uses another port,
   // then continues.
   void set_enabled(bool enabled);
   // Call it when the node's role has changed, because only managers respond to queries.
   void reconcile_socket();
-  // Starts a search unless the agent has a session within a second.
-  void on_session_lost();
-  // Large swarms search less often, to limit the load on their managers.
-  void set_node_count(size_t count) { node_count_ = count; }
 
   // Asks the manager at `address` for its location, on either transport, and records it. During a search, the
   // agent then tries that address first. Releases up to 0.6.2 respond without a location.
@@ -57,7 +38,12 @@ class ManagerLocator {
   // nothing unless this node runs a manager.
   void learn_unless_in_contact(const ManagerLocation& location);
 
+  Signal<> searching;  // Before each round of a search.
+  Signal<const Error&> call_failed;
+
  private:
+  bool is_running() const { return has_started_ && !deps_.stop.is_cancelled(); }
+  void on_session_lost();
   LanDiscovery::Deps lan_deps(Scope& background, uint16_t port);
   bool should_search() const;
   Task<void> search();
@@ -76,12 +62,11 @@ class ManagerLocator {
   LanDiscovery lan_;
   std::map<std::string, std::pair<ManagerLocation, MonoTime>> announced_;  // By node ID, with the time.
   std::vector<std::string> responsive_;  // The addresses that have responded in this round of the search.
-  size_t node_count_ = 0;
-  bool running_ = false;
+  size_t node_count_ = 0;  // Large swarms search less often, to limit the load on their managers.
+  bool has_started_ = false;
   bool enabled_ = true;  // False while WireGuard has 7946/udp.
   bool searching_ = false, asking_managers_ = false;
   bool has_logged_socket_error_ = false;
-  Event wake_;
 };
 
 }  // namespace panal

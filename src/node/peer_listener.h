@@ -1,27 +1,23 @@
 // Accepts connections from other nodes on the ports that this node's role requires, and keeps the transport's
 // roster current, so that a removed or demoted node loses its access even on an open connection.
-//
-// The roster is the list of the swarm's nodes and their roles, by which the transport authorizes calls.
 #pragma once
-#include "node/manager_host.h"
+#include "io/timer.h"
+#include "node/agent_host.h"
 #include "node/roster.h"
 
 namespace panal {
 
 class PeerListener {
  public:
-  PeerListener(Loop& loop, Transport& transport, const NodeIdentity& identity, const ManagerHost& host);
+  PeerListener(const MemberContext& context, const ManagerHost& host, AgentHost& agent);
 
   // Opens the ports for the current role and listen address. It does nothing if they are already open.
-  Result<> listen();
+  // Clearing the node's identity closes them.
+  Result<> listen() { return listen_at(deps_.membership()); }
+  Result<> listen_at(const NodeAddresses& addresses);
   // While the host lacks the listen address, listen() falls back to the loopback interface instead of
   // failing. Returns true if the value has changed.
   bool set_address_missing(bool missing) { return std::exchange(address_missing_, missing) != missing; }
-  void update_roster(const Assignments& assignments);
-  // Forgets the open ports and the roster. Call it when the node's identity is cleared, which is what closes
-  // the ports.
-  void reset();
-  void stop();
 
  private:
   struct Binding {
@@ -34,14 +30,11 @@ class PeerListener {
   Result<> bind(const Binding& binding);
   void schedule_recheck(Duration delay, int remaining);
 
-  Loop& loop_;
-  Transport& transport_;
-  const NodeIdentity& identity_;
+  MemberContext deps_;
   const std::shared_ptr<SwarmRoster> roster_;
   std::optional<Binding> bound_;
   bool address_missing_ = false;
-  std::optional<TimerId> recheck_timer_;
-  bool stopping_ = false;
+  Timer recheck_timer_;
 };
 
 }  // namespace panal

@@ -1,7 +1,5 @@
 #include "node/role_manager.h"
 
-#include <algorithm>
-
 #include "base/log.h"
 
 namespace panal {
@@ -9,23 +7,27 @@ namespace panal {
 static constexpr Duration kRoleChangeRetryDelay = 2s;
 static constexpr Duration kAbortRoleChangeTimeout = 25s;  // Longer than one call to a manager.
 
-void RoleManager::set_desired_role(NodeRole role) {
-  desired_role_ = role;
-  reconcile();
+RoleManager::RoleManager(Deps deps) : deps_(deps) {
+  deps_.agent.assignments_received.subscribe_permanently([this](const Assignments& assignments) {
+    desired_role_ = assignments.role;
+    reconcile();
+  });
+  deps_.renewer.renewal_ended.subscribe_permanently([this] { reconcile(); });
+  deps_.host.recovered.subscribe_permanently([this] { reconcile(); });
 }
 
+// A change is postponed during another operation on the membership, and while the manager's start is retried.
 void RoleManager::reconcile() {
-  // No change starts while another operation changes the node's identity, or while the manager's start has
-  // failed and is being retried.
-  if (stopping_ || !desired_role_ || deps_.identity.lock().is_held() || deps_.host.is_retrying()) return;
-  if (!has_role(*desired_role_)) deps_.background.spawn(change_role(*desired_role_));
+  if (deps_.stop.is_cancelled() || !desired_role_ || deps_.host.is_retrying() || has_role(*desired_role_))
+    return;
+  if (deps_.identity.request(membership::Request::kChangeRole))
+    deps_.background.spawn(change_role(*desired_role_));
 }
 
 Task<void> RoleManager::abort() {
   deps_.client.set_aborting(true);
-  const MonoTime deadline = deps_.loop.now() + kAbortRoleChangeTimeout;
-  while (deps_.identity.lock().changing_certificate && deps_.loop.now() < deadline)
-    co_await deps_.loop.sleep(50ms);
+  const auto has_ended = [this] { return !deps_.identity.state().is_changing_certificate(); };
+  (void)co_await poll_until(deps_.loop, 50ms, has_ended, kAbortRoleChangeTimeout);
   deps_.client.set_aborting(false);
 }
 
@@ -37,21 +39,19 @@ bool RoleManager::has_role(NodeRole role) const {
   if (role == NodeRole::kWorker) return !deps_.host.manager() && !deps_.vault.requires_unlock_key();
 
   // Check the leader's list as well, because a removed member never sees the removal in its own log.
-  const auto is_self = [&](const auto& manager) { return manager.first == membership.node_id; };
-  return deps_.client.is_raft_member() && std::ranges::any_of(membership.managers, is_self);
+  return deps_.host.is_raft_member() && membership.address_of_manager(membership.node_id);
 }
 
 Task<void> RoleManager::change_role(NodeRole role) {
   const bool is_new_role = deps_.identity.membership().role != role;
-  deps_.identity.lock().changing_certificate = true;
   const auto changed = co_await (role == NodeRole::kManager ? become_manager() : become_worker());
-  deps_.identity.lock().changing_certificate = false;
+  deps_.identity.observe(membership::Finished{});
 
   if (changed && is_new_role) log::info("role changed", {{"role", name_of(role)}});
   if (!changed) {
     log::warn("failed to change this node's role; retrying",
               {{"role", name_of(role)}, {"error", changed.error().message}});
-    co_await deps_.loop.sleep(kRoleChangeRetryDelay);
+    (void)co_await sleep_unless_cancelled(deps_.loop, kRoleChangeRetryDelay, deps_.stop);
   }
   // This retries a failed change, or follows a role that the leader has assigned in the meantime.
   if (!changed || desired_role_ != role) reconcile();
@@ -60,7 +60,7 @@ Task<void> RoleManager::change_role(NodeRole role) {
 Task<Result<>> RoleManager::become_manager() {
   CO_TRYV(co_await ensure_certificate(NodeRole::kManager));
   if (!deps_.host.manager()) {
-    CO_TRYV(deps_.files.remove_tree(deps_.raft_dir));  // A new member starts with an empty log.
+    CO_TRYV(deps_.files->remove_tree(raft_dir(deps_.dir)));  // A new member starts with an empty log.
     deps_.host.assign_raft_id();
     CO_TRYV(deps_.identity.save());
     CO_TRYV(deps_.host.start(RaftStartMode::kJoin));
@@ -73,15 +73,11 @@ Task<Result<>> RoleManager::become_worker() {
   if (deps_.host.manager()) {
     CO_TRYV(co_await deps_.client.leave_raft_group());
     co_await deps_.host.stop();
-    // Save this first, so that a crash in the next steps restarts a worker.
-    deps_.identity.membership().raft_id = 0;
-    CO_TRYV(deps_.identity.save());
-    if (const auto removed = deps_.files.remove_tree(deps_.raft_dir); !removed)
-      log::error(
-          "failed to delete the Raft state after demotion; delete it manually, because it contains the "
-          "swarm's secrets",
-          {{"path", deps_.raft_dir}, {"error", removed.error().message}});
   }
+  // Save this first, so that a crash in the next steps restarts a worker.
+  deps_.identity.observe(membership::RaftIdChanged{0});
+  if (deps_.identity.has_unsaved_changes()) CO_TRYV(deps_.identity.save());
+  remove_raft_log(*deps_.files, deps_.dir);
 
   CO_TRYV(co_await ensure_certificate(NodeRole::kWorker));
   // Autolock applies only to managers. An empty key turns it off.

@@ -17,11 +17,6 @@ bool SwarmRoster::update(const Assignments& assignments) {
   return true;
 }
 
-void SwarmRoster::clear() {
-  nodes_.clear();
-  managers_.clear();
-}
-
 // Returns true if the current leader is in this manager's store. A lagging manager may have a leader that it
 // learns about only from the log.
 static bool has_known_leader(const Manager& manager, raft::Id leader) {
@@ -48,7 +43,7 @@ static bool is_raft_peer(Manager& manager, const Peer& peer) {
 // A demoted node counts as a manager until the leader has removed it from the Raft group.
 std::string SwarmRoster::role_of(const Peer& peer, const std::string& method) const {
   const bool has_manager_certificate = peer.role == "manager";
-  const ManagerPtr manager = manager_();
+  const ManagerPtr& manager = *manager_;
   // This also applies while the store is empty, because filling it may require an election.
   const bool is_raft_call = manager && has_manager_certificate && method.starts_with("/panal.Raft/");
   // Without a leader that it knows, this manager cannot tell who the members are, and trusts the certificate.
@@ -69,7 +64,7 @@ std::string SwarmRoster::role_of(const Peer& peer, const std::string& method) co
 }
 
 bool SwarmRoster::accepts_expired_certificates() const {
-  const ManagerPtr manager = manager_();
+  const ManagerPtr& manager = *manager_;
   return manager && manager->replica().leader_id() == 0;
 }
 

@@ -2,7 +2,6 @@
 // certificate. A manager uses its store. A worker, or a manager with an empty store, uses the last
 // assignments; before the first assignments, it trusts the certificate.
 #pragma once
-#include <functional>
 #include <set>
 
 #include "manager/manager.h"
@@ -12,11 +11,9 @@ namespace panal {
 
 class SwarmRoster final : public Roster {
  public:
-  // `manager` returns this node's manager, or null on a worker.
-  explicit SwarmRoster(std::function<ManagerPtr()> manager) : manager_(std::move(manager)) {}
+  explicit SwarmRoster(std::shared_ptr<const ManagerPtr> manager) : manager_(std::move(manager)) {}
   // Returns true if a node was added or removed, or changed its role.
   bool update(const Assignments& assignments);
-  void clear();
   // Returns "manager", "worker", or an empty string for a peer that is not in the swarm.
   std::string role_of(const Peer& peer, const std::string& method) const override;
   // A manager without a leader accepts expired certificates. Renewal needs a leader, and the election may
@@ -24,7 +21,7 @@ class SwarmRoster final : public Roster {
   bool accepts_expired_certificates() const override;
 
  private:
-  std::function<ManagerPtr()> manager_;
+  const std::shared_ptr<const ManagerPtr> manager_;
   std::set<std::string> nodes_, managers_;  // Node IDs from the last assignments.
 };
 

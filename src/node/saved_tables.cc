@@ -8,7 +8,7 @@ static constexpr size_t kMaxSavedTablesBytes = 256 << 20;
 static constexpr Duration kSaveTablesDelay = 200ms;
 
 std::optional<Assignments> SavedTables::load() const {
-  const auto text = files_->read(path_, kMaxSavedTablesBytes);
+  const auto text = deps_.files->read(path_, kMaxSavedTablesBytes);
   if (!text) return std::nullopt;
   auto tables = decode_assignments(*text);
   if (tables) return std::move(*tables);
@@ -23,28 +23,27 @@ void SavedTables::save(const Assignments& assignments) {
   tables.secrets.clear();
   tables.configs.clear();
   for (auto& table : tables.networks) table.network.encryption.keys.clear();  // The kernel keeps them.
-  if (!std::exchange(flushing_, true)) background_.spawn(flush());
+  if (flushing_.size() == 0) flushing_.spawn(flush());
 }
 
 Task<void> SavedTables::cancel() {
   unsaved_.reset();
-  while (flushing_) co_await loop_.sleep(10ms);
+  co_await flushing_.join();
 }
 
 // Waits briefly so that a burst of changes causes one write, and then writes until no copy is pending.
 Task<void> SavedTables::flush() {
-  co_await loop_.sleep(kSaveTablesDelay);
+  co_await deps_.loop.sleep(kSaveTablesDelay);
   while (unsaved_) {
     const auto tables = std::make_shared<const Assignments>(*std::exchange(unsaved_, std::nullopt));
-    const auto write_if_changed = [files = files_, path = path_, tables] {
+    const auto write_if_changed = [files = deps_.files, path = path_, tables] {
       const std::string text = encode(*tables);
       if (const auto stored = files->read(path, text.size()); stored && *stored == text) return Result<>{};
       return replace_file(*files, path, text);
     };
-    if (const auto written = co_await blocking(loop_, write_if_changed); !written)
+    if (const auto written = co_await blocking(deps_.loop, write_if_changed); !written)
       log::warn("failed to save the network tables", {{"error", written.error().message}});
   }
-  flushing_ = false;
 }
 
 }  // namespace panal

@@ -2,16 +2,14 @@
 // if no manager responds. Tasks, secrets and keys are never saved: a node starts a task only when a manager
 // assigns it, and secrets must not reach a worker's disk.
 #pragma once
-#include "io/durable_files.h"
-#include "io/loop.h"
+#include "node/membership/context.h"
 #include "swarm/assignments.h"
 
 namespace panal {
 
 class SavedTables {
  public:
-  SavedTables(Loop& loop, std::shared_ptr<DurableFiles> files, std::string path, Scope& background)
-      : loop_(loop), files_(std::move(files)), path_(std::move(path)), background_(background) {}
+  explicit SavedTables(const MemberContext& context) : deps_(context), path_(deps_.dir + "/tables.json") {}
 
   // Returns nullopt if there is no readable copy.
   std::optional<Assignments> load() const;
@@ -23,12 +21,10 @@ class SavedTables {
  private:
   Task<void> flush();
 
-  Loop& loop_;
-  const std::shared_ptr<DurableFiles> files_;
+  MemberContext deps_;
   const std::string path_;
-  Scope& background_;
   std::optional<Assignments> unsaved_;
-  bool flushing_ = false;
+  Scope flushing_;  // Runs at most one flush().
 };
 
 }  // namespace panal

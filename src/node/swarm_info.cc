@@ -38,16 +38,21 @@ static Json task_defaults(const ClusterSettings& cluster) {
   return out;
 }
 
+static const char* state_outside_swarm(const SwarmNode* swarm) {
+  const membership::Phase phase = swarm ? swarm->state().phase : membership::Phase::kInactive;
+  if (phase == membership::Phase::kJoining) return "pending";
+  return phase == membership::Phase::kJoinFailed ? "error" : "inactive";
+}
+
 std::string swarm_state(const SwarmNode* swarm) {
-  if (!swarm) return "inactive";
-  if (!swarm->is_active()) return swarm->joining_state();
-  if (swarm->lock_error()) return "locked";
+  if (!swarm || !swarm->is_member()) return state_outside_swarm(swarm);
+  if (swarm->is_locked()) return "locked";
   return swarm->manager() ? "active/manager" : "active/worker";
 }
 
 Json tls_info(const SwarmNode& swarm) {
   JsonObject out{{"TrustRoot", swarm.manager()->store().cluster.ca_certificate}};
-  if (const auto issuer = swarm.issuer()) {
+  if (const auto issuer = swarm.ca().issuer(swarm.manager()->store().cluster)) {
     out["CertIssuerSubject"] = base64_encode(issuer->subject);
     out["CertIssuerPublicKey"] = base64_encode(issuer->public_key);
   }
@@ -57,13 +62,13 @@ Json tls_info(const SwarmNode& swarm) {
 // Returns the Error field of /info. On a manager without a leader, the lost quorum explains the agent's
 // error.
 static std::string swarm_error(const SwarmNode& swarm) {
-  if (const auto locked = swarm.lock_error()) return locked->message;
-  const std::string transport_error = swarm.transport_reconciler().error();
-  std::string reason = transport_error.empty() ? swarm.agent_error() : transport_error;
-  const ManagerPtr& manager = swarm.manager();
+  if (swarm.is_locked()) return swarm_locked_error().message;
+  const ConnectionErrors errors = swarm.connection_errors();
+  std::string reason = errors.transport.empty() ? errors.agent : errors.transport;
+  const ManagerPtr manager = swarm.manager();
   if (reason.empty() || !manager || !manager->leader_address().empty()) return reason;
-  if (!transport_error.empty()) return manager->no_quorum_reason() + " (" + transport_error + ")";
-  const bool has_peers = swarm.remote_managers().size() > 1;
+  if (!errors.transport.empty()) return manager->no_quorum_reason() + " (" + errors.transport + ")";
+  const bool has_peers = swarm.membership().managers.size() > 1;
   return manager->no_quorum_reason() + (has_peers ? std::string(" ") + kManagerMovedRemedy + "." : "");
 }
 
@@ -96,8 +101,9 @@ std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
   if (!swarm) return {};
   std::vector<std::string> warnings = transport_warnings(*swarm);
   // In the tunnel, the advertised address is only a hint, so a node that has lost it is still reachable.
-  if (!swarm->address_error().empty() && !swarm->transport_reconciler().settings().uses_tunnel())
-    warnings.push_back("WARNING: Other nodes cannot reach this node: " + swarm->address_error() + ".");
+  if (const std::string error = swarm->connection_errors().address;
+      !error.empty() && !swarm->transport_settings().uses_tunnel())
+    warnings.push_back("WARNING: Other nodes cannot reach this node: " + error + ".");
   if (!swarm->manager()) return warnings;
   const Manager& manager = *swarm->manager();
   if (count_managers(manager.store()) == 2)
@@ -115,27 +121,27 @@ std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
 }
 
 Json swarm_info(const SwarmNode* swarm) {
-  if (!swarm || !swarm->is_active())
+  if (!swarm || !swarm->is_member())
     return JsonObject{{"NodeID", ""},
                       {"NodeAddr", ""},
-                      {"LocalNodeState", swarm ? swarm->joining_state() : "inactive"},
+                      {"LocalNodeState", state_outside_swarm(swarm)},
                       {"ControlAvailable", false},
-                      {"Error", swarm ? swarm->joining_error() : ""},
+                      {"Error", swarm ? swarm->state().join_error : ""},
                       {"RemoteManagers", nullptr}};
-  const bool locked = swarm->lock_error().has_value();
+  const bool locked = swarm->is_locked();
   JsonArray remotes;
-  for (const auto& [id, address] : swarm->remote_managers())
+  for (const auto& [id, address] : swarm->membership().managers)
     remotes.push_back(JsonObject{{"NodeID", id}, {"Addr", address}});
   JsonObject out{{"NodeID", swarm->node_id()},
-                 {"NodeAddr", swarm->address()},
+                 {"NodeAddr", swarm->membership().address},
                  {"LocalNodeState", locked ? "locked" : "active"},
                  {"ControlAvailable", swarm->manager() != nullptr},
                  {"Error", swarm_error(*swarm)},
                  {"RemoteManagers", remotes}};
   // Only a manager has the store, from which the remaining fields come.
-  if (const ManagerPtr& m = swarm->manager()) {
+  if (const ManagerPtr m = swarm->manager()) {
     const Store& s = m->store();
-    const RotationStatus rotation = swarm->rotation_status();
+    const RotationStatus rotation = swarm->ca().rotation_status(s);
     JsonObject ca{{"NodeCertExpiry", s.cluster.cert_expiry_ns}, {"ForceRotate", s.cluster.force_rotate}};
     if (!s.cluster.external_cas.empty()) ca["ExternalCAs"] = to_json(s.cluster.external_cas);
     out["Nodes"] = s.nodes.size();
@@ -159,7 +165,7 @@ Json swarm_info(const SwarmNode* swarm) {
         {"RootRotationInProgress", rotation.is_in_progress},
         {"DefaultAddrPool", to_json(s.cluster.default_pool)},
         {"SubnetSize", s.cluster.subnet_size},
-        {"DataPathPort", swarm->data_port()}};
+        {"DataPathPort", swarm->membership().data_port}};
     if (rotation.is_in_progress) out["Cluster"].get_object()["RootRotationStatus"] = rotation_json(rotation);
   }
   add_transport_info(*swarm, out);

@@ -11,15 +11,15 @@ static constexpr size_t kMaxNodeWarnings = 5;
 
 // Returns the newest transport settings that this node has. A manager's store is ahead of what its node has
 // applied.
-static const TransportSettings& current_settings(const SwarmNode& swarm) {
-  const ManagerPtr& manager = swarm.manager();
+static TransportSettings current_settings(const SwarmNode& swarm) {
+  const ManagerPtr manager = swarm.manager();
   const bool has_store = manager && !manager->store().cluster.meta.id.empty();
-  return has_store ? manager->store().cluster.transport : swarm.transport_reconciler().settings();
+  return has_store ? manager->store().cluster.transport : swarm.transport_settings();
 }
 
 void add_transport_info(const SwarmNode& swarm, JsonObject& info) {
-  const ManagerPtr& manager = swarm.manager();
-  const TransportSettings& settings = current_settings(swarm);
+  const ManagerPtr manager = swarm.manager();
+  const TransportSettings settings = current_settings(swarm);
   // The settings keep their defaults in a swarm that has never tried WireGuard.
   if (settings == TransportSettings{}) return;
 
@@ -60,8 +60,8 @@ static std::string node_warning(const Node& node, const TransportSettings& setti
 
 std::vector<std::string> transport_warnings(const SwarmNode& swarm) {
   std::vector<std::string> warnings;
-  const ManagerPtr& manager = swarm.manager();
-  const TransportSettings& settings = current_settings(swarm);
+  const ManagerPtr manager = swarm.manager();
+  const TransportSettings settings = current_settings(swarm);
   if (!settings.uses_tunnel()) return warnings;
 
   if (manager)
@@ -70,7 +70,7 @@ std::vector<std::string> transport_warnings(const SwarmNode& swarm) {
           !warning.empty() && warnings.size() < kMaxNodeWarnings)
         warnings.push_back(escape_control_characters(warning));
 
-  if (const std::string vpn = swarm.transport_reconciler().vpn_device(); !vpn.empty())
+  if (const std::string vpn = swarm.vpn_device(); !vpn.empty())
     warnings.push_back(
         fmt::format("NOTE: This node's address is on the VPN device {}, so its traffic is encrypted twice. "
                     "If all nodes are on that VPN, the plain transport is enough.",

@@ -8,8 +8,9 @@ static constexpr Duration kLanSearchInterval = 2s;
 // The random part of the interval, which keeps the nodes of a large swarm from all asking at once.
 static constexpr Duration kLanSearchSpreadPerNode = 50ms;
 
-TunnelLanSearch::TunnelLanSearch(Deps deps)
-    : deps_(deps),
+TunnelLanSearch::TunnelLanSearch(const MemberContext& context, const TransportReconciler& transport)
+    : deps_(context),
+      transport_(transport),
       lan_({.loop = deps_.loop,
             .entropy = deps_.entropy,
             .crypto = deps_.crypto,
@@ -24,32 +25,26 @@ TunnelLanSearch::TunnelLanSearch(Deps deps)
             },
             .on_response =
                 [this](const LanDiscovery::Response& response) {
-                  if (TunnelPaths* paths = deps_.transport.paths())
+                  if (TunnelPaths* paths = transport_.paths())
                     paths->add_address_hint(response.node_id, response.source_ip);
-                }}) {}
-
-void TunnelLanSearch::start() {
-  is_running_ = true;
-  reconcile();
+                }}) {
+  deps_.stop.on_cancel(this, [this] { lan_.close(); });
 }
 
-void TunnelLanSearch::stop() {
-  is_running_ = false;
+void TunnelLanSearch::start() {
+  has_started_ = true;
   reconcile();
 }
 
 // Returns true if the search may hold the port, which requires a completed switch to WireGuard. In all other
 // phases of the transport, VXLAN needs the port or is about to.
 bool TunnelLanSearch::is_wanted() const {
-  return is_running_ && deps_.transport.paths() &&
-         deps_.transport.settings().phase == TransportPhase::kWireGuard;
+  return has_started_ && !deps_.stop.is_cancelled() && transport_.paths() &&
+         transport_.settings().phase == TransportPhase::kWireGuard;
 }
 
 void TunnelLanSearch::reconcile() {
-  if (!is_wanted()) {
-    lan_.close();
-    return stopping_.notify(deps_.loop);
-  }
+  if (!is_wanted()) return lan_.close();
   // Another program, or the VXLAN devices of a node that has missed the switch, may have the port.
   if (const auto opened = lan_.open(); !opened)
     log::debug("failed to open the port for finding managers on the LAN",
@@ -65,9 +60,9 @@ void TunnelLanSearch::on_session_lost() {
 Task<void> TunnelLanSearch::search() {
   do {
     const Duration spread =
-        kLanSearchSpreadPerNode * (deps_.entropy.number() % (deps_.transport.node_count() + 1));
-    (void)co_await stopping_.wait(deps_.loop, kLanSearchInterval + spread);
-    if (!is_wanted() || !deps_.transport.paths()->is_isolated()) break;
+        kLanSearchSpreadPerNode * (deps_.entropy.number() % (transport_.node_count() + 1));
+    (void)co_await sleep_unless_cancelled(deps_.loop, kLanSearchInterval + spread, deps_.stop);
+    if (!is_wanted() || !transport_.paths()->is_isolated()) break;
     // This opens the port if an earlier attempt has failed.
     reconcile();
     lan_.query();

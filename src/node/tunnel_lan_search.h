@@ -9,20 +9,9 @@ namespace panal {
 
 class TunnelLanSearch {
  public:
-  struct Deps {
-    Loop& loop;
-    Entropy& entropy;
-    Crypto& crypto;
-    HostNetwork& network;
-    const NodeIdentity& identity;
-    const TransportReconciler& transport;
-    Scope& background;
-  };
-  explicit TunnelLanSearch(Deps deps);
+  TunnelLanSearch(const MemberContext& context, const TransportReconciler& transport);
 
-  // It runs from start() until stop(). The pair may be repeated.
   void start();
-  void stop();
   // Opens or releases the port. Call it when the transport or the node's role has changed.
   void reconcile();
   // Queries the LAN for as long as no manager responds.
@@ -32,10 +21,10 @@ class TunnelLanSearch {
   bool is_wanted() const;
   Task<void> search();
 
-  Deps deps_;
+  MemberContext deps_;
+  const TransportReconciler& transport_;
   LanDiscovery lan_;
-  bool is_running_ = false, is_searching_ = false;
-  Event stopping_;
+  bool has_started_ = false, is_searching_ = false;
 };
 
 }  // namespace panal

@@ -180,8 +180,8 @@ std::string Moves::try_lost_literal_address(const Store& store) {
 
 static Task<void> update_advertise_address(SwarmNode& swarm, std::string option,
                                            std::shared_ptr<std::optional<Result<>>> result) {
-  *result =
-      co_await swarm.update_addresses({.listen = {}, .advertise = option, .data_path = {}, .bridges = {}});
+  *result = co_await swarm.driver().update_addresses(
+      {.listen = {}, .advertise = option, .data_path = {}, .bridges = {}});
 }
 
 // Like `panal swarm update --advertise-addr`.

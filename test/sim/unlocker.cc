@@ -7,7 +7,7 @@ namespace panal::sim {
 void Unlocker::poll() {
   const MonoTime now = world_.timeline.now;
   for (auto& n : world_.nodes) {
-    if (!n->process || !n->process->swarm.lock_error()) continue;
+    if (!n->process || !n->process->swarm.is_locked()) continue;
     Attempt& attempt = attempts_[n->index];
     if (attempt.boot != n->boots)
       attempt = {n->boots, now + random_.between(Duration(0s), Duration(random_.chance(0.7) ? 2s : 20s))};
@@ -35,7 +35,7 @@ Task<void> Unlocker::unlock_node(SimNode* n) {
   std::erase(keys, "");
   if (random_.chance(0.3)) keys.insert(keys.begin(), wrong_key(valid_keys));
   for (const auto& key : keys) {
-    auto unlocked = co_await n->process->swarm.unlock(key);
+    auto unlocked = co_await n->process->swarm.driver().unlock(key);
     if (n->process->dying) co_return;
     if (unlocked) {
       world_.note(label + " is unlocked");

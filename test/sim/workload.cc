@@ -191,7 +191,7 @@ std::optional<Command> Workload::rotate_ca(SimNode& manager_node) {
     config = {{external_root, ""}, {{"cfssl", SimExternalCa::kUrl, external_root, {}}}, false};
   }
   update.apply_ca_config = [&](ClusterSettings& settings) {
-    return manager_node.process->swarm.apply_ca_config(settings, config);
+    return manager_node.process->swarm.ca().apply_config(context.store, config, settings);
   };
   return if_valid(control::update_swarm(context, std::move(update)));
 }
@@ -293,7 +293,7 @@ Task<void> Workload::run_request(SimNode* manager_node, Command command, std::st
 bool Workload::is_stranded(const SimNode& n, const SimNode& leader) const {
   if (!n.process || !n.is_member() || n.is_joining() || n.process->swarm.is_connected()) return false;
   if (!leader.manager()->store().node(n.node_id())) return true;
-  const auto known = n.process->swarm.remote_managers();
+  const auto known = n.process->swarm.membership().managers;
   const auto is_known = [&](const raft::Server& server) {
     const auto& ids = leader.manager()->store().indexes.nodes_by_raft_id(std::to_string(server.id));
     return server.id == n.raft_id() || std::ranges::any_of(known, [&](const auto& manager) {

@@ -14,26 +14,26 @@ static constexpr size_t kTraceLines = 600;
 static constexpr Duration kStopTime = 300ms;  // from a graceful shutdown to the exit of the process
 static constexpr const char* kDir = "/swarm";
 
-static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
-  SwarmNode::Deps deps{.loop = p.loop,
-                       .entropy = p.entropy,
-                       .transport = p.transport,
-                       .crypto = p.crypto,
-                       .http = p.http,
-                       .executor = p.addon ? p.addon->executor() : p.executor,
-                       .images = nullptr,
-                       .files = node.files,
-                       .network = p.host_network};
+static SwarmDeps make_deps(SimWorld& world, SimNode& node, Process& p) {
+  SwarmDeps deps{.loop = p.loop,
+                 .entropy = p.entropy,
+                 .transport = p.transport,
+                 .crypto = p.crypto,
+                 .http = p.http,
+                 .executor = p.addon ? p.addon->executor() : p.executor,
+                 .images = nullptr,
+                 .files = node.files,
+                 .network = p.host_network};
   deps.vault = open_vault(node.files, kDir);
   p.vault = deps.vault.get();
-  deps.open_disk = [&](const std::string& dir, Vault& vault) {
+  deps.manager.open_disk = [&](const std::string& dir, Vault& vault) {
     world.snapshot_starts += node.files->exists(dir + "/snapshot");
     world.manager_clocks_accurate &= node.wall_offset == Duration(0);
     const auto log = std::make_shared<RecordedLog>(open_raft_files(p.loop, node.files, dir, &vault));
     p.log = log;
     return log;
   };
-  deps.make_core = [timeouts = world.shape.raft_timeouts](raft::Settings settings) {
+  deps.manager.make_core = [timeouts = world.shape.raft_timeouts](raft::Settings settings) {
     if (timeouts) {
       settings.election_ms = timeouts->election_ms;
       settings.heartbeat_ms = timeouts->heartbeat_ms;
@@ -43,8 +43,8 @@ static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
   if (p.addon) deps.volumes = p.addon->volumes();
   deps.dir = kDir;
   deps.tunnel = &p.tunnel;
-  deps.retention = world.shape.retention;
-  deps.heartbeat_scale_nodes = world.shape.heartbeat_scale_nodes;
+  deps.manager.retention = world.shape.retention;
+  deps.manager.heartbeat_scale_nodes = world.shape.heartbeat_scale_nodes;
   return deps;
 }
 
@@ -66,8 +66,8 @@ Process::Process(SimWorld& world, SimNode& node)
       addon(world.make_addon ? world.make_addon(node, *this) : nullptr),
       swarm(make_deps(world, node, *this)) {
   loop.work_duration = [files = node.files] { return files->draw_latency(); };
-  swarm.resolve_digest = [&world, &node](std::string image, std::string,
-                                         std::shared_ptr<CancelToken> cancel) {
+  swarm.hooks().resolve_digest = [&world, &node](std::string image, std::string,
+                                                 std::shared_ptr<CancelToken> cancel) {
     return resolve_tag(world, node, std::move(image), std::move(cancel));
   };
 }
@@ -147,7 +147,8 @@ std::string SimWorld::describe() const {
       out += "; ";
     }
     const SwarmNode& swarm = n->process->swarm;
-    out += swarm.is_connected() ? "worker connected" : "worker not connected: " + swarm.agent_error();
+    out += swarm.is_connected() ? "worker connected"
+                                : "worker not connected: " + swarm.connection_errors().agent;
     out += "\n";
   }
   return out;
@@ -167,22 +168,23 @@ void SimWorld::start_process(SimNode& n) {
   n.booted = timeline.now;
   network.set_power(n.index, true);
   n.process = std::make_unique<Process>(*this, n);
-  n.process->scope.spawn(resume(&n));
+  resume(&n);
   if (on_event) on_event(n);  // A single manager applies its log on start.
 }
 
 // Like systemd, the world restarts a daemon that fails to start.
-Task<void> SimWorld::resume(SimNode* n) {
+void SimWorld::resume(SimNode* n) {
   const int errors = n->files->errors;
   SwarmNode& swarm = n->process->swarm;
-  const auto resumed = co_await swarm.resume();
-  const bool idle = resumed && swarm.role() == NodeRole::kManager && !swarm.manager() && !swarm.lock_error();
+  const auto resumed = swarm.driver().resume();
+  const bool idle =
+      resumed && swarm.membership().role == NodeRole::kManager && !swarm.manager() && !swarm.is_locked();
   if (idle && n->files->errors == errors) violate(swarm.not_manager_error().message);
   if (resumed && n->is_member() && on_resumed) on_resumed(*n);
-  if (resumed) co_return;
+  if (resumed) return;
   note("n" + std::to_string(n->index + 1) + " failed to start: " + resumed.error().message);
   if (!n->files->is_frozen() && n->files->errors == errors)
-    co_return violate("a node failed to resume its membership: " + resumed.error().message);
+    return violate("a node failed to resume its membership: " + resumed.error().message);
   loop.call_after(2s, [this, index = n->index] { restart(index); });
   n->files->freeze();
 }
@@ -308,7 +310,7 @@ Task<void> SimWorld::init_swarm(SimNode* n) {
   InitOptions options;
   options.transport = shape.transport;
   options.spec.cert_expiry_ns = shape.certificate_validity.count();
-  auto done = co_await n->process->swarm.init(std::move(options));
+  auto done = co_await n->process->swarm.driver().init(std::move(options));
   if (!done) co_return violate("swarm init failed: " + done.error().message);
   initialized_ = true;
 }
@@ -317,7 +319,9 @@ void SimWorld::join(SimNode& manager_node, SimNode& n, NodeRole role, bool must_
   note("n" + std::to_string(n.index + 1) + " joins as a " + std::string(name_of(role)));
   if (on_join) on_join(manager_node);
   JoinOptions options;
-  options.token = manager_node.process->swarm.join_token(role);
+  options.token = manager_node.manager() ? manager_node.process->swarm.ca().join_token(
+                                               manager_node.manager()->store().cluster, role)
+                                         : "";
   options.remotes = {
       (shape.joins_by_name ? SimNetwork::host_name(manager_node.index) : network.ip(manager_node.index)) +
       ":2377"};
@@ -325,7 +329,7 @@ void SimWorld::join(SimNode& manager_node, SimNode& n, NodeRole role, bool must_
 }
 
 Task<void> SimWorld::run_join(SimNode* n, JoinOptions options, bool must_succeed) {
-  auto joined = co_await n->process->swarm.join(std::move(options));
+  auto joined = co_await n->process->swarm.driver().join(std::move(options));
   if (n->process->dying) co_return;
   joined_ += joined.has_value();
   if (!joined) log::info(fmt::format("not joined: {}", joined.error().message));
@@ -338,7 +342,7 @@ void SimWorld::leave(SimNode& n, bool force) {
 }
 
 Task<void> SimWorld::run_leave(SimNode* n, bool force) {
-  if (auto left = co_await n->process->swarm.leave(force); !left)
+  if (auto left = co_await n->process->swarm.driver().leave(force); !left)
     log::info(fmt::format("stays: {}", left.error().message));
 }
 

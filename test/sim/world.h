@@ -66,10 +66,10 @@ struct SimNode {
   } last;
 
   const std::string& node_id() const { return process ? process->swarm.node_id() : last.node_id; }
-  uint64_t raft_id() const { return process ? process->swarm.raft_id() : last.raft_id; }
-  NodeRole role() const { return process ? process->swarm.role() : last.role; }
+  uint64_t raft_id() const { return process ? process->swarm.membership().raft_id : last.raft_id; }
+  NodeRole role() const { return process ? process->swarm.membership().role : last.role; }
   bool is_member() const { return !node_id().empty(); }
-  bool is_joining() const { return process && process->swarm.joining_state() == "pending"; }
+  bool is_joining() const { return process && process->swarm.state().phase == membership::Phase::kJoining; }
   ManagerPtr manager() const { return process ? process->swarm.manager() : nullptr; }
 };
 
@@ -154,7 +154,7 @@ class SimWorld {
   friend struct Process;
   void start_process(SimNode& node);
   void destroy_process(SimNode& node, SimTransport::CrashKind kind);
-  Task<void> resume(SimNode* node);
+  void resume(SimNode* node);
   Task<void> prepare_restart(SimNode* node, std::function<void()> on_stopped);
   Task<void> init_swarm(SimNode* node);
   Task<void> run_join(SimNode* node, JoinOptions options, bool must_succeed);

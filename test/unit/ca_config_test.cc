@@ -1,6 +1,6 @@
 // Tests the validation of CA configurations and the steps of a root rotation, with real certificates.
 #include "ca/config.h"
-#include "ca/root_rotation.h"
+#include "node/root_rotation.h"
 #include "sys/tls/openssl_crypto.h"
 
 #include <doctest/doctest.h>

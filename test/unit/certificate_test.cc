@@ -1,5 +1,5 @@
 // Tests the certificates that sys/tls issues, and the time at which a node renews them.
-#include "ca/renewer.h"
+#include "node/certificate_renewer.h"
 #include "sys/tls/openssl_crypto.h"
 #include "sys/tls/tls_stream.h"
 

@@ -64,7 +64,10 @@ struct QueueLoop final : Loop {
 struct TestNode final : HostNetwork {
   TestNode(const KeyPair& ca, const std::string& id, const std::string& role,
            WallTime issued = WallTime(1'800'000'000s)) {
-    identity.membership() = {.node_id = id, .cluster_id = "swarm"};
+    Membership member;
+    member.node_id = id;
+    member.cluster_id = "swarm";
+    identity.observe(membership::Loaded{member});
     const KeyPair csr = crypto->create_csr("").value();
     const std::string certificate = crypto->sign(csr.certificate, ca, id, role, "swarm", issued, 1h).value();
     REQUIRE(identity.use_credentials({certificate, csr.key, ca.certificate}).has_value());
@@ -108,7 +111,7 @@ struct TestNode final : HostNetwork {
   GrpcTransport transport{asio};
   std::shared_ptr<DurableFiles> files = make_posix_files();
   std::unique_ptr<Vault> vault = open_vault("/nonexistent");
-  NodeIdentity identity{{*crypto, transport, *files, *vault, "", [](const Crypto::Subject&) {}, [] {}}};
+  NodeIdentity identity{{*crypto, transport, *files, *vault, ""}};
   Scope background;
   LanDiscovery discovery{{loop, entropy, *crypto, *this, identity, background, kPeerPort,
                           [] { return std::optional<std::string>("here"); },

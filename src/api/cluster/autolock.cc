@@ -17,7 +17,7 @@ void fields(A& a, UnlockRequest& request) {
 static Task<Result<>> handle_unlock(Api& api, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto body, from_json<UnlockRequest>(json));
-  CO_TRYV(co_await api.deps().swarm->unlock(body.key));
+  CO_TRYV(co_await api.deps().swarm->driver().unlock(body.key));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }

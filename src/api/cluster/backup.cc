@@ -42,8 +42,8 @@ static Task<Result<>> handle_backup(Api& api, Call& call) {
   const std::string snapshot = manager->store().snapshot();
   BackupHeader header{.version = kVersion,
                       .time = rfc3339(api.deps().loop.wall_now()),
-                      .cluster_id = node->cluster_id(),
-                      .data_port = node->data_port(),
+                      .cluster_id = node->membership().cluster_id,
+                      .data_port = node->membership().data_port,
                       .bytes = snapshot.size()};
   co_await call.http.reply(200, encode_json(header) + "\n" + snapshot, "application/octet-stream");
   co_return Result<>{};
@@ -83,7 +83,8 @@ static Task<Result<>> handle_restore(Api& api, Call& call) {
   CO_TRY(const BackupHeader header, read_header(text, header_end));
   options.data_port = header.data_port;
   text.erase(0, header_end + 1);
-  CO_TRY(const std::string id, co_await api.deps().swarm->restore(std::move(options), std::move(text)));
+  CO_TRY(const std::string id,
+         co_await api.deps().swarm->driver().restore(std::move(options), std::move(text)));
   co_await call.http.reply(200, dump(Json(id)));
   co_return Result<>{};
 }

@@ -23,7 +23,7 @@ control::Context control_context(ApiDeps& deps, const Manager& manager) {
   return {.store = manager.store(),
           .entropy = deps.entropy,
           .now = deps.loop.wall_now(),
-          .data_port = deps.swarm->data_port(),
+          .data_port = deps.swarm->membership().data_port,
           .find_local_network = find_local_network,
           .local_routes = [&deps] { return deps.networks.external_routes(); },
           .check_runnable = check_runnable,

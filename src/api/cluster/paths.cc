@@ -9,7 +9,7 @@ namespace panal {
 static constexpr Duration kFirstReportTimeout = 2s, kFirstReportPollInterval = 20ms;
 
 Task<SwarmPaths> collect_paths(ApiDeps& deps, PathQuery query) {
-  if (!deps.swarm || !deps.swarm->is_active()) co_return SwarmPaths{};
+  if (!deps.swarm || !deps.swarm->is_member()) co_return SwarmPaths{};
   if (const ManagerPtr manager = deps.swarm->manager())
     if (auto paths = co_await manager->paths().summarize(query)) co_return std::move(*paths);
   co_return deps.swarm->executor().summarize_own_paths(query);
@@ -51,8 +51,8 @@ static Task<Result<std::vector<std::string>>> resolve_nodes(Api& api, std::vecto
 static Task<Result<>> handle_paths(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   SwarmNode& swarm = *deps.swarm;
-  if (!swarm.is_active()) co_return fail(swarm.not_manager_error());
-  if (const auto locked = swarm.lock_error()) co_return fail(*locked);
+  if (!swarm.is_member()) co_return fail(swarm.not_manager_error());
+  if (swarm.is_locked()) co_return fail(swarm_locked_error());
 
   const HttpRequest& request = call.request();
   PathQuery query{.lists_paths = !request.flag("summary")};

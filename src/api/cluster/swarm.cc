@@ -67,7 +67,7 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
   CO_TRYV(read_swarm_spec(body.spec, options.spec, options.ca_config, autolock));
   // The API accepts AutoLockManagers both at the top level and in Spec.EncryptionConfig.
   if (autolock || body.autolock) options.spec.unlock_key = make_unlock_key(api.deps().entropy);
-  CO_TRY(const std::string id, co_await api.deps().swarm->init(std::move(options)));
+  CO_TRY(const std::string id, co_await api.deps().swarm->driver().init(std::move(options)));
   co_await api.deps().networks.kernel().sync_firewall();  // other nodes may connect after this response
   co_await call.http.reply(200, dump(Json(id)));
   co_return Result<>{};
@@ -100,24 +100,26 @@ static Task<Result<>> handle_join(Api& api, Call& call) {
   options.remotes = body.remotes;
   if (!body.availability.empty() && !from_name(lower(body.availability), options.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
-  CO_TRYV(co_await api.deps().swarm->join(std::move(options)));
+  CO_TRYV(co_await api.deps().swarm->driver().join(std::move(options)));
   co_await api.deps().networks.kernel().sync_firewall();  // other nodes may connect after this response
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
 
 static Task<Result<>> handle_leave(Api& api, Call& call) {
-  CO_TRYV(co_await api.deps().swarm->leave(call.request().flag("force")));
+  CO_TRYV(co_await api.deps().swarm->driver().leave(call.request().flag("force")));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
 
 static Task<Result<>> handle_inspect_swarm(Api& api, Call& call) {
-  CO_TRYV(co_await synced_manager(api));
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const CaServer& ca = api.deps().swarm->ca();
   Json info = swarm_info(api.deps().swarm);
   Json out = info.get_object()["Cluster"];
-  out.get_object()["JoinTokens"] = JsonObject{{"Worker", api.deps().swarm->join_token(NodeRole::kWorker)},
-                                              {"Manager", api.deps().swarm->join_token(NodeRole::kManager)}};
+  out.get_object()["JoinTokens"] =
+      JsonObject{{"Worker", ca.join_token(manager->store().cluster, NodeRole::kWorker)},
+                 {"Manager", ca.join_token(manager->store().cluster, NodeRole::kManager)}};
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
@@ -144,7 +146,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
   CaConfig requested_ca;
   CO_TRYV(merge_swarm_spec(manager->store(), json, requested_ca));
   CO_TRY(CaConfig ca_config,
-         co_await api.deps().swarm->validate_ca_config(requested_ca, manager->store().cluster));
+         co_await api.deps().swarm->ca().validate_config(requested_ca, manager->store().cluster));
 
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(control::SwarmUpdate update, merge_swarm_spec(context.store, json, requested_ca));
@@ -158,7 +160,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
     // The merge above has decided again, from the current store, whether the request asks for a new root.
     ca_config.generate_root = requested_ca.generate_root;
     update.apply_ca_config = [&](ClusterSettings& settings) {
-      return api.deps().swarm->apply_ca_config(settings, ca_config);
+      return api.deps().swarm->ca().apply_config(context.store, ca_config, settings);
     };
     return control::update_swarm(context, std::move(update));
   };

@@ -24,7 +24,7 @@ static Task<Result<>> handle_update_addresses(Api& api, Call& call) {
   CO_TRY(const auto request, from_json<SwarmAddressesRequest>(json));
   const AddressOptions& own = request.own;
   if (!own.listen.empty() || !own.advertise.empty() || !own.data_path.empty()) {
-    CO_TRYV(co_await api.deps().swarm->update_addresses(own));
+    CO_TRYV(co_await api.deps().swarm->driver().update_addresses(own));
     co_await api.deps().networks.kernel().sync_firewall();  // The management port may have changed.
   } else if (request.manager.empty()) {
     co_return fail(Code::kInvalid,
@@ -33,7 +33,8 @@ static Task<Result<>> handle_update_addresses(Api& api, Call& call) {
 
   std::string body;
   if (!request.manager.empty()) {
-    CO_TRY(const std::string warning, co_await api.deps().swarm->add_manager_address(request.manager));
+    CO_TRY(const std::string warning,
+           co_await api.deps().swarm->driver().add_manager_address(request.manager));
     JsonArray warnings;
     if (!warning.empty()) warnings.emplace_back(warning);
     body = dump(JsonObject{{"Warnings", std::move(warnings)}});

@@ -31,7 +31,7 @@ Result<std::optional<TransportKind>> read_transport(const Json& spec) {
 
 Result<TransportKind> initial_transport(const ApiDeps& deps, const Json& spec, bool force_new_cluster) {
   TRY(const auto requested, read_transport(spec));
-  if (force_new_cluster && requested && *requested != deps.swarm->transport_reconciler().settings().target())
+  if (force_new_cluster && requested && *requested != deps.swarm->transport_settings().target())
     return fail(Code::kInvalid,
                 "--force-new-cluster keeps the swarm's transport: change it afterwards with panal swarm "
                 "update --transport");

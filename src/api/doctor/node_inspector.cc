@@ -101,31 +101,30 @@ bool NodeInspector::has_address(const std::string& address) const {
 
 // The agent only knows that a tunnel address does not respond, so the transport's explanation comes first.
 static std::string connection_error(const SwarmNode& swarm) {
-  const TransportReconciler& transport = swarm.transport_reconciler();
-  if (std::string error = transport.error(); !error.empty()) return error;
-  const std::string error = swarm.agent_error();
-  return transport.settings().uses_tunnel() && !error.empty() ? "inside the WireGuard tunnel: " + error
-                                                              : error;
+  const ConnectionErrors errors = swarm.connection_errors();
+  if (!errors.transport.empty()) return errors.transport;
+  const bool is_in_tunnel = swarm.transport_settings().uses_tunnel() && !errors.agent.empty();
+  return is_in_tunnel ? "inside the WireGuard tunnel: " + errors.agent : errors.agent;
 }
 
 MembershipFacts NodeInspector::membership() const {
   const SwarmNode& swarm = *deps_.swarm;
-  if (!swarm.is_active()) return {.join_error = swarm.joining_error()};
-  const bool uses_tunnel = swarm.transport_reconciler().settings().uses_tunnel();
+  if (!swarm.is_member()) return {.join_error = swarm.state().join_error};
+  const bool uses_tunnel = swarm.transport_settings().uses_tunnel();
   const bool is_alone = swarm.manager() && swarm.manager()->store().nodes.size() == 1;
-  const AddressSource::Kind source = swarm.address_sources().advertise.kind;
+  const AddressSource::Kind source = swarm.membership().sources.advertise.kind;
   // A host name may lead to a router, too. In the tunnel, the advertised address is only a hint.
   const bool may_be_forwarded =
       source == AddressSource::Kind::kExternal || source == AddressSource::Kind::kHostName;
   MembershipFacts facts{.node_id = swarm.node_id(),
-                        .is_locked = swarm.lock_error().has_value(),
+                        .is_locked = swarm.is_locked(),
                         .is_manager = swarm.manager() != nullptr,
                         .is_connected = swarm.is_connected(),
                         .connection_error = connection_error(swarm),
                         .needs_address = !is_alone && !uses_tunnel && !may_be_forwarded,
-                        .address = swarm.address(),
-                        .has_address = has_address(swarm.address())};
-  if (const std::string interface = swarm.address_sources().advertise.name;
+                        .address = swarm.membership().address,
+                        .has_address = has_address(swarm.membership().address)};
+  if (const std::string interface = swarm.membership().sources.advertise.name;
       source == AddressSource::Kind::kLiteral && is_own_interface(interface, managed_bridges(deps_.networks)))
     facts.own_interface = interface;
   if (const auto certificate = read_node_certificate(crypto_, deps_.system_info.data_root))
@@ -146,8 +145,8 @@ Task<std::vector<Problem>> NodeInspector::check_this_node() {
   std::vector<std::string> managers;
   // The tunnel needs no TCP port, and a manager behind NAT advertises an address that only its own site
   // reaches.
-  if (swarm.is_active() && !swarm.lock_error() && !swarm.transport_reconciler().settings().uses_tunnel())
-    for (const auto& [id, address] : swarm.remote_managers())
+  if (swarm.is_member() && !swarm.is_locked() && !swarm.transport_settings().uses_tunnel())
+    for (const auto& [id, address] : swarm.membership().managers)
       if (id != swarm.node_id()) managers.push_back(address);
   const std::vector<std::string> closed = co_await probe_tcp(std::move(managers));
   for (const auto& address : closed)
@@ -185,7 +184,7 @@ Task<std::vector<std::string>> NodeInspector::probe_tcp(std::vector<std::string>
 DiagnoseResponse NodeInspector::listen(const DiagnoseRequest& request) {
   DiagnoseResponse response{.time_ns = deps_.loop.wall_now().time_since_epoch().count()};
   if (listeners_.size() >= kMaxListeners) return response;
-  auto listener = probes_.listen({request.data_address, deps_.swarm->data_port()});
+  auto listener = probes_.listen({request.data_address, deps_.swarm->membership().data_port});
   if (!listener) {
     log::warn("failed to listen for probes", {{"error", listener.error().message}});
     return response;
@@ -204,7 +203,7 @@ Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
     for (const auto& target : request.udp_targets)
       for (const ProbeSize size : {ProbeSize::kSmall, ProbeSize::kFullMtu})
         // A probe that cannot be sent is reported as lost by its receiver.
-        (void)probes_.send(request.data_address, {target, deps_.swarm->data_port()},
+        (void)probes_.send(request.data_address, {target, deps_.swarm->membership().data_port},
                            probe_tag(request.run_id, deps_.swarm->node_id(), size), size);
     co_await deps_.loop.sleep(50ms);
   }

@@ -23,11 +23,11 @@ ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& 
                                SummarizeVolumes summarize_volumes)
     : deps_(deps), inspector_(inspector), crypto_(crypto), summarize_volumes_(std::move(summarize_volumes)) {
   SwarmNode& swarm = *deps_.swarm;
-  swarm.store_applied.subscribe_permanently([this](const Store&) { follow_leader(); });
+  swarm.hooks().store_applied.subscribe_permanently([this](const Store&) { follow_leader(); });
 }
 
 bool ProblemMonitor::is_follower() const {
-  const ManagerPtr& manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm->manager();
   return manager && !manager->is_leader();
 }
 
@@ -36,17 +36,17 @@ ProblemMonitor::Membership ProblemMonitor::membership() const {
   return {.node_id = swarm.node_id(),
           .is_manager = swarm.manager() != nullptr,
           .is_connected = swarm.is_connected(),
-          .is_locked = swarm.lock_error().has_value(),
-          .uses_tunnel = swarm.transport_reconciler().settings().uses_tunnel()};
+          .is_locked = swarm.is_locked(),
+          .uses_tunnel = swarm.transport_settings().uses_tunnel()};
 }
 
 Duration ProblemMonitor::scaled(Duration minimum, Duration per_node) const {
-  const ManagerPtr& manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm->manager();
   return std::max(minimum, per_node * static_cast<int64_t>(manager ? manager->store().nodes.size() : 0));
 }
 
 MonoTime ProblemMonitor::cache_expiry(const Reports& reports) const {
-  const ManagerPtr& manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm->manager();
   const size_t objects =
       reports.size() + (manager ? manager->store().nodes.size() + manager->store().tasks.size() : 0);
   if (objects < kMinObjectsToCacheList) return {};
@@ -137,7 +137,7 @@ void ProblemMonitor::drop_outdated_probes() {
   if (probes_->membership != membership() || deps_.loop.now() - probes_->finished_at > max_age) {
     probes_.reset();
     next_probe_at_ = {};
-  } else if (const ManagerPtr& manager = deps_.swarm->manager()) {
+  } else if (const ManagerPtr manager = deps_.swarm->manager()) {
     std::erase_if(probes_->nodes, [&](const auto& entry) {
       const Node* node = manager->store().node(entry.first);
       return !node || node->state != entry.second.node_state;
@@ -153,11 +153,11 @@ SwarmFacts ProblemMonitor::swarm_facts(const Manager& manager, const Probes& pro
   SwarmFacts facts{.now = deps_.loop.wall_now(),
                    .self_id = swarm.node_id(),
                    .has_leader = has_leader,
-                   .data_port = swarm.data_port(),
-                   .transport_error = swarm.transport_reconciler().error(),
+                   .data_port = swarm.membership().data_port,
+                   .transport_error = swarm.connection_errors().transport,
                    .nodes = probes.nodes};
   if (const auto ca = crypto_.subject(store.cluster.ca_certificate)) facts.ca_expiry = ca->expires;
-  const RotationStatus rotation = swarm.rotation_status();
+  const RotationStatus rotation = swarm.ca().rotation_status(store);
   facts.has_outdated_backup = rotation.has_outdated_backup;
   if (rotation.is_in_progress) {
     CaRotationFacts& ca_rotation = facts.ca_rotation.emplace(CaRotationFacts{rotation.started});
@@ -174,11 +174,11 @@ SwarmFacts ProblemMonitor::swarm_facts(const Manager& manager, const Probes& pro
 DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& probes,
                                       std::optional<bool> has_leader) const {
   DoctorReport report;
-  const ManagerPtr& manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm->manager();
   if (manager) {
     const bool knows_leader = manager->replica().leader_id() != 0;
     report = check_swarm(manager->store(), swarm_facts(*manager, probes, has_leader.value_or(knows_leader)));
-  } else if (deps_.swarm->is_active() && !deps_.swarm->lock_error()) {
+  } else if (deps_.swarm->is_member() && !deps_.swarm->is_locked()) {
     report.notes.emplace_back(
         "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
   }

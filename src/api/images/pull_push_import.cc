@@ -382,7 +382,8 @@ static Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::st
 void add_image_transfer_routes(Api& api) {
   // The leader uses this callback to resolve the images of services that follow a tag.
   if (SwarmNode* swarm = api.deps().swarm)
-    swarm->resolve_digest = [&api](std::string image, std::string auth, std::shared_ptr<CancelToken> cancel) {
+    swarm->hooks().resolve_digest = [&api](std::string image, std::string auth,
+                                           std::shared_ptr<CancelToken> cancel) {
       return resolve_tracked_digest(api.deps(), std::move(image), std::move(auth), std::move(cancel));
     };
   api.route("POST", "/images/create", [&api](Call& c) { return create_image(api, c); });

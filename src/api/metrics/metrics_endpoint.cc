@@ -21,17 +21,17 @@ MetricsEndpoint::MetricsEndpoint(ApiDeps& deps, Crypto& crypto)
 // Feeds the commands that the store applies to `counters_`. The observers that are already set keep running.
 void MetricsEndpoint::observe_store() {
   SwarmNode& swarm = *deps_.swarm;
-  swarm.command_committed.subscribe_permanently([this](const Store& store, const Command* command) {
+  swarm.hooks().command_committed.subscribe_permanently([this](const Store& store, const Command* command) {
     counters_.prepare(store, command);
     if (command) record_latency(*command);
   });
-  swarm.store_applied.subscribe_permanently([this](const Store&) { counters_.applied(); });
+  swarm.hooks().store_applied.subscribe_permanently([this](const Store&) { counters_.applied(); });
 }
 
 // On the leader, records the time from the creation of a command until it is applied. A leader that is ready
 // applies only commands that carry its own clock's time.
 void MetricsEndpoint::record_latency(const Command& command) {
-  const ManagerPtr& manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm->manager();
   if (!manager || !manager->is_leader()) return;
   const Duration latency = deps_.loop.wall_now() - command.time;
   // The range excludes steps of the clock, and commands that reuse an earlier time.
@@ -71,9 +71,9 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
 
   const SwarmNode& swarm = *deps_.swarm;
   out.gauge("swarm_node_manager", "Whether this node is a manager.", swarm.manager() != nullptr);
-  if (swarm.is_active())
+  if (swarm.is_member())
     out.gauge("swarm_node_info", "1, with the IDs of this node and its swarm.", 1,
-              {{"node_id", swarm.node_id()}, {"swarm_id", swarm.cluster_id()}});
+              {{"node_id", swarm.node_id()}, {"swarm_id", swarm.membership().cluster_id}});
 }
 
 // Writes the metrics that only a manager has. It reads the local store without contacting the leader, so that
@@ -94,7 +94,7 @@ void MetricsEndpoint::write_swarm(Exposition& out, Manager& manager, const NodeS
 // scrape does not request them from the leader.
 static SwarmPaths known_paths(SwarmNode& swarm) {
   const PathQuery query{.lists_paths = true};
-  const ManagerPtr& manager = swarm.manager();
+  const ManagerPtr manager = swarm.manager();
   if (manager && manager->is_leader()) return manager->paths().summarize_reports(query);
   return swarm.executor().summarize_own_paths(query);
 }
@@ -104,7 +104,7 @@ static SwarmPaths known_paths(SwarmNode& swarm) {
 static std::map<std::string, const HostCertificate*> known_certificates(SwarmNode& swarm) {
   std::map<std::string, const HostCertificate*> hosts;
   for (const auto& [name, host] : swarm.executor().ingress->local_certificates().hosts()) hosts[name] = &host;
-  if (const ManagerPtr& manager = swarm.manager())
+  if (const ManagerPtr manager = swarm.manager())
     for (const auto& [name, host] : manager->store().certificates)
       if (host.is_routed) hosts[name] = &host;
   return hosts;
@@ -133,7 +133,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
     write_node_samples(out, {{node_labels(deps_.system_info.node_name, id),
                               sample == samples.end() ? nullptr : &sample->second}});
   }
-  if (deps_.swarm->is_active()) write_path_metrics(out, known_paths(*deps_.swarm));
+  if (deps_.swarm->is_member()) write_path_metrics(out, known_paths(*deps_.swarm));
   write_route_metrics(out, routes);
   write_certificate_metrics(out, known_certificates(*deps_.swarm));
   write_volume_metrics(out, volumes);

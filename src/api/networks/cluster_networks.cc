@@ -46,7 +46,7 @@ std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::s
 Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options) {
   const ManagerPtr manager = local_manager(deps);
   // A node that is in no swarm gets another status than a worker or a locked manager.
-  if (!deps.swarm->is_active() && !deps.swarm->lock_error())  // Docker responds with 403 on this route
+  if (!deps.swarm->is_member())  // Docker responds with 403 on this route
     co_return fail(Code::kForbidden, deps.swarm->not_manager_error().message);
   if (!manager) co_return std::unexpected(deps.swarm->not_manager_error());
 

@@ -107,8 +107,7 @@ static bool is_predefined(const Network& network) {
 // needs them even while no container is connected. Removing the egress bridge would also lose the subnet that
 // the operator chose.
 static bool is_needed_by_swarm(ApiDeps& deps, const Network& network) {
-  return network.ingress || (network.name == kEgressBridge && deps.swarm &&
-                             (deps.swarm->is_active() || deps.swarm->lock_error()));
+  return network.ingress || (network.name == kEgressBridge && deps.swarm && deps.swarm->is_member());
 }
 
 // Returns the networks that this node lists. A worker knows only the swarm networks that its containers use.

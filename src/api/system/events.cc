@@ -122,9 +122,10 @@ static Task<Result<>> events(Api& api, Call& call) {
 
 // Also publishes the swarm's changes as events.
 void add_event_routes(Api& api) {
-  api.deps().swarm->store_applied.subscribe_permanently([&events = api.deps().events](const Store& store) {
-    for (auto& event : cluster_events(store)) events.publish(std::move(event));
-  });
+  api.deps().swarm->hooks().store_applied.subscribe_permanently(
+      [&events = api.deps().events](const Store& store) {
+        for (auto& event : cluster_events(store)) events.publish(std::move(event));
+      });
   api.route("GET", "/events", [&api](Call& call) { return events(api, call); });
 }
 

@@ -150,7 +150,7 @@ static void add_swarm_fields(const SwarmNode* swarm, JsonObject& out) {
   out["Swarm"] = swarm_info(swarm);
   // The WireGuard transport is shown in SystemStatus, because Docker's client prints only the fields that it
   // knows, and that one takes free text.
-  if (swarm && swarm->transport_reconciler().settings().uses_tunnel())
+  if (swarm && swarm->transport_settings().uses_tunnel())
     out["SystemStatus"] = JsonArray{Json(JsonArray{"Swarm Transport", name_of(TransportKind::kWireGuard)})};
 }
 

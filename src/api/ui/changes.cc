@@ -47,12 +47,12 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
 // Streams the state of a worker or a standalone engine, until the client disconnects or the node's role
 // changes.
 static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
-  const bool in_swarm = deps.swarm->is_active();
+  const bool in_swarm = deps.swarm->is_member();
   EngineFeed feed(deps);
   const std::string snapshot = feed.snapshot();
   CO_TRYV(co_await stream.send(snapshot));
   PolledFeed problems = PolledFeed::problems(deps, stream);
-  while (!stream.is_disconnected() && !deps.swarm->manager() && deps.swarm->is_active() == in_swarm) {
+  while (!stream.is_disconnected() && !deps.swarm->manager() && deps.swarm->is_member() == in_swarm) {
     if (problems.time_until_poll() == 0s) {
       CO_TRYV(co_await problems.poll());
       continue;
@@ -93,8 +93,10 @@ static Task<Result<>> handle_changes(Api& api, ClusterFeed& feed, Call& call) {
 void add_change_routes(Api& api) {
   ApiDeps& deps = api.deps();
   const auto feed = std::make_shared<ClusterFeed>(deps.loop, *deps.swarm);
-  deps.swarm->command_committed.subscribe_permanently(std::bind_front(&ClusterFeed::on_command, feed));
-  deps.swarm->membership_changed.subscribe_permanently([&deps] { deps.events.changed().notify(deps.loop); });
+  deps.swarm->hooks().command_committed.subscribe_permanently(
+      std::bind_front(&ClusterFeed::on_command, feed));
+  deps.swarm->membership_changed().subscribe_permanently(
+      [&deps] { deps.events.changed().notify(deps.loop); });
   api.route("GET", "/panal/changes", [&api, feed](Call& c) { return handle_changes(api, *feed, c); });
 }
 

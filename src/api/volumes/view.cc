@@ -8,7 +8,7 @@
 
 namespace panal {
 
-bool is_in_swarm(const ApiDeps& deps) { return deps.swarm && deps.swarm->is_active(); }
+bool is_in_swarm(const ApiDeps& deps) { return deps.swarm && deps.swarm->is_member(); }
 
 const ClusterVolume* find_cluster_volume(const ApiDeps& deps, const std::string& name) {
   return deps.swarm && deps.swarm->manager() ? deps.swarm->manager()->store().volume_by_name(name) : nullptr;

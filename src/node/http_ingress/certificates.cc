@@ -33,7 +33,7 @@ IngressCertificates::IngressCertificates(Deps deps)
           acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_, name_servers_}) {
   swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
   swarm_store_.on_proxy_started = [this] { swarm_issuers_.ordering.wake(); };
-  deps_.swarm.store_applied.subscribe_permanently([this](const Store& store) { on_applied(store); });
+  deps_.swarm.hooks().store_applied.subscribe_permanently([this](const Store& store) { on_applied(store); });
 
   // The wakeup is posted, because the local store may be changed by the proxy in the middle of an update, or
   // by one of the issuers itself.
@@ -78,7 +78,7 @@ Task<Result<CertificateStore*>> IngressCertificates::synced_store() {
 
 Result<> IngressCertificates::check_owns_settings() const {
   const SwarmNode& swarm = deps_.swarm;
-  if (!swarm.manager() && (swarm.is_active() || swarm.lock_error())) return fail(swarm.not_manager_error());
+  if (!swarm.manager() && swarm.is_member()) return fail(swarm.not_manager_error());
   return {};
 }
 

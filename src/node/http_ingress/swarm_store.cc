@@ -51,7 +51,7 @@ void SwarmCertificateStore::on_applied(const Store& store) {
   if (may_change_requests) requests_.reset();
   has_changed_ |= may_change_requests;
 
-  const ManagerPtr& manager = swarm_.manager();
+  const ManagerPtr manager = swarm_.manager();
   // Start one follow() for each manager instance, once the swarm has any use for certificates.
   if (stopping_ || !manager || followed_ == manager.get()) return;
   if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(follow(manager));

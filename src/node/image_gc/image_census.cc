@@ -56,7 +56,7 @@ ImageCensus::ImageCensus(SwarmNode& swarm, Images& images) : swarm_(swarm), imag
 
 static Task<Result<CensusResponse>> ask_managers(SwarmNode& swarm, std::string request) {
   Result<std::string> response = fail(Code::kUnavailable, "this node knows no manager");
-  for (const std::string& address : swarm.manager_client().manager_addresses()) {
+  for (const std::string& address : swarm.manager_addresses()) {
     response = co_await swarm.transport().call(address, kCensusMethod, request, kCensusTimeout);
     if (response) break;
   }
@@ -131,9 +131,8 @@ Task<void> ImageCensus::find_copies(std::string caller, Node holder, std::string
   if (holder.meta.id == swarm_.node_id())
     response = co_await on_copies(std::move(request));
   else
-    response =
-        co_await swarm_.transport().call(peer_address(swarm_.transport_reconciler().settings(), holder),
-                                         kCopiesMethod, std::move(request), kCopiesTimeout);
+    response = co_await swarm_.transport().call(peer_address(swarm_.transport_settings(), holder),
+                                                kCopiesMethod, std::move(request), kCopiesTimeout);
   if (!response) co_return;
   const auto copies = decode_json<ImageCopies>(*response);
   if (!copies) co_return;
@@ -196,7 +195,7 @@ static Task<Result<std::set<std::string>>> select_used(SwarmNode& swarm, std::ve
 Task<std::set<std::string>> find_service_images(SwarmNode& swarm, const Images& images,
                                                 const LayerStore& layers) {
   std::set<std::string> kept;
-  if (!swarm.is_active() && !swarm.lock_error()) co_return kept;
+  if (!swarm.is_member()) co_return kept;
   auto used = co_await select_used(swarm, describe_all(images, layers));
   if (used) co_return std::move(*used);
 

@@ -60,7 +60,7 @@ ImageHolder::ImageHolder(SwarmNode& swarm, const Images& images, std::string dat
 Task<Result<std::string>> ImageHolder::call(Node node, std::string name, Method method, std::string request,
                                             Duration timeout) {
   if (node.meta.id == swarm_.node_id()) co_return co_await (this->*method)(std::move(request));
-  const std::string address = peer_address(swarm_.transport_reconciler().settings(), node);
+  const std::string address = peer_address(swarm_.transport_settings(), node);
   co_return co_await swarm_.transport().call(address, name, std::move(request), timeout);
 }
 
@@ -73,8 +73,8 @@ Task<Result<std::map<std::string, HeldImage>>> ImageHolder::list(Node node,
 
 Task<Result<>> ImageHolder::copy(Node source, Node target, std::string reference, ScarceVariant variant) {
   const ShareImageRequest share{target.meta.id, variant.image_id};
-  const CopyImageRequest request{peer_address(swarm_.transport_reconciler().settings(), source),
-                                 std::move(reference), variant.platform};
+  const CopyImageRequest request{peer_address(swarm_.transport_settings(), source), std::move(reference),
+                                 variant.platform};
   CO_TRYV(
       co_await call(source, kShareImageMethod, &ImageHolder::on_share, encode_json(share), kHolderTimeout));
   CO_TRYV(co_await call(target, kCopyImageMethod, &ImageHolder::on_copy, encode_json(request),

@@ -43,7 +43,7 @@ TransportReconciler::TransportReconciler(Deps deps)
                .files = deps_.files,
                .vault = deps_.vault,
                .dir = deps_.dir,
-               .on_started_or_stopping = deps_.on_changed,
+               .on_started_or_stopping = [this] { changed.emit(); },
                .on_paths_changed = [this] { update_report(); }}),
       switch_({.loop = deps_.loop,
                .transport = deps_.transport,
@@ -59,6 +59,7 @@ TransportReconciler::TransportReconciler(Deps deps)
                .on_paths_checked = [this] { update_report(); }}),
       client_({.loop = deps_.loop,
                .transport = deps_.transport,
+               .stop = stop_,
                .manager_addresses = deps_.manager_addresses,
                .outer_manager_addresses = [this] { return outer_manager_addresses(); },
                .has_session = deps_.has_session,
@@ -131,7 +132,7 @@ Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
     return response && response->is_recorded &&
            (response->summary.own_index != 0 || !response->summary.settings.has_tunnel());
   };
-  while (!is_complete() && deps_.loop.now() < deadline && !is_shut_down_) {
+  while (!is_complete() && deps_.loop.now() < deadline && !stop_.is_cancelled()) {
     co_await deps_.loop.sleep(kIndexPollInterval);
     response = co_await client_.exchange(remote);
   }
@@ -167,7 +168,7 @@ Task<void> TransportReconciler::add_hint(std::string manager_id, std::string add
 }
 
 void TransportReconciler::resume(const std::optional<Assignments>& tables) {
-  if (is_running_) return;
+  if (has_started_) return;
   deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
   if (tables) deps_.directory.update(*tables);
   // The summary is at least as new as the tables, which are saved later. It is missing in a plain swarm.
@@ -178,51 +179,37 @@ void TransportReconciler::resume(const std::optional<Assignments>& tables) {
   }
   holds_port_ = device_.may_exist();
   on_directory_changed();
-  deps_.on_changed();
+  changed.emit();
   if (!deps_.identity.is_locked()) start();
 }
 
 void TransportReconciler::start() {
-  if (is_shut_down_) return;
-  is_running_ = true;
+  if (stop_.is_cancelled()) return;
+  has_started_ = true;
   scope_.spawn(run());
   client_.start();
 }
 
 void TransportReconciler::shutdown() {
-  is_shut_down_ = true;
-  is_running_ = false;
+  stop_.cancel();
   switch_.release_data_port();
-  client_.stop();
-  wake();
 }
 
 Task<void> TransportReconciler::stop() {
-  is_running_ = false;
-  client_.stop();
-  wake();
+  stop_.cancel();
   co_await scope_.join();
   co_await switch_.stop();
   co_await client_.join();
   co_await device_.stop();
+  for (const char* method : {kTransportSyncMethod, kAbandonJoinMethod, kPingMethod})
+    co_await deps_.transport.stop_serving(method);
 }
 
 Task<void> TransportReconciler::leave() {
   co_await stop();
-  deps_.directory = PeerDirectory();
   if (holds_port_ || device_.may_exist())
     if (const auto closed = co_await device_.close(); !closed)
       log::warn("failed to remove the WireGuard tunnel", {{"error", closed.error().message}});
-
-  saved_ = {};
-  announced_settings_ = {};
-  holds_port_ = false;
-  device_error_.clear();
-  relay_feedback_ = {};
-  next_key_known_since_.reset();
-  session_failing_since_.reset();
-  failures_ = {};
-  deps_.on_changed();
 }
 
 // ---- Events
@@ -287,7 +274,7 @@ Task<void> TransportReconciler::on_resync_response(std::string address, SyncResp
   deps_.directory.merge(response.summary, response.manager_id, freshness_of(response));
   if (deps_.directory.summary() != before) {
     on_directory_changed();
-    deps_.on_resynced();
+    resynced.emit();
   }
   if (deps_.directory.settings().has_tunnel()) co_await add_hint(response.manager_id, std::move(address));
 }
@@ -307,9 +294,9 @@ void TransportReconciler::on_directory_changed() {
 
   // The VXLAN port is tested only in kCheckingPlain, and VXLAN devices may need it in the next phase.
   if (summary.settings.phase != TransportPhase::kCheckingPlain) switch_.release_data_port();
-  // Only reconcile_device() and leave() clear the flag, once the device is closed.
+  // Only reconcile_device() clears the flag, once the device is closed.
   holds_port_ |= summary.settings.has_tunnel();
-  if (std::exchange(announced_settings_, summary.settings) != summary.settings) deps_.on_changed();
+  if (std::exchange(announced_settings_, summary.settings) != summary.settings) changed.emit();
   wake();
 }
 
@@ -331,11 +318,11 @@ void TransportReconciler::wake_after(Duration delay) {
 // is due.
 Task<void> TransportReconciler::run() {
   needs_reconcile_ = true;
-  while (is_running_) {
+  while (!stop_.is_cancelled()) {
     const MonoTime now = deps_.loop.now();
     if (!needs_reconcile_ && (!next_reconcile_ || now < *next_reconcile_)) {
-      (void)co_await wake_.wait(deps_.loop,
-                                next_reconcile_ ? std::optional(*next_reconcile_ - now) : std::nullopt);
+      (void)co_await wake_.wait(
+          deps_.loop, next_reconcile_ ? std::optional(*next_reconcile_ - now) : std::nullopt, &stop_);
       continue;
     }
     needs_reconcile_ = false;
@@ -349,7 +336,7 @@ Task<void> TransportReconciler::run() {
     if (!reconciled) wake_after(kDeviceRetryDelay);
     using enum SwitchParticipant::DeviceState;
     const auto state_without_error = paths() ? kOpen : kClosed;
-    if (is_running_) switch_.reconcile(settings, reconciled ? state_without_error : kFailed);
+    if (!stop_.is_cancelled()) switch_.reconcile(settings, reconciled ? state_without_error : kFailed);
     update_report();
     repeat_report_during_switch();
   }
@@ -373,7 +360,7 @@ Task<Result<>> TransportReconciler::reconcile_device() {
   CO_TRYV(co_await device_.close());
   relay_feedback_ = {};
   holds_port_ = deps_.directory.settings().has_tunnel();  // Another switch may have begun meanwhile.
-  deps_.on_changed();
+  changed.emit();
   co_return Result<>{};
 }
 
@@ -490,12 +477,6 @@ std::vector<std::string> TransportReconciler::outer_manager_addresses() const {
           parse_host_port(server.address, 0).value_or(HostPort{}).port != 0)
         addresses.insert(server.address);
   return {addresses.begin(), addresses.end()};
-}
-
-std::string TransportReconciler::vpn_device() const {
-  const Membership& membership = deps_.identity.membership();
-  return deps_.network.find_vpn_interface(membership.data_address.empty() ? membership.address
-                                                                          : membership.data_address);
 }
 
 std::string TransportReconciler::error() const {

@@ -4,14 +4,12 @@
 // a manager's settings end the use of the tunnel.
 //
 // The transport is how the traffic between nodes travels: plain, or inside the WireGuard tunnel. A switch
-// changes it in several phases. The class Transport is something else: it carries the RPCs.
+// changes it in several phases.
 //
-// A node's index determines its tunnel address. Its report is the NodeTransport that it sends to the
-// managers. An outer address is one outside the tunnel. In a resync, a node without a session asks a manager
-// at an outer address for the current settings and keys.
+// A node's report is the NodeTransport that it sends to the managers. In a resync, a node without a session
+// asks a manager at an outer address for the current settings and keys.
 #pragma once
-#include "ca/identity.h"
-#include "io/host_network.h"
+#include "node/membership/context.h"
 #include "node/transport/connection_failures.h"
 #include "node/transport/relay_feedback.h"
 #include "node/transport/switch_participant.h"
@@ -23,24 +21,12 @@ namespace panal {
 
 class TransportReconciler {
  public:
-  struct Deps {
-    Loop& loop;
-    Entropy& entropy;
-    Transport& transport;
-    HostNetwork& network;
+  struct Deps : MemberContext {
     Tunnel* tunnel;  // Null if this node cannot use WireGuard.
-    std::shared_ptr<DurableFiles> files;
-    Vault& vault;
-    std::string dir;
-    NodeIdentity& identity;
     PeerDirectory& directory;
     std::function<Result<ManagerPtr>()> require_manager;
     std::function<std::vector<std::string>()> manager_addresses;  // On the transport that is in use.
     std::function<bool()> has_session;
-    // Called when holds_port(), paths() or the directory's settings have changed.
-    std::function<void()> on_changed;
-    // Called when the node has learned something outside the tunnel that may restore its session.
-    std::function<void()> on_resynced;
   };
   explicit TransportReconciler(Deps deps);
 
@@ -54,11 +40,11 @@ class TransportReconciler {
   // Loads the saved state and starts, unless it is running. While the node is locked, it leaves the device
   // alone. `tables` are the saved tables, if there are any.
   void resume(const std::optional<Assignments>& tables);
-  // Removes the tunnel and forgets the swarm.
-  Task<void> leave();
-  // Both leave the device in place. After shutdown(), nothing starts again.
+  // The transport outlasts the member's other components, because a node that leaves still notifies the
+  // leader. Only leave() removes the tunnel. After any of these, nothing starts again.
   void shutdown();
   Task<void> stop();
+  Task<void> leave();
 
   // ---- Events
 
@@ -89,9 +75,9 @@ class TransportReconciler {
   // Returns what keeps this node from its managers or out of the tunnel, and what the user can do. If it is
   // empty, the agent may still have an error.
   std::string error() const;
-  // Returns the name of the user's VPN device if the node's address is on one, or an empty string. `docker
-  // info` then notes that traffic is encrypted twice.
-  std::string vpn_device() const;
+
+  Signal<> changed;   // holds_port(), paths() or settings().
+  Signal<> resynced;  // The node has learned something outside the tunnel that may restore its session.
 
  private:
   Task<Result<>> enter_tunnel(std::string remote);
@@ -108,6 +94,7 @@ class TransportReconciler {
   void wake_after(Duration delay);
 
   Deps deps_;
+  CancelToken stop_;
   TunnelDevice device_;
   SwitchParticipant switch_;
   TransportSyncClient client_;
@@ -118,14 +105,14 @@ class TransportReconciler {
   WallTime certificate_issued_;
   std::set<std::string> host_addresses_;
   DirectorySummary saved_;
-  TransportSettings announced_settings_;  // As of the last call of on_changed.
+  TransportSettings announced_settings_;  // As of the last emission of `changed`.
   bool holds_port_ = false;
   std::string device_error_;
   std::optional<MonoTime> next_key_known_since_;  // When the leader's assignments first had the next key.
   std::optional<MonoTime> next_report_repeat_;    // Set during a switch.
   std::optional<MonoTime> session_failing_since_;
 
-  bool is_running_ = false, is_shut_down_ = false;
+  bool has_started_ = false;
   bool needs_reconcile_ = false;
   std::optional<MonoTime> next_reconcile_;
   Event wake_;

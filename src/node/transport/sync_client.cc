@@ -10,22 +10,10 @@ static constexpr Duration kReportRetryDelay = 1s;
 static constexpr Duration kMinResyncInterval = 2s;
 
 void TransportSyncClient::start() {
-  is_running_ = true;
+  has_started_ = true;
   // Assume that the store has an empty report, so that a node of a plain swarm has nothing to send.
   recorded_ = SyncRequest{};
   scope_.spawn(report_loop());
-}
-
-void TransportSyncClient::stop() {
-  is_running_ = false;
-  wake_.notify(deps_.loop);
-  stopping_.notify(deps_.loop);
-}
-
-Task<void> TransportSyncClient::join() {
-  co_await scope_.join();
-  report_ = {};
-  refusal_.clear();
 }
 
 void TransportSyncClient::set_report(SyncRequest report) {
@@ -53,9 +41,9 @@ Task<Result<SyncResponse>> TransportSyncClient::exchange(std::string address) {
 // While the node has a session, sends its transport report to the managers until one confirms that the store
 // has it. This repeats whenever the report changes or is invalidated.
 Task<void> TransportSyncClient::report_loop() {
-  while (is_running_) {
+  while (!deps_.stop.is_cancelled()) {
     if (recorded_ == report_ || !deps_.has_session()) {
-      (void)co_await wake_.wait(deps_.loop);
+      (void)co_await wake_.wait(deps_.loop, std::nullopt, &deps_.stop);
       continue;
     }
 
@@ -66,14 +54,15 @@ Task<void> TransportSyncClient::report_loop() {
       const auto response = co_await exchange(address);
       is_recorded = response && response->is_recorded;
       if (is_recorded) recorded_ = sent;
-      if (is_recorded || !is_running_) break;
+      if (is_recorded || deps_.stop.is_cancelled()) break;
     }
-    if (!is_recorded && is_running_) (void)co_await stopping_.wait(deps_.loop, kReportRetryDelay);
+    if (!is_recorded) (void)co_await sleep_unless_cancelled(deps_.loop, kReportRetryDelay, deps_.stop);
   }
 }
 
 void TransportSyncClient::request_resync() {
-  if (is_running_ && !std::exchange(is_resyncing_, true)) scope_.spawn(resync());
+  if (has_started_ && !deps_.stop.is_cancelled() && !std::exchange(is_resyncing_, true))
+    scope_.spawn(resync());
 }
 
 // Calls all managers outside the tunnel at once, and then keeps the next round from starting for
@@ -82,7 +71,7 @@ Task<void> TransportSyncClient::resync() {
   Scope calls;
   for (std::string& address : deps_.outer_manager_addresses()) calls.spawn(resync_with(std::move(address)));
   co_await calls.join();
-  if (is_running_) (void)co_await stopping_.wait(deps_.loop, kMinResyncInterval);
+  (void)co_await sleep_unless_cancelled(deps_.loop, kMinResyncInterval, deps_.stop);
   is_resyncing_ = false;
 }
 
@@ -92,7 +81,7 @@ Task<void> TransportSyncClient::resync_with(std::string address) {
   const SyncRequest sent = report_;
   auto response = co_await exchange(address);
   if (sent != report_ || recorded_ != report_) invalidate();  // This call may have overtaken a later report.
-  if (!is_running_ || deps_.has_session()) co_return;
+  if (deps_.stop.is_cancelled() || deps_.has_session()) co_return;
 
   if (response) {
     refusal_.clear();

@@ -1,10 +1,6 @@
 // A node's side of the key exchange. While the node has a session, it keeps the store's copy of its
 // NodeTransport current. While it has none, it asks the managers outside the tunnel for what it has missed:
 // new keys, new managers or a switch of the transport. A node of a plain swarm sends nothing.
-//
-// The transport is how traffic travels between nodes: plain, or in the WireGuard tunnel. The report is this
-// node's SyncRequest, which includes its public keys. The session is the agent's connection to the
-// managers.
 #pragma once
 #include "io/loop.h"
 #include "io/rpc/transport.h"
@@ -17,6 +13,7 @@ class TransportSyncClient {
   struct Deps {
     Loop& loop;
     Transport& transport;
+    CancelToken& stop;
     std::function<std::vector<std::string>()> manager_addresses;  // On the transport that is in use.
     std::function<std::vector<std::string>()> outer_manager_addresses;
     std::function<bool()> has_session;
@@ -26,10 +23,8 @@ class TransportSyncClient {
   };
   explicit TransportSyncClient(Deps deps) : deps_(std::move(deps)) {}
 
-  // It runs from start() until stop(). The pair may be repeated after join().
   void start();
-  void stop();
-  Task<void> join();
+  Task<void> join() { co_await scope_.join(); }
 
   void set_report(SyncRequest report);
   // Sends the report again, because the store may have a different one.
@@ -53,9 +48,9 @@ class TransportSyncClient {
   SyncRequest report_;
   std::optional<SyncRequest> recorded_;  // What the store has, if that is known.
   std::string refusal_;
-  bool is_running_ = false;
+  bool has_started_ = false;
   bool is_resyncing_ = false;
-  Event wake_, stopping_;
+  Event wake_;
   Scope scope_;
 };
 

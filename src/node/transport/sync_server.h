@@ -2,10 +2,6 @@
 // with the keys of the managers. Both work outside the tunnel. Without a quorum it cannot record the report,
 // but it still exchanges keys, because managers that have outdated keys of each other could never elect a
 // leader otherwise. It also removes a node whose join has failed.
-//
-// The tunnel is the WireGuard network between the nodes. A transport report (NodeTransport) holds a node's
-// public keys. The directory is this node's list of the tunnel's members, and a session is a node's
-// connection to the leader.
 #pragma once
 #include "manager/manager.h"
 #include "node/transport/peer_directory.h"

@@ -8,8 +8,9 @@
 // the next phase once all nodes have reported the current one. As in SwarmKit, a node that is down blocks the
 // rotation.
 #pragma once
-#include "ca/renewer.h"
 #include "ca/rotation_status.h"
+#include "node/agent_host.h"
+#include "node/certificate_renewer.h"
 
 namespace panal {
 
@@ -18,23 +19,15 @@ std::optional<ClusterSettings> next_rotation_phase(const Store& store, Crypto& c
 
 class RootRotation {
  public:
-  struct Deps {
-    Loop& loop;
-    Crypto& crypto;
-    NodeIdentity& identity;
+  struct Deps : MemberContext {
     CertificateRenewer& renewer;
-    ClusterAccess& cluster;
-    Scope& background;
-    std::function<void()> report_trust;  // Sends the leader a new description of this node.
+    const ManagerHost& host;
+    AgentHost& agent;
   };
-  explicit RootRotation(Deps deps) : deps_(std::move(deps)) {}
+  explicit RootRotation(Deps deps);
 
-  void set_desired_bundle(const std::string& bundle);
   // Polls for as long as the bundle is outdated or has more than one root.
   void schedule();
-  // Forgets the desired bundle. After stop(), polling does not start again.
-  void reset();
-  void stop();
 
  private:
   bool is_bundle_outdated() const;
@@ -46,9 +39,8 @@ class RootRotation {
 
   Deps deps_;
   std::string desired_bundle_;  // Empty until the leader has sent one.
-  std::optional<TimerId> timer_;
+  Timer timer_;
   Duration backoff_{};
-  bool stopping_ = false;
 };
 
 }  // namespace panal

@@ -1,10 +1,9 @@
-#include "ca/identity.h"
+#include "node/membership/identity.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-#include "base/host_port.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "ca/config.h"
@@ -51,7 +50,10 @@ void fields(A& a, Membership& m) {
   a.opt("JoinHosts", m.join_hosts);
 }
 
-std::string Membership::manager_address() const { return HostPort{address, port}.text(); }
+Result<> NodeIdentity::request(membership::Request request) {
+  TRY(state_, next(state_, request));
+  return {};
+}
 
 void NodeIdentity::describe_trust(NodeDescription& description) const {
   Crypto& crypto = deps_.crypto;
@@ -68,8 +70,10 @@ Result<> NodeIdentity::load_membership() {
   // Only a missing file means that the node is in no swarm. Otherwise a later init or join would overwrite
   // the state of a member.
   if (!text) return text.error().code == Code::kNotFound ? Result<>{} : fail(text.error());
-  TRY(membership_, decode_json<Membership>(*text));
-  return deps_.vault.open();
+  TRY(saved_, decode_json<Membership>(*text));
+  auto opened = deps_.vault.open();
+  observe(membership::Loaded{saved_, deps_.vault.locked()});
+  return opened;
 }
 
 Result<> NodeIdentity::load_credentials() {
@@ -77,12 +81,7 @@ Result<> NodeIdentity::load_credentials() {
   TRY(const std::string roots, deps_.files.read(deps_.dir + "/ca.pem", kMaxIdentityFileBytes));
   TRY(const KeyPair pair, decode_certificate_file(deps_.vault, stored));
   TRYV(use_credentials({pair.certificate, pair.key, roots}));
-
-  // The certificate decides the role. If a crash interrupted a role change, the node repeats the change
-  // later.
-  const bool is_manager = is_certified_as(NodeRole::kManager) && membership_.raft_id != 0;
-  membership_.role = is_manager ? NodeRole::kManager : NodeRole::kWorker;
-  if (!is_manager) membership_.raft_id = 0;
+  observe(membership::CertificateLoaded{is_certified_as(NodeRole::kManager)});
 
   // Saving encrypts a private key that is stored in plaintext or under an older key of the vault.
   if (is_sealed_with_current_key(deps_.vault, stored)) return {};
@@ -95,8 +94,8 @@ Result<> NodeIdentity::use_credentials(NodeCredentials credentials) {
   TRY(const auto subject, deps_.crypto.subject(credentials.certificate));
   TRYV(deps_.transport.set_identity(credentials.certificate, credentials.key, credentials.ca_bundle));
   credentials_ = std::move(credentials);
-  certified_role_ = subject.role;
-  deps_.on_certificate_changed(subject);
+  certificate_ = subject;
+  certificate_changed.emit();
   return {};
 }
 
@@ -118,18 +117,21 @@ Result<> NodeIdentity::save() {
       encode_certificate_file(deps_.vault, {credentials_.certificate, credentials_.key}));
   TRYV(replace_file(files, deps_.dir + "/certificate.pem", pair));
   TRYV(replace_file(files, deps_.dir + "/ca.pem", credentials_.ca_bundle));
-  TRYV(replace_file(files, deps_.dir + "/identity.json", encode_json(membership_)));
-  deps_.on_membership_changed();
-  return files.sync_dir(deps_.dir);
+  TRYV(replace_file(files, deps_.dir + "/identity.json", encode_json(membership())));
+  membership_changed.emit();
+  TRYV(files.sync_dir(deps_.dir));
+  saved_ = membership();
+  return {};
 }
 
 void NodeIdentity::clear() {
   deps_.transport.clear_identity();
-  membership_ = {};
+  observe(membership::Erased{});
+  saved_ = {};
   credentials_ = {};
-  certified_role_.clear();
+  certificate_.reset();
   deps_.vault.reset();
-  deps_.on_membership_changed();
+  membership_changed.emit();
 }
 
 // Removes identity.json first, so that a crash cannot leave a membership with missing files.

@@ -1,4 +1,4 @@
-#include "ca/root_rotation.h"
+#include "node/root_rotation.h"
 
 #include <algorithm>
 
@@ -23,31 +23,20 @@ std::optional<ClusterSettings> next_rotation_phase(const Store& store, Crypto& c
   return next;
 }
 
-void RootRotation::set_desired_bundle(const std::string& bundle) {
-  desired_bundle_ = bundle;
-  schedule();
+RootRotation::RootRotation(Deps deps) : deps_(deps), timer_(deps_.loop, deps_.stop) {
+  deps_.agent.assignments_received.subscribe_permanently([this](const Assignments& assignments) {
+    desired_bundle_ = assignments.ca_bundle;
+    schedule();
+  });
 }
 
 void RootRotation::schedule() {
-  if (stopping_ || timer_) return;
+  if (timer_.is_pending()) return;
   const bool is_outdated = is_bundle_outdated();
   // A current bundle with a single root means that no rotation is in progress.
   if (!is_outdated && split_certificates(deps_.identity.credentials().ca_bundle).size() < 2) return;
-  timer_ =
-      deps_.loop.call_after((is_outdated ? kBundleUpdateDelay : kRotationPollInterval) + backoff_, [this] {
-        timer_.reset();
-        deps_.background.spawn(reconcile());
-      });
-}
-
-void RootRotation::reset() {
-  if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
-  desired_bundle_.clear();
-}
-
-void RootRotation::stop() {
-  stopping_ = true;
-  reset();
+  timer_.start((is_outdated ? kBundleUpdateDelay : kRotationPollInterval) + backoff_,
+               [this] { deps_.background.spawn(reconcile()); });
 }
 
 bool RootRotation::is_bundle_outdated() const {
@@ -57,8 +46,8 @@ bool RootRotation::is_bundle_outdated() const {
 // Runs this node's next steps of a rotation: it adopts the leader's bundle, renews a certificate from an old
 // root, and on the leader starts the next phase.
 Task<void> RootRotation::reconcile() {
-  // The lock is held during a join, a leave, a renewal or the like. These steps then wait for the next poll.
-  const bool can_change_identity = !deps_.identity.lock().is_held();
+  // During another operation on the membership, these steps wait for the next poll.
+  const bool can_change_identity = deps_.identity.state().phase == membership::Phase::kActive;
   if (can_change_identity && is_bundle_outdated()) {
     const auto updated = update_bundle();
     if (!updated) log::warn("failed to update trusted CAs", {{"error", updated.error().message}});
@@ -69,10 +58,10 @@ Task<void> RootRotation::reconcile() {
     const std::string previous = deps_.identity.credentials().certificate;
     co_await deps_.renewer.renew_now();
     update_backoff(deps_.identity.credentials().certificate != previous);
-    deps_.report_trust();
+    deps_.agent.restart_session();  // A new session reports the fingerprints.
   }
 
-  if (deps_.cluster.is_leader())
+  if (deps_.host.manager() && deps_.host.manager()->is_leader())
     if (const auto advanced = co_await advance(); !advanced)
       log::warn("failed to advance the root CA rotation", {{"error", advanced.error().message}});
   schedule();
@@ -84,7 +73,7 @@ Result<> RootRotation::update_bundle() {
   TRYV(deps_.crypto.find_issuer(credentials.certificate, desired_bundle_));
   credentials.ca_bundle = desired_bundle_;
   TRYV(deps_.identity.replace_credentials(std::move(credentials), deps_.loop.wall_now()));
-  deps_.report_trust();
+  deps_.agent.restart_session();
   return {};
 }
 
@@ -98,15 +87,16 @@ bool RootRotation::needs_new_certificate() const {
 
 // Commits the next phase of the rotation if all nodes are ready for it. This node must be the leader.
 Task<Result<>> RootRotation::advance() {
-  auto next = next_rotation_phase(*deps_.cluster.local_store(), deps_.crypto);
+  const ManagerPtr manager = deps_.host.manager();
+  auto next = next_rotation_phase(manager->store(), deps_.crypto);
   if (!next) co_return Result<>{};
-  const bool promotes_root = next->ca_certificate != deps_.cluster.local_store()->cluster.ca_certificate;
+  const bool promotes_root = next->ca_certificate != manager->store().cluster.ca_certificate;
 
   Command command;
   command.time = deps_.loop.wall_now();
   const uint64_t version = next->meta.version;
   command.put(Kind::kCluster, std::move(*next), version);
-  CO_TRYV(co_await deps_.cluster.propose(std::move(command)));
+  CO_TRYV(co_await manager->propose(std::move(command)));
   log::info(promotes_root ? "root CA rotation: the new CA now signs certificates"
                           : "root CA rotation complete: the old CA is no longer trusted");
   co_return Result<>{};

@@ -1,4 +1,4 @@
-#include "ca/renewer.h"
+#include "node/certificate_renewer.h"
 
 #include <algorithm>
 
@@ -11,9 +11,9 @@ static constexpr Duration kFirstRenewalCheck = 5s;
 static constexpr Duration kMaxRenewalCheckInterval = 1h;  // The wall clock can step.
 static constexpr Duration kMinRenewalRetry = 10s;
 static constexpr Duration kMaxRenewalRetry = 1min;
-// A failing role change releases the identity lock for only two seconds between its attempts. It may fail
-// because the certificate has expired, so the renewal must not miss that pause.
-static constexpr Duration kIdentityLockPollInterval = 1s;
+// A failing role change pauses for only two seconds between its attempts. It may fail because the certificate
+// has expired, so the renewal must not miss that pause.
+static constexpr Duration kBusyPollInterval = 1s;
 static constexpr Duration kRenewalTimeout = 15s;  // Includes a call to an external CA.
 
 WallTime renewal_time(WallTime issued, WallTime expires, uint64_t random) {
@@ -33,27 +33,14 @@ void CertificateRenewer::schedule_soon() {
   check_after(kFirstRenewalCheck);
 }
 
-void CertificateRenewer::cancel() {
-  if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
-}
-
-void CertificateRenewer::stop() {
-  stopping_ = true;
-  cancel();
-}
-
-// Sets a timer that starts the renewal if it is due and the identity lock is free, and that otherwise sets
-// itself again.
+// Starts the renewal once it is due and no other operation is in progress.
 void CertificateRenewer::check_after(Duration delay) {
-  if (stopping_) return;
-  cancel();
-  timer_ = deps_.loop.call_after(delay, [this] {
-    timer_.reset();
+  timer_.start(delay, [this] {
     const Duration remaining = renew_at_ - deps_.loop.wall_now();
     if (remaining > 0s)
       check_after(std::min(remaining, kMaxRenewalCheckInterval));
-    else if (deps_.identity.lock().is_held())
-      check_after(kIdentityLockPollInterval);
+    else if (deps_.identity.state().phase != membership::Phase::kActive)
+      check_after(kBusyPollInterval);
     else
       deps_.background.spawn(renew_now());
   });
@@ -61,7 +48,7 @@ void CertificateRenewer::check_after(Duration delay) {
 
 // Retries get more frequent as the expiry approaches, because an expired certificate disconnects the node.
 Duration CertificateRenewer::retry_delay() const {
-  const auto subject = deps_.crypto.subject(deps_.identity.credentials().certificate);
+  const auto& subject = deps_.identity.certificate();
   if (!subject) return kMaxRenewalRetry;
   const Duration remaining = subject->expires - deps_.loop.wall_now();
   return std::clamp<Duration>(remaining / 10, kMinRenewalRetry, kMaxRenewalRetry);
@@ -71,9 +58,9 @@ Duration CertificateRenewer::retry_delay() const {
 
 Task<void> CertificateRenewer::renew_now() {
   NodeIdentity& identity = deps_.identity;
-  identity.lock().changing_certificate = true;
+  if (!identity.request(membership::Request::kRenew)) co_return;
   const auto renewed = co_await renew(identity.membership().role);
-  identity.lock().changing_certificate = false;
+  identity.observe(membership::Finished{});
 
   if (renewed) {
     log::info("certificate renewed", {{"node", identity.membership().node_id}});
@@ -81,12 +68,11 @@ Task<void> CertificateRenewer::renew_now() {
     log::warn("failed to renew the node certificate; retrying", {{"error", renewed.error().message}});
     check_after(retry_delay());
   }
-  deps_.on_identity_lock_released();
+  renewal_ended.emit();
 }
 
 Task<Result<>> CertificateRenewer::renew(NodeRole role) {
-  // The empty argument generates a new private key. `csr.certificate` holds the CSR.
-  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(/*key=*/""));
   Result<Issued> issued =
       co_await (can_issue_locally(role) ? issue_locally(csr, role) : request_renewal(csr, role));
   // An expired certificate is renewed even if the managers know the node in another role.
@@ -94,12 +80,11 @@ Task<Result<>> CertificateRenewer::renew(NodeRole role) {
     if (auto recovered = co_await renew_expired()) issued = std::move(recovered);
   if (!issued) co_return fail(issued.error());
 
-  Membership& membership = deps_.identity.membership();
-  const NodeRole previous_role = membership.role;
+  const NodeRole previous_role = deps_.membership().role;
   // renew_expired() may return a certificate for another role. It is kept, but the node's role stays.
-  if (issued->role == role) membership.role = role;
+  if (issued->role == role) deps_.identity.observe(membership::RoleChanged{role});
   if (auto saved = deps_.identity.replace_credentials(issued->credentials, deps_.loop.wall_now()); !saved) {
-    membership.role = previous_role;
+    deps_.identity.observe(membership::RoleChanged{previous_role});
     co_return saved;
   }
 
@@ -114,18 +99,18 @@ Task<Result<>> CertificateRenewer::renew(NodeRole role) {
 // still a Raft member, because its removal may need its vote. The store may predate a root rotation, so it
 // must match the trust bundle from the leader.
 bool CertificateRenewer::can_issue_locally(NodeRole role) const {
-  const Store* store = deps_.cluster.local_store();
+  const Store* store = deps_.host.manager() ? &deps_.host.manager()->store() : nullptr;
   const Node* self = store ? store->node(deps_.identity.membership().node_id) : nullptr;
   if (!self) return false;
   const bool has_role =
-      self->spec.role == role || (role == NodeRole::kManager && deps_.cluster.is_raft_member());
+      self->spec.role == role || (role == NodeRole::kManager && deps_.host.is_raft_member());
   return has_role && deps_.identity.credentials().ca_bundle.starts_with(store->cluster.ca_certificate);
 }
 
 Task<Result<CertificateRenewer::Issued>> CertificateRenewer::issue_locally(KeyPair csr, NodeRole role) {
   const NodeIdentity& identity = deps_.identity;
   CO_TRY(const std::string certificate,
-         co_await deps_.ca.issue(deps_.cluster.local_store()->cluster, csr.certificate,
+         co_await deps_.ca.issue(deps_.host.manager()->store().cluster, csr.certificate,
                                  identity.membership().node_id, role));
   co_return Issued{role, {certificate, csr.key, identity.credentials().ca_bundle}};
 }
@@ -134,7 +119,7 @@ Task<Result<CertificateRenewer::Issued>> CertificateRenewer::issue_locally(KeyPa
 Task<Result<CertificateRenewer::Issued>> CertificateRenewer::request_renewal(KeyPair csr, NodeRole role) {
   const std::string request = encode_json(JoinRequest{.csr = csr.certificate});
   Error last_error{Code::kUnavailable, "no manager responded"};
-  for (const auto& address : deps_.cluster.manager_addresses()) {
+  for (const auto& address : deps_.client.manager_addresses()) {
     const auto body = co_await deps_.transport.call(address, kRenewMethod, request, kRenewalTimeout);
     const auto response = body ? decode_json<JoinResponse>(*body) : fail(body.error());
     if (!response)
@@ -146,6 +131,18 @@ Task<Result<CertificateRenewer::Issued>> CertificateRenewer::request_renewal(Key
       co_return Issued{role, {response->certificate, csr.key, response->ca}};
   }
   co_return fail(last_error);
+}
+
+// A node whose certificate has expired may be unable to enter the tunnel, so the addresses outside it come
+// first. On either transport, it cannot ask a join host whether a manager is there.
+std::vector<std::string> CertificateRenewer::recovery_addresses() const {
+  const bool uses_tunnel = deps_.swarm_transport.settings().uses_tunnel();
+  const std::vector<std::string> managers = deps_.client.manager_addresses();
+  std::vector<std::string> addresses =
+      uses_tunnel ? deps_.swarm_transport.outer_manager_addresses() : managers;
+  for (const std::string& address : uses_tunnel ? managers : deps_.membership().join_hosts)
+    if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
+  return addresses;
 }
 
 // Obtains a new certificate for the current key, and fails unless the current certificate has expired.
@@ -164,7 +161,7 @@ Task<Result<CertificateRenewer::Issued>> CertificateRenewer::renew_expired() {
   // A rotation may have changed the root that the managers present, so try to pin each trusted one.
   for (const auto& root : split_certificates(current.ca_bundle)) {
     CO_TRY(const std::string pin, deps_.crypto.fingerprint(root));
-    for (const auto& address : deps_.cluster.recovery_addresses()) {
+    for (const auto& address : recovery_addresses()) {
       const auto body =
           co_await deps_.transport.call_pinned(address, kJoinMethod, request, pin, kRenewalTimeout);
       const auto response = body ? decode_json<JoinResponse>(*body) : fail(body.error());
