@@ -11,7 +11,9 @@ Result<> SimFiles::begin_call(const char* name, const std::string& path) {
     calls_left_.reset();
   }
   if (frozen_) return fail(Code::kInternal, std::string(name) + " " + path + ": the machine is off");
-  return {};
+  if (failing_call_ != call_count_++) return {};
+  ++errors;
+  return fail(Code::kInternal, std::string(name) + " " + path + ": input/output error");
 }
 
 class SimFiles::Handle final : public DurableFiles::File {

@@ -45,10 +45,14 @@ class SimFiles final : public DurableFiles {
     free_bytes.reset();
     failing_syncs = 0;
     calls_left_.reset();
+    failing_call_.reset();
   }
   // Makes every further change fail, because the process has crashed.
   void freeze() { frozen_ = true; }
   void freeze_after(uint64_t calls) { calls_left_ = calls; }
+  // Makes one change fail, after this many have succeeded.
+  void fail_after(uint64_t calls) { failing_call_ = call_count_ + calls; }
+  uint64_t call_count() const { return call_count_; }
   bool is_frozen() const { return frozen_; }
   // Prepares the disk for the next process. Without `power_lost`, no data is lost.
   void reboot(bool power_lost);
@@ -73,7 +77,8 @@ class SimFiles final : public DurableFiles {
   Random random_;
   Directory entries_, synced_;
   std::vector<std::function<void(Directory&)>> unsynced_;  // Directory changes since the last sync.
-  std::optional<uint64_t> calls_left_;
+  std::optional<uint64_t> calls_left_, failing_call_;
+  uint64_t call_count_ = 0;
   bool frozen_ = false;
 };
 

@@ -1,6 +1,5 @@
-// Runs a simulator for a range of seeds: the cluster simulator (scenario.h), with --engine the engine
-// simulator (engine/scenario.h), with --paths the path simulator (paths/scenario.h), or with --volumes the
-// volume simulator (volumes/scenario.h).
+// Runs a simulator for a range of seeds: the cluster simulator (scenario.h), or the one in the directory that
+// an option such as --engine names.
 //
 // A failing seed prints the violation and the end of its trace. A seed that crashes the simulator also ends
 // the run, unless --keep-going is given. To test determinism, every tenth cluster or volume seed runs twice;
@@ -19,6 +18,7 @@
 
 #include "base/check.h"
 #include "sim/engine/scenario.h"
+#include "sim/membership/scenario.h"
 #include "sim/paths/scenario.h"
 #include "sim/scenario.h"
 #include "sim/volumes/scenario.h"
@@ -28,11 +28,12 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--engine | --paths | --volumes] [--seed N] [--seeds COUNT] [--minutes M] [--keep-going] "
+    "usage: sim [--engine | --membership | --paths | --volumes] [--seed N] [--seeds COUNT] [--minutes M] "
+    "[--keep-going] "
     "[--verbose] "
     "[--stats]\n";
 
-enum class Simulator { kCluster, kEngine, kPaths, kVolumes };
+enum class Simulator { kCluster, kEngine, kMembership, kPaths, kVolumes };
 
 struct Options {
   Simulator simulator = Simulator::kCluster;
@@ -73,6 +74,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       if (options.count == 1) options.count = UINT64_MAX;
     } else if (arg == "--engine") {
       options.simulator = Simulator::kEngine;
+    } else if (arg == "--membership") {
+      options.simulator = Simulator::kMembership;
     } else if (arg == "--paths") {
       options.simulator = Simulator::kPaths;
     } else if (arg == "--volumes") {
@@ -126,6 +129,7 @@ std::string run_seed(const Options& options, uint64_t seed) {
   const panal::sim::RunOptions run_options{
       .verbose = options.verbose, .print_stats = options.print_stats, .repeat = seed % repeat_every == 0};
   if (options.simulator == Simulator::kVolumes) return panal::volume_sim::run_seed(seed, run_options);
+  if (options.simulator == Simulator::kMembership) return panal::membership_sim::run_seed(seed, run_options);
   return panal::sim::run_seed(seed, run_options);
 }
 
