@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Checks the structure of src/: directories must not include each other in a cycle, and a class must be defined in one directory.
+It also runs class_sizes.py.
 
     test/lint/cycles.py [--root DIR]
 """
@@ -12,12 +13,13 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import class_sizes  # noqa: E402
 import cpp_text  # noqa: E402
 
 # The definition of a method outside of its class. clang-format starts it in the first column.
 METHOD = re.compile(r"^(?![\s}])[^(=;\n]*?\b([A-Z]\w*)::~?\w+\(", re.M)
 NAMESPACE = re.compile(r"^namespace ([\w:]+) \{", re.M)
-MAX_METHODS = 37
+MAX_METHODS = class_sizes.MAX_METHODS  # self_test.py reads the limit here
 
 
 def read_sources(root: str) -> dict[str, str]:
@@ -50,28 +52,23 @@ def cycle_errors(sources: dict[str, str]) -> list[str]:
             del graph[cycle[0]][cycle[1]]
 
 
-def class_errors(sources: dict[str, str]) -> list[str]:
+def location_errors(sources: dict[str, str]) -> list[str]:
     headers = "\n".join(text for path, text in sources.items() if path.endswith(cpp_text.HEADERS))
     declared = collections.Counter(re.findall(r"^(?:class|struct) (\w+)(?: final)? [:{]", headers, re.M))
-    directories: dict[tuple[str, str], list[str]] = collections.defaultdict(list)
+    directories: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
     for path, text in sources.items():
         namespace = NAMESPACE.search(text)
-        for name in METHOD.findall(cpp_text.blank(text)):
+        for name in METHOD.findall(class_sizes.code_of(text)):
             if declared[name] and not re.search(rf"^(?:class|struct) {name}\b(?!::).*\{{", text, re.M):
-                directories[namespace[1] if namespace else "", name].append(os.path.dirname(path))
-    errors = []
-    for (_, name), places in sorted(directories.items()):
-        if len(set(places)) > 1:
-            errors.append(f"class {name} is defined in several directories: {', '.join(sorted(set(places)))}")
-        if len(places) > MAX_METHODS:
-            errors.append(f"class {name} has {len(places)} methods, and the limit is {MAX_METHODS}; extract a class")
-    return errors
+                directories[namespace[1] if namespace else "", name].add(os.path.dirname(path))
+    return [f"class {name} is defined in several directories: {', '.join(sorted(places))}"
+            for (_, name), places in sorted(directories.items()) if len(places) > 1]
 
 
 def check(root: str) -> tuple[int, list[str], list[str]]:
     """Returns the number of files, the include cycles and the errors about classes."""
     sources = read_sources(root)
-    return len(sources), cycle_errors(sources), class_errors(sources)
+    return len(sources), cycle_errors(sources), location_errors(sources) + class_sizes.check(root)
 
 
 def main() -> int:
