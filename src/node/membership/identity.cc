@@ -66,6 +66,8 @@ void NodeIdentity::describe_trust(NodeDescription& description) const {
 }
 
 Result<> NodeIdentity::load_membership() {
+  // A crash may have left the creation or removal of the file unsynced. The directory may not exist.
+  (void)deps_.files.sync_dir(deps_.dir);
   const auto text = deps_.files.read(deps_.dir + "/identity.json", kMaxIdentityFileBytes);
   // Only a missing file means that the node is in no swarm. Otherwise a later init or join would overwrite
   // the state of a member.
