@@ -1,5 +1,7 @@
 #include "node/swarm_member.h"
 
+#include <algorithm>
+
 #include "agent/volumes/node_volumes.h"
 #include "base/log.h"
 
@@ -93,9 +95,16 @@ Task<Result<>> SwarmMember::abandon() {
   co_return removed;
 }
 
+// After an interrupted recovery or restore, the group has only members that neither vote nor respond.
+static bool has_successor(const Manager& manager, raft::Id own_id) {
+  return std::ranges::any_of(manager.replica().configuration(), [&](const raft::Server& server) {
+    return server.id != own_id && (server.role == raft::Role::kVoter || manager.is_responsive(server.id));
+  });
+}
+
 Task<Result<>> SwarmMember::leave() {
   // A manager removes itself from the Raft group if it can, so that the others keep their quorum.
-  if (host_.manager() && host_.manager()->replica().configuration().size() > 1) {
+  if (host_.manager() && has_successor(*host_.manager(), context_.membership().raft_id)) {
     const bool has_leader = host_.manager()->replica().leader_id() != 0;
     if (!has_leader || !co_await client_.leave_raft_group())
       log::warn("left the swarm without notifying the other managers");
