@@ -1,7 +1,7 @@
 // Defines lazy stubs for the OpenSSL functions that code shared with the daemon calls: SHA-256, the
 // encryption of swarm backups, and the TLS support of HttpServer, which `panal ui` links but does not use. A
 // call without a stub makes the linker add the libraries, which then load at every start.
-// test_package.StartTest detects that.
+// cli.test_startup.StartupTest detects that.
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>

@@ -1,4 +1,4 @@
-// Panal's default seccomp profile. test/e2e/test_seccomp_profile.py compares it with Docker's.
+// Panal's default seccomp profile. test/e2e/security/test_seccomp_profile.py compares it with Docker's.
 #pragma once
 #include <string>
 
