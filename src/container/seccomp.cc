@@ -224,7 +224,7 @@ Result<> SeccompProfiles::check() const {
 }
 
 Result<std::string> SeccompProfiles::config(const SecurityOptions& options, bool privileged,
-                                            const std::vector<std::string>& capabilities) {
+                                            const std::vector<std::string>& capabilities) const {
   const std::string profile = !options.seccomp.empty() ? options.seccomp
                               : privileged             ? "unconfined"
                                                        : setting_;

@@ -29,12 +29,12 @@ class SeccompProfiles {
   // `options` always applies. Without one, a privileged container has no filter, and any other has the
   // daemon's.
   Result<std::string> config(const SecurityOptions& options, bool privileged,
-                             const std::vector<std::string>& capabilities);
+                             const std::vector<std::string>& capabilities) const;
 
  private:
   std::string setting_, text_;
   SeccompHost machine_;
-  std::map<std::pair<bool, std::vector<std::string>>, std::string> translated_;
+  mutable std::map<std::pair<bool, std::vector<std::string>>, std::string> translated_;
 };
 
 }  // namespace panal

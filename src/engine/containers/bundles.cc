@@ -4,8 +4,10 @@
 
 #include "base/log.h"
 #include "container/cgroup_path.h"
-#include "engine/containers/container_user.h"
+#include "engine/containers/container_namespaces.h"
+#include "engine/containers/container_streams.h"
 #include "engine/containers/host_devices.h"
+#include "engine/containers/host_mounts.h"
 #include "engine/containers/validation.h"
 
 namespace panal {
@@ -27,94 +29,15 @@ static RuntimeCreateOptions make_create_options(const Container& c, OciInputs in
   return options;
 }
 
-Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
-  const ContainerSettings& settings = deps_.settings;
-  CO_TRYV(adapt_to_host(draft));
-  CO_TRYV(deps_.links.check_targets_running(draft));
-  CO_TRYV(co_await deps_.logs.check_driver(draft));
-  co_await deps_.logs.rename_legacy_files(live);
-
-  // conmon and the runtime load in parallel with the steps below.
-  CO_TRY(const ConmonKind kind,
-         conmon_kind(draft, deps_.namespaces.uses_user_namespace(draft), *settings.runtimes));
-  CO_TRY(auto conmon, deps_.conmon_pool.acquire(draft.id, kind));
-
-  // The writable layer of an --rm container is discarded after a host crash, so it skips all syncs.
-  using Durability = LayerStore::Durability;
-  CO_TRYV(co_await deps_.mounts.mount_rootfs(
-      live, draft.host.auto_remove ? Durability::kVolatile : Durability::kDurable));
-  CO_TRYV(co_await deps_.networking.set_up(live, draft));
-
-  OciInputs inputs;
-  inputs.daemon_capabilities = deps_.runtime.capabilities();
-  inputs.cgroup_v2 = settings.cgroup_v2;
-  inputs.init_path = settings.init_path;
-  inputs.cgroup = cgroup_of(draft);
-  CO_TRYV(co_await set_up_files(live, draft, inputs));
-  draft.mounts = live->record.mounts;  // a volume driver may have chosen another source
-  CO_TRY(inputs.network_ns, deps_.namespaces.network_namespace(draft));
-  if (joins_network(draft)) draft.hostname = deps_.records.network_owner(draft).hostname;
-  CO_TRYV(co_await add_devices(draft, inputs));
-  inputs.extra_env = deps_.links.environment(draft);
-  CO_TRYV(co_await deps_.mounts.prepare_mount_points(draft, inputs));
-  CO_TRYV(co_await add_security(draft, inputs));
-  CO_TRYV(deps_.namespaces.set_up(draft, inputs));
-
-  CO_TRYV(co_await create_process(std::move(conmon),
-                                  make_create_options(draft, std::move(inputs), live->secret_env), draft));
-  // The process has not started yet. It must find its overlay networks working and its clients attached.
-  CO_TRYV(co_await deps_.networks.wait_for_swarm_connectivity(draft));
-  co_await deps_.streams.connect_pending(live);
-  co_return Result<>{};
-}
-
-// Sets the draft's cgroup, root IDs and --init default for this run, and drops the limits that the kernel
-// does not support. The daemon's settings and the host's cgroup controllers may have changed since the
-// container was created. The changes to the draft's HostConfig apply to this run only, and are not stored.
-Result<> Bundles::adapt_to_host(Container& draft) {
-  const ContainerSettings& settings = deps_.settings;
-  const bool mapped = deps_.namespaces.uses_user_namespace(draft);
-  if (mapped) TRYV(check_user_namespace_options(draft.host, settings.ids));
-  // `root_uid` still describes the previous run here, and is 0 if that run had no user namespace.
-  if (draft.state.root_uid && !mapped)
-    deps_.etc_files.remove(draft);  // they belong to the previous mapped root
-  draft.state.cgroup = cgroup_path(draft.host.cgroup_parent, draft.id);
-  draft.state.root_uid = mapped ? settings.ids.root_uid() : 0;
-  draft.state.root_gid = mapped ? settings.ids.root_gid() : 0;
-
-  draft.host.init = draft.host.init.value_or(settings.defaults.init);
-  for (const auto& warning : discard_unsupported_limits(draft.host, settings.machine, settings.cgroup_v2))
-    log::warn(warning, {{"container", draft.id}});
-  return {};
-}
-
-// Resolves the user, mounts the mount sources, creates the working directory and locates the files for /etc.
-Task<Result<>> Bundles::set_up_files(LivePtr live, const Container& draft, OciInputs& inputs) {
-  inputs.rootfs = deps_.paths.merged(draft);
-  CO_TRY(inputs.user,
-         resolve_user_in_root(deps_.layers, inputs.rootfs, draft.config.user, draft.host.group_add));
-  CO_TRYV(co_await deps_.mounts.set_up(live));
-  if (const std::string& dir = draft.config.working_dir; !dir.empty())
-    CO_TRYV(deps_.layers.make_dir_in_root(inputs.rootfs, dir, deps_.namespaces.id_mapping(draft)));
-  // With --network container:X, the container mounts the generated files of X.
-  if (!draft.config.network_disabled) {
-    const std::string dir = deps_.paths.dir(deps_.records.network_owner(draft));
-    inputs.hosts_file = dir + "/hosts";
-    inputs.hostname_file = dir + "/hostname";
-    inputs.resolv_file = dir + "/resolv.conf";
-  }
-  co_return Result<>{};
-}
-
 // Fills in the device nodes from --device, --privileged and device requests such as --gpus, the other edits
 // of those requests, and the device numbers for the block I/O limits.
-Task<Result<>> Bundles::add_devices(const Container& c, OciInputs& inputs) {
-  HostFiles& files = deps_.files;
+static Task<Result<>> add_devices(const ContainerHost& host, const Container& c, OciInputs& inputs) {
+  HostFiles& files = host.files;
   CO_TRY(inputs.devices, gather_devices(files, c.host));
   if (!c.host.device_requests.empty()) {
-    const DeviceDrivers& drivers = deps_.settings.device_drivers;
+    const DeviceDrivers& drivers = host.settings.device_drivers;
     const auto read_specs = [&] { return read_cdi_devices(files, drivers.cdi_dirs); };
-    const CdiDevices cdi = co_await blocking(deps_.loop, read_specs);
+    const CdiDevices cdi = co_await blocking(host.loop, read_specs);
     auto edits = resolve_device_requests(c.host.device_requests, drivers, cdi);
     if (!edits)  // a broken spec may be why a device is missing
       for (const auto& [file, errors] : cdi.errors)
@@ -132,36 +55,113 @@ Task<Result<>> Bundles::add_devices(const Container& c, OciInputs& inputs) {
   co_return Result<>{};
 }
 
-Task<Result<>> Bundles::add_security(const Container& c, OciInputs& inputs) {
+static Task<Result<>> add_security(const ContainerHost& host, const Container& c, OciInputs& inputs) {
   CO_TRY(const SecurityOptions security, parse_security_options(c.host.security_opt));
-  CO_TRY(inputs.apparmor, co_await prepare_apparmor_profile(deps_.settings, c));
+  CO_TRY(inputs.apparmor, co_await host.prepare_apparmor_profile(c));
   const auto capabilities = capability_set(c.host, inputs.daemon_capabilities);
-  CO_TRY(inputs.seccomp, deps_.settings.seccomp.config(security, c.host.privileged, capabilities));
+  CO_TRY(inputs.seccomp, host.settings.seccomp.config(security, c.host.privileged, capabilities));
   co_return Result<>{};
 }
 
 // Has the runtime create the init process, which does not run yet, and records its PID in the draft.
-Task<Result<>> Bundles::create_process(std::unique_ptr<Conmon> conmon, RuntimeCreateOptions options,
-                                       Container& draft) {
-  CO_TRY(draft.state.pid, co_await deps_.runtime.create(std::move(conmon), std::move(options)));
-  draft.state.pid_start = deps_.runtime.process_start_time(draft.state.pid);
+static Task<Result<>> create_process(const ContainerHost& host, std::unique_ptr<Conmon> conmon,
+                                     RuntimeCreateOptions options, Container& draft) {
+  CO_TRY(draft.state.pid, co_await host.runtime.create(std::move(conmon), std::move(options)));
+  draft.state.pid_start = host.runtime.process_start_time(draft.state.pid);
   // The runtime cannot lower the OOM score in a user namespace.
   if (draft.state.root_uid != 0 && draft.host.oom_score_adj < 0)
-    CO_TRYV(deps_.files.write_file("/proc/" + std::to_string(draft.state.pid) + "/oom_score_adj",
-                                   std::to_string(draft.host.oom_score_adj)));
+    CO_TRYV(host.files.write_file("/proc/" + std::to_string(draft.state.pid) + "/oom_score_adj",
+                                  std::to_string(draft.host.oom_score_adj)));
+  co_return Result<>{};
+}
+
+Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
+  const ContainerSettings& settings = host_.settings;
+  CO_TRYV(adapt_to_host(draft));
+  CO_TRYV(deps_.links.check_targets_running(draft));
+  CO_TRYV(co_await deps_.logs.check_driver(draft));
+  co_await deps_.logs.rename_legacy_files(live);
+
+  // conmon and the runtime load in parallel with the steps below.
+  CO_TRY(const ConmonKind kind, deps_.conmon_pool.kind_of(draft));
+  CO_TRY(auto conmon, deps_.conmon_pool.acquire(draft.id, kind));
+
+  // The writable layer of an --rm container is discarded after a host crash, so it skips all syncs.
+  using Durability = LayerStore::Durability;
+  CO_TRYV(co_await deps_.mounts.mount_rootfs(
+      live, draft.host.auto_remove ? Durability::kVolatile : Durability::kDurable));
+  CO_TRYV(co_await deps_.networking.set_up(live, draft));
+
+  OciInputs inputs;
+  inputs.daemon_capabilities = host_.runtime.capabilities();
+  inputs.cgroup_v2 = settings.cgroup_v2;
+  inputs.init_path = settings.init_path;
+  inputs.cgroup = cgroup_of(draft);
+  CO_TRYV(co_await set_up_files(live, draft, inputs));
+  draft.mounts = live->record.mounts;  // a volume driver may have chosen another source
+  CO_TRY(inputs.network_ns, deps_.networking.network_namespace(draft));
+  if (joins_network(draft)) draft.hostname = deps_.records.network_owner(draft).hostname;
+  CO_TRYV(co_await add_devices(host_, draft, inputs));
+  inputs.extra_env = deps_.links.environment(draft);
+  const auto prepare = [&] { return prepare_mount_points(host_, draft, inputs); };
+  if (!draft.mounts.empty()) CO_TRYV(co_await blocking(host_.loop, prepare, Lane::kRemote));
+  CO_TRYV(co_await add_security(host_, draft, inputs));
+  CO_TRYV(set_up_namespaces(host_, deps_.records, draft, inputs));
+
+  CO_TRYV(co_await create_process(host_, std::move(conmon),
+                                  make_create_options(draft, std::move(inputs), live->secret_env), draft));
+  // The process has not started yet. It must find its overlay networks working and its clients attached.
+  CO_TRYV(co_await deps_.networking.wait_for_connectivity(draft));
+  co_await connect_pending_attaches(host_, live);
+  co_return Result<>{};
+}
+
+// Sets the draft's cgroup, root IDs and --init default for this run, and drops the limits that the kernel
+// does not support. The daemon's settings and the host's cgroup controllers may have changed since the
+// container was created. The changes to the draft's HostConfig apply to this run only, and are not stored.
+Result<> Bundles::adapt_to_host(Container& draft) {
+  const ContainerSettings& settings = host_.settings;
+  const bool mapped = host_.uses_user_namespace(draft);
+  if (mapped) TRYV(check_user_namespace_options(draft.host, settings.ids));
+  // `root_uid` still describes the previous run here, and is 0 if that run had no user namespace.
+  if (draft.state.root_uid && !mapped)
+    deps_.etc_files.remove(draft);  // they belong to the previous mapped root
+  draft.state.cgroup = cgroup_path(draft.host.cgroup_parent, draft.id);
+  draft.state.root_uid = mapped ? settings.ids.root_uid() : 0;
+  draft.state.root_gid = mapped ? settings.ids.root_gid() : 0;
+
+  draft.host.init = draft.host.init.value_or(settings.defaults.init);
+  for (const auto& warning : discard_unsupported_limits(draft.host, settings.machine, settings.cgroup_v2))
+    log::warn(warning, {{"container", draft.id}});
+  return {};
+}
+
+// Resolves the user, mounts the mount sources, creates the working directory and locates the files for /etc.
+Task<Result<>> Bundles::set_up_files(LivePtr live, const Container& draft, OciInputs& inputs) {
+  inputs.rootfs = host_.paths.merged(draft);
+  CO_TRY(inputs.user, host_.resolve_user_in_root(inputs.rootfs, draft.config.user, draft.host.group_add));
+  CO_TRYV(co_await deps_.mounts.set_up(live));
+  if (const std::string& dir = draft.config.working_dir; !dir.empty())
+    CO_TRYV(host_.layers.make_dir_in_root(inputs.rootfs, dir, host_.id_mapping(draft)));
+  // With --network container:X, the container mounts the generated files of X.
+  if (!draft.config.network_disabled) {
+    const std::string dir = host_.paths.dir(deps_.records.network_owner(draft));
+    inputs.hosts_file = dir + "/hosts";
+    inputs.hostname_file = dir + "/hostname";
+    inputs.resolv_file = dir + "/resolv.conf";
+  }
   co_return Result<>{};
 }
 
 void Bundles::after_start(const LivePtr& live) {
   const Container& c = live->record;
-  if (const auto kind = conmon_kind(c, deps_.namespaces.uses_user_namespace(c), *deps_.settings.runtimes))
-    deps_.conmon_pool.on_container_started(*kind);
+  if (const auto kind = deps_.conmon_pool.kind_of(c)) deps_.conmon_pool.on_container_started(*kind);
   deps_.etc_files.update_linking_containers(c);
   deps_.logs.start(live);
 }
 
 Task<lifecycle::Leftovers> Bundles::roll_back(LivePtr live, Container& draft) {
-  ContainerStreams::fail_pending(*live);
+  fail_pending_attaches(*live);
   co_return co_await release(live, draft);
 }
 
@@ -193,21 +193,81 @@ Task<lifecycle::Leftovers> Bundles::release(LivePtr live, Container& draft) {
   deps_.conmon_pool.release(draft.id);
   deps_.conmon_pool.on_container_exited(draft.id);
   const std::string cgroup = cgroup_of(draft);
-  const auto removed = co_await deps_.runtime.remove(draft.id, cgroup);
+  const auto removed = co_await host_.runtime.remove(draft.id, cgroup);
   if (!removed)
     log::warn("failed to delete the container from the runtime",
               {{"container", draft.id}, {"error", removed.error().message}});
   // The unmount waits for the disk, and the removal of published ports for an RCU grace period, so they
   // overlap.
   Scope unmount;
-  if (live->leases.empty()) unmount.spawn(unmount_rootfs_early(deps_.layers, deps_.paths.rootfs(draft)));
+  if (live->leases.empty()) unmount.spawn(unmount_rootfs_early(host_.layers, host_.paths.rootfs(draft)));
   co_await deps_.networking.tear_down(draft);
   co_await unmount.join();
-  deps_.namespaces.unmount_shm(draft);
-  // A lease means that a file operation such as `docker cp` still uses the root file system.
+  if (draft.host.ipc_mode == "shareable") host_.layers.unmount_shm(host_.paths.shm(draft));
   if (!live->leases.empty()) co_return Leftovers::kUnknown;  // the last lease unmounts
   const bool unmounted = co_await deps_.mounts.tear_down(draft);
-  co_return removed&& unmounted ? Leftovers::kFilesOnly : Leftovers::kUnknown;
+  co_return removed.has_value() && unmounted ? Leftovers::kFilesOnly : Leftovers::kUnknown;
+}
+
+Task<void> Bundles::prepare_removal(LivePtr live, lifecycle::Leftovers leftovers) {
+  // Mounts or network resources may remain, and a file operation such as `docker cp` may still be running.
+  if (leftovers != lifecycle::Leftovers::kFilesOnly) {
+    co_await deps_.mounts.revoke_leases(live);
+    co_await tear_down(live, Records::Write::kDelayed);
+  }
+  co_await deps_.logs.wait_until_idle(live);
+}
+
+Task<lifecycle::Input> Bundles::recover(LivePtr live) {
+  Runtime& runtime = host_.runtime;
+  const Container& c = live->record;
+  if (!is_up(c.state.phase)) co_return co_await clean_up_stopped(live);
+
+  const bool rebooted = !c.state.boot_id.empty() && c.state.boot_id != host_.settings.boot_id;
+  const bool has_exited = runtime.recorded_exit(c.id).has_value();
+  // A process that has reused the container's PID has a different start time.
+  const bool alive = !has_exited && !rebooted && c.state.pid > 0 && c.state.pid_start != 0 &&
+                     runtime.process_start_time(c.state.pid) == c.state.pid_start;
+  if (alive) co_return co_await reattach(live);
+
+  deps_.logs.start(live);  // processes the output since the last daemon
+  const std::string bundle = host_.paths.dir(c);
+  const int exit_code = co_await runtime.wait_for_exit_code(c.id, bundle);
+  co_return lifecycle::Exited{.exit_code = exit_code,
+                              .oom_killed = runtime.was_oom_killed(bundle),
+                              .trigger = Trigger::kDaemonStart,
+                              .lost_in_reboot = rebooted && !has_exited};
+}
+
+// Resumes the networking, exit watch, volume accounting and log processing of a container that is still
+// alive.
+Task<lifecycle::Input> Bundles::reattach(LivePtr live) {
+  Runtime& runtime = host_.runtime;
+  const Container& c = live->record;
+  co_await deps_.networking.adopt(live);
+  // The previous daemon may have died after it recorded the run and before it started the process. Otherwise
+  // this fails without any effect.
+  if (c.state.phase == Phase::kRunning) (void)co_await runtime.start(c.id);
+  runtime.watch_container(c.id, host_.paths.dir(c), c.state.pid);
+  deps_.mounts.adopt(c);
+  deps_.logs.adopt(live);
+  log::info("reattached to a running container", {{"container", c.id}, {"pid", c.state.pid}});
+  // A fenced container (execs.h) is frozen too, but does not count as paused.
+  const std::string cgroup = cgroup_of(c);
+  co_return lifecycle::FoundRunning{runtime.is_frozen(cgroup) &&
+                                    (c.state.phase == Phase::kPaused || !runtime.is_fenced(cgroup))};
+}
+
+// Releases whatever an interrupted start or teardown has left of a container without a recorded run. A start
+// is not recorded until its setup is complete, so every stopped container is torn down.
+Task<lifecycle::Input> Bundles::clean_up_stopped(LivePtr live) {
+  const Container& c = live->record;
+  deps_.logs.finish(live);
+  co_await tear_down(live, Records::Write::kImmediate);
+  // The conmon of an interrupted start may be about to record the exit of its init process.
+  co_await host_.runtime.wait_for_exit_code(c.id, host_.paths.dir(c));
+  host_.runtime.clear_exit(c.id);
+  co_return lifecycle::FoundStopped{};
 }
 
 }  // namespace panal

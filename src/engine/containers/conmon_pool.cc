@@ -4,39 +4,39 @@
 
 namespace panal {
 
-Result<ConmonKind> conmon_kind(const Container& c, bool mapped, const NamedRuntimes& runtimes) {
+Result<ConmonKind> ConmonPool::kind_of(const Container& c) const {
   ConmonKind out{.tty = c.config.tty,
                  .open_stdin = c.config.open_stdin,
                  .stdin_once = c.config.stdin_once,
-                 .mapped_users = mapped};
+                 .mapped_users = host_.uses_user_namespace(c)};
   const LogPlan plan = make_log_plan(c.host.log_config).value_or(LogPlan{});
   if (plan.stored) out.log_limits = plan.limits;
-  TRY(out.program, find_runtime(c.host.runtime, runtimes));
+  TRY(out.program, find_runtime(c.host.runtime, *host_.settings.runtimes));
   return out;
 }
 
 Result<std::unique_ptr<Conmon>> ConmonPool::launch(const std::string& id, const ConmonKind& kind) {
   ConmonOptions start;
   start.id = id;
-  start.bundle = dir(id);
+  start.bundle = host_.paths.dir(id);
   start.tty = kind.tty;
   start.open_stdin = kind.open_stdin;
   start.stdin_once = kind.stdin_once;
   start.has_user_namespace = kind.mapped_users;
   start.program = kind.program;
   if (kind.log_limits) {
-    start.log_path = raw_log_path(dir(id));
+    start.log_path = raw_log_path(host_.paths.dir(id));
     start.log_max_bytes = kind.log_limits->max_size_bytes;
     TRYV(prepare_log(start.log_path, *kind.log_limits));
   }
-  return runtime_.start_conmon(std::move(start));
+  return host_.runtime.start_conmon(std::move(start));
 }
 
 std::string ConmonPool::new_container_id(const ConmonKind& kind) {
-  if (!spare_ || spare_->kind != kind) return entropy_.hex_id();
+  if (!spare_ || spare_->kind != kind) return host_.entropy.hex_id();
   const std::string id = std::exchange(spare_, std::nullopt)->id;
   // The spare now belongs to the new container, and on_container_created() sets its next timeout.
-  loop_.cancel(idle_.at(id).expiry);
+  host_.loop.cancel(idle_.at(id).expiry);
   return id;
 }
 
@@ -50,7 +50,7 @@ void ConmonPool::on_container_created(const std::string& id, const ConmonKind& k
     if (!conmon) return;
     it = idle_.emplace(id, IdleConmon{std::move(*conmon), {}}).first;
   }
-  it->second.expiry = loop_.call_after(kCreatedIdleTimeout, [this, id] { idle_.erase(id); });
+  it->second.expiry = host_.loop.call_after(kCreatedIdleTimeout, [this, id] { idle_.erase(id); });
 }
 
 Result<std::unique_ptr<Conmon>> ConmonPool::acquire(const std::string& id, const ConmonKind& kind) {
@@ -66,37 +66,37 @@ Result<std::unique_ptr<Conmon>> ConmonPool::acquire(const std::string& id, const
 void ConmonPool::release(const std::string& id) {
   const auto it = idle_.find(id);
   if (it == idle_.end()) return;
-  loop_.cancel(it->second.expiry);
+  host_.loop.cancel(it->second.expiry);
   idle_.erase(it);
 }
 
 void ConmonPool::remove_dir(const std::string& path) {
-  (void)files_.remove_tree(path);  // the next daemon removes what remains
+  (void)host_.files.remove_tree(path);  // the next daemon removes what remains
 }
 
 void ConmonPool::on_container_started(const ConmonKind& kind) {
   if (stopping_ || kind.program) return;  // custom runtimes are not started in advance
-  if (spare_timer_) loop_.cancel(*spare_timer_);
+  if (spare_timer_) host_.loop.cancel(*spare_timer_);
   // Each start resets the timer, so a burst of starts launches only one spare.
-  spare_timer_ = loop_.call_after(kSpareDelay, [this, kind] {
+  spare_timer_ = host_.loop.call_after(kSpareDelay, [this, kind] {
     spare_timer_.reset();
     launch_spare(kind);
   });
 }
 
-// Replaces the spare, a pre-started conmon for the next container, with one under a new random container ID.
-// A failure is ignored, because a container can launch its own conmon.
+// Replaces the spare with one under a new random container ID. A failure is ignored, because a container can
+// launch its own conmon.
 void ConmonPool::launch_spare(const ConmonKind& kind) {
   drop_spare();
   if (idle_.size() >= kMaxIdle) return;
-  const std::string id = entropy_.hex_id();
-  if (!files_.make_dirs(dir(id), 0710)) return;
+  const std::string id = host_.entropy.hex_id();
+  if (!host_.files.make_dirs(host_.paths.dir(id), 0710)) return;
   auto conmon = launch(id, kind);
   if (!conmon) {
-    remove_dir(dir(id));
+    remove_dir(host_.paths.dir(id));
     return;
   }
-  idle_[id] = {std::move(*conmon), loop_.call_after(kSpareIdleTimeout, [this] { drop_spare(); })};
+  idle_[id] = {std::move(*conmon), host_.loop.call_after(kSpareIdleTimeout, [this] { drop_spare(); })};
   spare_ = {id, kind};
 }
 
@@ -108,16 +108,16 @@ void ConmonPool::drop_spare() {
 }
 
 Task<void> ConmonPool::clean_up_spare(std::string id) {
-  co_await runtime_.wait_for_conmon_exit(id);
-  remove_dir(dir(id));
+  co_await host_.runtime.wait_for_conmon_exit(id);
+  remove_dir(host_.paths.dir(id));
 }
 
 std::string ConmonPool::new_exec_id(const std::string& container, bool tty, bool open_stdin, bool attach) {
-  if (!spare_exec_ || spare_exec_->claimed) return entropy_.hex_id();
+  if (!spare_exec_ || spare_exec_->claimed) return host_.entropy.hex_id();
   const RuntimeExecOptions& spare = spare_exec_->start;
   if (spare.container_id != container || spare.tty != tty || spare.open_stdin != open_stdin ||
       spare.attach != attach)
-    return entropy_.hex_id();
+    return host_.entropy.hex_id();
   spare_exec_->claimed = true;
   return spare.exec_id;
 }
@@ -134,21 +134,21 @@ Task<Result<std::unique_ptr<Conmon>>> ConmonPool::acquire_for_exec(RuntimeExecOp
   // The exec took the spare's ID before its user was resolved, so the spare may not suit it after all.
   if (spare_exec_ && spare_exec_->start.exec_id == start.exec_id) {
     if (is_compatible(spare_exec_->start, start) && spare_exec_->conmon->is_waiting()) {
-      loop_.cancel(spare_exec_->expiry);
+      host_.loop.cancel(spare_exec_->expiry);
       co_return std::move(std::exchange(spare_exec_, std::nullopt)->conmon);
     }
     drop_spare_exec();
   }
   // A dropped spare with this ID uses the same directory, so its cleanup must finish first.
-  while (cleaning_up_.contains(start.exec_id)) co_await cleaned_up_.wait(loop_);
-  co_return runtime_.start_exec_conmon(start);
+  while (cleaning_up_.contains(start.exec_id)) co_await cleaned_up_.wait(host_.loop);
+  co_return host_.runtime.start_exec_conmon(start);
 }
 
 void ConmonPool::on_exec_started(const RuntimeExecOptions& model) {
   if (stopping_) return;
-  if (spare_exec_timer_) loop_.cancel(*spare_exec_timer_);
+  if (spare_exec_timer_) host_.loop.cancel(*spare_exec_timer_);
   spare_exec_container_ = model.container_id;
-  spare_exec_timer_ = loop_.call_after(kSpareDelay, [this, model] {
+  spare_exec_timer_ = host_.loop.call_after(kSpareDelay, [this, model] {
     spare_exec_timer_.reset();
     launch_spare_exec(model);
   });
@@ -157,42 +157,42 @@ void ConmonPool::on_exec_started(const RuntimeExecOptions& model) {
 // Replaces the spare exec with a new one that has the options of `model` and a random ID.
 void ConmonPool::launch_spare_exec(RuntimeExecOptions model) {
   drop_spare_exec();
-  model.exec_id = entropy_.hex_id();
-  model.dir = exec_dir(model.exec_id);
-  auto conmon = runtime_.start_exec_conmon(model);
+  model.exec_id = host_.entropy.hex_id();
+  model.dir = host_.paths.exec_dir(model.exec_id);
+  auto conmon = host_.runtime.start_exec_conmon(model);
   if (!conmon) {
     remove_dir(model.dir);
     return;
   }
-  const TimerId expiry = loop_.call_after(kSpareIdleTimeout, [this] { drop_spare_exec(); });
+  const TimerId expiry = host_.loop.call_after(kSpareIdleTimeout, [this] { drop_spare_exec(); });
   spare_exec_.emplace(SpareExec{std::move(model), std::move(*conmon), expiry});
 }
 
 void ConmonPool::drop_spare_exec() {
   if (!spare_exec_) return;
-  loop_.cancel(spare_exec_->expiry);
+  host_.loop.cancel(spare_exec_->expiry);
   const std::string id = std::exchange(spare_exec_, std::nullopt)->start.exec_id;
   cleaning_up_.insert(id);
   scope_.spawn(clean_up_exec(id));
 }
 
 Task<void> ConmonPool::clean_up_exec(std::string id) {
-  co_await runtime_.wait_for_conmon_exit(id);
-  remove_dir(exec_dir(id));
+  co_await host_.runtime.wait_for_conmon_exit(id);
+  remove_dir(host_.paths.exec_dir(id));
   cleaning_up_.erase(id);
-  cleaned_up_.notify(loop_);
+  cleaned_up_.notify(host_.loop);
 }
 
 void ConmonPool::on_container_exited(const std::string& container) {
   if (spare_exec_ && spare_exec_->start.container_id == container) drop_spare_exec();
   if (spare_exec_timer_ && spare_exec_container_ == container)
-    loop_.cancel(*std::exchange(spare_exec_timer_, std::nullopt));
+    host_.loop.cancel(*std::exchange(spare_exec_timer_, std::nullopt));
 }
 
 void ConmonPool::shutdown() {
   stopping_ = true;
   for (auto* timer : {&spare_timer_, &spare_exec_timer_})
-    if (*timer) loop_.cancel(*std::exchange(*timer, std::nullopt));
+    if (*timer) host_.loop.cancel(*std::exchange(*timer, std::nullopt));
   drop_spare();
   drop_spare_exec();
   while (!idle_.empty()) release(idle_.begin()->first);

@@ -13,11 +13,9 @@
 #include <optional>
 #include <set>
 
+#include "engine/containers/container_host.h"
 #include "engine/logs/raw_log_files.h"
-#include "io/entropy.h"
-#include "io/host_files.h"
-#include "io/loop.h"
-#include "io/runtime.h"
+#include "io/event.h"
 
 namespace panal {
 
@@ -29,23 +27,15 @@ struct ConmonKind {
   bool operator==(const ConmonKind&) const = default;
 };
 
-// `mapped` is true for a container in a user namespace. Fails for an unknown runtime.
-Result<ConmonKind> conmon_kind(const Container& c, bool mapped, const NamedRuntimes& runtimes);
-
 class ConmonPool {
  public:
   static constexpr size_t kMaxIdle = 16;
   static constexpr Duration kCreatedIdleTimeout = 2s, kSpareIdleTimeout = 60s, kSpareDelay = 20ms;
 
-  ConmonPool(Loop& loop, Entropy& entropy, Runtime& runtime, HostFiles& files, std::string containers_dir,
-             std::string execs_dir)
-      : loop_(loop),
-        entropy_(entropy),
-        runtime_(runtime),
-        files_(files),
-        containers_dir_(std::move(containers_dir)),
-        execs_dir_(std::move(execs_dir)) {}
+  explicit ConmonPool(const ContainerHost& host) : host_(host) {}
 
+  // Fails for an unknown runtime.
+  Result<ConmonKind> kind_of(const Container& c) const;
   // Returns the ID for a new container. If the spare is of this kind, the container takes over the spare and
   // its ID. Otherwise the ID is random.
   std::string new_container_id(const ConmonKind& kind);
@@ -75,7 +65,6 @@ class ConmonPool {
   void on_exec_started(const RuntimeExecOptions& model);
   // Drops the container's spare exec.
   void on_container_exited(const std::string& container);
-  std::string exec_dir(const std::string& id) const { return execs_dir_ + "/" + id.substr(0, 24); }
   void shutdown();
   // Returns whether no cleanup of a dropped spare is in progress. Idle conmon processes do not affect it.
   bool is_idle() const { return scope_.size() == 0; }
@@ -89,14 +78,14 @@ class ConmonPool {
     std::string id;
     ConmonKind kind;
   };
-  std::string dir(const std::string& id) const { return containers_dir_ + "/" + id; }
-  Result<std::unique_ptr<Conmon>> launch(const std::string& id, const ConmonKind& kind);
   struct SpareExec {
     RuntimeExecOptions start;
     std::unique_ptr<Conmon> conmon;
     TimerId expiry;
     bool claimed = false;
   };
+
+  Result<std::unique_ptr<Conmon>> launch(const std::string& id, const ConmonKind& kind);
   void remove_dir(const std::string& path);
   void launch_spare(const ConmonKind& kind);
   void launch_spare_exec(RuntimeExecOptions model);
@@ -105,11 +94,7 @@ class ConmonPool {
   void drop_spare();
   Task<void> clean_up_spare(std::string id);
 
-  Loop& loop_;
-  Entropy& entropy_;
-  Runtime& runtime_;
-  HostFiles& files_;
-  std::string containers_dir_, execs_dir_;
+  const ContainerHost& host_;
   std::map<std::string, IdleConmon> idle_;  // by container ID
   std::optional<Spare> spare_;              // its conmon is in `idle_`
   std::optional<SpareExec> spare_exec_;

@@ -1,8 +1,7 @@
 // Reports what happens to containers: as Docker events to API clients, and as notifications to the coroutines
 // that wait for a container.
 #pragma once
-#include <functional>
-
+#include "base/signal.h"
 #include "engine/containers/live_container.h"
 #include "engine/events.h"
 
@@ -10,11 +9,9 @@ namespace panal {
 
 class ContainerEvents {
  public:
-  using Observer = std::function<void(const Container&)>;
-
-  // `observer` is called synchronously by notify_changed().
-  ContainerEvents(Loop& loop, Events& events, Observer observer)
-      : loop_(loop), events_(events), observer_(std::move(observer)) {}
+  // notify_changed() emits `changed`.
+  ContainerEvents(Loop& loop, Events& events, Signal<const Container&>& changed)
+      : loop_(loop), events_(events), changed_(changed) {}
 
   // Publishes an event with the container's name, image and labels added to `attributes`. It publishes
   // nothing for the ingress proxy.
@@ -29,13 +26,13 @@ class ContainerEvents {
 
   void notify_changed(LiveContainer& live) {
     live.changed.notify(loop_);
-    observer_(live.record);
+    changed_.emit(live.record);
   }
 
  private:
   Loop& loop_;
   Events& events_;
-  Observer observer_;
+  Signal<const Container&>& changed_;
 };
 
 }  // namespace panal

@@ -1,6 +1,5 @@
 #include "engine/containers/container_files.h"
 
-#include "engine/containers/container_user.h"
 #include "engine/containers/init_layer.h"
 #include "engine/containers/transitions.h"
 
@@ -10,9 +9,19 @@ namespace panal {
 // container.
 Task<Result<RootfsView>> ContainerFiles::open_rootfs(LivePtr live) {
   RootfsView view;
-  CO_TRY(view.lease, co_await deps_.leases.acquire(live));
-  view.root = deps_.paths.merged(live->record);
-  deps_.namespaces.set_user_namespace(live->record, view);
+  CO_TRY(view.lease, co_await deps_.mounts.acquire_lease(live));
+  const Container& c = live->record;
+  view.root = host_.paths.merged(c);
+  if (!host_.uses_user_namespace(c)) co_return view;
+
+  // The operation sees the owners of files as the container does. A stopped container has no user namespace,
+  // so the operation enters the daemon's one with the same map.
+  const bool has_process = is_up(c.state.phase);
+  const ContainerSettings& settings = host_.settings;
+  view.user_ns =
+      has_process ? "/proc/" + std::to_string(c.state.pid) + "/ns/user" : settings.mapped_namespace;
+  view.root_uid = has_process ? c.state.root_uid : settings.ids.root_uid();
+  view.root_gid = has_process ? c.state.root_gid : settings.ids.root_gid();
   co_return view;
 }
 
@@ -26,12 +35,12 @@ Task<Result<RootfsView>> ContainerFiles::open_with_mounts(LivePtr live) {
   for (const auto& mount : c.mounts) {
     destinations.insert(mount.destination);
     if (mount.type != "tmpfs")
-      view.mounts.push_back({deps_.paths.mount_source(c, mount), mount.destination, !mount.rw});
+      view.mounts.push_back({host_.paths.mount_source(c, mount), mount.destination, !mount.rw});
   }
   // With --network container:NAME, the generated files are those of the other container.
-  const std::string etc_dir = deps_.paths.dir(deps_.records.network_owner(c));
+  const std::string etc_dir = host_.paths.dir(deps_.records.network_owner(c));
   for (const std::string name : {"/hosts", "/hostname", "/resolv.conf"})
-    if (!destinations.contains("/etc" + name) && deps_.files.exists(etc_dir + name))
+    if (!destinations.contains("/etc" + name) && host_.files.exists(etc_dir + name))
       view.mounts.push_back({etc_dir + name, "/etc" + name, c.host.readonly_rootfs});
   co_return view;
 }
@@ -61,7 +70,7 @@ Task<Result<>> ContainerFiles::extract_archive(LivePtr live, std::string path, b
   ExtractOptions options;
   options.no_overwrite_dir_non_dir = no_overwrite_dir_non_dir;
   if (const std::string& user = live->record.config.user; owner == Owner::kContainerUser && !user.empty()) {
-    CO_TRY(const ResolvedUser resolved, resolve_user_in_root(deps_.layers, view.root, user));
+    CO_TRY(const ResolvedUser resolved, host_.resolve_user_in_root(view.root, user));
     options.owner = {resolved.uid, resolved.gid};
   }
   CO_TRYV(co_await deps_.rootfs_files.extract_archive(std::move(view), std::move(path), options,
@@ -84,18 +93,18 @@ Task<Result<>> ContainerFiles::export_rootfs(LivePtr live, Sink sink) {
 
 Task<Result<>> ContainerFiles::export_layer(LivePtr live, Pause pause, Sink sink,
                                             std::optional<int64_t> epoch) {
-  co_await wait_for_transition(deps_.loop, live);
+  co_await wait_for_transition(host_.loop, live);
   const Container& c = live->record;
   if (lifecycle::is_marked_for_removal(live->state()))
     co_return fail(Code::kConflict, "You cannot commit container " + c.id + " which is being removed");
-  const std::string upper = deps_.paths.writable_layer(c);
-  if (!deps_.files.exists(upper)) co_return Result<>{};
+  const std::string upper = host_.paths.writable_layer(c);
+  if (!host_.files.exists(upper)) co_return Result<>{};
 
   bool paused = false;
   if (pause == Pause::kYes && c.state.phase == Phase::kRunning) {
     const auto frozen = co_await deps_.lifecycle.pause(live, lifecycle::PauseCause::kCommit);
     // The failure does not matter if the process has exited.
-    if (!frozen && deps_.runtime.process_start_time(c.state.pid) == c.state.pid_start) co_return frozen;
+    if (!frozen && host_.runtime.process_start_time(c.state.pid) == c.state.pid_start) co_return frozen;
     paused = frozen.has_value();
   }
   auto result = co_await deps_.rootfs_files.export_layer(upper, epoch, std::move(sink));
@@ -105,12 +114,12 @@ Task<Result<>> ContainerFiles::export_layer(LivePtr live, Pause pause, Sink sink
 
 Task<Result<>> ContainerFiles::list_changes(LivePtr live, Sink sink) {
   const Container& c = live->record;
-  const std::string upper = deps_.paths.writable_layer(c);
-  if (!deps_.files.exists(upper)) co_return co_await sink("null\n");  // it has never started
+  const std::string upper = host_.paths.writable_layer(c);
+  if (!host_.files.exists(upper)) co_return co_await sink("null\n");  // it has never started
   CO_TRY(auto layers, deps_.mounts.image_layer_dirs(c));
   // The init layer holds the files that the engine adds, such as /.dockerenv. They count as part of the
   // image, so that they are not listed as changes.
-  if (const std::string init = init_layer_link(deps_.paths.rootfs(c)); deps_.files.exists(init))
+  if (const std::string init = init_layer_link(host_.paths.rootfs(c)); host_.files.exists(init))
     layers.push_back(init);
   co_return co_await deps_.rootfs_files.list_changes(upper, std::move(layers), std::move(sink));
 }

@@ -9,23 +9,16 @@ namespace panal {
 class ContainerFiles {
  public:
   struct Deps {
-    Loop& loop;
-    Runtime& runtime;
-    HostFiles& files;
-    LayerStore& layers;
     RootfsFiles& rootfs_files;
-    const ContainerPaths& paths;
     const Records& records;
     ContainerEvents& events;
-    const ContainerNamespaces& namespaces;
-    const ContainerMounts& mounts;
-    RootfsLeases& leases;
+    ContainerMounts& mounts;
     Lifecycle& lifecycle;
   };
   enum class Owner { kFromArchive, kContainerUser };
   enum class Pause { kNo, kYes };
 
-  explicit ContainerFiles(Deps deps) : deps_(deps) {}
+  ContainerFiles(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // Returns Docker's path stat (JSON) of a file as the container sees it, or kNotFound.
   Task<Result<std::string>> stat(LivePtr live, std::string path);
@@ -47,6 +40,7 @@ class ContainerFiles {
   Task<Result<RootfsView>> open_rootfs(LivePtr live);
   Task<Result<RootfsView>> open_with_mounts(LivePtr live);
 
+  const ContainerHost& host_;
   Deps deps_;
 };
 

@@ -1,5 +1,6 @@
 #include "engine/containers/container_logs.h"
 
+#include "base/backoff.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "container/logs/forwarding_options.h"
@@ -80,8 +81,8 @@ Task<void> ContainerLogs::compress_rotated(LivePtr live) {
 std::shared_ptr<JsonLog> ContainerLogs::json_log(const LivePtr& live) {
   if (live->log.json) return live->log.json;
   if (const auto plan = make_log_plan(live->record.host.log_config); plan && plan->json)
-    live->log.json = std::make_shared<JsonLog>(containers_dir_ + "/" + live->record.id, live->record.id,
-                                               *plan->json, boot_id_);
+    live->log.json =
+        std::make_shared<JsonLog>(paths_.dir(live->record), live->record.id, *plan->json, settings_.boot_id);
   return live->log.json;
 }
 
@@ -135,7 +136,7 @@ Task<void> ContainerLogs::wait_until_idle(LivePtr live) {
 // On the next write to the log, sets `has_grown` and wakes the container's waiters.
 void ContainerLogs::watch_for_growth(const LivePtr& live) {
   live->log.has_grown = false;
-  deps_.notify_on_write(path(live->record), [weak = std::weak_ptr(live), this] {
+  settings_.log.notify_on_write(path(live->record), [weak = std::weak_ptr(live), this] {
     const LivePtr container = weak.lock();
     if (!container) return;
     container->log.has_grown = true;
@@ -146,24 +147,23 @@ void ContainerLogs::watch_for_growth(const LivePtr& live) {
 // Converts the log while the container runs, and once more after its exit. An idle container causes no work,
 // and a busy one is converted a few times per second.
 Task<void> ContainerLogs::convert_loop(LivePtr live) {
-  constexpr Duration kInterval = 100ms, kFollowedInterval = 10ms, kMaxBackoff = 60s;
+  constexpr Duration kInterval = 100ms, kFollowedInterval = 10ms;
   const auto log = json_log(live);
   const auto is_active = [&] { return is_up(live->record.state.phase); };
   co_await loop_.sleep(kInterval);  // keeps this work away from the start and from short --rm runs
-  for (Duration backoff = 1s; !should_stop(live);) {
+  for (Backoff backoff(1s, 60s); !should_stop(live);) {
     const bool was_active = is_active();
     watch_for_growth(live);
     if (const auto converted = (co_await convert(live)).status; !converted && !should_stop(live)) {
       // Only the first of consecutive failures is logged.
-      if (backoff == 1s)
+      if (backoff.failures() == 0)
         log::warn(
             "failed to write the container log; retrying",
             {{"container", live->record.id}, {"file", log->path()}, {"error", converted.error().message}});
-      co_await loop_.sleep(backoff);
-      backoff = std::min<Duration>(backoff * 2, kMaxBackoff);
+      co_await sleep_unless_cancelled(loop_, backoff.next_delay(), stop_);
       continue;
     }
-    backoff = 1s;
+    backoff.reset();
     live->changed.notify(loop_);  // wakes the readers
     // The log is complete only after a pass that began after the exit.
     if (!was_active && !is_active()) break;
@@ -179,7 +179,7 @@ Task<Result<>> ContainerLogs::check_driver(const Container& c) {
   if (plan.forward_driver.empty()) co_return Result<>{};
   CO_TRY(const LogTarget target, parse_log_target(plan.forward_driver, c.host.log_config.config));
   if (!target.required_at_start) co_return Result<>{};
-  auto opened = co_await deps_.open_sink(target.address);
+  auto opened = co_await settings_.log.open_sink(target.address);
   if (opened) co_return Result<>{};
   co_return fail(Code::kInternal,
                  "failed to create task for container: failed to initialize logging driver: " +
@@ -196,14 +196,14 @@ Task<void> ContainerLogs::forward(LivePtr live, std::string driver) {
   const auto is_finished = [&] {
     // A removal leaves ten seconds to send the remaining lines. A shutdown ends the work at once.
     if (should_stop(live) && !drain_deadline) drain_deadline = loop_.now() + 10s;
-    return stopping_ || (drain_deadline && loop_.now() > *drain_deadline);
+    return stop_.is_cancelled() || (drain_deadline && loop_.now() > *drain_deadline);
   };
   LogForwarder forwarder(loop_, live->record,
                          {.driver = driver,
-                          .hostname = deps_.hostname,
+                          .hostname = settings_.log.hostname,
                           .log_path = path(live->record),
                           .checkpoint_path = forward_checkpoint(live->record),
-                          .open_sink = deps_.open_sink,
+                          .open_sink = settings_.log.open_sink,
                           .should_stop = is_finished,
                           .wake_up = live->changed});
   co_await forwarder.open();

@@ -4,25 +4,19 @@
 //
 // It runs on the event loop and keeps its per-container state in LiveContainer.
 #pragma once
-#include <memory>
-#include <string>
-
+#include "engine/containers/container_host.h"
 #include "engine/containers/live_container.h"
-#include "engine/containers/settings.h"
 #include "engine/logs/json_file_writer.h"
 
 namespace panal {
 
 class ContainerLogs {
  public:
-  ContainerLogs(Loop& loop, ContainerLogsDeps deps, std::string containers_dir, std::string boot_id)
-      : loop_(loop),
-        deps_(std::move(deps)),
-        containers_dir_(std::move(containers_dir)),
-        boot_id_(std::move(boot_id)) {}
+  ContainerLogs(Loop& loop, const ContainerSettings& settings)
+      : loop_(loop), settings_(settings), paths_(settings) {}
 
   // Returns the file that the container's conmon writes.
-  std::string path(const Container& c) const { return raw_log_path(containers_dir_ + "/" + c.id); }
+  std::string path(const Container& c) const { return raw_log_path(paths_.dir(c)); }
   // Returns null unless the driver is json-file.
   std::shared_ptr<JsonLog> json_log(const LivePtr& live);
   // The outcome of a conversion, and the lines that are not in the JSON file yet.
@@ -51,16 +45,14 @@ class ContainerLogs {
   // Waits for the compression and the conversion in progress, so that the container's directory can be
   // removed. It does not wait for log forwarding.
   Task<void> wait_until_idle(LivePtr live);
-  void shutdown() { stopping_ = true; }
+  void shutdown() { stop_.cancel(); }
   bool is_idle() const { return scope_.size() == 0; }
 
  private:
   bool should_stop(const LivePtr& live) const {
-    return stopping_ || live->record.state.phase == Phase::kRemoving;
+    return stop_.is_cancelled() || live->record.state.phase == Phase::kRemoving;
   }
-  std::string forward_checkpoint(const Container& c) const {
-    return containers_dir_ + "/" + c.id + "/forwarded";
-  }
+  std::string forward_checkpoint(const Container& c) const { return paths_.dir(c) + "/forwarded"; }
   void watch_for_growth(const LivePtr& live);
   Task<Result<>> convert_all(LivePtr live, JsonLog& log);
   Task<void> convert_loop(LivePtr live);
@@ -68,9 +60,9 @@ class ContainerLogs {
   Task<void> compress_rotated(LivePtr live);
 
   Loop& loop_;
-  const ContainerLogsDeps deps_;
-  const std::string containers_dir_, boot_id_;
-  bool stopping_ = false;
+  const ContainerSettings& settings_;
+  const ContainerPaths paths_;
+  CancelToken stop_;
   Scope scope_;
 };
 

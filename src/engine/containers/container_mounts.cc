@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "engine/containers/container_namespaces.h"
 #include "engine/containers/host_mounts.h"
 #include "engine/containers/init_layer.h"
-#include "engine/containers/mount_table.h"
 
 namespace panal {
 
@@ -14,10 +14,11 @@ static std::string overlay_dir_of(const MountPoint& mount) {
   return mount.source.substr(0, mount.source.rfind('/'));
 }
 
-Result<std::vector<int64_t>> ContainerMounts::layer_numbers(const std::vector<std::string>& chain_ids) const {
+static Result<std::vector<int64_t>> layer_numbers(const Images& images,
+                                                  const std::vector<std::string>& chain_ids) {
   std::vector<int64_t> numbers;
   for (const auto& chain_id : chain_ids) {
-    const Layer* layer = deps_.images.layer(chain_id);
+    const Layer* layer = images.layer(chain_id);
     if (!layer) return fail(Code::kInternal, "layer " + chain_id + " of the container's image is missing");
     numbers.push_back(layer->number);
   }
@@ -25,31 +26,44 @@ Result<std::vector<int64_t>> ContainerMounts::layer_numbers(const std::vector<st
 }
 
 Result<std::vector<std::string>> ContainerMounts::image_layer_dirs(const Container& c) const {
-  TRY(const auto numbers, layer_numbers(c.layers));
+  TRY(const auto numbers, layer_numbers(deps_.images, c.layers));
   std::vector<std::string> dirs;
   dirs.reserve(numbers.size());
-  for (const int64_t number : numbers) dirs.push_back(deps_.layers.layer_dir(number));
+  for (const int64_t number : numbers) dirs.push_back(host_.layers.layer_dir(number));
   return dirs;
 }
 
 Task<Result<>> ContainerMounts::mount_rootfs(LivePtr live, LayerStore::Durability durability) {
   const Container& c = live->record;
-  const std::string rootfs = deps_.paths.rootfs(c);
-  CO_TRY(auto numbers, layer_numbers(c.layers));
+  const std::string rootfs = host_.paths.rootfs(c);
+  CO_TRY(auto numbers, layer_numbers(deps_.images, c.layers));
   // The init layer adds Docker's files, such as /.dockerenv, above the image. BuildKit's steps have none.
   if (live->init_layer) {
     CO_TRY(const auto dirs, image_layer_dirs(c));
-    CO_TRYV(link_init_layer(deps_.files, deps_.settings.init_layers_dir, dirs, rootfs));
+    CO_TRYV(link_init_layer(host_.files, host_.settings.init_layers_dir, dirs, rootfs));
   }
-  co_return co_await deps_.layers.mount_rootfs(rootfs, std::move(numbers), durability,
-                                               deps_.namespaces.id_mapping(c));
+  co_return co_await host_.layers.mount_rootfs(rootfs, std::move(numbers), durability, host_.id_mapping(c));
+}
+
+// Binds the subpath of a volume or image mount at a host path of its own, which the runtime then uses as the
+// source. A symlink that leaves the source is rejected. Resolving it inside the source would be safe for the
+// host, but a link to "/" would give the container the whole source instead of the subpath.
+static Result<> bind_subpath(const ContainerHost& host, const Container& c, const MountPoint& mount) {
+  const std::string name = mount.type + " " + mount.name;
+  TRY(const bool escapes, host.files.escapes_root(mount.source, mount.subpath));
+  if (escapes)
+    return fail(Code::kInvalid,
+                name + ": subpath " + mount.subpath + ": path concatenation escapes the base directory");
+  auto bound = host.layers.bind_in_root(mount.source, mount.subpath, host.paths.mount_source(c, mount));
+  if (!bound) return fail(wrap(name + ": cannot access path " + mount.subpath, bound.error()));
+  return {};
 }
 
 Task<Result<>> ContainerMounts::set_up(LivePtr live) {
   const Container& c = live->record;
   for (const auto& mount : c.mounts) {
     CO_TRYV(co_await mount_source(c, mount));
-    if (!mount.subpath.empty()) CO_TRYV(bind_subpath(c, mount));
+    if (!mount.subpath.empty()) CO_TRYV(bind_subpath(host_, c, mount));
   }
   co_return co_await populate_volumes(live);
 }
@@ -60,16 +74,16 @@ Task<Result<>> ContainerMounts::mount_source(const Container& c, const MountPoin
   if (mount.type == "volume") co_return co_await mount_volume(c, mount);
   if (mount.type != "bind") co_return Result<>{};
   // The source may be on an unresponsive network file system, so this runs on the thread pool.
-  const auto work = [&] { return prepare_bind_source(deps_.files, c.host, mount, deps_.paths.data_root()); };
-  co_return co_await blocking(deps_.loop, work, Lane::kRemote);
+  const auto work = [&] { return prepare_bind_source(host_.files, c.host, mount, host_.paths.data_root()); };
+  co_return co_await blocking(host_.loop, work, Lane::kRemote);
 }
 
 Task<Result<>> ContainerMounts::mount_image(const Container& c, const MountPoint& mount) {
-  CO_TRY(auto numbers, layer_numbers(mount.layers));
+  CO_TRY(auto numbers, layer_numbers(deps_.images, mount.layers));
   const std::string dir = overlay_dir_of(mount);
-  CO_TRYV(deps_.files.make_dirs(dir, 0700));
-  co_return co_await deps_.layers.mount_rootfs(dir, std::move(numbers), LayerStore::Durability::kDurable,
-                                               deps_.namespaces.id_mapping(c));
+  CO_TRYV(host_.files.make_dirs(dir, 0700));
+  co_return co_await host_.layers.mount_rootfs(dir, std::move(numbers), LayerStore::Durability::kDurable,
+                                               host_.id_mapping(c));
 }
 
 Task<Result<>> ContainerMounts::mount_volume(const Container& c, const MountPoint& mount) {
@@ -92,78 +106,31 @@ Task<Result<>> ContainerMounts::mount_volume(const Container& c, const MountPoin
   co_return Result<>{};
 }
 
-// Binds the subpath of a volume or image mount at a host path of its own, which the runtime then uses as the
-// source. A symlink that leaves the source is rejected. Resolving it inside the source would be safe for the
-// host, but a link to "/" would give the container the whole source instead of the subpath.
-Result<> ContainerMounts::bind_subpath(const Container& c, const MountPoint& mount) {
-  const std::string name = mount.type + " " + mount.name;
-  TRY(const bool escapes, deps_.files.escapes_root(mount.source, mount.subpath));
-  if (escapes)
-    return fail(Code::kInvalid,
-                name + ": subpath " + mount.subpath + ": path concatenation escapes the base directory");
-  auto bound = deps_.layers.bind_in_root(mount.source, mount.subpath, deps_.paths.mount_source(c, mount));
-  if (!bound) return fail(wrap(name + ": cannot access path " + mount.subpath, bound.error()));
-  return {};
-}
-
 Task<Result<>> ContainerMounts::populate_volumes(LivePtr live) {
   const Container& c = live->record;
   // `copy_up` marks a volume that receives the image's files at its mount point. That happens only once.
   if (std::ranges::none_of(c.mounts, &MountPoint::copy_up)) co_return Result<>{};
   for (const auto& mount : c.mounts)
     if (mount.copy_up)
-      CO_TRYV(co_await deps_.layers.copy_up(deps_.paths.merged(c), mount.destination,
-                                            deps_.paths.mount_source(c, mount)));
+      CO_TRYV(co_await host_.layers.copy_up(host_.paths.merged(c), mount.destination,
+                                            host_.paths.mount_source(c, mount)));
   co_return deps_.records.update(live, [](Container& record) {
     for (auto& mount : record.mounts) mount.copy_up = false;
   });
 }
 
-Task<Result<>> ContainerMounts::prepare_mount_points(const Container& c, OciInputs& inputs) {
-  if (c.mounts.empty()) co_return Result<>{};
-  // The sources may be on unresponsive network file systems, so this runs on the thread pool.
-  const auto work = [this, &c, &inputs, ids = deps_.namespaces.id_mapping(c)]() -> Result<> {
-    std::vector<MountPoint> ordered = c.mounts;  // in the runtime's mount order
-    std::ranges::stable_sort(
-        ordered, {}, [](const MountPoint& mount) { return std::ranges::count(mount.destination, '/'); });
-    MountTable table(deps_.files, inputs.rootfs);
-    for (const auto& mount : ordered) {
-      const std::string& destination = mount.destination;
-      const std::string source = mount.type == "tmpfs" ? "" : deps_.paths.mount_source(c, mount);
-      // With a subpath, the runtime mounts the path that bind_subpath() has prepared.
-      if (!mount.subpath.empty()) inputs.source_overrides[destination] = source;
-      if (mount.type != "tmpfs") {
-        TRY(inputs.source_flags[destination], deps_.files.mount_flags(source));
-      }
-      // For a file, only the parent directory of its mount point has to be resolved.
-      const bool is_file = !source.empty() && !deps_.files.is_directory(source);
-      TRY(const auto resolved,
-          table.resolve(is_file ? destination.substr(0, destination.rfind('/')) : destination));
-      // The directory is created in the mount that holds it, unless that is a tmpfs, which has no source.
-      if (const auto location = table.locate(resolved.path);
-          resolved.through_symlink && !location.source.empty())
-        TRYV(deps_.layers.make_dir_in_root(location.source, location.path, ids));
-      // Later mount points may lie inside this mount.
-      if (!is_file) table.add(resolved.path, source);
-    }
-    return {};
-  };
-  co_return co_await blocking(deps_.loop, work, Lane::kRemote);
-}
-
 Task<bool> ContainerMounts::tear_down(const Container& c) {
   // A run in a user namespace (a root UID other than 0) has a second mount of its root file system.
-  if (c.state.root_uid) deps_.namespaces.remove_mapped_root(c.id);
+  if (c.state.root_uid) remove_mapped_root(host_, c.id);
   for (const auto& mount : c.mounts) {
-    // Despite its name, unmount_shm() here removes the bind mount of the subpath.
-    if (!mount.subpath.empty()) deps_.layers.unmount_shm(deps_.paths.mount_source(c, mount));
+    if (!mount.subpath.empty()) host_.layers.unmount_shm(host_.paths.mount_source(c, mount));
     if (mount.type == "volume") co_await release_volume(c, mount);
     if (mount.type != "image") continue;
-    if (auto unmounted = co_await deps_.layers.unmount_rootfs(overlay_dir_of(mount)); !unmounted)
+    if (auto unmounted = co_await host_.layers.unmount_rootfs(overlay_dir_of(mount)); !unmounted)
       log::warn("failed to unmount an image mount",
                 {{"container", c.id}, {"error", unmounted.error().message}});
   }
-  const auto unmounted = co_await deps_.layers.unmount_rootfs(deps_.paths.rootfs(c));
+  const auto unmounted = co_await host_.layers.unmount_rootfs(host_.paths.rootfs(c));
   if (!unmounted)
     log::warn("failed to unmount the root file system",
               {{"container", c.id}, {"error", unmounted.error().message}});
@@ -195,6 +162,59 @@ void ContainerMounts::reserve_volumes(const Container& c) {
 void ContainerMounts::adopt(const Container& c) {
   for (const auto& mount : c.mounts)
     if (mount.type == "volume") deps_.volumes.adopt_mount(mount.name);
+}
+
+class ContainerMounts::Lease final : public RootfsLease {
+ public:
+  Lease(ContainerMounts& owner, LivePtr live) : owner_(owner), live_(std::move(live)) {
+    live_->leases.insert(this);
+  }
+  Lease(const Lease&) = delete;
+  Lease& operator=(const Lease&) = delete;
+  ~Lease() override {
+    live_->leases.erase(this);
+    live_->changed.notify(owner_.host_.loop);
+    // An active container is unmounted by the teardown after its exit.
+    if (live_->leases.empty() && !owner_.stopping_ && !lifecycle::is_active(live_->state()))
+      owner_.scope_.spawn(owner_.unmount_if_unused(live_));
+  }
+
+ private:
+  ContainerMounts& owner_;
+  LivePtr live_;
+};
+
+Task<Result<std::shared_ptr<RootfsLease>>> ContainerMounts::acquire_lease(LivePtr live) {
+  // The start of an active container has mounted everything already, so no mutex is needed.
+  if (lifecycle::is_active(live->state())) co_return std::make_shared<Lease>(*this, live);
+
+  const auto lock = co_await live->mutex.lock(host_.loop);
+  const std::string& id = live->record.id;
+  if (live->removed) co_return fail(Code::kConflict, "container " + id + " has been removed");
+  if (lifecycle::is_marked_for_removal(live->state()))
+    co_return fail(Code::kConflict,
+                   "container " + id + " is marked for removal and its files cannot be used");
+  // The lease comes first, so that its release undoes a partial setup.
+  auto lease = std::make_shared<Lease>(*this, live);
+  CO_TRYV(co_await mount_rootfs(live, LayerStore::Durability::kDurable));
+  CO_TRYV(co_await set_up(live));
+  co_return lease;
+}
+
+Task<void> ContainerMounts::unmount_if_unused(LivePtr live) {
+  const auto lock = co_await live->mutex.lock(host_.loop);
+  // The container may have been started, removed or leased again during the wait for the mutex.
+  if (lifecycle::is_active(live->state()) || live->removed || !live->leases.empty()) co_return;
+  co_await tear_down(live->record);
+}
+
+Task<void> ContainerMounts::revoke_leases(LivePtr live) {
+  constexpr Duration kReleaseTimeout = 10s;
+  const auto is_released = [&] { return live->leases.empty(); };
+  co_await live->changed.wait_until(host_.loop, is_released, kReleaseTimeout);
+  for (RootfsLease* lease : live->leases)
+    if (lease->stop) lease->stop();
+  co_await live->changed.wait_until(host_.loop, is_released, kReleaseTimeout);
 }
 
 }  // namespace panal

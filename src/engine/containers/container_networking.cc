@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "engine/containers/container_namespaces.h"
 #include "engine/containers/validation.h"
 #include "network/ipv4.h"
 
@@ -63,10 +64,13 @@ std::set<std::pair<std::string, uint16_t>> ContainerNetworking::static_ports() c
 
 Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
   Networks& networks = deps_.networks;
-  // The networks host and none have no interface, but API clients still see an endpoint and an event.
   networks.endpoints().connect_builtin(draft);
   if (has_own_network_namespace(draft)) {
-    CO_TRY(auto owner, deps_.namespaces.network_namespace_owner(draft));
+    std::optional<NamespaceOwner> owner;
+    if (host_.uses_user_namespace(draft)) {
+      CO_TRY(std::string joined, joined_user_namespace(deps_.records, draft));
+      owner = NamespaceOwner{host_.settings.ids, std::move(joined)};
+    }
     CO_TRYV(co_await networks.kernel().create_namespace(networks.namespace_path(draft.id), std::move(owner)));
     CO_TRYV(co_await create_interfaces(draft));
     draft.ports.clear();
@@ -75,6 +79,11 @@ Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
       CO_TRYV(co_await networks.resolver().start(draft));
   }
   co_return deps_.etc_files.write(draft);
+}
+
+Result<std::string> ContainerNetworking::network_namespace(const Container& c) const {
+  if (has_own_network_namespace(c)) return deps_.networks.namespace_path(c.id);
+  return namespace_for(deps_.records, c, c.host.network_mode, "net");
 }
 
 // Connects the draft to each of its networks, and to the egress bridge if its overlay networks need a route
@@ -131,7 +140,6 @@ Task<Result<>> ContainerNetworking::update_ports(LivePtr live, Container& draft,
 
 Task<void> ContainerNetworking::tear_down(Container& draft) {
   Networks& networks = deps_.networks;
-  // The built-in networks are host and none, whose endpoints have no interface.
   networks.endpoints().disconnect_builtin(draft);
   if (!has_own_network_namespace(draft)) co_return;
   co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
@@ -198,7 +206,7 @@ static Result<> check_can_connect(const Container& c, const std::string& name, c
 }
 
 Task<Result<>> ContainerNetworking::connect(LivePtr live, std::string network, Endpoint endpoint) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   const Container& c = live->record;
   CO_TRYV(check_networks_can_change(*live));
   CO_TRYV(normalize_endpoint(endpoint));
@@ -251,7 +259,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
 }
 
 Task<Result<>> ContainerNetworking::disconnect(LivePtr live, std::string network, bool force) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   const Container& c = live->record;
   CO_TRYV(check_networks_can_change(*live));
   const auto found = deps_.networks.find(network);
@@ -356,7 +364,7 @@ Task<void> ContainerNetworking::adopt(LivePtr live) {
 }
 
 Task<void> ContainerNetworking::follow_host_resolver(LivePtr live) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   const Container& c = live->record;
   if (!is_up(c.state.phase) || c.config.network_disabled || joins_network(c)) co_return;
   const bool needs_server = uses_embedded_resolver(resolver_of(c, deps_.networks));

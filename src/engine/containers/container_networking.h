@@ -5,7 +5,6 @@
 // A parameter named `draft` is a copy of the record, whose networks and ports the caller stores afterwards.
 #pragma once
 #include "engine/containers/container_events.h"
-#include "engine/containers/container_namespaces.h"
 #include "engine/containers/etc_files.h"
 
 namespace panal {
@@ -13,14 +12,12 @@ namespace panal {
 class ContainerNetworking final : public StaticAllocations {
  public:
   struct Deps {
-    Loop& loop;
     Networks& networks;
     Records& records;
     ContainerEvents& events;
-    const ContainerNamespaces& namespaces;
     EtcFiles& etc_files;
   };
-  explicit ContainerNetworking(Deps deps) : deps_(deps) {}
+  ContainerNetworking(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // These implement `docker network connect` and `disconnect`, for running and stopped containers.
   Task<Result<>> connect(LivePtr live, std::string network, Endpoint endpoint);
@@ -28,6 +25,12 @@ class ContainerNetworking final : public StaticAllocations {
 
   // Creates the network namespace with its interfaces, publishes the ports and writes the files in /etc.
   Task<Result<>> set_up(LivePtr live, Container& draft);
+  // Returns the value of OciInputs::network_ns.
+  Result<std::string> network_namespace(const Container& c) const;
+  // Waits until the container can reach the services on its overlay networks.
+  Task<Result<>> wait_for_connectivity(const Container& c) {
+    return deps_.networks.wait_for_swarm_connectivity(c);
+  }
   // Undoes any part of set_up() that has happened.
   Task<void> tear_down(Container& draft);
 
@@ -52,6 +55,7 @@ class ContainerNetworking final : public StaticAllocations {
   void store_best_effort(const LivePtr& live, const Container& draft);
   Task<Result<>> finish_change(LivePtr live);
 
+  const ContainerHost& host_;
   Deps deps_;
 };
 

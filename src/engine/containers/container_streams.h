@@ -2,19 +2,13 @@
 // before the start is connected before the process runs, so it misses no output.
 #pragma once
 #include "engine/containers/container_events.h"
-#include "engine/containers/paths.h"
+#include "engine/containers/container_host.h"
 
 namespace panal {
 
 class ContainerStreams {
  public:
-  struct Deps {
-    Loop& loop;
-    Runtime& runtime;
-    const ContainerPaths& paths;
-    ContainerEvents& events;
-  };
-  explicit ContainerStreams(Deps deps) : deps_(deps) {}
+  ContainerStreams(const ContainerHost& host, ContainerEvents& events) : host_(host), events_(events) {}
 
   // Waits for the start if necessary. Returns null if the start fails, the container is removed, or
   // `is_cancelled`, which may be null, returns true.
@@ -22,12 +16,13 @@ class ContainerStreams {
                                                      std::function<bool()> is_cancelled);
   Result<> resize(const LivePtr& live, int rows, int columns);
 
-  // A start calls one of these: once the init process exists, or after a failure.
-  Task<void> connect_pending(LivePtr live);
-  static void fail_pending(LiveContainer& live);
-
  private:
-  Deps deps_;
+  const ContainerHost& host_;
+  ContainerEvents& events_;
 };
+
+// A start calls one of these: once the init process exists, or after a failure.
+Task<void> connect_pending_attaches(const ContainerHost& host, LivePtr live);
+void fail_pending_attaches(LiveContainer& live);
 
 }  // namespace panal

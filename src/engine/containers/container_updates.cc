@@ -15,7 +15,7 @@ Task<Result<>> ContainerUpdates::rename(LivePtr live, std::string name) {
   if (name.empty()) co_return fail(Code::kInvalid, "Neither old nor new names may be empty");
   CO_TRYV(check_container_name(name));
 
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   const std::string old_name = live->record.name;
   if (live->removed) co_return fail(Code::kNotFound, "No such container: " + old_name);
   if (name == old_name)
@@ -28,7 +28,7 @@ Task<Result<>> ContainerUpdates::rename(LivePtr live, std::string name) {
 
 // The kernel is updated first, so that limits that it rejects are not stored.
 Task<Result<std::vector<std::string>>> ContainerUpdates::update(LivePtr live, UpdateRequest request) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   std::vector<std::string> warnings;
   auto host = co_await apply_limits(live, request, warnings);
   if (!host) co_return fail(wrap("Cannot update container " + live->record.id, host.error()));
@@ -55,15 +55,15 @@ static Result<> check_can_update(const LiveContainer& live, const RestartPolicy&
 Task<Result<HostConfig>> ContainerUpdates::apply_limits(LivePtr live, const UpdateRequest& request,
                                                         std::vector<std::string>& warnings) {
   const Container& c = live->record;
-  const bool cgroup_v2 = deps_.settings.cgroup_v2;
+  const bool cgroup_v2 = host_.settings.cgroup_v2;
   CO_TRYV(check_can_update(*live, request.restart_policy));
-  CO_TRY(HostConfig host, apply_update(c.host, request, deps_.settings.machine));
-  warnings = discard_unsupported_limits(host, deps_.settings.machine, cgroup_v2);
-  CO_TRY(const DeviceNumbers devices, block_device_numbers(deps_.files, host.blkio));
-  const DeviceNumbers old_devices = block_device_numbers(deps_.files, c.host.blkio).value_or(DeviceNumbers{});
+  CO_TRY(HostConfig host, apply_update(c.host, request, host_.settings.machine));
+  warnings = discard_unsupported_limits(host, host_.settings.machine, cgroup_v2);
+  CO_TRY(const DeviceNumbers devices, block_device_numbers(host_.files, host.blkio));
+  const DeviceNumbers old_devices = block_device_numbers(host_.files, c.host.blkio).value_or(DeviceNumbers{});
 
   // The OCI format cannot express the removal of a limit, so those are listed separately.
-  Runtime::Update update{.id = c.id, .bundle = deps_.paths.dir(c), .cgroup = cgroup_of(c)};
+  Runtime::Update update{.id = c.id, .bundle = host_.paths.dir(c), .cgroup = cgroup_of(c)};
   // A PID limit of 0 or less and a negative CPU quota remove the limit. An unset PID limit changes nothing.
   update.no_pids_limit = request.limits.pids_limit.value_or(1) <= 0;
   update.no_cpu_quota = request.limits.cpu_quota < 0;
@@ -77,7 +77,7 @@ Task<Result<HostConfig>> ContainerUpdates::apply_limits(LivePtr live, const Upda
   const bool changed = update.no_pids_limit || update.no_cpu_quota ||
                        resources != resources_json(c.host, cgroup_v2, old_devices);
   // A stopped container has no cgroup to update. It gets the stored limits at its next start.
-  if (changed && is_up(c.state.phase)) CO_TRYV(co_await deps_.runtime.update(std::move(update)));
+  if (changed && is_up(c.state.phase)) CO_TRYV(co_await host_.runtime.update(std::move(update)));
   co_return host;
 }
 
@@ -88,7 +88,7 @@ Task<Result<>> ContainerUpdates::remove_link(std::string name) {
     co_return fail(Code::kConflict, "Conflict, cannot remove the default link name of the container");
   CO_TRY(const LivePtr owner, deps_.records.find(name.substr(0, slash)));
 
-  const auto lock = co_await owner->mutex.lock(deps_.loop);
+  const auto lock = co_await owner->mutex.lock(host_.loop);
   const auto has_alias = [&](const std::string& text) {
     const auto link = parse_link(text);
     return link && link->alias == name.substr(slash + 1);
@@ -101,7 +101,7 @@ Task<Result<>> ContainerUpdates::remove_link(std::string name) {
 }
 
 Task<Result<>> ContainerUpdates::release_from_build(LivePtr live) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   co_return deps_.records.update(live, [](Container& record) { record.is_build_step = false; });
 }
 

@@ -3,24 +3,18 @@
 #pragma once
 #include "engine/containers/container_events.h"
 #include "engine/containers/etc_files.h"
-#include "engine/containers/settings.h"
 
 namespace panal {
 
 class ContainerUpdates {
  public:
   struct Deps {
-    Loop& loop;
-    Runtime& runtime;
-    HostFiles& files;
     Networks& networks;
-    const ContainerSettings& settings;
-    const ContainerPaths& paths;
     Records& records;
     ContainerEvents& events;
     EtcFiles& etc_files;
   };
-  explicit ContainerUpdates(Deps deps) : deps_(deps) {}
+  ContainerUpdates(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   Task<Result<>> rename(LivePtr live, std::string name);
   // Changes the limits and the restart policy immediately. Returns warnings about limits that the kernel does
@@ -36,6 +30,7 @@ class ContainerUpdates {
   Task<Result<HostConfig>> apply_limits(LivePtr live, const UpdateRequest& request,
                                         std::vector<std::string>& warnings);
 
+  const ContainerHost& host_;
   Deps deps_;
 };
 

@@ -1,12 +1,13 @@
-// The container engine of a node. This class only constructs and connects the components, and forwards the
-// most common calls. Everything runs on the event loop: a mutex per container serializes its changes, and
-// readers need no lock. All access to the host goes through the I/O interfaces, except that of the log files.
+// The container engine of a node. This class constructs and connects the components, takes them through the
+// startup and the shutdown, and forwards the most common calls. Everything runs on the event loop: a mutex
+// per container serializes its changes, and readers need no lock. All access to the host goes through the I/O
+// interfaces, except that of the log files.
 //
 // Call load() and adopt() before any other method.
 #pragma once
 #include "base/signal.h"
-#include "engine/containers/adopter.h"
 #include "engine/containers/container_files.h"
+#include "engine/containers/container_streams.h"
 #include "engine/containers/container_updates.h"
 #include "engine/containers/creator.h"
 
@@ -33,9 +34,13 @@ class Containers {
   ~Containers();
 
   Result<> load();
-  Task<Result<>> adopt(std::optional<int> stop_within_seconds = std::nullopt) {
-    return adopter_.run(stop_within_seconds);
-  }
+  // Reconciles the records with the kernel, and begins to watch for exits. It fails only if it cannot watch
+  // for them. conmon keeps containers running without a daemon, so this reattaches to those that still run,
+  // handles the exits that happened in the meantime, completes interrupted removals, and then applies the
+  // restart policies. With `stop_within_seconds` (live-restore is off), it stops the containers that a killed
+  // daemon left running. It also removes leftover build containers, and starts removing files that have no
+  // record.
+  Task<Result<>> adopt(std::optional<int> stop_within_seconds = std::nullopt);
   // Writes all pending records, and starts no more work. Running containers are not affected.
   void shutdown();
   // Returns whether all background tasks have ended, which the destructor requires.
@@ -52,16 +57,16 @@ class Containers {
   ContainerEvents& events() { return events_; }
   Execs& execs() { return execs_; }
   const Execs& execs() const { return execs_; }
-  Runtime& runtime() { return deps_.runtime; }
-  HostFiles& host_files() { return deps_.files; }
+  Runtime& runtime() { return host_.runtime; }
+  HostFiles& host_files() { return host_.files; }
 
   Result<LivePtr> find(const std::string& reference) const { return records_.find(reference); }
   const std::map<std::string, LivePtr>& all() const { return records_.all(); }
-  std::string dir(const Container& c) const { return paths_.dir(c); }
-  std::string rootfs(const Container& c) const { return paths_.rootfs(c); }
+  std::string dir(const Container& c) const { return host_.paths.dir(c); }
+  std::string rootfs(const Container& c) const { return host_.paths.rootfs(c); }
   // Returns the profile that inspect shows, or an empty string.
   std::string apparmor_profile_name(const Container& c) const {
-    return apparmor_profile_for(c.host, settings_.machine);
+    return apparmor_profile_for(c.host, host_.settings.machine);
   }
   Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
                                     std::map<std::string, Endpoint> endpoints,
@@ -75,19 +80,18 @@ class Containers {
   Signal<const Container&> changed;
 
  private:
+  Task<void> adopt_container(LivePtr live);
+
   // Each component depends only on those above it.
-  Deps deps_;
-  ContainerSettings settings_;
-  ContainerPaths paths_;
+  const ContainerHost host_;
+  Images& images_;
   Records records_;
   ContainerEvents events_;
   ConmonPool conmon_pool_;
   ContainerLogs logs_;
   ContainerLinks links_;
   EtcFiles etc_files_;
-  ContainerNamespaces namespaces_;
   ContainerMounts mounts_;
-  RootfsLeases leases_;
   ContainerNetworking networking_;
   ContainerStreams streams_;
   Bundles bundles_;
@@ -96,7 +100,6 @@ class Containers {
   ContainerRemover remover_;
   LifecycleDriver driver_;
   Lifecycle lifecycle_;
-  ContainerAdopter adopter_;
   MountResolver mount_resolver_;
   ContainerCreator creator_;
   ContainerUpdates updates_;

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "engine/containers/container_namespaces.h"
 #include "engine/containers/host_masked_paths.h"
 #include "engine/containers/image_defaults.h"
 #include "engine/containers/random_name.h"
@@ -24,79 +25,12 @@ static void set_command(Container& c) {
   c.args.assign(args.begin() + 1, args.end());
 }
 
-Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerConfig config, HostConfig host,
-                                                    std::map<std::string, Endpoint> endpoints,
-                                                    ContainerOrigin origin,
-                                                    std::optional<ImagePlatform> platform) {
-  Records& records = deps_.records;
-  Container c;
-  c.name = name.starts_with('/') ? name.substr(1) : name;
-  c.config = std::move(config);
-  c.host = std::move(host);
-  c.created = deps_.loop.wall_now();
-  c.managed_by_swarm = origin == ContainerOrigin::kSwarm;
-  c.is_build_step = origin == ContainerOrigin::kBuild;
-  c.is_ingress_proxy = origin == ContainerOrigin::kIngress;
-
-  // Nothing suspends until the name is reserved and the layers are pinned.
-  if (!c.name.empty()) CO_TRYV(check_container_name(c.name));
-  CO_TRYV(records.check_name_free(c.name));
-  std::vector<std::string> warnings;
-  CO_TRYV(configure(c, platform, warnings));
-  if (c.name.empty())
-    c.name = random_name(deps_.entropy,
-                         [&](const std::string& candidate) { return !records.check_name_free(candidate); });
-  CO_TRYV(choose_networks(c, std::move(endpoints)));
-  CO_TRY(const ConmonKind kind,
-         conmon_kind(c, deps_.namespaces.uses_user_namespace(c), *deps_.settings.runtimes));
-  // A spare conmon was started with an ID of its own, which the container takes if that conmon suits it.
-  c.id = deps_.conmon_pool.new_container_id(kind);
-  choose_hostname(c);
-  records.reserve_name(c);
-  const Images::Pin pin(deps_.images, c.layers);
-
-  const auto live = co_await store(c, kind);
-  if (!live) {
-    co_await roll_back(c);
-    co_return fail(live.error());
-  }
-  deps_.events.emit(c, "create");
-  CO_TRYV(co_await records.sync(*live));
-  co_return CreateResult{c.id, std::move(warnings)};
-}
-
-// Applies the daemon's defaults, validates the request, merges the image's configuration and sets the
-// command.
-Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlatform>& platform,
-                                     std::vector<std::string>& warnings) {
-  const ContainerSettings& settings = deps_.settings;
-  apply_defaults(c.host, settings.defaults, *settings.default_runtime);
-  // HAProxy rejects its configuration if a default limit leaves it too few files for its connections.
-  if (c.is_ingress_proxy) c.host.ulimits.clear();
-  TRYV(validate_container(c.config, c.host, settings.machine));
-  TRYV(check_user_namespace_options(c.host, settings.ids));
-  // The proxy of the HTTP ingress has no image. Its program is mounted from the host.
-  if (!c.is_ingress_proxy) TRYV(apply_image(c, platform));
-
-  // The warnings are also logged, because no client receives those of a swarm task.
-  warnings = discard_unsupported_limits(c.host, settings.machine, settings.cgroup_v2);
-  for (const auto& warning : warnings) log::warn(warning, {{"container", c.name}});
-
-  if (!c.config.working_dir.empty()) c.config.working_dir = clean_absolute_path(c.config.working_dir);
-  set_command(c);
-  fill_host_defaults(c.host);
-  if (c.host.init.value_or(settings.defaults.init) && !deps_.files.exists(settings.init_path))
-    return fail(Code::kInvalid,
-                "--init requires " + settings.init_path + ", which is missing: install the tini package");
-  return {};
-}
-
 // Resolves the container's image, records its ID and layers, and merges its configuration into the
 // container's.
-Result<> ContainerCreator::apply_image(Container& c, const std::optional<ImagePlatform>& platform) {
+static Result<> apply_image(const ImageCatalog& catalog, Container& c,
+                            const std::optional<ImagePlatform>& platform) {
   TRYV(check_image_specified(c.config));
   const std::string& reference = c.config.image;
-  const ImageCatalog& catalog = deps_.images.catalog();
   // A task's image is also found by its digest alone, because the tag may have moved to another image.
   TRY(NamedImage named, c.managed_by_swarm ? catalog.resolve_content(reference) : catalog.resolve(reference));
   if (platform) named = catalog.select_platform(named, *platform).value_or(named);
@@ -109,22 +43,10 @@ Result<> ContainerCreator::apply_image(Container& c, const std::optional<ImagePl
   return merge_image_config(c.config, *image);
 }
 
-// Fills in Docker's fixed defaults. Those from the daemon's settings come from apply_defaults().
-void ContainerCreator::fill_host_defaults(HostConfig& host) {
-  if (host.network_mode.empty()) host.network_mode = "default";
-  if (host.restart_policy.name.empty()) host.restart_policy.name = "no";
-  if (masked_paths_.empty()) masked_paths_ = host_masked_paths(deps_.files, "/sys/devices/system/cpu");
-  if (!host.privileged && !host.masked_paths) host.masked_paths = masked_paths_;
-  if (!host.privileged && !host.readonly_paths) host.readonly_paths = default_readonly_paths();
-  // A PID limit of 0 or less means none. The swap limit includes the memory, and defaults to twice its limit.
-  if (host.pids_limit.value_or(1) <= 0) host.pids_limit.reset();
-  if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
-}
-
 // Fills in `c.networks` from the requested endpoints or the network mode, without allocating anything. As in
 // Docker, a missing network fails only the start.
-Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, Endpoint> endpoints) const {
-  const Networks& networks = deps_.networks;
+static Result<> choose_networks(const Networks& networks, Container& c,
+                                std::map<std::string, Endpoint> endpoints) {
   if (c.host.network_mode == "default") c.host.network_mode = "bridge";
   const std::string& mode = c.host.network_mode;
   if (c.config.network_disabled) return {};
@@ -163,36 +85,98 @@ Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, E
   return {};
 }
 
-void ContainerCreator::choose_hostname(Container& c) {
+static void choose_hostname(HostFiles& files, Container& c) {
   if (c.config.hostname.empty() && network_mode(c) == "host")
-    c.config.hostname = trim(deps_.files.read_file("/proc/sys/kernel/hostname", 256).value_or(""));
+    c.config.hostname = trim(files.read_file("/proc/sys/kernel/hostname", 256).value_or(""));
   if (c.config.hostname.empty()) c.config.hostname = c.id.substr(0, 12);
   c.hostname = c.config.hostname;
 }
 
-// Creates the volumes and the directory of `c`, and writes its record. After a failure, call roll_back().
-Task<Result<LivePtr>> ContainerCreator::store(Container& c, const ConmonKind& kind) {
-  CO_TRYV(deps_.namespaces.resolve_references(c.host));
-  CO_TRYV(deps_.links.resolve(c));
-  CO_TRYV(co_await deps_.mount_resolver.resolve(c));
-  auto live = std::make_shared<LiveContainer>(c);
-  live->layer_pin = std::make_unique<Images::Pin>(deps_.images, all_layers(c));
-  CO_TRYV(ensure_container_dir(deps_.files, deps_.paths, c));
-  CO_TRYV(apply_storage_quota(c));
-  // conmon begins to load before the record is written, for the start that usually follows.
-  deps_.conmon_pool.on_container_created(c.id, kind);
-  CO_TRYV(deps_.records.add(live));
-  co_return live;
+Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerConfig config, HostConfig host,
+                                                    std::map<std::string, Endpoint> endpoints,
+                                                    ContainerOrigin origin,
+                                                    std::optional<ImagePlatform> platform) {
+  Records& records = deps_.records;
+  Container c;
+  c.name = name.starts_with('/') ? name.substr(1) : name;
+  c.config = std::move(config);
+  c.host = std::move(host);
+  c.created = host_.loop.wall_now();
+  c.managed_by_swarm = origin == ContainerOrigin::kSwarm;
+  c.is_build_step = origin == ContainerOrigin::kBuild;
+  c.is_ingress_proxy = origin == ContainerOrigin::kIngress;
+
+  // Nothing suspends until the name is reserved and the layers are pinned.
+  if (!c.name.empty()) CO_TRYV(check_container_name(c.name));
+  CO_TRYV(records.check_name_free(c.name));
+  std::vector<std::string> warnings;
+  CO_TRYV(configure(c, platform, warnings));
+  if (c.name.empty())
+    c.name = random_name(host_.entropy,
+                         [&](const std::string& candidate) { return !records.check_name_free(candidate); });
+  CO_TRYV(choose_networks(deps_.networks, c, std::move(endpoints)));
+  CO_TRY(const ConmonKind kind, deps_.conmon_pool.kind_of(c));
+  c.id = deps_.conmon_pool.new_container_id(kind);
+  choose_hostname(host_.files, c);
+  records.reserve_name(c);
+  const Images::Pin pin(deps_.images, c.layers);
+
+  const auto live = co_await store(c, kind);
+  if (!live) {
+    co_await roll_back(c);
+    co_return fail(live.error());
+  }
+  deps_.events.emit(c, "create");
+  CO_TRYV(co_await records.sync(*live));
+  co_return CreateResult{c.id, std::move(warnings)};
+}
+
+// Applies the daemon's defaults, validates the request, merges the image's configuration and sets the
+// command.
+Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlatform>& platform,
+                                     std::vector<std::string>& warnings) {
+  const ContainerSettings& settings = host_.settings;
+  apply_defaults(c.host, settings.defaults, *settings.default_runtime);
+  // HAProxy rejects its configuration if a default limit leaves it too few files for its connections.
+  if (c.is_ingress_proxy) c.host.ulimits.clear();
+  TRYV(validate_container(c.config, c.host, settings.machine));
+  TRYV(check_user_namespace_options(c.host, settings.ids));
+  // The proxy of the HTTP ingress has no image. Its program is mounted from the host.
+  if (!c.is_ingress_proxy) TRYV(apply_image(deps_.images.catalog(), c, platform));
+
+  // The warnings are also logged, because no client receives those of a swarm task.
+  warnings = discard_unsupported_limits(c.host, settings.machine, settings.cgroup_v2);
+  for (const auto& warning : warnings) log::warn(warning, {{"container", c.name}});
+
+  if (!c.config.working_dir.empty()) c.config.working_dir = clean_absolute_path(c.config.working_dir);
+  set_command(c);
+  fill_host_defaults(c.host);
+  if (c.host.init.value_or(settings.defaults.init) && !host_.files.exists(settings.init_path))
+    return fail(Code::kInvalid,
+                "--init requires " + settings.init_path + ", which is missing: install the tini package");
+  return {};
+}
+
+// Fills in Docker's fixed defaults. Those from the daemon's settings come from apply_defaults().
+void ContainerCreator::fill_host_defaults(HostConfig& host) {
+  if (host.network_mode.empty()) host.network_mode = "default";
+  if (host.restart_policy.name.empty()) host.restart_policy.name = "no";
+  if (masked_paths_.empty()) masked_paths_ = host_masked_paths(host_.files, "/sys/devices/system/cpu");
+  if (!host.privileged && !host.masked_paths) host.masked_paths = masked_paths_;
+  if (!host.privileged && !host.readonly_paths) host.readonly_paths = default_readonly_paths();
+  // A PID limit of 0 or less means none. The swap limit includes the memory, and defaults to twice its limit.
+  if (host.pids_limit.value_or(1) <= 0) host.pids_limit.reset();
+  if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
 }
 
 // Applies --storage-opt size to the writable layer.
-Result<> ContainerCreator::apply_storage_quota(const Container& c) {
+static Result<> apply_storage_quota(const ContainerHost& host, const Container& c) {
   for (const auto& [key, value] : c.host.storage_opt) {
     if (key != "size") return fail(Code::kInvalid, "StorageOpt: unknown option " + key);
     const auto size = parse_bytes(value);
     if (!size || *size < 0) return fail(Code::kInvalid, "StorageOpt: invalid size: '" + value + "'");
-    TRYV(deps_.files.make_dirs(deps_.paths.rootfs(c), 0710));
-    const auto limited = deps_.settings.set_quota(deps_.paths.rootfs(c), *size);
+    TRYV(host.files.make_dirs(host.paths.rootfs(c), 0710));
+    const auto limited = host.settings.set_quota(host.paths.rootfs(c), *size);
     if (!limited && limited.error().code == Code::kUnsupported)
       return fail(
           Code::kInvalid,
@@ -203,13 +187,28 @@ Result<> ContainerCreator::apply_storage_quota(const Container& c) {
   return {};
 }
 
+// Creates the volumes and the directory of `c`, and writes its record. After a failure, call roll_back().
+Task<Result<LivePtr>> ContainerCreator::store(Container& c, const ConmonKind& kind) {
+  CO_TRYV(resolve_namespace_references(deps_.records, c.host));
+  CO_TRYV(deps_.links.resolve(c));
+  CO_TRYV(co_await deps_.mount_resolver.resolve(c));
+  auto live = std::make_shared<LiveContainer>(c);
+  live->layer_pin = std::make_unique<Images::Pin>(deps_.images, all_layers(c));
+  CO_TRYV(host_.ensure_container_dir(c));
+  CO_TRYV(apply_storage_quota(host_, c));
+  // conmon begins to load before the record is written, for the start that usually follows.
+  deps_.conmon_pool.on_container_created(c.id, kind);
+  CO_TRYV(deps_.records.add(live));
+  co_return live;
+}
+
 // Undoes a failed store(): releases the name, and removes the idle conmon, the directory and the anonymous
 // volumes.
 Task<void> ContainerCreator::roll_back(const Container& c) {
   deps_.records.release_name(c);
   deps_.conmon_pool.release(c.id);
-  co_await deps_.runtime.wait_for_conmon_exit(c.id);
-  (void)deps_.files.remove_tree(deps_.paths.dir(c));  // the next daemon removes what remains
+  co_await host_.runtime.wait_for_conmon_exit(c.id);
+  (void)host_.files.remove_tree(host_.paths.dir(c));  // the next daemon removes what remains
   co_await deps_.mount_resolver.roll_back(c);
 }
 

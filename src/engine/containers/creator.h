@@ -6,7 +6,6 @@
 #include "engine/containers/conmon_pool.h"
 #include "engine/containers/container_events.h"
 #include "engine/containers/container_links.h"
-#include "engine/containers/container_namespaces.h"
 #include "engine/containers/mount_resolver.h"
 
 namespace panal {
@@ -21,22 +20,15 @@ struct CreateResult {
 class ContainerCreator {
  public:
   struct Deps {
-    Loop& loop;
-    Entropy& entropy;
-    Runtime& runtime;
-    HostFiles& files;
     Images& images;
     const Networks& networks;
-    const ContainerSettings& settings;
-    const ContainerPaths& paths;
     Records& records;
     ContainerEvents& events;
     ConmonPool& conmon_pool;
     const ContainerLinks& links;
-    const ContainerNamespaces& namespaces;
     MountResolver& mount_resolver;
   };
-  explicit ContainerCreator(Deps deps) : deps_(deps) {}
+  ContainerCreator(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // An empty name selects a random one. Returns once the record would survive a power loss, if it has to.
   // `platform` selects the variant of a multi-platform image.
@@ -45,18 +37,13 @@ class ContainerCreator {
                                     std::optional<ImagePlatform> platform);
 
  private:
-  // These complete the record and create nothing that needs a rollback.
   Result<> configure(Container& c, const std::optional<ImagePlatform>& platform,
                      std::vector<std::string>& warnings);
-  Result<> apply_image(Container& c, const std::optional<ImagePlatform>& platform);
   void fill_host_defaults(HostConfig& host);
-  Result<> choose_networks(Container& c, std::map<std::string, Endpoint> endpoints) const;
-  void choose_hostname(Container& c);
-
   Task<Result<LivePtr>> store(Container& c, const ConmonKind& kind);
-  Result<> apply_storage_quota(const Container& c);
   Task<void> roll_back(const Container& c);
 
+  const ContainerHost& host_;
   Deps deps_;
   std::vector<std::string> masked_paths_;  // read from the host at the first creation
 };

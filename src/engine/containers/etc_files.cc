@@ -59,7 +59,7 @@ static std::vector<std::string> own_addresses(const Container& c, const Networks
 // Returns the generated /etc/hosts: the built-in lines, those of --add-host, the linked containers, and the
 // container's own names.
 std::string EtcFiles::hosts_text(const Container& c) const {
-  std::string out = builtin_hosts(deps_.files, c);
+  std::string out = builtin_hosts(host_.files, c);
   for (const auto& extra : c.host.extra_hosts) {
     const size_t separator = extra.find_first_of("=:");
     if (separator == std::string::npos) continue;
@@ -105,15 +105,15 @@ Result<> EtcFiles::write(const Container& c) {
 // Writes the three files from scratch. It also keeps copies of the generated hosts file and resolv.conf, from
 // which later updates detect the container's own edits.
 Result<> EtcFiles::create(const Container& c) {
-  const std::string dir = deps_.paths.dir(c);
+  const std::string dir = host_.paths.dir(c);
   for (const auto& [path, text] :
        {std::pair{dir + "/hosts", hosts_text(c)}, std::pair{dir + "/resolv.conf", resolv_conf_text(c)}}) {
     TRYV(write_in_place(c, path, text));
-    TRYV(deps_.files.write_file(path + kGeneratedSuffix, text));
+    TRYV(host_.files.write_file(path + kGeneratedSuffix, text));
   }
   // A container without a recorded hostname gets the host's. The text from /proc ends with a newline.
   const std::string hostname = c.hostname.empty()
-                                   ? deps_.files.read_file("/proc/sys/kernel/hostname", 256).value_or("")
+                                   ? host_.files.read_file("/proc/sys/kernel/hostname", 256).value_or("")
                                    : c.hostname + "\n";
   return write_in_place(c, dir + "/hostname", hostname);
 }
@@ -121,8 +121,8 @@ Result<> EtcFiles::create(const Container& c) {
 // Applies the difference between the previous and the new generated text to the file, which preserves the
 // container's own edits.
 Result<> EtcFiles::update_hosts(const Container& c, const Container& stored) {
-  HostFiles& files = deps_.files;
-  const std::string path = deps_.paths.dir(c) + "/hosts";
+  HostFiles& files = host_.files;
+  const std::string path = host_.paths.dir(c) + "/hosts";
   auto before = files.read_file(path + kGeneratedSuffix);
   // A container from an older release has no copy, so the generated lines are picked out of its file.
   if (!before)
@@ -136,8 +136,8 @@ Result<> EtcFiles::update_hosts(const Container& c, const Container& stored) {
 
 // Rewrites resolv.conf if its generated text has changed. A file that the container has edited is left alone.
 Result<> EtcFiles::update_resolv_conf(const Container& c, const Container& stored) {
-  HostFiles& files = deps_.files;
-  const std::string path = deps_.paths.dir(c) + "/resolv.conf";
+  HostFiles& files = host_.files;
+  const std::string path = host_.paths.dir(c) + "/resolv.conf";
   const std::string before = files.read_file(path + kGeneratedSuffix).value_or(resolv_conf_text(stored));
   const std::string after = resolv_conf_text(c);
   if (before == after || files.read_file(path).value_or("") != before) return {};
@@ -148,9 +148,9 @@ Result<> EtcFiles::update_resolv_conf(const Container& c, const Container& store
 // Overwrites a file without replacing its inode. The file is bind-mounted into the container, which would not
 // see a replacement.
 Result<> EtcFiles::write_in_place(const Container& c, const std::string& path, const std::string& text) {
-  TRYV(deps_.files.write_file(path, text, 0644));
+  TRYV(host_.files.write_file(path, text, 0644));
   // In a user namespace, the container's root must own the file in order to edit it.
-  return c.state.root_uid ? deps_.files.chown(path, c.state.root_uid, c.state.root_gid) : Result<>{};
+  return c.state.root_uid ? host_.files.chown(path, c.state.root_uid, c.state.root_gid) : Result<>{};
 }
 
 void EtcFiles::update_linking_containers(const Container& target) {
@@ -168,11 +168,11 @@ void EtcFiles::update_linking_containers(const Container& target) {
 
 void EtcFiles::remove(const Container& c) {
   for (const char* name : {"/hosts", "/hostname", "/resolv.conf"})
-    (void)deps_.files.remove_file(deps_.paths.dir(c) + name);  // it need not exist
+    (void)host_.files.remove_file(host_.paths.dir(c) + name);  // it need not exist
 }
 
 bool EtcFiles::lists_embedded_resolver(const Container& c) {
-  return deps_.files.read_file(deps_.paths.dir(c) + "/resolv.conf")
+  return host_.files.read_file(host_.paths.dir(c) + "/resolv.conf")
       .value_or("")
       .contains("nameserver 127.0.0.11");
 }

@@ -5,8 +5,8 @@
 // A container with --network container:X mounts the files of X, so that it sees later changes, such as those
 // of a VPN client.
 #pragma once
+#include "engine/containers/container_host.h"
 #include "engine/containers/container_links.h"
-#include "engine/containers/paths.h"
 
 namespace panal {
 
@@ -16,13 +16,11 @@ ResolverMode resolver_of(const Container& c, const Networks& networks);
 class EtcFiles {
  public:
   struct Deps {
-    HostFiles& files;
-    const ContainerPaths& paths;
     const Records& records;
     const Networks& networks;
     const ContainerLinks& links;
   };
-  explicit EtcFiles(Deps deps) : deps_(deps) {}
+  EtcFiles(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // Creates the three files for a container that is about to start, or updates the hosts file and resolv.conf
   // of a running one. `c` may be a draft that is about to replace the stored record.
@@ -45,6 +43,7 @@ class EtcFiles {
   Result<> update_resolv_conf(const Container& c, const Container& stored);
   Result<> write_in_place(const Container& c, const std::string& path, const std::string& text);
 
+  const ContainerHost& host_;
   Deps deps_;
 };
 

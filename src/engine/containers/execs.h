@@ -1,26 +1,19 @@
 // Runs additional processes in running containers, for `docker exec` and for health checks. An exec exists
 // only in memory, and stays available for a while after its exit so that clients can read the exit code.
-//
-// conmon is the process that monitors an exec. A spare conmon was started in advance to speed up the next
-// one.
 #pragma once
 #include "engine/containers/conmon_pool.h"
 #include "engine/containers/container_events.h"
 #include "engine/containers/container_links.h"
-#include "engine/containers/paths.h"
-#include "engine/containers/settings.h"
 
 namespace panal {
+
+// A fenced container is frozen because one of its cluster volumes has lost its lease. It still counts as
+// running, and resumes if the lease is renewed.
+inline constexpr ErrorReason kContainerFenced{"the container is fenced"};
 
 class Execs {
  public:
   struct Deps {
-    Loop& loop;
-    Runtime& runtime;
-    HostFiles& files;
-    LayerStore& layers;
-    const ContainerSettings& settings;
-    const ContainerPaths& paths;
     const Records& records;
     ContainerEvents& events;
     const ContainerLinks& links;
@@ -35,7 +28,7 @@ class Execs {
     std::string output;  // valid UTF-8, truncated
   };
 
-  explicit Execs(Deps deps) : deps_(deps) {}
+  Execs(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // Waits if the container is starting, exiting or restarting.
   Task<Result<ExecPtr>> create(LivePtr live, ExecConfig config, Attach attach);
@@ -55,14 +48,13 @@ class Execs {
 
  private:
   Result<ExecPtr> add(const LivePtr& live, ExecConfig config, Attach attach);
-  Result<ResolvedUser> resolve_user_in(const Container& c, const std::string& user);
   Result<> make_room(LiveContainer& live);
   void forget(LiveContainer& live, const std::string& id);
   Task<Result<std::shared_ptr<RunningExec>>> launch(LivePtr live, ExecPtr exec, bool detach);
   Task<void> wait_for_exit(LivePtr live, ExecPtr exec);
-  void kill_process_tree(int root_pid, const std::string& cgroup);
   void remove_dir(const std::string& id);
 
+  const ContainerHost& host_;
   Deps deps_;
   std::map<std::string, std::weak_ptr<ExecSession>> by_id_;  // LiveContainer::execs owns them
   Scope scope_;

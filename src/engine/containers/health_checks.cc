@@ -1,17 +1,16 @@
 #include "engine/containers/health_checks.h"
 
 #include "container/lifecycle/health.h"
-#include "engine/containers/fencing.h"
 
 namespace panal {
 
 Task<void> HealthChecks::probe_loop(LivePtr live, Report report) {
-  // The exit count identifies the run: it changes when the run ends, and the next run has its own loop.
+  // The next run has its own loop.
   const uint64_t run = live->exit_count;
-  const auto is_current = [&] { return live->exit_count == run && !live->removed && !stopping_; };
+  const auto is_current = [&] { return live->exit_count == run && !live->removed && !stop_.is_cancelled(); };
   while (is_current()) {
-    const MonoTime due = loop_.now() + next_health_check_delay(live->record, loop_.wall_now());
-    while (is_current() && loop_.now() < due) co_await live->changed.wait(loop_, due - loop_.now());
+    const Duration delay = next_health_check_delay(live->record, loop_.wall_now());
+    co_await live->changed.wait_until(loop_, std::not_fn(is_current), delay, &stop_);
     // A paused container skips this probe, and the loop waits for the next one.
     if (!is_current() || live->record.state.phase != Phase::kRunning) continue;
     HealthResult result = co_await probe(live);
@@ -25,9 +24,8 @@ Task<HealthResult> HealthChecks::probe(LivePtr live) {
   const uint64_t run = live->exit_count;
   HealthResult result;
   Result<Execs::ProbeResult> outcome;
-  // A fenced container is frozen until the lease on its cluster volume is renewed, and a user may pause it
-  // meanwhile. Neither says anything about its health, so the probe is repeated until the container is no
-  // longer frozen.
+  // That a container is fenced or paused says nothing about its health, so the probe is repeated until the
+  // container is no longer frozen.
   const auto was_frozen = [&] {
     return !outcome && (outcome.error().is(kContainerFenced) || live->record.state.phase == Phase::kPaused);
   };
@@ -36,7 +34,7 @@ Task<HealthResult> HealthChecks::probe(LivePtr live) {
     if (!outcome) co_await live->changed.wait(loop_, next_health_check_delay(live->record, loop_.wall_now()));
     result.start = loop_.wall_now();
     outcome = co_await execs_.run_internal_command(live, config, health_check_timeout(live->record));
-  } while (was_frozen() && live->exit_count == run && !stopping_);
+  } while (was_frozen() && live->exit_count == run && !stop_.is_cancelled());
   result.end = loop_.wall_now();
   // As in Docker, -1 means that the probe could not run or has timed out.
   result.exit_code = outcome ? outcome->exit_code : -1;

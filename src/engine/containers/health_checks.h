@@ -13,7 +13,7 @@ class HealthChecks {
 
   // Probes the container until its current run ends. A paused container is skipped.
   void start(const LivePtr& live, Report report) { scope_.spawn(probe_loop(live, std::move(report))); }
-  void shutdown() { stopping_ = true; }
+  void shutdown() { stop_.cancel(); }
   bool is_idle() const { return scope_.size() == 0; }
 
  private:
@@ -22,7 +22,7 @@ class HealthChecks {
 
   Loop& loop_;
   Execs& execs_;
-  bool stopping_ = false;
+  CancelToken stop_;
   Scope scope_;
 };
 

@@ -1,7 +1,9 @@
 #include "engine/containers/host_mounts.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
+#include <deque>
 #include <set>
 
 #include "base/text.h"
@@ -91,12 +93,106 @@ bool can_traverse(HostFiles& files, const Container& c, const std::string& top, 
   return true;
 }
 
+// Resolves paths as a container's process will see them, before the runtime has mounted anything.
+class MountTable {
+ public:
+  MountTable(HostFiles& files, const std::string& rootfs) : files_(files), sources_{{"", rootfs}} {}
+
+  struct Resolved {
+    std::string path;  // in the container, without symlinks; its last components may not exist
+    bool through_symlink = false;
+  };
+  // Follows the symlinks in `path` through the root file system and the mounts added so far.
+  Result<Resolved> resolve(const std::string& path) const;
+
+  struct Location {
+    std::string source;  // the host directory of the mount that holds the path; empty for a tmpfs
+    std::string path;    // below `source`
+  };
+  Location locate(const std::string& resolved_path) const;
+
+  // Adds a mount on top of the earlier ones.
+  void add(const std::string& resolved_path, const std::string& source) { sources_[resolved_path] = source; }
+
+ private:
+  HostFiles& files_;
+  std::map<std::string, std::string> sources_;  // by destination; "" is the root
+};
+
+constexpr int kMaxSymlinks = 40;  // the kernel's limit
+
+std::string parent_of(const std::string& path) {
+  return path.empty() ? path : path.substr(0, path.rfind('/'));
+}
+
+MountTable::Location MountTable::locate(const std::string& resolved_path) const {
+  // The nearest mount above the path holds it. The loop ends at the latest at the root, whose key is "".
+  std::string destination = resolved_path;
+  while (!sources_.contains(destination)) destination = parent_of(destination);
+  return {sources_.at(destination), resolved_path.substr(destination.size())};
+}
+
+Result<MountTable::Resolved> MountTable::resolve(const std::string& path) const {
+  const auto components = split(path, '/');
+  std::deque<std::string> pending(components.begin(), components.end());
+  Resolved out;
+  for (int symlinks = 0; !pending.empty();) {
+    const std::string name = std::move(pending.front());
+    pending.pop_front();
+    if (name.empty() || name == ".") continue;
+    if (name == "..") {
+      out.path = parent_of(out.path);
+      continue;
+    }
+    const Location location = locate(out.path + "/" + name);
+    const std::string target = files_.read_link_in_root(location.source, location.path);
+    if (target.empty()) {  // not a symlink
+      out.path += "/" + name;
+      continue;
+    }
+    if (++symlinks > kMaxSymlinks) return fail(sys_error(ELOOP, "resolve mount point", path));
+    out.through_symlink = true;
+    // The link's target replaces its name among the pending components. An absolute one restarts at the root.
+    if (target.starts_with('/')) out.path.clear();
+    const auto more = split(target, '/');
+    pending.insert(pending.begin(), more.begin(), more.end());
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<> prepare_bind_source(HostFiles& files, const HostConfig& host, const MountPoint& mount,
                              const std::string& data_root) {
   TRYV(ensure_bind_source(files, host, mount));
   return prepare_propagation(files, mount, data_root);
+}
+
+Result<> prepare_mount_points(const ContainerHost& host, const Container& c, OciInputs& inputs) {
+  std::vector<MountPoint> ordered = c.mounts;  // in the runtime's mount order
+  std::ranges::stable_sort(
+      ordered, {}, [](const MountPoint& mount) { return std::ranges::count(mount.destination, '/'); });
+  MountTable table(host.files, inputs.rootfs);
+  for (const auto& mount : ordered) {
+    const std::string& destination = mount.destination;
+    const std::string source = mount.type == "tmpfs" ? "" : host.paths.mount_source(c, mount);
+    // With a subpath, the runtime mounts the path that ContainerMounts has prepared.
+    if (!mount.subpath.empty()) inputs.source_overrides[destination] = source;
+    if (mount.type != "tmpfs") {
+      TRY(inputs.source_flags[destination], host.files.mount_flags(source));
+    }
+    // For a file, only the parent directory of its mount point has to be resolved.
+    const bool is_file = !source.empty() && !host.files.is_directory(source);
+    TRY(const auto resolved,
+        table.resolve(is_file ? destination.substr(0, destination.rfind('/')) : destination));
+    // The directory is created in the mount that holds it, unless that is a tmpfs, which has no source.
+    if (const auto location = table.locate(resolved.path);
+        resolved.through_symlink && !location.source.empty())
+      TRYV(host.layers.make_dir_in_root(location.source, location.path, host.id_mapping(c)));
+    // Later mount points may lie inside this mount.
+    if (!is_file) table.add(resolved.path, source);
+  }
+  return {};
 }
 
 std::vector<MountPoint> find_submounts(HostFiles& files, const Container& c,

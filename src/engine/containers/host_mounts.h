@@ -1,11 +1,7 @@
-// Checks the sources of bind mounts against the host's mount table. These functions may block on an
-// unresponsive network file system.
+// Checks and prepares the host's side of a container's mounts. These functions may block on an unresponsive
+// network file system.
 #pragma once
-#include <string>
-#include <vector>
-
-#include "io/host_files.h"
-#include "model/container.h"
+#include "engine/containers/container_host.h"
 
 namespace panal {
 
@@ -14,6 +10,10 @@ namespace panal {
 // `data_root`, it makes that host mount shared if necessary.
 Result<> prepare_bind_source(HostFiles& files, const HostConfig& host, const MountPoint& mount,
                              const std::string& data_root);
+
+// Fills in the mount sources and their flags. It also creates the directories that dangling symlinks on the
+// way to a mount point lead to, because the runtime does not.
+Result<> prepare_mount_points(const ContainerHost& host, const Container& c, OciInputs& inputs);
 
 // In a user namespace, crun 1.8 omits the submounts of a bind mount, so each one must become a mount of its
 // own. Returns those that the container's root can reach, except the ones below `excluded_dir`.

@@ -14,9 +14,9 @@ static bool has_failed(const Result<>& result) {
   return !result && result.error().code != Code::kNotModified;
 }
 
-Lifecycle::Lifecycle(Deps deps) : deps_(deps) {
-  deps_.runtime.on_exit([this](std::string id, int) { scope_.spawn(on_exit(std::move(id))); });
-  deps_.runtime.on_oom([this](std::string id) { scope_.spawn(on_oom_kill(std::move(id))); });
+Lifecycle::Lifecycle(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {
+  host_.runtime.on_exit([this](std::string id, int) { scope_.spawn(on_exit(std::move(id))); });
+  host_.runtime.on_oom([this](std::string id) { scope_.spawn(on_oom_kill(std::move(id))); });
 }
 
 Task<Result<>> Lifecycle::start(LivePtr live) {
@@ -24,7 +24,7 @@ Task<Result<>> Lifecycle::start(LivePtr live) {
 }
 
 Task<Result<>> Lifecycle::stop(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
-  co_await wait_for_transition(deps_.loop, live);
+  co_await wait_for_transition(host_.loop, live);
   co_return co_await deps_.driver.handle(
       live, lifecycle::StopRequested{lifecycle::StopCause::kStopCommand, timeout_seconds, std::move(signal)});
 }
@@ -35,7 +35,7 @@ Task<Result<>> Lifecycle::restart(LivePtr live, std::optional<int> timeout_secon
   auto result = co_await stop_and_start(
       live, {lifecycle::StopCause::kRestartCommand, timeout_seconds, std::move(signal)});
   --live->pending_restarts;
-  live->changed.notify(deps_.loop);
+  live->changed.notify(host_.loop);
   co_return result;
 }
 
@@ -55,15 +55,15 @@ Task<Result<>> Lifecycle::stop_and_start(LivePtr live, lifecycle::StopRequested 
 Task<Result<>> Lifecycle::kill(LivePtr live, std::string signal) {
   CO_TRY(const int number, parse_signal(signal.empty() ? "KILL" : signal));
   // An init process loses any other signal until it has installed a handler.
-  if (number != SIGKILL) co_await wait_for_startup_grace(deps_.loop, live);
+  if (number != SIGKILL) co_await wait_for_startup_grace(host_.loop, live);
   // A process that exists is killed at once, even if its start is blocked.
-  if (!is_up(live->record.state.phase)) co_await wait_for_transition(deps_.loop, live);
+  if (!is_up(live->record.state.phase)) co_await wait_for_transition(host_.loop, live);
   // handle_now() does not wait for the container's mutex, so a kill works while another command is blocked.
   co_return co_await deps_.driver.handle_now(live, lifecycle::KillRequested{std::move(signal)});
 }
 
 Task<Result<>> Lifecycle::pause(LivePtr live, lifecycle::PauseCause cause) {
-  co_await wait_for_transition(deps_.loop, live);
+  co_await wait_for_transition(host_.loop, live);
   co_return co_await deps_.driver.handle(live, lifecycle::PauseRequested{cause});
 }
 
@@ -75,7 +75,7 @@ Task<Result<>> Lifecycle::unpause(LivePtr live) {
 // again.
 Task<Result<>> Lifecycle::remove(LivePtr live, bool force, bool volumes) {
   constexpr int kMaxKills = 6;
-  if (!force) co_await wait_for_transition(deps_.loop, live);
+  if (!force) co_await wait_for_transition(host_.loop, live);
   CO_TRYV(co_await deps_.driver.handle_now(live, lifecycle::RemoveRequested{force}));
   for (int attempt = 1;; ++attempt) {
     // RemoveRequested has refused a running container unless the removal is forced. Only a timeout of the
@@ -83,14 +83,13 @@ Task<Result<>> Lifecycle::remove(LivePtr live, bool force, bool volumes) {
     if (is_up(live->record.state.phase))
       if (auto killed = co_await kill(live, "KILL"); !killed && killed.error().code == Code::kTimeout)
         co_return killed;
-    auto lock = co_await live->mutex.lock(deps_.loop);
+    auto lock = co_await live->mutex.lock(host_.loop);
     if (force && lifecycle::is_active(live->state()) && attempt < kMaxKills) continue;
     co_return co_await deps_.driver.handle_now(live, lifecycle::RemovalStarted{volumes}, std::move(lock));
   }
 }
 
 Task<Result<int>> Lifecycle::wait(LivePtr live, WaitUntil condition, std::function<bool()> is_cancelled) {
-  // The exit count increases once a run has exited and its resources are released.
   const uint64_t run = live->exit_count;
   const auto is_met = [&] {
     if (live->removed || condition == WaitUntil::kRemoved) return live->removed;
@@ -100,7 +99,7 @@ Task<Result<int>> Lifecycle::wait(LivePtr live, WaitUntil condition, std::functi
   while (!is_met()) {
     if (is_cancelled && is_cancelled()) co_return fail(Code::kCancelled, "the client disconnected");
     // A cancellation sends no notification, so it is polled.
-    co_await live->changed.wait(deps_.loop, is_cancelled ? std::optional<Duration>(30s) : std::nullopt);
+    co_await live->changed.wait(host_.loop, is_cancelled ? std::optional<Duration>(30s) : std::nullopt);
   }
   co_return live->record.state.exit_code;
 }
@@ -145,12 +144,12 @@ Task<void> Lifecycle::kill_build_containers() {
 Task<void> Lifecycle::on_exit(std::string id) {
   const LivePtr live = deps_.records.get(id);
   if (!live) co_return;
-  auto lock = co_await live->mutex.lock(deps_.loop);
+  auto lock = co_await live->mutex.lock(host_.loop);
   // The report may be about a run that was torn down while this waited for the mutex. A teardown and a start
   // both delete the exit file, so one that still exists belongs to the current run.
-  const auto exit_code = deps_.runtime.recorded_exit(id);
+  const auto exit_code = host_.runtime.recorded_exit(id);
   if (!exit_code) co_return;
-  const lifecycle::Exited exited{*exit_code, deps_.runtime.was_oom_killed(deps_.paths.dir(id))};
+  const lifecycle::Exited exited{*exit_code, host_.runtime.was_oom_killed(host_.paths.dir(id))};
   if (auto handled = co_await deps_.driver.handle_now(live, exited, std::move(lock)); !handled)
     log::warn("failed to remove a container after its exit",
               {{"container", id}, {"error", handled.error().message}});

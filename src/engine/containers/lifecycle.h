@@ -11,15 +11,12 @@ enum class WaitUntil { kNotRunning, kNextExit, kRemoved };
 class Lifecycle {
  public:
   struct Deps {
-    Loop& loop;
-    Runtime& runtime;
-    const ContainerPaths& paths;
     const Records& records;
     ContainerEvents& events;
     LifecycleDriver& driver;
   };
   // Subscribes to the runtime's exits and OOM kills.
-  explicit Lifecycle(Deps deps);
+  Lifecycle(const ContainerHost& host, Deps deps);
 
   Task<Result<>> start(LivePtr live);
   // An unset timeout selects the container's stop timeout, and a negative one means no limit. An empty signal
@@ -50,6 +47,7 @@ class Lifecycle {
   Task<void> on_exit(std::string id);
   Task<void> on_oom_kill(std::string id);
 
+  const ContainerHost& host_;
   Deps deps_;
   Scope scope_;
 };

@@ -6,8 +6,10 @@
 
 namespace panal {
 
-LifecycleDriver::LifecycleDriver(Deps deps)
-    : deps_(deps), restarts_(deps.loop, deps.records, std::bind_front(&LifecycleDriver::restart, this)) {}
+LifecycleDriver::LifecycleDriver(const ContainerHost& host, Deps deps)
+    : host_(host),
+      deps_(deps),
+      restarts_(host.loop, deps.records, std::bind_front(&LifecycleDriver::restart, this)) {}
 
 void LifecycleDriver::shutdown() {
   exiting_ = true;
@@ -15,7 +17,7 @@ void LifecycleDriver::shutdown() {
 }
 
 Task<Result<>> LifecycleDriver::handle(LivePtr live, lifecycle::Input input) {
-  auto lock = co_await live->mutex.lock(deps_.loop);
+  auto lock = co_await live->mutex.lock(host_.loop);
   co_return co_await handle_now(live, std::move(input), std::move(lock));
 }
 
@@ -29,7 +31,8 @@ Task<Result<>> LifecycleDriver::handle_now(LivePtr live, lifecycle::Input input,
 
 Task<Result<>> LifecycleDriver::step(Operation& operation, lifecycle::Input input, Records::Edit also) {
   const LiveContainer& live = *operation.live;
-  const lifecycle::Context context{deps_.loop.wall_now(), deps_.boot_id, stopping_containers_, exiting_};
+  const lifecycle::Context context{host_.loop.wall_now(), host_.settings.boot_id, stopping_containers_,
+                                   exiting_};
   // Nothing suspends between the decision and its commit, so no other input can come in between.
   CO_TRY(const lifecycle::Transition transition, lifecycle::next(live.record, live.memory, input, context));
   CO_TRYV(commit(operation, transition, also));
@@ -63,6 +66,14 @@ Result<> LifecycleDriver::commit(Operation& operation, const lifecycle::Transiti
   return {};
 }
 
+static Result<> send_signal(Runtime& runtime, const Container& c, const lifecycle::SendSignal& action) {
+  // The start time detects a PID that another process has reused. The exit is then about to be reported.
+  if (c.state.pid <= 0 || runtime.process_start_time(c.state.pid) != c.state.pid_start) return {};
+  const auto sent = runtime.signal(c.state.pid, action.signal);
+  if (!sent && action.must_succeed) return fail(wrap("cannot kill container: " + c.id, sent.error()));
+  return {};
+}
+
 Task<Result<>> LifecycleDriver::perform(Operation& operation, const lifecycle::Action& action) {
   using namespace lifecycle;
   static_assert(std::variant_size_v<Action> == 17, "handle the new action here");
@@ -71,7 +82,8 @@ Task<Result<>> LifecycleDriver::perform(Operation& operation, const lifecycle::A
   // These actions report a result or can fail.
   if (std::holds_alternative<SetUp>(action)) co_return co_await set_up(operation);
   if (std::holds_alternative<StartProcess>(action)) co_return co_await start_process(operation);
-  if (const auto* signal = std::get_if<SendSignal>(&action)) co_return send_signal(live->record, *signal);
+  if (const auto* signal = std::get_if<SendSignal>(&action))
+    co_return send_signal(host_.runtime, live->record, *signal);
   if (std::holds_alternative<Freeze>(action)) co_return co_await freeze(operation);
   if (const auto* options = std::get_if<Unfreeze>(&action)) co_return co_await unfreeze(operation, *options);
   if (const auto* options = std::get_if<AwaitExit>(&action))
@@ -88,7 +100,7 @@ Task<Result<>> LifecycleDriver::perform(Operation& operation, const lifecycle::A
   if (std::holds_alternative<AnnounceStart>(action)) announce_start(live);
   if (std::holds_alternative<StartHealthChecks>(action))
     deps_.health_checks.start(live, std::bind_front(&LifecycleDriver::report_health, this));
-  if (const auto* sleep = std::get_if<Sleep>(&action)) co_await deps_.loop.sleep(sleep->duration);
+  if (const auto* sleep = std::get_if<Sleep>(&action)) co_await host_.loop.sleep(sleep->duration);
   if (std::holds_alternative<DeleteAnonymousVolumes>(action))
     co_await deps_.remover.remove_anonymous_volumes(live->record);
   co_return Result<>{};
@@ -115,7 +127,7 @@ Task<Result<>> LifecycleDriver::set_up(Operation& operation) {
 }
 
 Task<Result<>> LifecycleDriver::start_process(Operation& operation) {
-  CO_TRYV(co_await deps_.runtime.start(operation.live->record.id));
+  CO_TRYV(co_await host_.runtime.start(operation.live->record.id));
   co_return co_await step(operation, lifecycle::ProcessStarted{});
 }
 
@@ -137,42 +149,25 @@ void LifecycleDriver::announce_start(const LivePtr& live) {
   for (const auto& other : sharing) scope_.spawn(report_namespaces_replaced(other));
 }
 
-Result<> LifecycleDriver::send_signal(const Container& c, const lifecycle::SendSignal& action) {
-  // The start time detects a PID that another process has reused. The exit is then about to be reported.
-  if (c.state.pid <= 0 || deps_.runtime.process_start_time(c.state.pid) != c.state.pid_start) return {};
-  const auto sent = deps_.runtime.signal(c.state.pid, action.signal);
-  if (!sent && action.must_succeed) return fail(wrap("cannot kill container: " + c.id, sent.error()));
-  return {};
-}
-
 Task<Result<>> LifecycleDriver::freeze(Operation& operation) {
-  CO_TRYV(co_await deps_.runtime.pause(operation.live->record.id));
+  CO_TRYV(co_await host_.runtime.pause(operation.live->record.id));
   co_return co_await step(operation, lifecycle::Frozen{});
 }
 
 Task<Result<>> LifecycleDriver::unfreeze(Operation& operation, lifecycle::Unfreeze action) {
-  const auto resumed = co_await deps_.runtime.resume(operation.live->record.id);
+  const auto resumed = co_await host_.runtime.resume(operation.live->record.id);
   // An unfreeze that is not `requested` only lets a signal take effect, so its failure is ignored.
   if (!resumed && action.requested) co_return resumed;
   co_return co_await step(operation, lifecycle::Unfrozen{action.requested});
 }
 
 Task<Result<>> LifecycleDriver::await_exit(Operation& operation, lifecycle::AwaitExit action) {
-  Loop& loop = deps_.loop;
   LiveContainer& live = *operation.live;
   operation.lock.reset();  // handling the exit needs the mutex
-  const MonoTime begin = loop.now();
-  // `exit_count` identifies the current run, and increases once that run has been torn down.
-  while (live.exit_count == action.run && !live.removed) {
-    std::optional<Duration> remaining;
-    if (action.timeout) remaining = begin + *action.timeout - loop.now();
-    if (remaining && *remaining <= Duration{0}) {
-      if (action.timeout_error) co_return fail(*action.timeout_error);
-      co_return co_await step(operation, lifecycle::StopTimedOut{});
-    }
-    co_await live.changed.wait(loop, remaining);
-  }
-  co_return Result<>{};
+  const auto has_exited = [&] { return live.exit_count != action.run || live.removed; };
+  if (co_await live.changed.wait_until(host_.loop, has_exited, action.timeout)) co_return Result<>{};
+  if (action.timeout_error) co_return fail(*action.timeout_error);
+  co_return co_await step(operation, lifecycle::StopTimedOut{});
 }
 
 Task<Result<>> LifecycleDriver::tear_down(Operation& operation, lifecycle::TearDown action) {
@@ -181,6 +176,7 @@ Task<Result<>> LifecycleDriver::tear_down(Operation& operation, lifecycle::TearD
 }
 
 Task<Result<>> LifecycleDriver::remove(Operation& operation, lifecycle::Delete action) {
+  co_await deps_.bundles.prepare_removal(operation.live, action.leftovers);
   const auto removed = co_await deps_.remover.remove(operation.live, action.leftovers);
   if (removed) co_return co_await step(operation, lifecycle::Deleted{});
   CO_TRYV(co_await step(operation, lifecycle::DeletionFailed{}));
@@ -203,8 +199,8 @@ Task<void> LifecycleDriver::report_namespaces_replaced(LivePtr live) {
 }
 
 Task<void> LifecycleDriver::report_health(LivePtr live, HealthResult result) {
-  (void)co_await handle_now(live,
-                            lifecycle::HealthProbed{std::move(result)});  // none of its actions can fail
+  // None of its actions can fail.
+  (void)co_await handle_now(live, lifecycle::HealthProbed{std::move(result)});
 }
 
 }  // namespace panal

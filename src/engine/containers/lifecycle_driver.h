@@ -3,6 +3,7 @@
 // machine directly, so a transition costs no iteration of the event loop.
 #pragma once
 #include "container/lifecycle/state_machine.h"
+#include "engine/containers/bundles.h"
 #include "engine/containers/health_checks.h"
 #include "engine/containers/remover.h"
 #include "engine/containers/restart_scheduler.h"
@@ -12,16 +13,13 @@ namespace panal {
 class LifecycleDriver {
  public:
   struct Deps {
-    Loop& loop;
-    Runtime& runtime;
-    const std::string& boot_id;
     Records& records;
     ContainerEvents& events;
     Bundles& bundles;
     HealthChecks& health_checks;
     ContainerRemover& remover;
   };
-  explicit LifecycleDriver(Deps deps);
+  LifecycleDriver(const ContainerHost& host, Deps deps);
 
   // Waits for the container's mutex, and handles `input` with everything that follows from it. Returns once
   // the actions are done and the record is synced, if that is required.
@@ -54,7 +52,6 @@ class LifecycleDriver {
   Task<Result<>> set_up(Operation& operation);
   Task<Result<>> start_process(Operation& operation);
   void announce_start(const LivePtr& live);
-  Result<> send_signal(const Container& c, const lifecycle::SendSignal& action);
   Task<Result<>> freeze(Operation& operation);
   Task<Result<>> unfreeze(Operation& operation, lifecycle::Unfreeze action);
   Task<Result<>> await_exit(Operation& operation, lifecycle::AwaitExit action);
@@ -66,6 +63,7 @@ class LifecycleDriver {
   Task<void> report_namespaces_replaced(LivePtr live);
   Task<void> report_health(LivePtr live, HealthResult result);
 
+  const ContainerHost& host_;
   Deps deps_;
   RestartScheduler restarts_;
   bool stopping_containers_ = false;

@@ -20,9 +20,8 @@ struct ExecSession {
   ExecConfig config;
   bool attach_stdin = false, attach_stdout = true, attach_stderr = true;
   bool started = false, running = false;
-  bool is_internal_command =
-      false;                // set for every Execs::run_internal_command(); no spare conmon follows it
-  std::string detach_keys;  // as the client sent them
+  bool is_internal_command = false;  // see Execs::run_internal_command()
+  std::string detach_keys;           // as the client sent them
   std::optional<int> exit_code;
   int pid = 0, rows = 0, columns = 0;
   std::shared_ptr<RunningExec> process;  // null after the exit
@@ -78,7 +77,7 @@ class LiveContainer {
 
   std::vector<std::shared_ptr<PendingAttach>> pending_attaches;  // belongs to ContainerStreams
   std::map<std::string, ExecPtr> execs;                          // belongs to Execs
-  std::set<RootfsLease*> leases;                                 // belongs to RootfsLeases
+  std::set<RootfsLease*> leases;                                 // belongs to ContainerMounts
   LogActivity log;                                               // belongs to ContainerLogs
 };
 using LivePtr = std::shared_ptr<LiveContainer>;

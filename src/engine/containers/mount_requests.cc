@@ -27,25 +27,30 @@ static bool escapes_root(const std::string& path) {
   return path.starts_with('/');
 }
 
+static Mount make_mount(std::string type, std::string target) {
+  Mount mount;
+  mount.type = std::move(type);
+  mount.target = std::move(target);
+  return mount;
+}
+
+static bool is_propagation(const std::string& mode) {
+  constexpr std::string_view kPropagations[] = {"private", "rprivate", "shared",
+                                                "rshared", "slave",    "rslave"};
+  return std::ranges::find(kPropagations, mode) != std::end(kPropagations);
+}
+
 // Parses a value of -v: "TARGET" for an anonymous volume, or "SOURCE:TARGET[:MODES]", where SOURCE is a host
 // path or a volume name. The SELinux and consistency modes are accepted and have no effect.
-static Result<Mount> parse_bind(const std::string& text) {
+static Result<MountRequest> parse_bind(const std::string& text) {
   auto parts = split(text, ':');
-  if (parts.size() == 1 && parts[0].starts_with('/')) {
-    Mount anonymous;
-    anonymous.type = "volume";
-    anonymous.target = parts[0];
-    return anonymous;
-  }
+  if (parts.size() == 1 && parts[0].starts_with('/')) return MountRequest{make_mount("volume", parts[0])};
   if (parts.size() < 2 || parts.size() > 3 || parts[0].empty() || parts[1].empty())
     return fail(Code::kInvalid, "invalid volume specification: '" + text + "'");
-  Mount mount;
-  mount.type = parts[0][0] == '/' ? "bind" : "volume";
+  Mount mount = make_mount(parts[0][0] == '/' ? "bind" : "volume", parts[1]);
   mount.source = parts[0];
-  mount.target = parts[1];
   if (mount.type == "bind") mount.create_mountpoint = true;
-  if (parts.size() < 3) return mount;
-  mount.consistency = parts[2];  // as inspect shows it
+  if (parts.size() < 3) return MountRequest{mount};
   const auto modes = split(parts[2], ',');
   for (const auto& exclusive : {std::set<std::string_view>{"ro", "rw"}, {"z", "Z"}})
     if (std::ranges::count_if(modes, [&](const auto& mode) { return exclusive.contains(mode); }) > 1)
@@ -55,18 +60,14 @@ static Result<Mount> parse_bind(const std::string& text) {
       mount.read_only = true;
     else if (mode == "nocopy" && mount.type == "volume")
       mount.no_copy = true;
-    else if (mount.type == "bind" && (mode == "rprivate" || mode == "private" || mode == "rshared" ||
-                                      mode == "shared" || mode == "rslave" || mode == "slave"))
+    else if (mount.type == "bind" && is_propagation(mode))
       mount.propagation = mode;
     else if (mode != "rw" && mode != "z" && mode != "Z" && mode != "delegated" && mode != "cached" &&
              mode != "consistent" && !mode.empty())
       return fail(Code::kInvalid, "invalid mode: " + mode);
   }
-  return mount;
+  return MountRequest{.mount = mount, .mode = parts[2]};
 }
-
-static constexpr std::string_view kPropagations[] = {"private", "rprivate", "shared",
-                                                     "rshared", "slave",    "rslave"};
 
 Result<std::string> bind_propagation(const Mount& mount, const std::string& data_root) {
   const std::string source = clean_absolute_path(mount.source);
@@ -95,28 +96,17 @@ static bool is_forbidden_proc_path(const std::string& target) {
 Result<std::vector<MountRequest>> mount_requests(const Container& c) {
   std::vector<MountRequest> out;
   for (const auto& text : c.host.binds) {
-    TRY(Mount mount, parse_bind(text));
-    out.push_back({std::move(mount)});
+    TRY(MountRequest request, parse_bind(text));
+    out.push_back(std::move(request));
   }
-  // The value `true` sets `from_mount_api`.
-  for (const auto& mount : c.host.mounts) out.push_back({mount, true});
-  for (const auto& [target, options] : c.host.tmpfs) {
-    Mount mount;
-    mount.type = "tmpfs";
-    mount.target = target;
-    // This field carries the option string of --tmpfs to MountResolver.
-    mount.consistency = options;
-    out.push_back({std::move(mount)});
-  }
+  for (const auto& mount : c.host.mounts) out.push_back({.mount = mount, .from_mount_api = true});
+  for (const auto& [target, options] : c.host.tmpfs)
+    out.push_back({.mount = make_mount("tmpfs", target), .mode = options});
   for (const auto& [target, unused] : c.config.volumes) {
     const bool covered = std::ranges::any_of(out, [&](const auto& request) {
       return clean_absolute_path(request.mount.target) == clean_absolute_path(target);
     });
-    if (covered) continue;
-    Mount mount;
-    mount.type = "volume";
-    mount.target = target;
-    out.push_back({std::move(mount)});
+    if (!covered) out.push_back({make_mount("volume", target)});
   }
   return out;
 }
@@ -135,8 +125,7 @@ static Result<> check_bind(const Mount& mount) {
   if (mount.source[0] != '/')
     return fail(Code::kInvalid,
                 prefix + "invalid mount path: '" + mount.source + "' mount path must be absolute");
-  if (!mount.propagation.empty() &&
-      std::ranges::find(kPropagations, mount.propagation) == std::end(kPropagations))
+  if (!mount.propagation.empty() && !is_propagation(mount.propagation))
     return fail(Code::kInvalid, prefix + "invalid propagation mode: " + mount.propagation);
   if (mount.ro_non_recursive && mount.ro_force_recursive)
     return fail(Code::kInvalid, "mount options conflict: ReadOnlyNonRecursive && ReadOnlyForceRecursive");

@@ -12,6 +12,7 @@ namespace panal {
 struct MountRequest {
   Mount mount;
   bool from_mount_api = false;  // from --mount, which is stricter than -v
+  std::string mode;             // the modes of -v, such as "ro,z", or the options of --tmpfs
 
   // An anonymous volume from -v or the image yields to a mount of --volumes-from at the same target.
   bool is_implicit_volume() const {

@@ -10,10 +10,7 @@ static bool has_mount_at(const Container& c, const std::string& destination) {
   return std::ranges::find(c.mounts, destination, &MountPoint::destination) != c.mounts.end();
 }
 
-static void resolve_tmpfs(const MountRequest& request, MountPoint& point) {
-  const Mount& mount = request.mount;
-  // For --tmpfs, `consistency` holds the option string.
-  if (!request.from_mount_api) point.mode = mount.consistency;  // with --mount, it has no effect on Linux
+static void resolve_tmpfs(const Mount& mount, MountPoint& point) {
   for (const auto& option : mount.tmpfs_options)
     point.mode += (point.mode.empty() ? "" : ",") + join(option, "=");
   point.tmpfs_size_bytes = mount.tmpfs_size_bytes;
@@ -33,8 +30,6 @@ static Mount bypass_volumes_view(Mount mount, const std::string& view, const std
 Task<Result<>> MountResolver::resolve(Container& c) {
   CO_TRY(auto requests, mount_requests(c));
   CO_TRYV(inherit(c, requests));
-  // An anonymous volume from -v or the image yields to a mount that --volumes-from has just added at the same
-  // target.
   std::erase_if(requests, [&](const MountRequest& request) {
     return request.is_implicit_volume() && has_mount_at(c, clean_absolute_path(request.mount.target));
   });
@@ -43,6 +38,7 @@ Task<Result<>> MountResolver::resolve(Container& c) {
     CO_TRYV(check_mount(mount));
     MountPoint point{.type = mount.type,
                      .destination = clean_absolute_path(mount.target),
+                     .mode = request.mode,
                      .propagation = mount.propagation,
                      .rw = !mount.read_only};
     if (has_mount_at(c, point.destination))
@@ -50,7 +46,7 @@ Task<Result<>> MountResolver::resolve(Container& c) {
     if (mount.type == "bind") CO_TRYV(resolve_bind(request, point));
     if (mount.type == "volume") CO_TRYV(co_await resolve_volume(c, request, point));
     if (mount.type == "image") CO_TRYV(resolve_image(c, mount, point));
-    if (mount.type == "tmpfs") resolve_tmpfs(request, point);
+    if (mount.type == "tmpfs") resolve_tmpfs(mount, point);
     c.mounts.push_back(std::move(point));
   }
   co_return Result<>{};
@@ -85,14 +81,14 @@ Result<> MountResolver::inherit(Container& c, const std::vector<MountRequest>& r
 
 Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& point) const {
   const Mount mount =
-      bypass_volumes_view(request.mount, deps_.settings.volumes_view, deps_.paths.data_root());
-  const bool has_recursive_read_only = deps_.settings.machine.recursive_read_only;
-  TRY(point.propagation, bind_propagation(mount, deps_.paths.data_root()));
+      bypass_volumes_view(request.mount, host_.settings.volumes_view, host_.paths.data_root());
+  const bool has_recursive_read_only = host_.settings.machine.recursive_read_only;
+  TRY(point.propagation, bind_propagation(mount, host_.paths.data_root()));
   // -v creates a missing source directory, while --mount does so only on request.
-  if (!deps_.files.exists(mount.source)) {
+  if (!host_.files.exists(mount.source)) {
     if (request.from_mount_api && !mount.create_mountpoint)
       return fail(invalid_mount_error(mount, "bind source path does not exist: " + mount.source));
-    TRYV(deps_.files.make_dirs(mount.source, 0755));
+    TRYV(host_.files.make_dirs(mount.source, 0755));
   }
   if (mount.ro_force_recursive && !has_recursive_read_only)
     return fail(Code::kInvalid, "recursive read-only mounts require Linux 5.12 or later");
@@ -100,9 +96,7 @@ Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& po
   point.recursive = !mount.non_recursive;
   // crun 1.8 supports recursive read-only mounts only for directories.
   point.ro_recursive = mount.read_only && !mount.ro_non_recursive && has_recursive_read_only &&
-                       deps_.files.is_directory(mount.source);
-  // For -v, `consistency` holds the mode string, such as "ro,z", which inspect shows.
-  if (!request.from_mount_api) point.mode = mount.consistency;
+                       host_.files.is_directory(mount.source);
   return {};
 }
 
@@ -121,7 +115,6 @@ Task<Result<>> MountResolver::resolve_volume(const Container& c, const MountRequ
   point.subpath = mount.subpath;
   point.copy_up = !mount.no_copy;
   // The mode has no effect. Inspect shows it as Docker does.
-  if (!request.from_mount_api) point.mode = mount.consistency;
   if (point.mode.empty() && !request.is_implicit_volume()) point.mode = "z";
   co_return Result<>{};
 }
@@ -135,7 +128,7 @@ Result<> MountResolver::resolve_image(const Container& c, const Mount& mount, Mo
   point.layers = (*image)->chain_ids;
   point.subpath = mount.image_subpath;
   // Each image mount gets an overlay of its own, named after the position that the mount is about to get.
-  point.source = deps_.paths.dir(c) + "/image-" + std::to_string(c.mounts.size()) + "/merged";
+  point.source = host_.paths.dir(c) + "/image-" + std::to_string(c.mounts.size()) + "/merged";
   return {};
 }
 

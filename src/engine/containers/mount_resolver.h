@@ -1,10 +1,9 @@
 // Resolves the mount requests of a new container to its mount points. It creates missing volumes and bind
 // sources, but mounts nothing.
 #pragma once
+#include "engine/containers/container_host.h"
 #include "engine/containers/mount_requests.h"
-#include "engine/containers/paths.h"
 #include "engine/containers/records.h"
-#include "engine/containers/settings.h"
 #include "engine/volumes/volumes.h"
 
 namespace panal {
@@ -12,14 +11,11 @@ namespace panal {
 class MountResolver {
  public:
   struct Deps {
-    HostFiles& files;
     const Images& images;
     Volumes& volumes;
-    const ContainerSettings& settings;
-    const ContainerPaths& paths;
     const Records& records;
   };
-  explicit MountResolver(Deps deps) : deps_(deps) {}
+  MountResolver(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // Fills in `c.mounts`.
   Task<Result<>> resolve(Container& c);
@@ -32,6 +28,7 @@ class MountResolver {
   Task<Result<>> resolve_volume(const Container& c, const MountRequest& request, MountPoint& point);
   Result<> resolve_image(const Container& c, const Mount& mount, MountPoint& point) const;
 
+  const ContainerHost& host_;
   Deps deps_;
 };
 

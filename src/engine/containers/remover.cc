@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "engine/containers/container_namespaces.h"
 
 namespace panal {
 
@@ -15,21 +16,15 @@ static constexpr size_t kMaxHoldingRemovals = 64;
 
 Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers leftovers) {
   const Container& c = live->record;
-  const bool only_files = leftovers == lifecycle::Leftovers::kFilesOnly;
-  // Mounts or network resources may remain, and a file operation such as `docker cp` may still be running.
-  if (!only_files) {
-    co_await deps_.leases.revoke_all(live);
-    co_await deps_.bundles.tear_down(live, Records::Write::kDelayed);
-  }
-  co_await deps_.logs.wait_until_idle(live);
   // The size 0 removes the quota of --storage-opt. A failure is ignored, because a quota that remains limits
   // nothing once the directory is gone.
-  if (!c.host.storage_opt.empty()) (void)deps_.settings.set_quota(deps_.paths.rootfs(c), 0);
+  if (!c.host.storage_opt.empty()) (void)host_.settings.set_quota(host_.paths.rootfs(c), 0);
 
   // Only --rm gets here straight from a clean teardown, and then no client waits for the result.
-  const bool in_background = only_files && deleting_.size() < kMaxBackgroundDeletions;
+  const bool in_background =
+      leftovers == lifecycle::Leftovers::kFilesOnly && deleting_.size() < kMaxBackgroundDeletions;
   if (!in_background) CO_TRYV(co_await remove_files_for_client(c.id));
-  deps_.runtime.clear_exit(c.id);
+  host_.runtime.clear_exit(c.id);
   // Anonymous volumes that stay must lose their owner, or the next daemon would remove them as orphans.
   if (!c.remove_volumes)
     for (const auto& mount : c.mounts)
@@ -59,12 +54,12 @@ Task<void> ContainerRemover::remove_anonymous_volumes(const Container& c) {
 // Unmounts the root file system and deletes the container's directory. It is safe to continue after the first
 // step fails, because remove_tree() fails at a mount point instead of entering it.
 Task<Result<>> ContainerRemover::remove_files(std::string id) {
-  const std::string dir = deps_.paths.dir(id);
-  if (auto removed = co_await deps_.layers.remove_rootfs(dir + "/rootfs"); !removed)
+  const std::string dir = host_.paths.dir(id);
+  if (auto removed = co_await host_.layers.remove_rootfs(dir + "/rootfs"); !removed)
     log::warn("failed to remove a root file system",
               {{"directory", dir}, {"error", removed.error().message}});
-  const auto work = [this, &dir] { return deps_.files.remove_tree(dir); };
-  co_return co_await blocking(deps_.loop, work, Lane::kLong);
+  const auto work = [this, &dir] { return host_.files.remove_tree(dir); };
+  co_return co_await blocking(host_.loop, work, Lane::kLong);
 }
 
 // Like remove_files(), but returns sooner, because a client is waiting: once every file is gone and the large
@@ -74,8 +69,8 @@ Task<Result<>> ContainerRemover::remove_files_for_client(std::string id) {
   if (holding_count_ >= kMaxHoldingRemovals) co_return co_await remove_files(std::move(id));
   ++holding_count_;
   // While the small files are held open, deleting them removes only their names and frees no blocks.
-  const auto hold = [this, dir = deps_.paths.dir(id)] { return deps_.files.hold_small_files(dir); };
-  auto held = co_await blocking(deps_.loop, hold);
+  const auto hold = [this, dir = host_.paths.dir(id)] { return host_.files.hold_small_files(dir); };
+  auto held = co_await blocking(host_.loop, hold);
   const auto removed = co_await remove_files(std::move(id));
   scope_.spawn(release_in_background(std::move(held)));
   co_return removed;
@@ -88,7 +83,7 @@ Task<void> ContainerRemover::release_in_background(std::shared_ptr<void> held) {
     held.reset();
     return true;
   };
-  co_await blocking(deps_.loop, release, Lane::kLong);
+  co_await blocking(host_.loop, release, Lane::kLong);
   --holding_count_;
 }
 
@@ -104,12 +99,10 @@ Task<void> ContainerRemover::remove_files_in_background(std::string id) {
 Task<void> ContainerRemover::remove_orphans() {
   co_await remove_orphaned_volumes();
   deps_.execs.remove_orphans();
-  // A mapped root is the second mount of a container's root file system, which userns-remap needs.
-  for (const auto& id : deps_.files.list_dir(deps_.settings.mapped_roots_dir))
+  for (const auto& id : host_.files.list_dir(host_.settings.mapped_roots_dir))
     if (const LivePtr live = deps_.records.get(id); !live || !lifecycle::holds_resources(live->state()))
-      deps_.namespaces.remove_mapped_root(id);
-  for (const auto& id : deps_.files.list_dir(deps_.settings.containers_dir)) {
-    // A spare conmon has a directory under the ID of a container that does not exist yet.
+      remove_mapped_root(host_, id);
+  for (const auto& id : host_.files.list_dir(host_.settings.containers_dir)) {
     const bool in_use =
         deps_.records.get(id) || deleting_.contains(id) || deps_.conmon_pool.has_idle_conmon(id);
     // Only a name with the length of a container ID can be a container's directory.

@@ -3,34 +3,24 @@
 // and the files of an --rm container are deleted after the record. If the daemon dies first, the next one
 // removes them as orphans.
 #pragma once
-#include "engine/containers/bundles.h"
 #include "engine/containers/execs.h"
-#include "engine/containers/rootfs_leases.h"
+#include "engine/volumes/volumes.h"
 
 namespace panal {
 
 class ContainerRemover {
  public:
   struct Deps {
-    Loop& loop;
-    Runtime& runtime;
-    HostFiles& files;
-    LayerStore& layers;
     Images& images;
     Volumes& volumes;
-    const ContainerSettings& settings;
-    const ContainerPaths& paths;
     Records& records;
     const ConmonPool& conmon_pool;
-    ContainerLogs& logs;
-    ContainerNamespaces& namespaces;
-    RootfsLeases& leases;
-    Bundles& bundles;
     Execs& execs;
   };
-  explicit ContainerRemover(Deps deps) : deps_(deps) {}
+  ContainerRemover(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
-  // Deletes the files and the record of a container that has no process. The caller holds its mutex.
+  // Deletes the files and the record of a container, after Bundles::prepare_removal(). The caller holds its
+  // mutex.
   Task<Result<>> remove(LivePtr live, lifecycle::Leftovers leftovers);
   // Deletes the anonymous volumes of a removed container, unless another container uses them.
   Task<void> remove_anonymous_volumes(const Container& c);
@@ -47,6 +37,7 @@ class ContainerRemover {
   Task<void> remove_orphans();
   Task<void> remove_orphaned_volumes();
 
+  const ContainerHost& host_;
   Deps deps_;
   std::set<std::string> deleting_;  // removed containers whose files are being deleted
   size_t holding_count_ = 0;        // removals whose small files are not freed yet

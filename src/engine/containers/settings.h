@@ -45,12 +45,4 @@ struct ContainerSettings {
   SetDirectoryQuota set_quota;  // enforces --storage-opt size
 };
 
-// Loads the container's AppArmor profile if necessary, and returns its name, which is empty if none applies.
-inline Task<Result<std::string>> prepare_apparmor_profile(const ContainerSettings& settings,
-                                                          const Container& c) {
-  const std::string profile = apparmor_profile_for(c.host, settings.machine);
-  if (!profile.empty()) CO_TRYV(co_await settings.load_apparmor_profile(profile));
-  co_return profile;
-}
-
 }  // namespace panal

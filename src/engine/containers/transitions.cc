@@ -12,16 +12,13 @@ static bool is_in_transition(const LiveContainer& live) {
 }
 
 Task<void> wait_for_transition(Loop& loop, LivePtr live) {
-  const MonoTime deadline = loop.now() + kTransitionTimeout;
-  while (is_in_transition(*live) && loop.now() < deadline)
-    co_await live->changed.wait(loop, deadline - loop.now());
+  co_await live->changed.wait_until(loop, [&] { return !is_in_transition(*live); }, kTransitionTimeout);
 }
 
 Task<void> wait_for_startup_grace(Loop& loop, LivePtr live) {
   co_await wait_for_transition(loop, live);
-  const MonoTime end = loop.now() + startup_grace_left(live->record, loop.wall_now());
-  while (lifecycle::is_active(live->state()) && loop.now() < end)
-    co_await live->changed.wait(loop, end - loop.now());
+  const auto is_inactive = [&] { return !lifecycle::is_active(live->state()); };
+  co_await live->changed.wait_until(loop, is_inactive, startup_grace_left(live->record, loop.wall_now()));
 }
 
 }  // namespace panal
