@@ -50,7 +50,7 @@ static Task<Result<>> check_out_with_client_credentials(BuildDeps& deps, BuildCl
   };
   auto result = co_await work();
   if (agent) co_await agent->shutdown();
-  deps.layers.unmount_shm(directory);
+  deps.layers.detach_mounts(directory);
   co_return result;
 }
 

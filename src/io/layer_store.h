@@ -108,7 +108,8 @@ class LayerStore {
   // Mounts a tmpfs. It serves as a /dev/shm that containers share, or keeps the secrets, SSH agent sockets
   // and Git credentials of a build off the disk.
   virtual Result<> mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) = 0;
-  virtual void unmount_shm(const std::string& dir) = 0;
+  // Detaches everything that is mounted on the directory, even if it is in use.
+  virtual void detach_mounts(const std::string& dir) = 0;
   // Mounts the device or share that a volume's options name. It has no timeout.
   virtual Task<Result<>> mount_device(std::string device, std::string type, std::string options,
                                       std::string target) = 0;

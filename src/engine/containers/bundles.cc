@@ -203,7 +203,7 @@ Task<lifecycle::Leftovers> Bundles::release(LivePtr live, Container& draft) {
   if (live->leases.empty()) unmount.spawn(unmount_rootfs_early(host_.layers, host_.paths.rootfs(draft)));
   co_await deps_.networking.tear_down(draft);
   co_await unmount.join();
-  if (draft.host.ipc_mode == "shareable") host_.layers.unmount_shm(host_.paths.shm(draft));
+  if (draft.host.ipc_mode == "shareable") host_.layers.detach_mounts(host_.paths.shm(draft));
   if (!live->leases.empty()) co_return Leftovers::kUnknown;  // the last lease unmounts
   const bool unmounted = co_await deps_.mounts.tear_down(draft);
   co_return removed.has_value() && unmounted ? Leftovers::kFilesOnly : Leftovers::kUnknown;

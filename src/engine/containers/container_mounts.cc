@@ -123,7 +123,7 @@ Task<bool> ContainerMounts::tear_down(const Container& c) {
   // A run in a user namespace (a root UID other than 0) has a second mount of its root file system.
   if (c.state.root_uid) remove_mapped_root(host_, c.id);
   for (const auto& mount : c.mounts) {
-    if (!mount.subpath.empty()) host_.layers.unmount_shm(host_.paths.mount_source(c, mount));
+    if (!mount.subpath.empty()) host_.layers.detach_mounts(host_.paths.mount_source(c, mount));
     if (mount.type == "volume") co_await release_volume(c, mount);
     if (mount.type != "image") continue;
     if (auto unmounted = co_await host_.layers.unmount_rootfs(overlay_dir_of(mount)); !unmounted)

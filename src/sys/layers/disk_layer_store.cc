@@ -225,7 +225,7 @@ std::vector<std::string> DiskLayerStore::stored_blobs() const {
 
 Result<> DiskLayerStore::mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) {
   TRYV(make_dirs(dir, 0700));
-  unmount_shm(dir);
+  detach_mounts(dir);
   const std::string options = "mode=1777,size=" + std::to_string(size_bytes) +
                               ",uid=" + std::to_string(id_map_for(mapping).root_uid()) +
                               ",gid=" + std::to_string(id_map_for(mapping).root_gid());
@@ -235,7 +235,7 @@ Result<> DiskLayerStore::mount_shm(const std::string& dir, int64_t size_bytes, I
 }
 
 // Detaches all mounts that are stacked on the directory. Each umount2() removes only the topmost one.
-void DiskLayerStore::unmount_shm(const std::string& dir) {
+void DiskLayerStore::detach_mounts(const std::string& dir) {
   while (::umount2(dir.c_str(), MNT_DETACH) == 0) {
   }
 }

@@ -48,7 +48,7 @@ class DiskLayerStore final : public LayerStore {
   Task<Result<>> unmount_rootfs(std::string dir) override;
   Task<Result<>> remove_rootfs(std::string dir) override;
   Result<> mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) override;
-  void unmount_shm(const std::string& dir) override;
+  void detach_mounts(const std::string& dir) override;
   Task<Result<>> mount_device(std::string device, std::string type, std::string options,
                               std::string target) override;
   Result<> unmount(const std::string& target) override { return unmount_all(target); }

@@ -45,7 +45,7 @@ class SimLayers final : public LayerStore {
   }
   Task<Result<>> unmount_device(std::string target) override;
   Result<> mount_shm(const std::string& dir, int64_t, IdMapping) override;
-  void unmount_shm(const std::string& dir) override { (void)unmount(dir); }
+  void detach_mounts(const std::string& dir) override { (void)unmount(dir); }
   Result<> unmount(const std::string& target) override;
   Result<> bind_in_root(const std::string&, const std::string&, const std::string& target) override {
     return mount_shm(target, 0, IdMapping::kAsStored);
