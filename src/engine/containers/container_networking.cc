@@ -75,8 +75,7 @@ Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
     CO_TRYV(co_await create_interfaces(draft));
     draft.ports.clear();
     CO_TRYV(co_await update_ports(live, draft, Records::Write::kRequired));
-    if (uses_embedded_resolver(resolver_of(draft, networks)))
-      CO_TRYV(co_await networks.resolver().start(draft));
+    if (networks.resolver().is_needed_by(draft)) CO_TRYV(co_await networks.resolver().start(draft));
   }
   co_return deps_.etc_files.write(draft);
 }
@@ -95,8 +94,7 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   bool needs_egress = false;  // an overlay network has no gateway
   bool is_on_mesh = false;    // the mesh is the default route of last resort
   for (const auto& name : networks.registry().gateway_order(draft)) {
-    // The daemon's settings can disable the default bridge, whose containers then get no interface on it.
-    if (networks.is_disabled(name)) continue;
+    if (networks.registry().is_disabled(name)) continue;
     Endpoint& endpoint = draft.networks[name];
     CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, missing_routes));
     const Network* network = networks.find(name).value_or(nullptr);
@@ -163,8 +161,7 @@ Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft, Re
   Networks& networks = deps_.networks;
   CO_TRYV(co_await networks.endpoints().update_default_routes(draft));
   // The host's resolver may have changed since the start.
-  if (uses_embedded_resolver(resolver_of(draft, networks)))
-    CO_TRYV(co_await networks.resolver().start(draft));
+  if (networks.resolver().is_needed_by(draft)) CO_TRYV(co_await networks.resolver().start(draft));
 
   CO_TRYV(co_await update_ports(live, draft, write));
   co_return deps_.etc_files.write(draft);
@@ -240,7 +237,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   const auto complete = [&]() -> Task<Result<>> {
     // Every network except the default bridge has DNS names, which need the embedded resolver.
     if (name != "bridge") CO_TRYV(co_await networks.resolver().start(draft));
-    CO_TRYV(co_await networks.wait_for_swarm_connectivity(draft));
+    CO_TRYV(co_await networks.endpoints().wait_for_swarm_connectivity(draft));
     CO_TRYV(co_await reconcile(live, draft, Records::Write::kRequired));
     co_return deps_.records.update(live, [&](Container& record) { copy_network_state(record, draft); });
   };
@@ -359,7 +356,7 @@ Task<void> ContainerNetworking::adopt(LivePtr live) {
                 {{"container", c.id}, {"error", published.error().message}});
   // The container keeps using the name server in its resolv.conf, even if the host's resolver has changed.
   // This fails harmlessly for a container that has no network namespace of its own.
-  if (uses_embedded_resolver(resolver_of(c, networks)) || deps_.etc_files.lists_embedded_resolver(c))
+  if (networks.resolver().is_needed_by(c) || deps_.etc_files.lists_embedded_resolver(c))
     (void)co_await networks.resolver().start(c);
 }
 
@@ -367,7 +364,7 @@ Task<void> ContainerNetworking::follow_host_resolver(LivePtr live) {
   const auto lock = co_await live->mutex.lock(host_.loop);
   const Container& c = live->record;
   if (!is_up(c.state.phase) || c.config.network_disabled || joins_network(c)) co_return;
-  const bool needs_server = uses_embedded_resolver(resolver_of(c, deps_.networks));
+  const bool needs_server = deps_.networks.resolver().is_needed_by(c);
   // The embedded server follows the host by itself, and programs may have cached its address.
   if (!needs_server && deps_.etc_files.lists_embedded_resolver(c)) co_return;
 

@@ -29,7 +29,7 @@ class ContainerNetworking final : public StaticAllocations {
   Result<std::string> network_namespace(const Container& c) const;
   // Waits until the container can reach the services on its overlay networks.
   Task<Result<>> wait_for_connectivity(const Container& c) {
-    return deps_.networks.wait_for_swarm_connectivity(c);
+    return deps_.networks.endpoints().wait_for_swarm_connectivity(c);
   }
   // Undoes any part of set_up() that has happened.
   Task<void> tear_down(Container& draft);

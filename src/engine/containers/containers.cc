@@ -12,7 +12,7 @@ Containers::Containers(Deps deps, ContainerSettings settings)
       conmon_pool_(host_),
       logs_(deps.loop, host_.settings),
       links_(records_, deps.networks),
-      etc_files_(host_, {records_, deps.networks, links_}),
+      etc_files_(host_, {records_, deps.networks, deps.networks.resolver(), links_}),
       mounts_(host_, {deps.events, deps.images, deps.volumes, records_}),
       networking_(host_, {deps.networks, records_, events_, etc_files_}),
       streams_(host_, events_),
@@ -29,8 +29,7 @@ Containers::Containers(Deps deps, ContainerSettings settings)
   deps.runtime.on_log_rotation([this](const std::string& id) {
     if (const LivePtr live = records_.get(id)) logs_.on_rotated(live);
   });
-  deps.networks.set_link_resolver(links_);
-  deps.networks.set_static_allocations(networking_);
+  deps.networks.set_containers(links_, networking_);
 }
 
 Containers::~Containers() = default;

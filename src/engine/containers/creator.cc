@@ -61,7 +61,7 @@ static Result<> choose_networks(const Networks& networks, Container& c,
     const Network* network = networks.find(name).value_or(nullptr);
     // The endpoint is kept under the requested name, because the network may exist by the start.
     if (!network) {
-      if (networks.is_disabled(name)) {
+      if (networks.registry().is_disabled(name)) {
         // The default bridge's restrictions apply even while it is disabled.
         Network disabled;
         disabled.name = name;

@@ -9,14 +9,6 @@
 
 namespace panal {
 
-ResolverMode resolver_of(const Container& c, const Networks& networks) {
-  if (network_mode(c) == "host") return ResolverMode::kHostNetwork;
-  // Every network except the default bridge has DNS names.
-  const bool has_names =
-      std::ranges::any_of(c.networks, [](const auto& entry) { return entry.first != "bridge"; });
-  return has_names ? ResolverMode::kEmbedded : networks.resolver().default_bridge_mode(c);
-}
-
 static constexpr const char* kGeneratedSuffix = ".generated";
 static constexpr size_t kMaxHostsBytes = 64 << 20;  // blocklists have tens of megabytes
 
@@ -84,10 +76,6 @@ std::string EtcFiles::hosts_text(const Container& c) const {
   return out;
 }
 
-std::string EtcFiles::resolv_conf_text(const Container& c) const {
-  return deps_.networks.resolver().resolv_conf(c, resolver_of(c, deps_.networks));
-}
-
 Result<> EtcFiles::write(const Container& c) {
   if (c.config.network_disabled) return {};
   const auto uses_host_gateway = [](const std::string& extra) { return extra.ends_with("host-gateway"); };
@@ -106,8 +94,8 @@ Result<> EtcFiles::write(const Container& c) {
 // which later updates detect the container's own edits.
 Result<> EtcFiles::create(const Container& c) {
   const std::string dir = host_.paths.dir(c);
-  for (const auto& [path, text] :
-       {std::pair{dir + "/hosts", hosts_text(c)}, std::pair{dir + "/resolv.conf", resolv_conf_text(c)}}) {
+  for (const auto& [path, text] : {std::pair{dir + "/hosts", hosts_text(c)},
+                                   std::pair{dir + "/resolv.conf", deps_.resolver.resolv_conf(c)}}) {
     TRYV(write_in_place(c, path, text));
     TRYV(host_.files.write_file(path + kGeneratedSuffix, text));
   }
@@ -138,8 +126,9 @@ Result<> EtcFiles::update_hosts(const Container& c, const Container& stored) {
 Result<> EtcFiles::update_resolv_conf(const Container& c, const Container& stored) {
   HostFiles& files = host_.files;
   const std::string path = host_.paths.dir(c) + "/resolv.conf";
-  const std::string before = files.read_file(path + kGeneratedSuffix).value_or(resolv_conf_text(stored));
-  const std::string after = resolv_conf_text(c);
+  const std::string before =
+      files.read_file(path + kGeneratedSuffix).value_or(deps_.resolver.resolv_conf(stored));
+  const std::string after = deps_.resolver.resolv_conf(c);
   if (before == after || files.read_file(path).value_or("") != before) return {};
   TRYV(write_in_place(c, path, after));
   return files.write_file(path + kGeneratedSuffix, after);

@@ -10,14 +10,12 @@
 
 namespace panal {
 
-// Returns which name server the container uses.
-ResolverMode resolver_of(const Container& c, const Networks& networks);
-
 class EtcFiles {
  public:
   struct Deps {
     const Records& records;
     const Networks& networks;
+    const EmbeddedResolver& resolver;
     const ContainerLinks& links;
   };
   EtcFiles(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
@@ -32,12 +30,11 @@ class EtcFiles {
   // Deletes the three files, so that the next write() creates new ones.
   void remove(const Container& c);
   // Returns whether the container's resolv.conf lists the embedded DNS server. A restarted daemon must then
-  // serve DNS to it, even if resolver_of() has changed.
+  // serve DNS to it, even if the container would no longer need it.
   bool lists_embedded_resolver(const Container& c);
 
  private:
   std::string hosts_text(const Container& c) const;
-  std::string resolv_conf_text(const Container& c) const;
   Result<> create(const Container& c);
   Result<> update_hosts(const Container& c, const Container& stored);
   Result<> update_resolv_conf(const Container& c, const Container& stored);

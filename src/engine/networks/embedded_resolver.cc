@@ -11,13 +11,16 @@ namespace panal {
 
 static constexpr uint32_t kDnsTtlSeconds = 600;  // As in Docker.
 
-std::string EmbeddedResolver::resolv_conf(const Container& container, ResolverMode mode) const {
+std::string EmbeddedResolver::resolv_conf(const Container& container) const {
   return container_resolv_conf(options_.host_resolver(), options_.defaults.resolv,
                                {container.host.dns, container.host.dns_search, container.host.dns_options},
-                               mode);
+                               mode_of(container));
 }
 
-ResolverMode EmbeddedResolver::default_bridge_mode(const Container& container) const {
+ResolverMode EmbeddedResolver::mode_of(const Container& container) const {
+  if (network_mode(container) == "host") return ResolverMode::kHostNetwork;
+  // Every network except the default bridge has DNS names.
+  if (container.networks.size() > container.networks.count("bridge")) return ResolverMode::kEmbedded;
   return default_bridge_resolver_mode(options_.host_resolver(), options_.defaults.resolv,
                                       {container.host.dns, {}, {}});
 }

@@ -26,11 +26,12 @@ class EmbeddedResolver {
   // Drops the container's --dns servers once it has left its last network.
   void forget(const std::string& container_id) { custom_dns_.erase(container_id); }
 
-  std::string resolv_conf(const Container& container, ResolverMode mode) const;
-  // Returns the mode for a container whose networks do not resolve container names.
-  ResolverMode default_bridge_mode(const Container& container) const;
+  // Returns whether the container's resolv.conf names this resolver.
+  bool is_needed_by(const Container& container) const { return uses_embedded_resolver(mode_of(container)); }
+  std::string resolv_conf(const Container& container) const;
 
  private:
+  ResolverMode mode_of(const Container& container) const;
   Task<std::string> handle_query(std::string container_id, std::string query,
                                  KernelNetwork::DnsTransport transport);
   Task<std::string> resolve_query(std::string container_id, std::string query,

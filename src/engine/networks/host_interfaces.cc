@@ -10,7 +10,7 @@ namespace panal {
 // in a way that excludes sharing.
 Result<> HostInterfaces::choose_parent(Network& network) const {
   TRY(const ParentOptions options, parse_parent_options(network.driver, network.options));
-  // `bridge` holds the parent's name. Without a parent, the network gets a dummy interface, as in Docker.
+  // Without a parent, the network gets a dummy interface, as in Docker.
   network.bridge = options.parent.empty() ? "dm-" + network.id.substr(0, 12) : options.parent;
   network.interface_preexists = kernel_.interface_exists(network.bridge);
   for (const auto& [id, other] : registry_.all()) {
@@ -94,7 +94,6 @@ Task<Result<>> HostInterfaces::ensure_bridge(const Network& network) {
 }
 
 Task<Result<>> HostInterfaces::ensure(const Network& network) {
-  // For macvlan and ipvlan, `network.bridge` holds the name of the parent interface.
   if (network.driver == "bridge") co_return co_await ensure_bridge(network);
   if (!uses_parent_interface(network.driver) || kernel_.interface_exists(network.bridge))
     co_return Result<>{};
@@ -109,7 +108,6 @@ Task<Result<>> HostInterfaces::remove(const Network& network) {
   if (network.driver == "bridge" && network.interface_preexists)
     co_return co_await kernel_.release_bridge(network.bridge);
   if (network.driver == "bridge") co_return co_await kernel_.remove_bridge(network.bridge);
-  // For macvlan and ipvlan, `network.bridge` holds the name of the parent interface.
   const auto uses_same_parent = [&](const auto& other) {
     return uses_parent_interface(other.second.driver) && other.second.bridge == network.bridge;
   };

@@ -1,5 +1,6 @@
 // Manages the host's interface of each local network: a bridge, or the parent interface of a macvlan or
-// ipvlan network. An interface that existed before its network is used as it is and never deleted.
+// ipvlan network. Network::bridge names either. An interface that existed before its network is used as it
+// is and never deleted.
 #pragma once
 #include "engine/networks/network_registry.h"
 #include "engine/networks/options.h"

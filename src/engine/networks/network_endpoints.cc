@@ -69,6 +69,12 @@ static Result<int> choose_interface_index(const NetworkRegistry& registry, const
   return index;
 }
 
+static void publish_event(Events& events, std::string action, const Network& network,
+                          const Container& container) {
+  events.publish("network", std::move(action), network.id,
+                 {{"container", container.id}, {"name", network.name}, {"type", network.driver}});
+}
+
 // Requests an attachment from the leader if a standalone container connects to a network that is not local.
 // The leader sends the network's definition and allocates the address, which replaces `address`.
 Task<Result<>> NetworkEndpoints::attach_to_swarm(const Container& container, const std::string& network_name,
@@ -221,8 +227,7 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
     deps_.registry.remove_member(network.id, container.id);
     co_return std::unexpected(wrap("failed to set up container networking", result.error()));
   }
-  deps_.events.publish("network", "connect", network.id,
-                       {{"container", container.id}, {"name", network.name}, {"type", network.driver}});
+  publish_event(deps_.events, "connect", network, container);
   co_return Result<>{};
 }
 
@@ -277,6 +282,11 @@ Task<Result<>> NetworkEndpoints::update_default_routes(const Container& containe
   co_return Result<>{};
 }
 
+Task<Result<>> NetworkEndpoints::wait_for_swarm_connectivity(const Container& container) {
+  if (!deps_.hooks.swarm) co_return Result<>{};
+  co_return co_await deps_.hooks.swarm->prepare_connectivity(container);
+}
+
 void NetworkEndpoints::rename_container(const Container& container, const std::string& old_name) {
   // The networks host and none are not in `container.networks`, so their member is replaced instead.
   if (is_up(container.state.phase)) adopt_builtin(container);
@@ -302,15 +312,13 @@ void NetworkEndpoints::connect_builtin(const Container& container) {
   const Network* network = builtin_network(deps_.registry, container);
   if (!network) return;
   adopt_builtin(container);
-  deps_.events.publish("network", "connect", network->id,
-                       {{"container", container.id}, {"name", network->name}, {"type", network->driver}});
+  publish_event(deps_.events, "connect", *network, container);
 }
 
 void NetworkEndpoints::disconnect_builtin(const Container& container) {
   const Network* network = builtin_network(deps_.registry, container);
-  if (!network || !deps_.registry.remove_member(network->id, container.id)) return;
-  deps_.events.publish("network", "disconnect", network->id,
-                       {{"container", container.id}, {"name", network->name}, {"type", network->driver}});
+  if (network && deps_.registry.remove_member(network->id, container.id))
+    publish_event(deps_.events, "disconnect", *network, container);
 }
 
 // ---- Recovery at daemon startup

@@ -1,9 +1,6 @@
 // Connects running containers to networks and disconnects them. It keeps three things consistent: the
 // Endpoint in the container's record, the member in the registry and the interface in the kernel. The caller
 // owns the container's namespace, stores its record and serializes the calls for one container.
-//
-// A member is the registry's entry for one container on one network. A subinterface is a macvlan or ipvlan
-// interface, and its parent is the host interface that carries it.
 #pragma once
 #include "engine/events.h"
 #include "engine/networks/address_allocator.h"
@@ -42,6 +39,8 @@ class NetworkEndpoints {
                             int index, bool namespace_removed);
   // Points the container's default routes at the first network that has a gateway.
   Task<Result<>> update_default_routes(const Container& container);
+  // Waits until a container can reach the services on its overlay networks.
+  Task<Result<>> wait_for_swarm_connectivity(const Container& container);
   void rename_container(const Container& container, const std::string& old_name);
 
   // The networks host and none give a container no interface, but API clients still see an endpoint and
@@ -59,7 +58,7 @@ class NetworkEndpoints {
   Task<Result<bool>> restore(const Container& container, const std::string& network_name, Endpoint& endpoint);
   // Removes the veth interfaces of the containers in `ids`, except for the recorded ones in `known`.
   Task<void> remove_stale_veths(const std::set<std::string>& ids, const std::set<std::string>& known);
-  // Removes unrecorded macvlan and ipvlan interfaces, which are visible only in the container's namespace.
+  // Removes unrecorded macvlan and ipvlan subinterfaces, which are visible only in the container's namespace.
   Task<void> remove_stale_subinterfaces(const Container& container);
 
  private:

@@ -30,6 +30,9 @@ class NetworkRegistry {
   // Returns the network of an endpoint, or null. An endpoint stays on its network when another network takes
   // the name.
   const Network* network_of(const std::string& name, const Endpoint& endpoint) const;
+  // Returns whether `name` is the default bridge and the daemon's settings disable it. Its containers have
+  // only a loopback interface.
+  bool is_disabled(const std::string& name) const { return name == "bridge" && !find(name); }
   void put(const Network& network) { networks_[network.id] = network; }
   // Keeps the members, so that a failed removal can put the network back.
   void erase(const std::string& id) { networks_.erase(id); }
@@ -50,7 +53,7 @@ class NetworkRegistry {
 
   // Returns a container's networks in the order in which they may provide the default route: the ingress
   // network, then by gateway priority, the primary network first, then by name. The egress bridge is last.
-  // The primary network is the one that NetworkMode names, and the egress bridge is docker_gwbridge.
+  // The primary network is the one that NetworkMode names.
   std::vector<std::string> gateway_order(const Container& container) const;
 
  private:

@@ -79,7 +79,8 @@ Task<Result<>> Networks::remove_default_bridge() {
 Task<Result<>> Networks::setup(bool has_running_containers) {
   CO_TRYV(co_await kernel_.setup());
   // The settings disable the default bridge, but it still exists and running containers may use it.
-  const bool keeps_bridge = !options_.defaults.bridge && has_running_containers && !is_disabled("bridge");
+  const bool keeps_bridge =
+      !options_.defaults.bridge && has_running_containers && !registry_.is_disabled("bridge");
   if (keeps_bridge) log::warn("cannot remove the default bridge while containers are running");
   if (options_.defaults.bridge || keeps_bridge) {
     CO_TRYV(co_await ensure_predefined("bridge", "bridge", has_running_containers));
@@ -118,21 +119,21 @@ void Networks::add_default_options(const std::string& driver,
 
 // ---- Local networks
 
-Result<> Networks::validate_name(const std::string& name) const {
+static Result<> validate_name(const NetworkRegistry& registry, const std::string& name) {
   if (name.empty()) return fail(Code::kInvalid, "network name cannot be empty");
   if (name == "default" || name == "container")
     return fail(Code::kForbidden, "network name '" + name + "' is reserved");
   if (is_predefined_name(name))
     return fail(Code::kForbidden, "operation is not permitted on predefined " + name + " network ");
-  for (const auto& [id, other] : all())
+  for (const auto& [id, other] : registry.all())
     if (other.name == name) return fail(Code::kConflict, "network with name " + name + " already exists");
   return {};
 }
 
 // Copies the settings of the configuration-only network that --config-from names. The network keeps a copy of
 // the configuration, because the configuration network may be recreated later.
-Result<> Networks::apply_config_from(Network& network) const {
-  for (const auto& [id, other] : all()) {
+static Result<> apply_config_from(const NetworkRegistry& registry, Network& network) {
+  for (const auto& [id, other] : registry.all()) {
     if (!other.config_only || other.name != network.config_from) continue;
     network.enable_ipv4 = other.enable_ipv4;
     network.enable_ipv6 = other.enable_ipv6;
@@ -165,11 +166,11 @@ Result<> Networks::allocate_interface_and_subnets(Network& network) {
 }
 
 Task<Result<std::string>> Networks::create(Network network) {
-  CO_TRYV(validate_name(network.name));
+  CO_TRYV(validate_name(registry_, network.name));
   if (network.driver.empty() || network.driver == "default") network.driver = "bridge";
   if (network.id.empty()) network.id = entropy_.hex_id();
   network.created = loop_.wall_now();
-  if (!network.config_from.empty()) CO_TRYV(apply_config_from(network));
+  if (!network.config_from.empty()) CO_TRYV(apply_config_from(registry_, network));
   // A configuration-only network is a template for others, so it has no interface and allocates no subnet.
   if (network.config_only) {
     network.driver = "null";
@@ -226,11 +227,6 @@ Task<Result<>> Networks::remove(const std::string& name) {
 }
 
 // ---- Swarm networks
-
-Task<Result<>> Networks::wait_for_swarm_connectivity(const Container& container) {
-  if (!hooks_.swarm) co_return Result<>{};
-  co_return co_await hooks_.swarm->prepare_connectivity(container);
-}
 
 Task<Result<>> Networks::ensure_egress_bridge() {
   // A concurrent caller would otherwise find the network before its bridge exists.

@@ -24,8 +24,8 @@ class Networks {
   Task<Result<>> setup(bool has_running_containers);
 
   // Each implementation must outlive all later calls.
-  void set_link_resolver(const LinkResolver& links) { hooks_.links = &links; }
-  void set_static_allocations(const StaticAllocations& allocations) {
+  void set_containers(const LinkResolver& links, const StaticAllocations& allocations) {
+    hooks_.links = &links;
     hooks_.static_allocations = &allocations;
   }
   void set_swarm(SwarmNetworking& swarm) { hooks_.swarm = &swarm; }
@@ -35,7 +35,6 @@ class Networks {
   PortAllocator& ports() { return ports_; }
   MeshPorts& mesh_ports() { return ports_.mesh_ports(); }
   EmbeddedResolver& resolver() { return resolver_; }
-  const EmbeddedResolver& resolver() const { return resolver_; }
   KernelNetwork& kernel() { return kernel_; }
 
   // Finds a network by ID, name or unique ID prefix.
@@ -44,9 +43,6 @@ class Networks {
   const NetworkRegistry::Members& members(const std::string& network_id) const {
     return registry_.members(network_id);
   }
-  // Returns whether `name` is the default bridge and the daemon's settings disable it. Its containers have
-  // only a loopback interface.
-  bool is_disabled(const std::string& name) const { return name == "bridge" && !find(name); }
   std::string namespace_path(const std::string& container_id) const { return paths_.container(container_id); }
   // Returns the network namespace that holds an overlay network's bridge and VXLAN device.
   std::string sandbox_path(const std::string& network_id) const { return paths_.overlay(network_id); }
@@ -64,8 +60,6 @@ class Networks {
   // ---- Swarm networks
 
   bool is_in_swarm() const { return hooks_.swarm && hooks_.swarm->is_in_swarm(); }
-  // Waits until a container can reach the services on its overlay networks.
-  Task<Result<>> wait_for_swarm_connectivity(const Container& container);
   // Creates the network docker_gwbridge, which gives containers on overlay networks a route to external
   // hosts, unless it exists.
   Task<Result<>> ensure_egress_bridge();
@@ -81,8 +75,6 @@ class Networks {
  private:
   Task<Result<>> ensure_predefined(std::string name, std::string driver, bool has_running_containers);
   Task<Result<>> remove_default_bridge();
-  Result<> validate_name(const std::string& name) const;
-  Result<> apply_config_from(Network& network) const;
   Result<> allocate_interface_and_subnets(Network& network);
 
   Loop& loop_;

@@ -210,7 +210,6 @@ Task<void> PortAllocator::unpublish(std::vector<PublishedPort> ports) {
 
 void PortAllocator::adopt(const std::vector<PublishedPort>& ports) {
   for (const auto& port : ports) {
-    // A routed port is reached directly at the container's address and has no host port.
     if (port.routed) continue;
     reserved_.insert({port.protocol, port.host_port, port.host_ip});
     if (auto bound = kernel_.bind_host_port(port, fallback_ip(port)); !bound)
