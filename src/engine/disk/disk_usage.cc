@@ -57,8 +57,8 @@ Task<std::optional<std::string>> DiskUsage::warning() {
   if (!measuring_ && (changed || deps_.loop.now() - measured_at_ > kMeasurementLifetime)) {
     measuring_ = true;
     scope_.spawn(measure(space->used_bytes));
-    // spawn() runs the measurement until its first suspension, so it may have finished already.
-    if (measuring_) (void)co_await measured_.wait(deps_.loop, kMeasurementWait);  // or use the last result
+    // After the timeout, the warning uses the last result.
+    co_await measured_.wait_until(deps_.loop, [this] { return !measuring_; }, kMeasurementWait);
   }
   co_return disk_warning(deps_.data_root, *space, consumers_);
 }
@@ -96,10 +96,7 @@ Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
   DiskConsumer logs{"container logs",
                     "Recreate the container or update its service with --log-opt max-size."};
   DiskConsumer layers{"files written by containers", "Delete the files, or remove the container."};
-  // The list is copied, because containers may be added or removed while a measurement is suspended.
-  std::vector<LivePtr> all;
-  for (const auto& [id, live] : deps_.containers.all()) all.push_back(live);
-  for (const LivePtr& live : all) {
+  for (const LivePtr& live : deps_.containers.records().snapshot()) {
     const int64_t logged = co_await log_bytes(deps_.loop, deps_.containers, live->record);
     const int64_t written = co_await deps_.layers.disk_usage(deps_.containers.rootfs(live->record) + "/diff");
     logs.add(live->record.name, logged);

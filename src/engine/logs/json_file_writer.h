@@ -74,22 +74,22 @@ class JsonLog {
 
  private:
   struct Checkpoint {
-    uint64_t number = 0;  // of the raw file
-    size_t offset = 0;    // in the raw file
-    size_t emitted = 0;   // lines after `offset` that are already written
+    uint64_t raw_number = 0;  // the raw file to continue with
+    size_t raw_offset = 0;
+    size_t emitted = 0;  // lines after `raw_offset` that are already written
     size_t json_size = 0;
     size_t flush_offset = 0;  // unfinished lines were flushed here; 0 if none
     bool operator==(const Checkpoint&) const = default;
   };
   struct Batch;
-  Result<> load_checkpoint(int file);
+  Result<> load_checkpoint(int json_file);
   Result<> save_checkpoint(const Checkpoint& checkpoint);
-  Result<> count_unrecorded_lines(int file);
-  Result<> resume_by_timestamp(int file, Checkpoint checkpoint);
-  Result<StepResult> convert_batch(const LogSegment& from, int text, int file, const std::string& attributes,
-                                   bool last, bool exited);
-  Result<Batch> read_batch(int text, const std::string& attributes, bool last, bool exited);
-  Result<bool> write_batch(int file, Batch& batch);
+  Result<> count_unrecorded_lines(int json_file);
+  Result<> resume_by_timestamp(int json_file, Checkpoint checkpoint);
+  Result<StepResult> convert_batch(const LogSegment& from, int raw_file, int json_file,
+                                   const std::string& attributes, bool last, bool exited);
+  Result<Batch> read_batch(int raw_file, const std::string& attributes, bool last, bool exited);
+  Result<bool> write_batch(int json_file, Batch& batch);
   void free_raw_data(const LogSegment& from, bool all);
 
   std::string path_, raw_path_, checkpoint_path_, boot_id_;

@@ -151,12 +151,6 @@ void LogForwarder::save_checkpoint() {
     (void)::rename(temporary.c_str(), options_.checkpoint_path.c_str());
 }
 
-Task<void> LogForwarder::wait(Duration delay) {
-  const MonoTime due = loop_.now() + delay;
-  while (loop_.now() < due && !options_.should_stop())
-    (void)co_await options_.wake_up.wait(loop_, due - loop_.now());
-}
-
 // Makes one attempt to send a message. It connects first if there is no connection, or if the reconnect
 // interval has passed.
 Task<Result<>> LogForwarder::try_to_send(const Message& message) {
@@ -188,7 +182,7 @@ Task<void> LogForwarder::send(const Message& message) {
                                                           {"address", target_.address.target},
                                                           {"error", sent.error().message}});
     if (target_.max_retries && attempt >= *target_.max_retries) co_return;
-    co_await wait(delay);
+    co_await options_.wake_up.wait_until(loop_, options_.should_stop, delay);
     delay =
         std::min<Duration>(std::max<Duration>(delay * 2, 1ms), std::max<Duration>(60s, target_.retry_delay));
   }

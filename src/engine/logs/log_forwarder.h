@@ -12,6 +12,7 @@
 #include "container/logs/log_formats.h"
 #include "engine/logs/line_joiner.h"
 #include "engine/logs/log_reader.h"
+#include "io/event.h"
 #include "io/log_sink.h"
 #include "io/loop.h"
 
@@ -48,7 +49,6 @@ class LogForwarder {
 
   void trim_positions();
   void save_checkpoint();
-  Task<void> wait(Duration delay);
   Task<Result<>> try_to_send(const Message& message);
   Task<void> send(const Message& message);
 

@@ -39,8 +39,8 @@ class TailScan {
  private:
   size_t lines_, found_ = 0;
   std::function<bool(const LogLine&)> filter_;
-  bool in_line_ = false, done_ = false,
-       newest_ = true;  // `in_line_`: a later chunk was found, which a partial chunk belongs to
+  bool in_line_ = false;  // a later chunk was found, which a partial chunk belongs to
+  bool done_ = false, newest_ = true;
 };
 
 // Reads a log line by line, from its oldest file or from a chosen start. It keeps its position when the log

@@ -100,9 +100,8 @@ std::map<uint64_t, LogSegment> numbered_files(const std::string& path) {
     // A sign or a leading zero is rejected, so that each number has only one file name.
     if (!number || *number <= 0 || (suffix[0] < '1' || suffix[0] > '9')) continue;
     const auto n = static_cast<uint64_t>(*number);
-    if (!out.contains(n) || compressed)
-      out[n] = {n, dir + "/" + name, compressed,
-                false};  // if a crash left both, the compressed one is complete
+    // If a crash left both files, the compressed one is complete.
+    if (!out.contains(n) || compressed) out[n] = {n, dir + "/" + name, compressed};
   }
   return out;
 }
