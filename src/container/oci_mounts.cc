@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/text.h"
-#include "container/oci_mounts_json.h"
+#include "container/oci_json.h"
 #include "container/security.h"
 
 namespace panal {

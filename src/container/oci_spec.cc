@@ -6,8 +6,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "container/oci_mounts_json.h"
-#include "container/resources_json.h"
+#include "container/oci_json.h"
 #include "container/security.h"
 #include "io/capabilities.h"
 

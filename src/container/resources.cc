@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "container/resources_json.h"
+#include "container/oci_json.h"
 
 namespace panal {
 
@@ -248,7 +248,6 @@ static void add_device_limits(JsonObject& out, const char* key, const Limits& li
   if (!list.empty()) out[key] = list;
 }
 
-// Returns the "linux.resources" object of the OCI runtime spec. Limits that are not set are omitted.
 Json resources_json(const HostConfig& host, bool cgroup_v2, const DeviceNumbers& block_devices) {
   JsonObject out;
   JsonObject memory;

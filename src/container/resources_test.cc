@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "container/resources_json.h"
+#include "container/oci_json.h"
 
 namespace panal {
 namespace {

@@ -1,4 +1,4 @@
-// Validates and completes the IPAM pools of a network. This code does no I/O.
+// Validates and completes the IPAM pools of a network, and counts their addresses. This code does no I/O.
 #pragma once
 #include "base/result.h"
 #include "model/container.h"
@@ -19,5 +19,16 @@ bool is_ipv6(const IpamPool& pool);
 // no subnet, the bridge's subnet is used. If the user gave no gateway, the bridge's address is used.
 void adopt_bridge_addresses(std::vector<IpamPool>& pools, const std::vector<std::string>& addresses,
                             bool ipv6);
+
+// Returns the addresses that no endpoint can get: the gateway, the auxiliary addresses, and the network and
+// broadcast addresses of an IPv4 subnet.
+std::set<IpAddress> reserved_addresses(const IpamPool& pool);
+
+struct PoolUsage {
+  uint64_t in_use = 0;     // including the reserved addresses
+  uint64_t available = 0;  // within the pool's range; at most UINT64_MAX
+};
+// `assigned` holds the addresses of the network's endpoints, in any of its pools.
+PoolUsage pool_usage(const IpamPool& pool, const std::set<IpAddress>& assigned);
 
 }  // namespace panal

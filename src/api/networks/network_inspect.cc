@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "network/paired_ipv6.h"
-#include "network/pool_usage.h"
+#include "network/pool.h"
 
 namespace panal {
 

@@ -4,7 +4,7 @@
 
 #include "base/json.h"
 #include "container/links.h"
-#include "container/resources_json.h"
+#include "container/oci_json.h"
 #include "engine/containers/host_devices.h"
 #include "engine/containers/validation.h"
 

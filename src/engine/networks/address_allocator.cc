@@ -4,7 +4,7 @@
 
 #include "network/ipv4.h"
 #include "network/paired_ipv6.h"
-#include "network/pool_usage.h"
+#include "network/pool.h"
 
 namespace panal {
 

@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "base/path.h"
 #include "base/text.h"
-#include "engine/volumes/local_driver_options.h"
 #include "engine/volumes/plugins.h"
 #include "model/volume_json.h"
 
@@ -28,6 +27,26 @@ static std::unexpected<Error> name_conflict(const Volume& existing) {
   return fail(Code::kConflict, "create " + existing.name + ": driver '" + existing.driver +
                                    "' already has volume '" + existing.name +
                                    "': volume name must be unique");
+}
+
+// The error messages are Docker's.
+static Result<> check_local_driver_options(const std::map<std::string, std::string>& options) {
+  for (const auto& [key, value] : options) {
+    if (key == "size") {
+      if (const auto size = parse_bytes(value); !size || *size < 0)
+        return fail(Code::kInvalid, "invalid size: '" + value + "'");
+      continue;
+    }
+    if (key != "type" && key != "device" && key != "o")
+      return fail(Code::kInvalid, "invalid option: \"" + key + "\"");
+    if (value.size() > 4096 || value.find('\0') != std::string::npos)
+      return fail(Code::kInvalid, "invalid value of option: \"" + key + "\"");
+  }
+  for (const auto& [key, required] :
+       {std::pair{"type", "device"}, {"device", "type"}, {"o", "device"}, {"o", "type"}})
+    if (options.contains(key) && !options.contains(required))
+      return fail(Code::kInvalid, "missing required option: \"" + std::string(required) + "\"");
+  return {};
 }
 
 // Extracts NAME from a directory name of the form ".removed-NAME:N".
