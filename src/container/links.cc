@@ -25,9 +25,8 @@ Result<Link> parse_link(const std::string& text) {
 std::vector<std::string> link_variables(const std::string& name, const std::string& alias,
                                         const std::string& address, const ContainerConfig& target) {
   // The variables start with the alias in upper case and with underscores for dashes, as in "MY_DB_PORT".
-  std::string env_prefix;
-  for (const char c : alias)
-    env_prefix += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
+  std::string env_prefix = upper(alias);
+  std::ranges::replace(env_prefix, '-', '_');
   struct Port {
     bool not_tcp;
     std::string protocol;
@@ -46,9 +45,7 @@ std::vector<std::string> link_variables(const std::string& name, const std::stri
     return p.protocol + "://" + address + ":" + std::to_string(p.number);
   };
   const auto prefix = [&](const Port& p) {
-    std::string upper;
-    for (const char c : p.protocol) upper += static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
-    return env_prefix + "_PORT_" + std::to_string(p.number) + "_" + upper;
+    return env_prefix + "_PORT_" + std::to_string(p.number) + "_" + upper(p.protocol);
   };
   // ALIAS_PORT has the lowest port, preferably a TCP one.
   if (!ports.empty()) out.push_back(env_prefix + "_PORT=" + url(*ports.begin()));

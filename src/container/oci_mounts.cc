@@ -1,5 +1,7 @@
 // Builds the "mounts" list of the OCI configuration: the kernel file systems, the container's mounts, and the
 // generated files in /etc.
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <set>
 
@@ -10,17 +12,9 @@
 namespace panal {
 
 static Json mount(std::string_view destination, std::string_view type, std::string_view source,
-                  std::initializer_list<std::string_view> options) {
-  return JsonObject{{"destination", destination},
-                    {"type", type},
-                    {"source", source},
-                    {"options", string_array(std::vector<std::string>(options.begin(), options.end()))}};
-}
-
-static Json bind(const std::string& destination, const std::string& source,
-                 std::vector<std::string> options) {
+                  const std::vector<std::string>& options) {
   return JsonObject{
-      {"destination", destination}, {"type", "bind"}, {"source", source}, {"options", string_array(options)}};
+      {"destination", destination}, {"type", type}, {"source", source}, {"options", string_array(options)}};
 }
 
 // Returns the entry of a tmpfs mount. `m.mode` holds the user's comma-separated options, which can lift the
@@ -33,16 +27,9 @@ static Json tmpfs_json(const MountPoint& m) {
       options.push_back(o);
     }
   if (m.tmpfs_size_bytes) options.push_back("size=" + std::to_string(m.tmpfs_size_bytes));
-  if (m.tmpfs_mode) {
-    char octal[16];
-    std::snprintf(octal, sizeof octal, "mode=%o", static_cast<unsigned>(m.tmpfs_mode));
-    options.push_back(octal);
-  }
+  if (m.tmpfs_mode) options.push_back(fmt::format("mode={:o}", static_cast<unsigned>(m.tmpfs_mode)));
   if (!m.rw) options.push_back("ro");
-  return JsonObject{{"destination", m.destination},
-                    {"type", "tmpfs"},
-                    {"source", "tmpfs"},
-                    {"options", string_array(options)}};
+  return mount(m.destination, "tmpfs", "tmpfs", options);
 }
 
 // Returns the entry of one of the container's mounts. Every type except tmpfs is a bind mount of a host path.
@@ -62,9 +49,8 @@ static Json mount_point_json(const MountPoint& m, const OciInputs& inputs) {
     }
   // "rro" also makes the submounts read-only.
   options.push_back(rw ? "rw" : !m.rw && m.ro_recursive ? "rro" : "ro");
-  return bind(m.destination,
-              source_override == inputs.source_overrides.end() ? m.source : source_override->second,
-              std::move(options));
+  const bool is_overridden = source_override != inputs.source_overrides.end();
+  return mount(m.destination, "bind", is_overridden ? source_override->second : m.source, options);
 }
 
 JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
@@ -83,7 +69,8 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
     out.push_back(mount("/dev/mqueue", "mqueue", "mqueue", {"nosuid", "noexec", "nodev"}));
   // A container that shares an IPC namespace gets that namespace's /dev/shm instead of a new one.
   if (!inputs.shm_source.empty()) {
-    out.push_back(bind("/dev/shm", inputs.shm_source, {"rbind", "rprivate", "nosuid", "noexec", "nodev"}));
+    out.push_back(
+        mount("/dev/shm", "bind", inputs.shm_source, {"rbind", "rprivate", "nosuid", "noexec", "nodev"}));
   } else if (c.host.ipc_mode != "none") {
     const int64_t shm = c.host.shm_size > 0 ? c.host.shm_size : 64 << 20;
     out.push_back(mount("/dev/shm", "tmpfs", "shm",
@@ -102,10 +89,7 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
     if (!destinations.insert(m.target).second) continue;
     for (auto existing = out.begin(); existing != out.end();)
       existing = str(existing->at("destination")) == m.target ? out.erase(existing) : existing + 1;
-    ordered.emplace_back(m.target, JsonObject{{"destination", m.target},
-                                              {"type", m.type.empty() ? "bind" : m.type},
-                                              {"source", m.source},
-                                              {"options", string_array(m.options)}});
+    ordered.emplace_back(m.target, mount(m.target, m.type.empty() ? "bind" : m.type, m.source, m.options));
   }
   std::ranges::stable_sort(ordered, {}, [](const auto& m) { return std::ranges::count(m.first, '/'); });
   for (auto& [where, mount_json] : ordered) out.push_back(std::move(mount_json));
@@ -115,8 +99,9 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
         {"/etc/hostname", inputs.hostname_file},
         {"/etc/hosts", inputs.hosts_file}})
     if (!file.empty() && !destinations.contains(path))
-      out.push_back(bind(path, file, {"rbind", "rprivate", c.host.readonly_rootfs ? "ro" : "rw"}));
-  if (c.host.init.value_or(false)) out.push_back(bind("/sbin/docker-init", inputs.init_path, {"bind", "ro"}));
+      out.push_back(mount(path, "bind", file, {"rbind", "rprivate", c.host.readonly_rootfs ? "ro" : "rw"}));
+  if (c.host.init.value_or(false))
+    out.push_back(mount("/sbin/docker-init", "bind", inputs.init_path, {"bind", "ro"}));
   return out;
 }
 

@@ -25,9 +25,8 @@ static constexpr std::array<const char*, 5> kReadonlyPaths = {"/proc/bus", "/pro
                                                               "/proc/sys", "/proc/sysrq-trigger"};
 
 static std::string normalize_capability(const std::string& name) {
-  std::string upper;
-  for (const char c : name) upper += static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
-  return upper.starts_with("CAP_") || upper == "ALL" ? upper : "CAP_" + upper;
+  const std::string text = upper(name);
+  return text.starts_with("CAP_") || text == "ALL" ? text : "CAP_" + text;
 }
 
 std::vector<std::string> default_masked_paths() { return {kMaskedPaths.begin(), kMaskedPaths.end()}; }
@@ -187,11 +186,8 @@ static JsonArray id_map_json(const std::vector<IdRange>& ranges) {
 
 static void set_rlimits(JsonObject& process, const Container& c) {
   JsonArray rlimits;
-  for (const auto& u : c.host.ulimits) {
-    std::string type = "RLIMIT_";
-    for (const char ch : u.name) type += static_cast<char>(ch >= 'a' && ch <= 'z' ? ch - 32 : ch);
-    rlimits.push_back(JsonObject{{"type", type}, {"soft", u.soft}, {"hard", u.hard}});
-  }
+  for (const auto& u : c.host.ulimits)
+    rlimits.push_back(JsonObject{{"type", "RLIMIT_" + upper(u.name)}, {"soft", u.soft}, {"hard", u.hard}});
   if (!rlimits.empty()) process["rlimits"] = rlimits;
 }
 

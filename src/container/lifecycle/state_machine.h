@@ -1,6 +1,5 @@
 // The container lifecycle as a pure function: next() maps a state and an input to a new state and a list of
-// actions. It reads no clock and does no I/O. engine/containers/lifecycle_driver.h performs the actions. A
-// "run" is one execution of a container's process, from a start to its exit.
+// actions. It reads no clock and does no I/O. engine/containers/lifecycle_driver.h performs the actions.
 //
 // Invariant: the intent is stored before any step that cannot be undone. The desired state precedes a signal
 // or a deletion, the run precedes the start of its process, and the exit precedes the teardown, which deletes

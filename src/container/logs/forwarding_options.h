@@ -25,6 +25,13 @@ const std::set<std::string>* forwarding_driver_options(const std::string& driver
 Result<LogTarget> parse_log_target(const std::string& driver,
                                    const std::map<std::string, std::string>& options);
 
+// Parses the value of syslog-address into a scheme and a target.
+Result<LogAddress> parse_syslog_address(const std::string& text);
+// Returns the address together with its TLS options.
+Result<LogAddress> syslog_address(const std::map<std::string, std::string>& options);
+// Returns the number of a facility such as "daemon", "local0" or "3".
+Result<int> parse_syslog_facility(const std::string& text);
+
 struct GelfOptions {
   enum class Compression { kGzip, kZlib, kNone } compression = Compression::kGzip;
   int level = 1;
@@ -37,6 +44,8 @@ struct FluentdOptions {
 };
 Result<FluentdOptions> parse_fluentd_options(const std::map<std::string, std::string>& options);
 
+// Returns an empty string if the option is not set.
+std::string log_option(const std::map<std::string, std::string>& options, const char* key);
 // Parses a boolean as Go's strconv.ParseBool does, with the same error message.
 Result<bool> parse_bool_option(const std::string& text);
 

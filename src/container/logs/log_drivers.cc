@@ -8,7 +8,6 @@
 
 #include "base/go_number.h"
 #include "base/text.h"
-#include "container/logs/forwarding_options.h"
 
 namespace panal {
 
@@ -148,11 +147,11 @@ Result<LogPlan> make_log_plan(const LogConfig& config) {
     plan.stored = false;
     return plan;
   }
-  const auto* mode = find_option(config.config, "mode");
-  if (mode && !mode->empty() && *mode != "blocking" && *mode != "non-blocking")
-    return fail(Code::kInvalid, "logger: logging mode not supported: " + *mode);
+  const std::string mode = log_option(config.config, "mode");
+  if (!mode.empty() && mode != "blocking" && mode != "non-blocking")
+    return fail(Code::kInvalid, "logger: logging mode not supported: " + mode);
   if (const auto* buffer = find_option(config.config, "max-buffer-size")) {
-    if (!mode || *mode != "non-blocking")
+    if (mode != "non-blocking")
       return fail(Code::kInvalid,
                   "logger: max-buffer-size option is only supported with 'mode=non-blocking'");
     if (!parse_bytes(*buffer))
@@ -177,11 +176,8 @@ Result<LogPlan> make_log_plan(const LogConfig& config) {
     if (!known.contains(key)) return fail(Code::kInvalid, "unknown log opt '" + key + "' " + error_suffix);
   }
   if (driver == "syslog") {
-    const auto value = [&](const char* key) {
-      return find_option(config.config, key) ? *find_option(config.config, key) : std::string();
-    };
-    TRYV(parse_syslog_facility(value("syslog-facility")));
-    const std::string format = value("syslog-format");
+    TRYV(parse_syslog_facility(log_option(config.config, "syslog-facility")));
+    const std::string format = log_option(config.config, "syslog-format");
     if (!format.empty() && format != "rfc3164" && format != "rfc5424" && format != "rfc5424micro")
       return fail(Code::kInvalid, "Invalid syslog format");
   }
@@ -200,66 +196,6 @@ Result<LogPlan> make_log_plan(const LogConfig& config) {
     plan.limits = raw_log_limits(*plan.json);
   }
   return plan;
-}
-
-Result<LogAddress> parse_syslog_address(const std::string& text) {
-  if (text.empty()) return LogAddress{"unix", "/dev/log"};
-  const size_t colon = text.find("://");
-  const std::string scheme = text.substr(0, colon == std::string::npos ? 0 : colon);
-  std::string target = colon == std::string::npos ? "" : text.substr(colon + 3);
-  if (scheme != "unix" && scheme != "unixgram" && scheme != "udp" && scheme != "tcp" && scheme != "tcp+tls")
-    return fail(Code::kInvalid, "unsupported scheme: '" + scheme + "'");
-  if (target.empty() || target.size() > 255)
-    return fail(Code::kInvalid, "log opt syslog-address: '" + text + "' does not contain an address");
-  if (scheme.starts_with("unix")) {
-    // The length limit keeps the path within the 108 bytes of a Unix socket address.
-    if (target[0] != '/' || target.size() > 100)
-      return fail(Code::kInvalid,
-                  "log opt syslog-address: the socket path must be absolute: '" + target + "'");
-    return LogAddress{scheme, target};
-  }
-  // A colon before "]" is part of an IPv6 address. Without a port, syslog's standard port applies.
-  const size_t port = target.rfind(':');
-  if (port == std::string::npos || target.find(']', port) != std::string::npos)
-    target += ":514";
-  else if (const auto n = parse_int(target.substr(port + 1)); !n || *n < 1 || *n > 65535)
-    return fail(Code::kInvalid, "log opt syslog-address: invalid port: '" + target + "'");
-  return LogAddress{scheme, target};
-}
-
-Result<LogAddress> syslog_address(const std::map<std::string, std::string>& options) {
-  const auto value = [&](const char* key) {
-    return find_option(options, key) ? *find_option(options, key) : std::string();
-  };
-  TRY(LogAddress out, parse_syslog_address(value("syslog-address")));
-  for (const auto& [key, text] : options)
-    if (key.starts_with("syslog-tls-") && out.scheme != "tcp+tls")
-      return fail(Code::kInvalid,
-                  "log opt " + key + " requires a syslog-address that begins with tcp+tls://");
-  out.ca_file = value("syslog-tls-ca-cert");
-  out.certificate_file = value("syslog-tls-cert");
-  out.key_file = value("syslog-tls-key");
-  if (out.certificate_file.empty() != out.key_file.empty())
-    return fail(Code::kInvalid, "log opts syslog-tls-cert and syslog-tls-key must be set together");
-  if (const auto* skip = find_option(options, "syslog-tls-skip-verify")) {
-    TRY(out.skip_verify, skip->empty() ? true : parse_bool_option(*skip));
-  }
-  // RFC 5425 prefixes each message with its length instead of ending it with a delimiter.
-  out.octet_counting = out.scheme == "tcp+tls" && value("syslog-format").starts_with("rfc5424");
-  return out;
-}
-
-Result<int> parse_syslog_facility(const std::string& text) {
-  // The index is the facility's number in RFC 5424. The default, 3, is "daemon".
-  static constexpr std::array<const char*, 24> kNames = {
-      "kern",   "user",   "mail",     "daemon", "auth",   "syslog", "lpr",    "news",
-      "uucp",   "cron",   "authpriv", "ftp",    "",       "",       "",       "",
-      "local0", "local1", "local2",   "local3", "local4", "local5", "local6", "local7"};
-  if (text.empty()) return 3;
-  for (size_t i = 0; i < kNames.size(); ++i)
-    if (text == kNames[i]) return static_cast<int>(i);
-  if (const auto n = parse_int(text); n && *n >= 0 && *n <= 23) return static_cast<int>(*n);
-  return fail(Code::kInvalid, "invalid syslog facility");
 }
 
 Result<std::string> expand_log_tag(const std::string& text, const Container& c) {

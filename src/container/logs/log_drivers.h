@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "io/log_sink.h"
+#include "container/logs/forwarding_options.h"
 #include "model/container.h"
 
 namespace panal {
@@ -31,13 +31,6 @@ struct LogPlan {
 
 // Validates the driver and its options, and returns how the container's output is stored and forwarded.
 Result<LogPlan> make_log_plan(const LogConfig& config);
-
-// Parses the value of syslog-address into a scheme and a target.
-Result<LogAddress> parse_syslog_address(const std::string& text);
-// Returns the address together with its TLS options.
-Result<LogAddress> syslog_address(const std::map<std::string, std::string>& options);
-// Returns the number of a facility such as "daemon", "local0" or "3".
-Result<int> parse_syslog_facility(const std::string& text);
 
 // Returns the attributes that the options labels, labels-regex, env, env-regex and tag select.
 std::map<std::string, std::string> log_attributes(const Container& c);

@@ -8,13 +8,8 @@
 
 namespace panal {
 
-static std::string log_option(const Container& c, const char* key) {
-  const auto it = c.host.log_config.config.find(key);
-  return it == c.host.log_config.config.end() ? "" : it->second;
-}
-
 static std::string log_tag_of(const Container& c) {
-  const std::string text = log_option(c, "tag");
+  const std::string text = log_option(c.host.log_config.config, "tag");
   return expand_log_tag(text.empty() ? "{{.ID}}" : text, c).value_or(c.id.substr(0, 12));
 }
 
@@ -22,11 +17,8 @@ static std::string log_tag_of(const Container& c) {
 // and does not begin with an underscore. The result may be empty.
 static std::string journal_field_name(const std::string& text) {
   std::string out;
-  for (char ch : text) {
-    if (ch >= 'a' && ch <= 'z')
-      ch = static_cast<char>(ch - 32);
-    else if (!((ch >= 'A' && ch <= 'Z') || (ch >= '0' && ch <= '9')))
-      ch = '_';
+  for (char ch : upper(text)) {
+    if (!((ch >= 'A' && ch <= 'Z') || (ch >= '0' && ch <= '9'))) ch = '_';
     if (!out.empty() || ch != '_') out += ch;
   }
   return out.substr(0, 64);
@@ -73,8 +65,9 @@ std::string journal_record(const std::map<std::string, std::string>& fields, con
 
 SyslogOptions syslog_options(const Container& c, const std::string& hostname, int pid) {
   // The default facility, 3, is "daemon".
-  return {log_option(c, "syslog-format"), parse_syslog_facility(log_option(c, "syslog-facility")).value_or(3),
-          pid, log_tag_of(c), hostname};
+  return {log_option(c.host.log_config.config, "syslog-format"),
+          parse_syslog_facility(log_option(c.host.log_config.config, "syslog-facility")).value_or(3), pid,
+          log_tag_of(c), hostname};
 }
 
 std::string syslog_record(const SyslogOptions& options, const LogEntry& entry) {
