@@ -1,6 +1,6 @@
-// The desired peers of the WireGuard device. A peer's carrier is the node to which its packets are sent: the
-// peer itself or a relay. The table turns carriers into allowed addresses, and collects the peers that have
-// changed since the last update, so that an update costs nothing for the others. This code does no I/O.
+// The desired peers of the WireGuard device. The table turns carriers into allowed addresses, and collects
+// the peers that have changed since the last update, so that an update costs nothing for the others. This
+// code does no I/O.
 #pragma once
 #include <map>
 #include <set>

@@ -1,9 +1,5 @@
 // Recovers the paths that an earlier daemon process has left in the WireGuard device. It is the inverse of
 // DeviceTable. This code does no I/O.
-//
-// A path is the route of the traffic to a member. The default relay is the manager that carries the traffic
-// for members without a route of their own. A next key is a public key that a member has announced for a key
-// rotation.
 #pragma once
 #include "io/tunnel.h"
 #include "network/wireguard/membership.h"
@@ -22,8 +18,8 @@ struct InheritedPaths {
   std::vector<InheritedPath> paths;
 };
 
-// Derives each member's carrier (the node to which its packets are sent) and the default relay from the
-// allowed addresses of the device's peers. Ignores the peers that are not members.
+// Derives each member's carrier and the default relay from the allowed addresses of the device's peers.
+// Ignores the peers that are not members.
 InheritedPaths find_inherited_paths(const Membership& membership,
                                     const std::vector<TunnelPeerStatus>& device);
 

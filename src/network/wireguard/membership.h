@@ -1,8 +1,5 @@
 // An indexed form of the topology. It leaves out the nodes that cannot be WireGuard peers, and answers the
 // questions that depend only on the topology. This code does no I/O.
-//
-// The topology lists the swarm's nodes with their keys, and the encrypted networks. A relay is a manager that
-// forwards packets between two nodes that have no direct path.
 #pragma once
 #include <map>
 

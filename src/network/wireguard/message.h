@@ -1,8 +1,5 @@
 // The datagram with which two nodes agree on their path, and its encoding. It travels inside the tunnel, so
 // WireGuard authenticates its sender. docs/internals/wireguard.md has the format. This code does no I/O.
-//
-// The link is the direct route between two nodes, and a relay is a manager that forwards their packets. An
-// outer address is one of the host itself, outside the tunnel.
 #pragma once
 #include <string_view>
 

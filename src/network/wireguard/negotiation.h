@@ -1,9 +1,6 @@
 // Exchanges offers with one peer over a channel that loses, duplicates and reorders messages. It retransmits
 // this node's offer until the peer acknowledges it. Once that has happened, both nodes hold the same two
 // offers and derive the same path from them. This code does no I/O.
-//
-// An offer (message.h) is one node's view of the path: whether the direct link works, and which managers
-// could relay. A session is a random number that a node picks when it starts without state.
 #pragma once
 #include "network/wireguard/liveness.h"
 #include "network/wireguard/message.h"

@@ -143,6 +143,13 @@ void PathSelector::accept_next_keys(const std::vector<TunnelPeerStatus>& device,
   }
 }
 
+// Returns the carrier that both nodes use before they have exchanged offers.
+static NodeIndex first_carrier(const Member& self, const Member& member, NodeIndex default_relay) {
+  // Only a path between two workers starts on the default relay.
+  const bool is_direct = member.is_manager || self.is_manager || default_relay == kNoNode;
+  return is_direct ? member.index : default_relay;
+}
+
 // Adds the sessions that the topology calls for, and moves all traffic away from nodes that are not managers.
 void PathSelector::reconcile_peers(MonoTime now) {
   for (const auto& [index, member] : membership_.peers()) {
@@ -159,17 +166,10 @@ void PathSelector::reconcile_peers(MonoTime now) {
     PeerSession& session = peer.session;
     // A valid carrier is the peer itself or a manager. A new session has none yet.
     if (session.carrier() != index && !membership_.is_other_manager(session.carrier()))
-      session.set_carrier(first_carrier(*membership_.find(index)), now);
+      session.set_carrier(
+          first_carrier(membership_.self(), *membership_.find(index), device_.default_relay()), now);
     device_.set_carrier(index, session.carrier());
   }
-}
-
-// Returns the carrier that both nodes use before they have exchanged offers.
-NodeIndex PathSelector::first_carrier(const Member& member) const {
-  // Only a path between two workers starts on the default relay.
-  const bool is_direct =
-      member.is_manager || membership_.self().is_manager || device_.default_relay() == kNoNode;
-  return is_direct ? member.index : device_.default_relay();
 }
 
 // Updates the list of managers that this node reaches directly, and chooses the default relay.
@@ -268,7 +268,8 @@ void PathSelector::add_address_hint(NodeIndex peer, const std::string& address, 
 void PathSelector::note_traffic(NodeIndex peer, MonoTime now) {
   const Member* member = membership_.find(peer);
   if (!member) return;
-  if (!peers_.contains(peer)) add_peer(*member, first_carrier(*member));
+  if (!peers_.contains(peer))
+    add_peer(*member, first_carrier(membership_.self(), *member, device_.default_relay()));
   // Relayed traffic also depends on the path to the relay, so both are probed as busy.
   for (const NodeIndex index : {peer, peers_.at(peer).session.carrier()}) {
     peers_.at(index).session.note_traffic(now);
@@ -303,7 +304,7 @@ void PathSelector::on_datagram(Destination source, std::string_view payload, Mon
   if (!peers_.contains(sender->index)) {
     // An offer that only gives up the path must not create a session again.
     if (!message->offer.is_wanted) return;
-    add_peer(*sender, first_carrier(*sender));
+    add_peer(*sender, first_carrier(membership_.self(), *sender, device_.default_relay()));
   }
   PeerSession& session = peers_.at(sender->index).session;
   if (is_forwarded && message->observed) session.search().set_observed(source.node, *message->observed);
@@ -324,8 +325,8 @@ void PathSelector::forward(PathMessage message) {
 }
 
 void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
-  // record_read() returns true for a routine read. Those are at least 20 seconds apart.
-  if (reads_.record_read(now, peers_.size())) wake_silent_workers(device, now);
+  const bool is_routine = reads_.record_read(now, peers_.size());
+  if (is_routine) wake_silent_workers(device, now);
   accept_next_keys(device, now);
   device_.compare(device);
 
@@ -368,6 +369,20 @@ Actions PathSelector::step(MonoTime now) {
   return std::exchange(actions_, {});
 }
 
+// Queues a message for the peer. If both nodes report that their direct link works, the message uses only
+// that link. Otherwise it also goes through the current relay and every directly reachable manager, because
+// any of these routes may be the only one that works.
+static void queue_message(const PathMessage& message, const PeerSession& session,
+                          const std::vector<NodeIndex>& direct_managers, std::vector<OutgoingMessage>& out) {
+  const std::string payload = encode_message(message);
+  out.push_back({{message.to, Channel::kLink}, payload});
+  // An offer that gives up the path takes every route too, because the session may end right after it.
+  if (session.is_link_up_on_both_sides() && session.is_direct() && message.offer.is_wanted) return;
+  if (session.carrier() != message.to) out.push_back({{message.to, Channel::kPath}, payload});
+  for (const NodeIndex manager : direct_managers)
+    if (manager != message.to) out.push_back({{manager, Channel::kLink}, payload});
+}
+
 // Steps one session, turns its output into device changes, probes and messages, and reports a change of the
 // path's state.
 void PathSelector::step_peer(NodeIndex index, MonoTime now) {
@@ -382,7 +397,7 @@ void PathSelector::step_peer(NodeIndex index, MonoTime now) {
                     .relays = relays,
                     .default_relay = device_.default_relay(),
                     .max_backoff = membership_.is_small() ? kSmallSwarmMaxBackoff : kLargeSwarmMaxBackoff});
-  if (output.message) send(*output.message, session);
+  if (output.message) queue_message(*output.message, session, direct_managers_, actions_.messages);
   if (output.has_ended) {
     remove_peer(index);
     return;
@@ -408,19 +423,6 @@ void PathSelector::step_peer(NodeIndex index, MonoTime now) {
   const bool is_verdict = state != PathState::kIdle && state != PathState::kConnecting;
   if (is_verdict && std::exchange(peer.announced, status) != status)
     actions_.transitions.push_back(path_to(member));
-}
-
-// Queues a message for the peer. If both nodes report that their direct link works, the message uses only
-// that link. Otherwise it also goes through the current relay and every directly reachable manager, because
-// any of these routes may be the only one that works.
-void PathSelector::send(const PathMessage& message, const PeerSession& session) {
-  const std::string payload = encode_message(message);
-  actions_.messages.push_back({{message.to, Channel::kLink}, payload});
-  // An offer that gives up the path takes every route too, because the session may end right after it.
-  if (session.is_link_up_on_both_sides() && session.is_direct() && message.offer.is_wanted) return;
-  if (session.carrier() != message.to) actions_.messages.push_back({{message.to, Channel::kPath}, payload});
-  for (const NodeIndex manager : direct_managers_)
-    if (manager != message.to) actions_.messages.push_back({{manager, Channel::kLink}, payload});
 }
 
 MonoTime PathSelector::next_step() const { return schedule_.empty() ? kNever : schedule_.begin()->first; }

@@ -2,15 +2,6 @@
 // each node that needs one, chooses the default relay for the rest, and on a manager forwards the messages of
 // other nodes. Events go in, and step() returns what to do. An event costs work only for the peers that it
 // concerns. This code does no I/O.
-//
-// A peer's link is the direct route to it. Its path is the route of its traffic, which leads through its
-// carrier: the peer itself or a manager that relays. Two kinds of Upkeep occur only in large swarms. With
-// kOnRequest, a manager leaves the probing to a worker. With kWhileUsed, a session between two workers exists
-// only while they have traffic.
-//
-// The device is the kernel's WireGuard interface, and an endpoint is the outer IP address and UDP port of a
-// peer. Two nodes agree on their carrier by exchanging offers. A member's next key is the public key that it
-// has announced for a key rotation. To step a session is to run its state machine once.
 #pragma once
 #include "network/wireguard/device_table.h"
 #include "network/wireguard/membership.h"
@@ -93,14 +84,12 @@ class PathSelector {
   void remove_peer(NodeIndex index);
   void adopt(const std::vector<TunnelPeerStatus>& device, MonoTime now);
   void reconcile_peers(MonoTime now);
-  NodeIndex first_carrier(const Member& member) const;
   void update_relays();
   void schedule(NodeIndex index, MonoTime due);
   void wake_silent_workers(const std::vector<TunnelPeerStatus>& device, MonoTime now);
   void wake(NodeIndex index, MonoTime start);
   void wake_paced(NodeIndex index, MonoTime now);
   void step_peer(NodeIndex index, MonoTime now);
-  void send(const PathMessage& message, const PeerSession& session);
   void forward(PathMessage message);
 
   Membership membership_;

@@ -1,11 +1,6 @@
 // The state machine for the path to one peer. It probes the direct link and the path in use, searches for an
-// endpoint while the link is down, and chooses the carrier: the node to which the peer's packets are sent. A
-// working carrier changes only by agreement with the peer, because WireGuard drops packets from any other.
-// This code does no I/O.
-//
-// The link is the direct WireGuard connection to the peer, and the path is the route that its traffic takes,
-// either over the link or through a relay. An offer is one node's view of the link and of the usable relays.
-// The two nodes exchange offers and derive the same carrier from them.
+// endpoint while the link is down, and chooses the carrier. A working carrier changes only by an exchange of
+// offers with the peer, because WireGuard drops packets from any other. This code does no I/O.
 #pragma once
 #include "network/wireguard/endpoint_search.h"
 #include "network/wireguard/negotiation.h"

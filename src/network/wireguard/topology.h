@@ -1,5 +1,12 @@
 // What path selection needs to know about the swarm, and what it reports about each peer. Nodes are
-// identified by the index from which their tunnel address is derived.
+// identified by the index from which their tunnel address is derived. This directory uses these terms:
+//
+// - device: the kernel's WireGuard interface
+// - endpoint: the outer IP address and UDP port of a peer, which are those of its host
+// - link: the direct route to a peer
+// - path: the route of a peer's traffic, over the link or through a relay
+// - relay: a manager that forwards packets between two nodes that have no working link
+// - carrier: the node to which a peer's packets are sent, which is the peer itself or a relay
 #pragma once
 #include <cstdint>
 #include <map>
