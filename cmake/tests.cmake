@@ -2,6 +2,13 @@
 
 set(tested_libraries panal_compose panal_filesync panal_unit_tested panal_sys panal_unpack)
 
+# Virtual time and the engine's simulated host, which the simulators and the unit tests share.
+set(sim_host_sources timeline.cc engine/kernel_network.cc engine/machine.cc engine/runtime.cc engine/storage.cc)
+list(TRANSFORM sim_host_sources PREPEND ${CMAKE_SOURCE_DIR}/test/sim/)
+panal_library(sim_host "${sim_host_sources}" panal_engine)
+target_include_directories(panal_sim_host PRIVATE ${CMAKE_SOURCE_DIR}/test)
+set_target_properties(panal_sim_host PROPERTIES EXCLUDE_FROM_ALL ON)
+
 # One program holds all unit tests.
 file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*_test.cc)
 file(GLOB_RECURSE integration_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/test/unit/*_test.cc)
@@ -11,7 +18,7 @@ target_precompile_headers(unit PRIVATE ${common_headers} ${unit_headers})
 set_source_files_properties(test/unit_main.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)  # It must configure doctest first.
 panal_batches(unit "${unit_sources};${integration_sources}")
 target_include_directories(unit PRIVATE ${CMAKE_SOURCE_DIR}/test)
-target_link_libraries(unit PRIVATE ${tested_libraries})
+target_link_libraries(unit PRIVATE panal_sim_host ${tested_libraries})
 
 # The simulators run the daemon's code on virtual time.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS test/sim/sources.txt)
@@ -21,7 +28,7 @@ add_executable(sim ${sim_sources})
 target_precompile_headers(sim REUSE_FROM pch)
 panal_batches(sim "${sim_sources}")
 target_include_directories(sim PRIVATE ${CMAKE_SOURCE_DIR}/test)
-target_link_libraries(sim PRIVATE panal_unit_tested panal_sys)
+target_link_libraries(sim PRIVATE panal_sim_host panal_unit_tested panal_sys)
 
 # No fuzzer contains the sources of these two programs, so they need no coverage counters. The sanitizer itself stays enabled, because
 # it must match the precompiled header.

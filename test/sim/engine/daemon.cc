@@ -1,22 +1,9 @@
 #include "sim/engine/daemon.h"
 
-#include "model/image_json.h"
 #include "model/network_json.h"
 #include "model/volume_json.h"
 
 namespace panal::engine_sim {
-
-void install_image(Machine& machine) {
-  Layer layer{.chain_id = "sha256:" + std::string(64, 'b'), .number = 1};
-  Image image;
-  image.id = kImageId;
-  image.chain_ids = {layer.chain_id};
-  image.diff_ids = image.chain_ids;
-  image.layer_digests = image.chain_ids;
-  machine.write_row({"layer", layer.chain_id}, encode_json(layer));
-  machine.write_row({"image", image.id}, encode_json(image));
-  machine.sync_rows(machine.row_writes());
-}
 
 Daemon::Daemon(Machine& machine, uint64_t crash_at)
     : machine_(machine),

@@ -7,12 +7,8 @@
 
 namespace panal::engine_sim {
 
-inline const std::string kImageId = "sha256:" + std::string(64, 'a');
 inline const std::string kUserNetwork = "backend";
 inline const std::string kDeviceVolume = "device";  // it has a file system of its own
-
-// Stores the image that all containers use.
-void install_image(Machine& machine);
 
 class Daemon {
   Machine& machine_;

@@ -1,6 +1,20 @@
 #include "sim/engine/storage.h"
 
+#include "model/image_json.h"
+
 namespace panal::engine_sim {
+
+void install_image(Machine& machine) {
+  Layer layer{.chain_id = "sha256:" + std::string(64, 'b'), .number = 1};
+  Image image;
+  image.id = kImageId;
+  image.chain_ids = {layer.chain_id};
+  image.diff_ids = image.chain_ids;
+  image.layer_digests = image.chain_ids;
+  machine.write_row({"layer", layer.chain_id}, encode_json(layer));
+  machine.write_row({"image", image.id}, encode_json(image));
+  machine.sync_rows(machine.row_writes());
+}
 
 Result<> SimDatabase::put(const std::string& kind, const std::string& id, const std::string& json,
                           Durability) {

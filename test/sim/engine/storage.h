@@ -8,6 +8,10 @@
 
 namespace panal::engine_sim {
 
+inline const std::string kImageId = "sha256:" + std::string(64, 'a');
+// Stores the image that all containers use.
+void install_image(Machine& machine);
+
 template <class T = void>
 Task<Result<T>> not_simulated() {
   co_return fail(Code::kUnsupported, "this call is not simulated");
