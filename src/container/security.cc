@@ -13,20 +13,13 @@ static std::pair<std::string, std::optional<std::string>> key_and_value(const st
   return {option.substr(0, separator), option.substr(separator + 1)};
 }
 
-static std::optional<bool> parse_bool(const std::string& text) {
-  const std::string lowered = lower(text);
-  if (lowered == "true" || lowered == "t" || lowered == "1") return true;
-  if (lowered == "false" || lowered == "f" || lowered == "0") return false;
-  return std::nullopt;
-}
-
 // Returns the value of the last option called `name`, or nullopt if there is none. An option without a valid
 // value counts as true.
 static std::optional<bool> last_bool_option(const std::vector<std::string>& options, std::string_view name) {
   std::optional<bool> out;
   for (const auto& option : options)
     if (const auto [key, value] = key_and_value(option); key == name)
-      out = !value || parse_bool(*value).value_or(true);
+      out = !value || parse_bool(lower(*value)).value_or(true);
   return out;
 }
 
@@ -47,7 +40,8 @@ Result<SecurityOptions> parse_security_options(const std::vector<std::string>& o
     // the value is invalid.
     const std::string quoted = ": \"" + option.substr(0, 256) + "\"";
     if (key == "no-new-privileges" || key == "writable-cgroups") {
-      if (value && !parse_bool(*value)) return fail(Code::kInvalid, "invalid --security-opt 2" + quoted);
+      if (value && !parse_bool(lower(*value)))
+        return fail(Code::kInvalid, "invalid --security-opt 2" + quoted);
     } else if (key == "seccomp" && value) {
       // Any other value is a profile in JSON, which is translated here only to validate it.
       if (*value != "unconfined" && *value != "builtin") TRYV(seccomp_config(*value, {}, {}));

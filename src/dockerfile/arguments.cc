@@ -17,11 +17,6 @@ std::optional<std::string> BuildArguments::provided(const std::string& name) con
   return it == provided_.end() ? std::nullopt : it->second;
 }
 
-std::optional<std::string> BuildArguments::global(const std::string& name) const {
-  const auto it = globals_.find(name);
-  return it == globals_.end() ? std::nullopt : std::optional(it->second);
-}
-
 Result<> BuildArguments::resolve_globals(const Dockerfile& file, const ImagePlatform& platform,
                                          const std::string& target) {
   const auto set_platform = [this](const std::string& prefix, const ImagePlatform& value) {
@@ -94,7 +89,7 @@ Result<> StageArguments::declare(const Instruction& instruction, char escape,
     } else if (instruction.has_value[i]) {
       TRY(values_[name], expand_word(default_value, escape, variables));
     } else if (!values_[name]) {
-      values_[name] = build_->global(name);
+      values_[name] = build_->globals()(name);
     }
     // In BuildKit, an ARG overrides an earlier ENV of the same name. In the legacy builder, ENV always wins.
     if (dialect_ == Dialect::kBuildKit && values_[name]) overriding_env_.insert(name);

@@ -25,10 +25,7 @@ class BuildArguments {
 
   const ArgumentValues& all_provided() const { return provided_; }
   std::optional<std::string> provided(const std::string& name) const;
-  std::optional<std::string> global(const std::string& name) const;
-  Variables globals() const {
-    return [this](const std::string& name) { return global(name); };
-  }
+  Variables globals() const { return variables_from(globals_); }
   std::optional<int64_t> source_date_epoch() const { return source_date_epoch_; }
 
   void mark_declared(const std::string& name) { declared_.insert(name); }

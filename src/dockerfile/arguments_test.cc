@@ -8,8 +8,8 @@ TEST_CASE("arguments: --build-arg overrides a global default, and undeclared one
   const auto file = parse_dockerfile("ARG A=1 B=$A-$TARGETARCH\nFROM scratch AS app\n");
   BuildArguments arguments({{"A", "2"}, {"UNUSED", "x"}, {"http_proxy", "p"}, {"SOURCE_DATE_EPOCH", "7"}});
   REQUIRE(arguments.resolve_globals(*file, {"linux", "arm64", ""}, ""));
-  CHECK(arguments.global("B") == "2-arm64");
-  CHECK(arguments.global("TARGETSTAGE") == "app");
+  CHECK(arguments.globals()("B") == "2-arm64");
+  CHECK(arguments.globals()("TARGETSTAGE") == "app");
   CHECK(arguments.source_date_epoch() == 7);
   CHECK(arguments.unused() == std::vector<std::string>{"UNUSED"});
 }

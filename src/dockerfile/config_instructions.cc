@@ -1,15 +1,13 @@
 #include "dockerfile/config_instructions.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
-#include <array>
 
 #include "base/go_number.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "container/oci_spec.h"
 #include "network/ipv4.h"
+#include "network/subnet.h"
 
 namespace panal {
 
@@ -33,12 +31,6 @@ static std::string next_workdir(const ImageDraft& draft, const std::string& path
   return draft.verbatim_workdir && path.starts_with('/') ? path : join_path(current, path);
 }
 
-static bool is_ip_address(const std::string& text) {
-  std::array<char, 16> out;
-  return ::inet_pton(AF_INET, text.c_str(), out.data()) == 1 ||
-         ::inet_pton(AF_INET6, text.c_str(), out.data()) == 1;
-}
-
 // Expands "80", "80/udp" or "8000-8005" to keys such as "80/tcp". An address and a host port, as in
 // "127.0.0.1:8080:80", are validated and then ignored.
 static Result<std::vector<std::string>> exposed_ports(const std::string& text) {
@@ -52,7 +44,7 @@ static Result<std::vector<std::string>> exposed_ports(const std::string& text) {
         invalid("invalid port: \"" + quoted_text + "\": invalid proto: " + port.protocol.substr(0, 64)));
   std::string address = port.address;
   if (address.starts_with('[') && address.ends_with(']')) address = address.substr(1, address.size() - 2);
-  if (!address.empty() && !is_ip_address(address))
+  if (!address.empty() && !parse_ip(address))
     return fail(invalid("invalid IP address: " + port.address.substr(0, 64)));
   const auto range = parse_port_range(port.container);
   if (!range) return fail(invalid("invalid containerPort: " + port.container.substr(0, 64)));
@@ -92,6 +84,20 @@ static Result<> apply_healthcheck(ImageDraft& draft, const Instruction& instruct
     health.retries = static_cast<int>(*n);
   }
   draft.config.healthcheck = std::move(health);
+  return {};
+}
+
+// All values see the environment as it was before this instruction.
+static Result<> apply_env(ImageDraft& draft, const Instruction& instruction, char escape,
+                          const Variables& variables) {
+  std::vector<std::string> entries;
+  for (const auto& [name, value] : instruction.pairs) {
+    TRY(const std::string key, expand_word(name, escape, variables));
+    TRY(const std::string text, expand_word(value, escape, variables));
+    if (key.empty() || key.contains('=')) return fail(invalid("ENV names can not be blank"));
+    entries.push_back(key + "=" + text);
+  }
+  for (const auto& entry : entries) set_env(draft.config.env, entry, /*replace=*/true);
   return {};
 }
 
@@ -146,19 +152,7 @@ Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, ch
       if (!draft.command_set) draft.config.cmd = std::nullopt;
       return {};
     case Keyword::kEnv:
-      // All values see the environment as it was before this instruction.
-      for (std::vector<std::pair<std::string, std::string>> assignments;
-           const auto& [name, value] : instruction.pairs) {
-        TRY(std::string key, expand(name));
-        TRY(std::string text, expand(value));
-        if (key.empty() || key.find('=') != std::string::npos)
-          return fail(invalid("ENV names can not be blank"));
-        assignments.emplace_back(std::move(key), std::move(text));
-        // The assignments are applied together, in the last iteration.
-        if (assignments.size() < instruction.pairs.size()) continue;
-        for (const auto& [k, v] : assignments) set_env(draft.config.env, k + "=" + v, /*replace=*/true);
-      }
-      return {};
+      return apply_env(draft, instruction, escape, variables);
     case Keyword::kLabel:
       for (const auto& [name, value] : instruction.pairs) {
         TRY(const std::string key, expand(name));

@@ -67,9 +67,9 @@ class Expander {
   Expander(std::string_view text, char escape, const Variables& variables, bool handle_quotes)
       : text_(text), escape_(escape), variables_(variables), handle_quotes_(handle_quotes) {}
 
-  // Expands up to the character `until`, or to the end. The result is available as text and as words.
-  Result<> run(char until = 0) {
-    while (pos_ < text_.size() && text_[pos_] != until) {
+  // The result is available as text and as words.
+  Result<> run() {
+    while (pos_ < text_.size() && text_[pos_] != '\0') {
       const char c = text_[pos_];
       if (handle_quotes_ && c == '\'') {
         TRYV(read_single_quoted());
@@ -93,8 +93,6 @@ class Expander {
     end_word();
     return std::move(words_);
   }
-  size_t position() const { return pos_; }
-  int depth_ = 0;
 
  private:
   // These two add a character to the text and to the current word. append() takes it literally, whereas
@@ -105,13 +103,9 @@ class Expander {
     in_word_ = true;
   }
   void append_or_split(char c) {
+    if (c != ' ' && c != '\t' && c != '\n') return append(c);
     expanded_ += c;
-    if (c == ' ' || c == '\t' || c == '\n')
-      end_word();
-    else {
-      word_ += c;
-      in_word_ = true;
-    }
+    end_word();
   }
   void end_word() {
     if (in_word_) words_.push_back(std::exchange(word_, {}));
@@ -225,8 +219,6 @@ class Expander {
   Result<> read_braced_variable(bool quoted) {
     ++pos_;
     if (pos_ < text_.size() && text_[pos_] == '}') return fail(invalid("${}: bad substitution"));
-    if (pos_ < text_.size() && text_[pos_] == ':')
-      return fail(invalid("${" + std::string(text_.substr(pos_)) + ": bad substitution"));
     const std::string variable = read_name();
     if (variable.empty()) return fail(invalid("${" + std::string(text_.substr(pos_)) + ": bad substitution"));
     if (pos_ >= text_.size()) return fail(invalid("syntax error: missing '}'"));
@@ -287,12 +279,20 @@ class Expander {
   const Variables& variables_;
   bool handle_quotes_;
   size_t pos_ = 0;
+  int depth_ = 0;
   std::string expanded_, word_;
   bool in_word_ = false;
   std::vector<std::string> words_;
 };
 
 }  // namespace
+
+Variables variables_from(const std::map<std::string, std::string>& values) {
+  return [&values](const std::string& name) {
+    const auto it = values.find(name);
+    return it == values.end() ? std::nullopt : std::optional(it->second);
+  };
+}
 
 Result<std::string> expand_word(std::string_view text, char escape, const Variables& variables) {
   Expander expander(text, escape, variables, /*handle_quotes=*/true);

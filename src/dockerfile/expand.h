@@ -3,6 +3,7 @@
 // quotes are literal, and the escape character protects the next character.
 #pragma once
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,8 @@ namespace panal {
 
 // Returns the value of a variable, or nullopt if it is not set.
 using Variables = std::function<std::optional<std::string>(const std::string& name)>;
+// `values` must outlive the result.
+Variables variables_from(const std::map<std::string, std::string>& values);
 
 // Expands the text as one word and removes its quotes.
 Result<std::string> expand_word(std::string_view text, char escape, const Variables& variables);

@@ -10,9 +10,7 @@ static std::unexpected<Error> invalid(std::string message) {
 }
 
 static Result<bool> parse_mount_bool(const std::string& key, const std::string& value) {
-  const std::string word = lower(value);
-  if (word.empty() || word == "true" || word == "1" || word == "t") return true;
-  if (word == "false" || word == "0" || word == "f") return false;
+  if (const auto parsed = value.empty() ? true : parse_bool(lower(value))) return *parsed;
   return invalid("invalid value for " + key + ": " + value.substr(0, 64));
 }
 

@@ -78,10 +78,7 @@ class OutlineBuilder {
   Result<> add_stage(size_t index) {
     auto& variables = variables_[index];
     if (const auto base = plan_.stages[index].base_stage) variables = variables_[*base];
-    const Variables lookup = [&variables](const std::string& name) {
-      const auto it = variables.find(name);
-      return it == variables.end() ? std::nullopt : std::optional(it->second);
-    };
+    const Variables lookup = variables_from(variables);
     for (const auto& step : file_.stages[index].steps) {
       if (step.keyword == Keyword::kArg) {
         for (size_t i = 0; i < step.pairs.size(); ++i) {

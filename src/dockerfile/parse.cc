@@ -80,7 +80,6 @@ std::string_view next_word(std::string_view& text) {
   return out;
 }
 
-using Parsed = Result<>;
 Error invalid(std::string message) { return {Code::kInvalid, std::move(message)}; }
 
 // Parses a JSON array of strings. Returns nullopt for text that is not a JSON array, which selects the shell
@@ -100,7 +99,7 @@ Result<std::optional<std::vector<std::string>>> parse_json_strings(std::string_v
 }
 
 // Parses the arguments of ENV and LABEL: "a=b c=d", or the legacy form "name value with spaces".
-Parsed parse_key_value_pairs(Instruction& instruction, const std::string& name, char escape) {
+Result<> parse_key_value_pairs(Instruction& instruction, const std::string& name, char escape) {
   const auto words = split_dockerfile_words(instruction.rest, escape);
   if (words.empty()) return fail(invalid(name + " requires at least one argument"));
   if (words[0].find('=') == std::string::npos) {
@@ -121,7 +120,7 @@ Parsed parse_key_value_pairs(Instruction& instruction, const std::string& name, 
   return {};
 }
 
-Parsed parse_arg_declarations(Instruction& instruction, char escape) {
+Result<> parse_arg_declarations(Instruction& instruction, char escape) {
   for (const auto& word : split_dockerfile_words(instruction.rest, escape)) {
     const size_t equals = word.find('=');
     if (equals == 0) return fail(invalid("ARG names can not be blank"));
@@ -134,7 +133,7 @@ Parsed parse_arg_declarations(Instruction& instruction, char escape) {
 }
 
 // Sets `args` to the Test field of the Docker API: ["NONE"], ["CMD", args...] or ["CMD-SHELL", line].
-Parsed parse_healthcheck(Instruction& instruction) {
+Result<> parse_healthcheck(Instruction& instruction) {
   std::string_view rest = instruction.rest;
   const std::string kind = upper(next_word(rest));
   if (kind.empty()) return fail(invalid("HEALTHCHECK requires at least one argument"));
@@ -159,29 +158,20 @@ Parsed parse_healthcheck(Instruction& instruction) {
 Result<Instruction> parse_instruction_text(const SourceLine& line, char escape);
 
 // Fails unless the trigger of an ONBUILD is a valid instruction that may be a trigger.
-Parsed check_onbuild(const Instruction& instruction, char escape) {
+Result<> check_onbuild(const Instruction& instruction, char escape) {
   std::string_view rest = instruction.rest;
   const std::string trigger = upper(next_word(rest));
   if (trigger.empty()) return fail(invalid("ONBUILD requires at least one argument"));
   if (trigger == "ONBUILD") return fail(invalid("Chaining ONBUILD via `ONBUILD ONBUILD` isn't allowed"));
   if (trigger == "FROM" || trigger == "MAINTAINER")
     return fail(invalid(trigger + " isn't allowed as an ONBUILD trigger"));
-  SourceLine line;
-  line.line = instruction.line;
-  line.text = instruction.rest;
-  line.heredocs = instruction.heredocs;
-  TRYV(parse_instruction_text(line, escape));
+  TRYV(parse_instruction_text({instruction.line, instruction.rest, instruction.heredocs}, escape));
   return {};
 }
 
 // Checks the arguments. It also sets `args` for the instructions whose form is kText, except ONBUILD.
-Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
+Result<> validate_instruction(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
   const std::string keyword(syntax.name);
-  const auto require_one_argument = [&]() -> Parsed {
-    if (instruction.rest.empty()) return fail(invalid(keyword + " requires exactly one argument"));
-    instruction.args = {instruction.rest};
-    return {};
-  };
   switch (instruction.keyword) {
     case Keyword::kFrom:
       if (instruction.args.size() != 1 &&
@@ -203,10 +193,7 @@ Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& s
         return fail(invalid(keyword + " cannot accept a heredoc as a destination"));
       return {};
     case Keyword::kRun:
-    case Keyword::kCmd:
-    case Keyword::kEntrypoint:
-      if (instruction.keyword == Keyword::kRun && instruction.rest.empty())
-        return fail(invalid("RUN requires at least one argument"));
+      if (instruction.rest.empty()) return fail(invalid("RUN requires at least one argument"));
       return {};
     case Keyword::kShell:
       if (!instruction.exec_form) return fail(invalid("SHELL requires the arguments to be in JSON form"));
@@ -226,8 +213,12 @@ Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& s
     case Keyword::kUser:
     case Keyword::kWorkdir:
     case Keyword::kStopsignal:
-      return require_one_argument();
+      if (instruction.rest.empty()) return fail(invalid(keyword + " requires exactly one argument"));
+      instruction.args = {instruction.rest};
+      return {};
     case Keyword::kArg:
+    case Keyword::kCmd:
+    case Keyword::kEntrypoint:
     case Keyword::kEnv:
     case Keyword::kLabel:
       return {};
@@ -254,7 +245,7 @@ std::string without_quotes(std::string_view word, char escape) {
 }
 
 // Validates one "--name[=value]" against the flags of the instruction, and appends it to `instruction.flags`.
-Parsed parse_flag(Instruction& instruction, const InstructionSyntax& syntax, const std::string& flag) {
+Result<> parse_flag(Instruction& instruction, const InstructionSyntax& syntax, const std::string& flag) {
   static const std::set<std::string_view> kBoolFlags = {"link", "parents", "keep-git-dir", "unpack"};
   const size_t equals = flag.find('=');
   const std::string written = flag.substr(0, equals), key = written.substr(2);
@@ -282,8 +273,8 @@ Parsed parse_flag(Instruction& instruction, const InstructionSyntax& syntax, con
 }
 
 // Flags precede the arguments, and "--" ends them. CMD and ENTRYPOINT have no flags.
-Parsed parse_flags(Instruction& instruction, const InstructionSyntax& syntax, std::string_view& rest,
-                   char escape) {
+Result<> parse_flags(Instruction& instruction, const InstructionSyntax& syntax, std::string_view& rest,
+                     char escape) {
   const bool is_command = instruction.keyword == Keyword::kCmd || instruction.keyword == Keyword::kEntrypoint;
   while (!is_command && rest.starts_with("--")) {
     const std::string word = split_dockerfile_words(rest, escape)[0];
@@ -296,7 +287,7 @@ Parsed parse_flags(Instruction& instruction, const InstructionSyntax& syntax, st
 }
 
 // Fills `args` or `pairs` from `instruction.rest`, according to the form of the instruction.
-Parsed parse_arguments(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
+Result<> parse_arguments(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
   const std::string keyword(syntax.name);
   switch (syntax.form) {
     case ArgumentForm::kPairs:

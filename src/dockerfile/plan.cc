@@ -12,9 +12,7 @@
 namespace panal {
 
 std::optional<size_t> find_stage(const Dockerfile& file, const std::string& name, size_t stage_index) {
-  const std::string lower_name = lower(name);
-  for (size_t i = std::min(stage_index, file.stages.size()); i-- > 0;)
-    if (!lower_name.empty() && file.stages[i].name == lower_name) return i;
+  if (const auto named = find_base_stage(file, name, std::min(stage_index, file.stages.size()))) return named;
   const auto number = parse_int(name);
   if (number && *number >= 0 && static_cast<size_t>(*number) < stage_index)
     return static_cast<size_t>(*number);

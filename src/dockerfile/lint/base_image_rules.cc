@@ -11,14 +11,6 @@ namespace {
 
 using Values = std::map<std::string, std::string>;
 
-// `values` must outlive the returned function.
-Variables variables_from(const Values& values) {
-  return [&values](const std::string& name) {
-    const auto it = values.find(name);
-    return it == values.end() ? std::nullopt : std::optional(it->second);
-  };
-}
-
 struct Expanded {
   std::string text;
   std::set<std::string> found, missing;  // variable names

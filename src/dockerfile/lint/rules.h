@@ -5,16 +5,11 @@
 
 namespace panal {
 
-// Parses "skip=A,B;error=true;experimental=C".
-Result<LintOptions> parse_lint_options(std::string_view text);
-// Returns the value of a "check=..." comment, or "" for any other comment.
-std::string_view check_directive_value(std::string_view comment);
-
 // Collects the warnings of one Dockerfile and drops those of disabled rules.
 class LintWarnings {
  public:
   LintWarnings(const DockerfileSource& source, const LintOptions& options);
-  // Records a warning, unless its rule is disabled. `rule` must be a name from the table in warnings.cc.
+  // Records a warning, unless its rule is disabled. `rule` must be a name from the table in lint.cc.
   // `line` is the instruction's first line, above which "# check=skip=..." may disable the rule. If
   // `reported_line` is set, the warning points there instead.
   void add(std::string_view rule, int line, std::string text, int reported_line = 0);

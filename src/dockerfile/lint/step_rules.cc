@@ -278,10 +278,7 @@ void StepChecks::check_workdir(const Instruction& instruction) {
 
 // Warns if a port in EXPOSE has an uppercase protocol, an IP address or a host port.
 void StepChecks::check_ports(const Instruction& instruction) {
-  const Variables lookup = [this](const std::string& name) {
-    const auto it = scope_.variables.find(name);
-    return it == scope_.variables.end() ? std::nullopt : std::optional(it->second);
-  };
+  const Variables lookup = variables_from(scope_.variables);
   for (const auto& word : instruction.args) {
     const auto ports = expand_words(word, file_.escape, lookup);
     if (!ports) continue;
