@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "engine/containers/container_namespaces.h"
 #include "engine/containers/validation.h"
 #include "network/ipv4.h"
 
@@ -63,18 +64,25 @@ std::set<std::pair<std::string, uint16_t>> ContainerNetworking::static_ports() c
 
 Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
   Networks& networks = deps_.networks;
-  // The networks host and none have no interface, but API clients still see an endpoint and an event.
   networks.endpoints().connect_builtin(draft);
   if (has_own_network_namespace(draft)) {
-    CO_TRY(auto owner, deps_.namespaces.network_namespace_owner(draft));
+    std::optional<NamespaceOwner> owner;
+    if (host_.uses_user_namespace(draft)) {
+      CO_TRY(std::string joined, joined_user_namespace(deps_.records, draft));
+      owner = NamespaceOwner{host_.settings.ids, std::move(joined)};
+    }
     CO_TRYV(co_await networks.kernel().create_namespace(networks.namespace_path(draft.id), std::move(owner)));
     CO_TRYV(co_await create_interfaces(draft));
     draft.ports.clear();
     CO_TRYV(co_await update_ports(live, draft, Records::Write::kRequired));
-    if (uses_embedded_resolver(resolver_of(draft, networks)))
-      CO_TRYV(co_await networks.resolver().start(draft));
+    if (networks.resolver().is_needed_by(draft)) CO_TRYV(co_await networks.resolver().start(draft));
   }
   co_return deps_.etc_files.write(draft);
+}
+
+Result<std::string> ContainerNetworking::network_namespace(const Container& c) const {
+  if (has_own_network_namespace(c)) return deps_.networks.namespace_path(c.id);
+  return namespace_for(deps_.records, c, c.host.network_mode, "net");
 }
 
 // Connects the draft to each of its networks, and to the egress bridge if its overlay networks need a route
@@ -86,8 +94,7 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   bool needs_egress = false;  // an overlay network has no gateway
   bool is_on_mesh = false;    // the mesh is the default route of last resort
   for (const auto& name : networks.registry().gateway_order(draft)) {
-    // The daemon's settings can disable the default bridge, whose containers then get no interface on it.
-    if (networks.is_disabled(name)) continue;
+    if (networks.registry().is_disabled(name)) continue;
     Endpoint& endpoint = draft.networks[name];
     CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, missing_routes));
     const Network* network = networks.find(name).value_or(nullptr);
@@ -131,7 +138,6 @@ Task<Result<>> ContainerNetworking::update_ports(LivePtr live, Container& draft,
 
 Task<void> ContainerNetworking::tear_down(Container& draft) {
   Networks& networks = deps_.networks;
-  // The built-in networks are host and none, whose endpoints have no interface.
   networks.endpoints().disconnect_builtin(draft);
   if (!has_own_network_namespace(draft)) co_return;
   co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
@@ -155,8 +161,7 @@ Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft, Re
   Networks& networks = deps_.networks;
   CO_TRYV(co_await networks.endpoints().update_default_routes(draft));
   // The host's resolver may have changed since the start.
-  if (uses_embedded_resolver(resolver_of(draft, networks)))
-    CO_TRYV(co_await networks.resolver().start(draft));
+  if (networks.resolver().is_needed_by(draft)) CO_TRYV(co_await networks.resolver().start(draft));
 
   CO_TRYV(co_await update_ports(live, draft, write));
   co_return deps_.etc_files.write(draft);
@@ -198,7 +203,7 @@ static Result<> check_can_connect(const Container& c, const std::string& name, c
 }
 
 Task<Result<>> ContainerNetworking::connect(LivePtr live, std::string network, Endpoint endpoint) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   const Container& c = live->record;
   CO_TRYV(check_networks_can_change(*live));
   CO_TRYV(normalize_endpoint(endpoint));
@@ -232,7 +237,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   const auto complete = [&]() -> Task<Result<>> {
     // Every network except the default bridge has DNS names, which need the embedded resolver.
     if (name != "bridge") CO_TRYV(co_await networks.resolver().start(draft));
-    CO_TRYV(co_await networks.wait_for_swarm_connectivity(draft));
+    CO_TRYV(co_await networks.endpoints().wait_for_swarm_connectivity(draft));
     CO_TRYV(co_await reconcile(live, draft, Records::Write::kRequired));
     co_return deps_.records.update(live, [&](Container& record) { copy_network_state(record, draft); });
   };
@@ -251,7 +256,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
 }
 
 Task<Result<>> ContainerNetworking::disconnect(LivePtr live, std::string network, bool force) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   const Container& c = live->record;
   CO_TRYV(check_networks_can_change(*live));
   const auto found = deps_.networks.find(network);
@@ -351,15 +356,15 @@ Task<void> ContainerNetworking::adopt(LivePtr live) {
                 {{"container", c.id}, {"error", published.error().message}});
   // The container keeps using the name server in its resolv.conf, even if the host's resolver has changed.
   // This fails harmlessly for a container that has no network namespace of its own.
-  if (uses_embedded_resolver(resolver_of(c, networks)) || deps_.etc_files.lists_embedded_resolver(c))
+  if (networks.resolver().is_needed_by(c) || deps_.etc_files.lists_embedded_resolver(c))
     (void)co_await networks.resolver().start(c);
 }
 
 Task<void> ContainerNetworking::follow_host_resolver(LivePtr live) {
-  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const auto lock = co_await live->mutex.lock(host_.loop);
   const Container& c = live->record;
   if (!is_up(c.state.phase) || c.config.network_disabled || joins_network(c)) co_return;
-  const bool needs_server = uses_embedded_resolver(resolver_of(c, deps_.networks));
+  const bool needs_server = deps_.networks.resolver().is_needed_by(c);
   // The embedded server follows the host by itself, and programs may have cached its address.
   if (!needs_server && deps_.etc_files.lists_embedded_resolver(c)) co_return;
 

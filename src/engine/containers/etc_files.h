@@ -5,24 +5,20 @@
 // A container with --network container:X mounts the files of X, so that it sees later changes, such as those
 // of a VPN client.
 #pragma once
+#include "engine/containers/container_host.h"
 #include "engine/containers/container_links.h"
-#include "engine/containers/paths.h"
 
 namespace panal {
-
-// Returns which name server the container uses.
-ResolverMode resolver_of(const Container& c, const Networks& networks);
 
 class EtcFiles {
  public:
   struct Deps {
-    HostFiles& files;
-    const ContainerPaths& paths;
     const Records& records;
     const Networks& networks;
+    const EmbeddedResolver& resolver;
     const ContainerLinks& links;
   };
-  explicit EtcFiles(Deps deps) : deps_(deps) {}
+  EtcFiles(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // Creates the three files for a container that is about to start, or updates the hosts file and resolv.conf
   // of a running one. `c` may be a draft that is about to replace the stored record.
@@ -34,17 +30,17 @@ class EtcFiles {
   // Deletes the three files, so that the next write() creates new ones.
   void remove(const Container& c);
   // Returns whether the container's resolv.conf lists the embedded DNS server. A restarted daemon must then
-  // serve DNS to it, even if resolver_of() has changed.
+  // serve DNS to it, even if the container would no longer need it.
   bool lists_embedded_resolver(const Container& c);
 
  private:
   std::string hosts_text(const Container& c) const;
-  std::string resolv_conf_text(const Container& c) const;
   Result<> create(const Container& c);
   Result<> update_hosts(const Container& c, const Container& stored);
   Result<> update_resolv_conf(const Container& c, const Container& stored);
   Result<> write_in_place(const Container& c, const std::string& path, const std::string& text);
 
+  const ContainerHost& host_;
   Deps deps_;
 };
 
