@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "agent/volumes/copy_json.h"
 #include "model/cluster_state.h"
 #include "sim/volumes/commands.h"
 #include "sim/volumes/workload.h"
@@ -64,6 +65,8 @@ class Scenario {
       check_restored_disk();
     else if (random_.chance(0.2))
       check_group_restore();
+    else if (random_.chance(0.4))
+      check_stale_offer();
     if (random_.chance(0.3)) check_removal();
   }
 
@@ -266,8 +269,23 @@ class Scenario {
     converge();
   }
 
-  // The replicas have every row when the primary's disk goes back in time, so none may be lost. If they are
-  // off when it boots, it may serve the older data.
+  enum class Replicas { kRunning, kOff };
+
+  // Boots a primary from an older copy of its disk. Without its replicas, it may serve the older data.
+  void restore_disk(const Faults::DiskImage& image, const std::map<std::string, ClusterVolume>& volumes,
+                    Replicas replicas) {
+    has_restored_disk_ = true;
+    faults_.restore_disk(image);
+    for (const auto& [id, volume] : volumes) {
+      if (replicas == Replicas::kRunning || volume.primary != world_.node(image.node).node_id()) continue;
+      checker_.allow_older_content(id, image.volumes.at(id).data);
+      for (const std::string& replica : volume.replicas)
+        if (world_.is_up(host_of(replica).index)) faults_.cut_power(host_of(replica).index);
+    }
+    faults_.start(image.node);
+  }
+
+  // The replicas have every row when the primary's disk goes back in time, so none may be lost.
   void check_restored_disk() {
     Host* primary = find_replicated_primary();
     if (!primary) return;
@@ -277,20 +295,49 @@ class Scenario {
     converge();
     if (find_replicated_primary() != primary) return;
     const auto volumes = store().volumes;
-    has_restored_disk_ = true;
-    faults_.restore_disk(image);
-    const bool are_replicas_off = random_.chance(0.5);
-    for (const auto& [id, volume] : volumes) {
-      if (!are_replicas_off || volume.primary != world_.node(primary->index).node_id()) continue;
-      checker_.allow_older_content(id, image.volumes.at(id).data);
-      for (const std::string& replica : volume.replicas)
-        if (world_.is_up(host_of(replica).index)) faults_.cut_power(host_of(replica).index);
-    }
-    faults_.start(primary->index);
+    restore_disk(image, volumes, random_.chance(0.5) ? Replicas::kOff : Replicas::kRunning);
     write_for(random_.between(Duration(10s), Duration(60s)));
     converge();
     if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
     if (random_.chance(0.5)) check_dead_primary();  // The restored node may become the primary again.
+  }
+
+  bool has_recorded_damage(const std::string& node_id, const std::string& volume_id) {
+    const std::string path = fmt::format("{}/{}.json", kRecordDirectory, volume_id);
+    const auto text = world_.node(host_of(node_id).index).files->read(path, SIZE_MAX);
+    return !decode_json<CopyRecord>(text.value_or("")).value_or(CopyRecord{}).damage.empty();
+  }
+
+  // The primary's disk returns to a time before it found damage. The replicas are off when it boots, so it
+  // makes offers to them later. They keep their newer data, and must keep the warning about it, too.
+  void check_stale_offer() {
+    Host* primary = find_replicated_primary();
+    if (!primary) return;
+    const Faults::DiskImage image = faults_.copy_disk(primary->index);
+    write_for(2s);
+    converge();
+    if (find_replicated_primary() != primary) return;
+    const auto volumes = store().volumes;
+    const ClusterVolume& damaged = volumes.begin()->second;
+    primary->disk.volumes.at(damaged.meta.id).has_bad_sector = true;
+    // The first attempt may use a connection that a crash has left half open.
+    for (int attempt = 0; attempt < 2; ++attempt)
+      if (commands_.run({VolumeCommand::Kind::kBackup, damaged.name}))
+        return world_.violate("a backup of damaged data has succeeded");
+    const auto are_replicas_warned = [&] {
+      return std::ranges::all_of(damaged.replicas, [&](const std::string& node_id) {
+        return has_recorded_damage(node_id, damaged.meta.id);
+      });
+    };
+    if (!world_.run_until(are_replicas_warned, 2min))
+      return world_.violate("a replica has not learned of the primary's damage");
+
+    restore_disk(image, volumes, Replicas::kOff);
+    world_.run_for(15s);
+    faults_.heal();
+    if (world_.run_until([&] { return !are_replicas_warned(); }, 15s))
+      return world_.violate("the offer of a stale primary has cleared a replica's warning about damage");
+    converge();
   }
 
   void check_group_restore() {

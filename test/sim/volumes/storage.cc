@@ -270,13 +270,15 @@ Task<Result<>> SimStorage::copy_tree(std::string id, VolumeTree tree, std::strin
 
 // ---- Archives
 
-Task<Result<BackupResult>> SimStorage::backup(std::string, VolumeTree tree, Sink sink, Cancel,
+Task<Result<BackupResult>> SimStorage::backup(std::string id, VolumeTree tree, Sink sink, Cancel,
                                               std::string label) {
   CO_TRYV(co_await work(Space::kNone));
   CO_TRY(const RowId content, read_tree(tree));
   const std::string archive = encode_content(content, label);
   CO_TRYV(co_await sink(archive));
-  co_return BackupResult{};
+  BackupResult result;
+  if (disk_.volumes.contains(id) && disk_.volumes.at(id).has_bad_sector) result.damaged = {1, {"rows"}};
+  co_return result;
 }
 
 Task<Result<BackupResult>> SimStorage::backup_to_file(std::string, VolumeTree tree, std::string path, Cancel,
