@@ -53,40 +53,38 @@ static void add_ingress_report(const NodeIngress& ingress, uint64_t& reported_ve
 
 Agent::Agent(Deps deps)
     : deps_(std::move(deps)),
-      tables_(deps_.loop, deps_.executor, deps_.node_id,
+      tables_(deps_.loop, deps_.executor, stop_, deps_.node_id,
               [this](const Assignments& assignments) {
                 applied_index_ = assignments.index;
                 deps_.on_tables_applied(assignments);
                 wake_.notify(deps_.loop);
               }),
-      worker_(deps_.loop, deps_.executor, tables_, deps_.volumes ? &deps_.volumes->access() : nullptr,
+      worker_(deps_.loop, deps_.executor, stop_, tables_, deps_.volumes ? &deps_.volumes->access() : nullptr,
               [this](const std::string& task_id, const TaskStatus& status) {
                 pending_statuses_[task_id] = status;
                 wake_.notify(deps_.loop);
-              }) {}
+              }),
+      backoff_(kMinReconnectBackoff, kMaxReconnectBackoff) {}
 
 void Agent::start() {
   if (auto saved = std::exchange(deps_.saved_assignments, std::nullopt)) apply_saved(std::move(*saved));
-  deps_.executor.on_description_changed = [this] { restart_session(); };
-  if (deps_.volumes) deps_.volumes->set_listener([this] { on_volumes_changed(); });
+  subscriptions_ = {deps_.executor.description_changed.subscribe([this] { restart_session(); }),
+                    deps_.executor.attachments_changed.subscribe([this] { worker_.report_attachments(); })};
+  if (deps_.volumes)
+    subscriptions_.push_back(deps_.volumes->changed().subscribe([this] { on_volumes_changed(); }));
   if (NodeIngress* ingress = deps_.executor.ingress)
-    ingress->on_changed = [this] { wake_.notify(deps_.loop); };
-  worker_.start();
+    subscriptions_.push_back(ingress->changed.subscribe([this] { wake_.notify(deps_.loop); }));
   scope_.spawn(run());
   scope_.spawn(tables_.run());
 }
 
 void Agent::shutdown(bool containers_keep_running) {
   announce_restart_ = containers_keep_running && connected_ && worker_.has_running_containers();
-  stopping_ = true;
-  deps_.executor.on_description_changed = nullptr;
-  if (deps_.volumes) deps_.volumes->set_listener(nullptr);
-  if (deps_.executor.ingress) deps_.executor.ingress->on_changed = nullptr;
+  stop_.cancel();
+  subscriptions_.clear();
   // To announce a restart, close_session() needs the stream for its final message.
   if (stream_ && !announce_restart_) stream_->cancel();
-  wake_.notify(deps_.loop);
-  tables_.stop();
-  worker_.stop();
+  deps_.executor.interrupt();
 }
 
 // The session can still pass assignments to the worker, so it must end first.
@@ -122,13 +120,10 @@ void Agent::retry_now() {
 
 // Keeps a session with the leader until shutdown(), with a backoff between the rounds of attempts.
 Task<void> Agent::run() {
-  backoff_ = kMinReconnectBackoff;
-  while (!stopping_) {
+  while (!stop_.is_cancelled()) {
     co_await try_managers();
-    if (stopping_) break;
-    if (retry_now_) backoff_ = kMinReconnectBackoff;
-    (void)co_await wake_.wait(deps_.loop, backoff_);
-    backoff_ = std::min<Duration>(backoff_ * 2, kMaxReconnectBackoff);
+    if (retry_now_) backoff_.reset();
+    (void)co_await wake_.wait(deps_.loop, backoff_.next_delay(), &stop_);
   }
 }
 
@@ -148,7 +143,7 @@ Task<void> Agent::try_managers() {
 
   bool any_responded = false;
   for (const auto& address : addresses) {
-    if (stopping_ || retry_now_) co_return;
+    if (stop_.is_cancelled() || retry_now_) co_return;
     // A manager that has responded will know the leader as soon as there is one.
     if (any_responded && has_failed_recently(address)) continue;
 
@@ -161,7 +156,7 @@ Task<void> Agent::try_managers() {
     failed_at_[address] = deps_.loop.now();
     // A session that restart_session() has ended, or a long attempt, is no reason to delay the next one.
     if ((was_connected && was_restarted) || deps_.loop.now() - start_time > kBackoffResetTime)
-      backoff_ = kMinReconnectBackoff;
+      backoff_.reset();
     // A stream that ended without assignments was no session, so the next manager is tried.
     if (result && was_connected) co_return;
     if (result) continue;
@@ -272,7 +267,7 @@ void Agent::handle_assignments(Session& session) {
 // been silent for too long.
 Task<void> Agent::send_loop(Session& session) {
   Loop& loop = deps_.loop;
-  while (!session.ended && !stopping_ && loop.now() < session.deadline()) {
+  while (!session.ended && !stop_.is_cancelled() && loop.now() < session.deadline()) {
     AgentMessage message = next_message();  // An empty message is a heartbeat.
     message.paths =
         session.path_reports.take(deps_.executor.path_report(), session.view.heartbeat_factor(), loop.now());
@@ -288,10 +283,10 @@ Task<void> Agent::send_loop(Session& session) {
         ackable_index(deps_.executor, applied_index_) <= acked_index_ &&
         !has_ingress_report(deps_.executor, session.ingress_version)) {
       const Duration heartbeat = time_to_next_heartbeat(session.view.heartbeat_factor());
-      (void)co_await wake_.wait(loop, std::min<Duration>(heartbeat, session.deadline() - loop.now()));
+      (void)co_await wake_.wait(loop, std::min<Duration>(heartbeat, session.deadline() - loop.now()), &stop_);
     } else if (!connected_) {
       // Statuses wait for the first assignments. Without this pause, the loop would spin until then.
-      (void)co_await wake_.wait(loop, 200ms);
+      (void)co_await wake_.wait(loop, 200ms, &stop_);
     }
   }
 }
@@ -350,8 +345,7 @@ Task<void> Agent::close_session(Session& session) {
     if (co_await session.stream.write(encode(last))) {
       // Wait for the leader to end the stream, because cancelling it would discard the message.
       session.stream.finish();
-      const MonoTime deadline = deps_.loop.now() + kFinalMessageTimeout;
-      while (!session.ended && deps_.loop.now() < deadline) (void)co_await wake_.wait(deps_.loop, 10ms);
+      (void)co_await wake_.wait_until(deps_.loop, [&] { return session.ended; }, kFinalMessageTimeout);
     }
   }
   stream_ = nullptr;

@@ -11,6 +11,7 @@
 
 #include "agent/stale_leader_guard.h"
 #include "agent/worker.h"
+#include "base/backoff.h"
 #include "io/rpc/transport.h"
 #include "manager/agent_message.h"
 
@@ -88,13 +89,14 @@ class Agent {
   Task<void> close_session(Session& session);
 
   Deps deps_;
+  CancelToken stop_;
   TableApplier tables_;
   Worker worker_;
 
   // Finding the leader.
   std::string leader_hint_;                    // From the last redirect.
   std::map<std::string, MonoTime> failed_at_;  // By manager address. Recent ones are tried last.
-  Duration backoff_{};
+  Backoff backoff_;
   bool retry_now_ = false;
   std::string last_error_;
   StaleLeaderGuard stale_leader_guard_;
@@ -112,8 +114,8 @@ class Agent {
   bool reports_usage_ = false;  // Heartbeats carry usage for the autoscaler, so they must not slow down.
   Event wake_;
 
-  bool stopping_ = false;
-  bool announce_restart_ = false;  // The final message reports that the containers keep running.
+  std::vector<Subscription> subscriptions_;  // From start() until shutdown().
+  bool announce_restart_ = false;            // The final message reports that the containers keep running.
   Scope scope_;
 };
 

@@ -74,9 +74,9 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
 }
 
 Task<void> ClusterNetworks::wait_for_first_tables() {
-  const MonoTime deadline = started_at_ + kFirstTablesTimeout;
-  while (tables_.version == 0 && !interrupted_ && loop_.now() < deadline)
-    (void)co_await tables_.changed.wait(loop_, deadline - loop_.now());
+  const auto has_tables = [this] { return tables_.version != 0 || interrupted_; };
+  (void)co_await tables_.changed.wait_until(loop_, has_tables,
+                                            started_at_ + kFirstTablesTimeout - loop_.now());
 }
 
 Task<void> ClusterNetworks::remove_idle_networks(const Assignments& assigned) {
@@ -183,9 +183,8 @@ static bool has_dependencies(const NodeTables& tables, const ClusterTask& task) 
 Task<Result<>> ClusterNetworks::prepare_task(const ClusterTask& task) {
   // The worker starts a task at once, but the tables of the same update may still be waiting for earlier ones
   // to be applied.
-  const MonoTime deadline = loop_.now() + kTaskDependencyTimeout;
-  while (!has_dependencies(tables_, task) && !interrupted_ && loop_.now() < deadline)
-    (void)co_await tables_.changed.wait(loop_, 1s);
+  const auto is_ready = [&] { return has_dependencies(tables_, task) || interrupted_; };
+  (void)co_await tables_.changed.wait_until(loop_, is_ready, kTaskDependencyTimeout);
 
   const auto lock = co_await mutex_.lock(loop_);
   for (const TaskNetwork& attachment : task.networks) {
@@ -218,9 +217,8 @@ Task<Result<>> ClusterNetworks::prepare_attachment(std::string attachment_id, Cl
 Task<Result<>> ClusterNetworks::prepare_connectivity(const Container& container) {
   co_await mtus_.apply(container.id);
   if (!vips_.overlay_containers().contains(container.id)) co_return Result<>{};
-  const MonoTime deadline = loop_.now() + kEndpointTableTimeout;
-  while (!is_in_tables(container) && !interrupted_ && loop_.now() < deadline)
-    (void)co_await tables_.changed.wait(loop_, deadline - loop_.now());
+  const auto is_ready = [&] { return is_in_tables(container) || interrupted_; };
+  (void)co_await tables_.changed.wait_until(loop_, is_ready, kEndpointTableTimeout);
   if (!is_in_tables(container))
     log::warn("starting a container before the managers have sent the endpoints of its networks",
               {{"container", container.id}});

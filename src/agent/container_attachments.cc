@@ -23,7 +23,7 @@ void ContainerAttachments::on_container_changed(const Container& container) {
   const bool was_attached = attached_containers_.erase(container.id) != 0;
   const bool is_attached = has_attachment(container);
   if (is_attached) attached_containers_.insert(container.id);
-  if (was_attached || is_attached) deps_.on_changed();
+  if (was_attached || is_attached) deps_.changed.emit();
 }
 
 // The container records also cover the attachments that an earlier daemon process made.
@@ -81,7 +81,7 @@ void ContainerAttachments::detach(const std::string& attachment_id) {
   requested_.erase(attachment_id);
   reclaiming_.erase(attachment_id);
   deps_.networks.release_attachment(attachment_id);
-  deps_.on_changed();
+  deps_.changed.emit();
 }
 
 // `assignments` is used only before the first co_await. If it is merely older than an attachment, the leader

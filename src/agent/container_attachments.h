@@ -16,11 +16,11 @@ class ContainerAttachments final : public SwarmNetworking {
     ClusterNetworks& networks;
     const NodeTables& tables;
     const Executor::LeaderCall& call_leader;  // Null outside a swarm.
-    std::function<void()> on_changed;         // The state of an attachment may have changed.
+    const Signal<>& changed;                  // The state of an attachment may have changed.
   };
   explicit ContainerAttachments(Deps deps);
 
-  // Calls `on_changed` if the container has an attachment, or had one at its previous change.
+  // Emits `changed` if the container has an attachment, or had one at its previous change.
   void on_container_changed(const Container& container);
   // Returns kRunning if a running container is connected through the attachment, kPending if this daemon
   // process has only requested it, and otherwise kNone.

@@ -97,12 +97,9 @@ Task<Result<>> EngineVolumes::stop_users(std::string id) {
   CO_TRYV(outcome);
 
   // The containers have stopped, but the engine has yet to release the volume by calling unmount().
-  const MonoTime deadline = deps_.loop.now() + kReleaseTimeout;
-  while (mounted_.contains(id) || !containers_of(id).empty()) {
-    if (deps_.loop.now() >= deadline)
-      co_return fail(Code::kTimeout, "a container still has the volume mounted");
-    (void)co_await changed_.wait(deps_.loop, deadline - deps_.loop.now());
-  }
+  const auto is_released = [&] { return !mounted_.contains(id) && containers_of(id).empty(); };
+  if (!co_await changed_.wait_until(deps_.loop, is_released, kReleaseTimeout))
+    co_return fail(Code::kTimeout, "a container still has the volume mounted");
   co_return Result<>{};
 }
 

@@ -19,8 +19,7 @@ class EngineVolumes final : public VolumeHost, public VolumeDriver {
     VolumePool& pool;
   };
   explicit EngineVolumes(Deps deps) : deps_(deps) {}
-  // Registers the driver, and adds itself to Containers::on_change. Call it before the containers are
-  // adopted.
+  // Registers the driver, and subscribes to the containers. Call it before they are adopted.
   void connect(VolumeAccess& access);
 
   // VolumeHost

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "base/result.h"
+#include "base/signal.h"
 #include "base/task.h"
 #include "model/swarm_paths.h"
 #include "swarm/assignments.h"
@@ -96,10 +97,8 @@ class Executor {
 
   // Requests network attachments for standalone containers. It is set only while the node is in a swarm.
   LeaderCall call_leader;
-  // Makes the worker report each changed attachment_state() to the leader. It is set while the worker runs.
-  std::function<void()> on_attachments_changed;
-  // Makes the agent start a new session, which sends describe() again. It is set while the agent runs.
-  std::function<void()> on_description_changed;
+  Signal<> attachments_changed;    // An attachment_state() may have changed.
+  Signal<> description_changed;    // The result of describe() has changed.
   NodeIngress* ingress = nullptr;  // The HTTP ingress proxy; null if the executor cannot run one.
 };
 

@@ -158,12 +158,11 @@ Task<void> ReachabilityMonitor::before_routing() {
 
   if (awaits_first_verdicts_) {
     first_tables_at_ = loop_.now();
-    const auto is_waiting = [this] {
-      if (configured_version_ != targets_version_) return true;
-      return !failing_since_ && any_has_serving_endpoint(rounds_.neighbors().unconfirmed());
+    const auto has_results = [this] {
+      return configured_version_ == targets_version_ &&
+             (failing_since_ || !any_has_serving_endpoint(rounds_.neighbors().unconfirmed()));
     };
-    while (is_waiting() && loop_.now() - first_tables_at_ < kFirstVerdictsTimeout)
-      co_await loop_.sleep(kFirstResponsePollInterval);
+    (void)co_await poll_until(loop_, kFirstResponsePollInterval, has_results, kFirstVerdictsTimeout);
     awaits_first_verdicts_ = false;
     tables_.device_mtu = prober_.device().mtu;
   }

@@ -25,16 +25,10 @@ void TableApplier::submit(Assignments assignments) {
   submitted_.notify(loop_);
 }
 
-void TableApplier::stop() {
-  stopping_ = true;
-  submitted_.notify(loop_);
-  applied_.notify(loop_);
-}
-
 Task<void> TableApplier::run() {
-  while (!stopping_) {
+  while (!stop_.is_cancelled()) {
     if (!pending_) {
-      (void)co_await submitted_.wait(loop_);
+      (void)co_await submitted_.wait(loop_, std::nullopt, &stop_);
       continue;
     }
 
@@ -42,7 +36,7 @@ Task<void> TableApplier::run() {
     if (const auto applied = co_await executor_.apply_tables(assignments); !applied) {
       log::warn("failed to apply the network tables; retrying", {{"error", applied.error().message}});
       if (!pending_) pending_ = assignments;
-      (void)co_await submitted_.wait(loop_, kApplyRetryInterval);
+      (void)co_await submitted_.wait(loop_, kApplyRetryInterval, &stop_);
       continue;
     }
 
@@ -59,12 +53,11 @@ Task<void> TableApplier::run() {
 // tables first.
 Task<void> TableApplier::wait_until_unrouted(std::string task_id) {
   const MonoTime deadline = loop_.now() + kUnrouteTimeout;
-  while (!stopping_ && (!routed_tasks_ || routed_tasks_->contains(task_id)) && loop_.now() < deadline)
-    (void)co_await applied_.wait(loop_, deadline - loop_.now());
+  const auto is_unrouted = [&] { return routed_tasks_ && !routed_tasks_->contains(task_id); };
+  (void)co_await applied_.wait_until(loop_, is_unrouted, kUnrouteTimeout, &stop_);
   // The HTTP ingress proxy sends requests to tasks directly, so it must have drained the task, too.
-  while (!stopping_ && executor_.ingress && executor_.ingress->may_forward_to(task_id) &&
-         loop_.now() < deadline)
-    (void)co_await applied_.wait(loop_, kProxyPollInterval);
+  const auto is_drained = [&] { return !executor_.ingress || !executor_.ingress->may_forward_to(task_id); };
+  (void)co_await poll_until(loop_, kProxyPollInterval, is_drained, deadline - loop_.now(), &stop_);
 }
 
 }  // namespace panal

@@ -12,13 +12,16 @@ namespace panal {
 class TableApplier {
  public:
   // `on_applied` is called once the kernel has a set of tables.
-  TableApplier(Loop& loop, Executor& executor, std::string node_id,
+  TableApplier(Loop& loop, Executor& executor, CancelToken& stop, std::string node_id,
                std::function<void(const Assignments&)> on_applied)
-      : loop_(loop), executor_(executor), node_id_(std::move(node_id)), on_applied_(std::move(on_applied)) {}
+      : loop_(loop),
+        executor_(executor),
+        stop_(stop),
+        node_id_(std::move(node_id)),
+        on_applied_(std::move(on_applied)) {}
 
-  // Runs until stop().
+  // Runs until `stop` is cancelled.
   Task<void> run();
-  void stop();
 
   // Tables with the index 0 are saved ones, which do not come from the current leader.
   void submit(Assignments assignments);
@@ -28,6 +31,7 @@ class TableApplier {
  private:
   Loop& loop_;
   Executor& executor_;
+  CancelToken& stop_;
   const std::string node_id_;
   const std::function<void(const Assignments&)> on_applied_;
   std::optional<Assignments> pending_;
@@ -35,7 +39,6 @@ class TableApplier {
   std::optional<std::set<std::string>> routed_tasks_;
   Event submitted_;
   Event applied_;
-  bool stopping_ = false;
 };
 
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include "agent/http_ingress/node_ingress.h"
 #include "agent/task_messages.h"
 #include "agent/task_readiness.h"
+#include "base/backoff.h"
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -30,16 +31,11 @@ TaskExecutor::TaskExecutor(Deps deps)
     : deps_(std::move(deps)),
       cluster_networks_(deps_.loop, deps_.networks, deps_.interface_mtus, tables_),
       reachability_(deps_.loop, deps_.networks.kernel(), deps_.prober, tables_, cluster_networks_),
-      attachments_({deps_.containers, cluster_networks_, tables_, call_leader,
-                    [this] {
-                      if (on_attachments_changed) on_attachments_changed();
-                    }}),
+      attachments_({deps_.containers, cluster_networks_, tables_, call_leader, attachments_changed}),
       secrets_(deps_.secrets_dir, deps_.ids),
       meter_(deps_.containers, deps_.networks) {
   deps_.networks.set_swarm(attachments_);
-  deps_.devices.on_offer_changed = [this] {
-    if (on_description_changed) on_description_changed();
-  };
+  deps_.devices.offer_changed.subscribe_permanently([this] { description_changed.emit(); });
   deps_.containers.changed.subscribe_permanently([this](const Container& container) {
     secrets_.on_container_changed(container);
     attachments_.on_container_changed(container);
@@ -79,9 +75,7 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   interrupted_ = false;
   cluster_networks_.set_interrupted(false);
   reachability_.start();
-  deps_.plugins.watch([this] {
-    if (on_description_changed) on_description_changed();
-  });
+  deps_.plugins.watch([this] { description_changed.emit(); });
   scope_.spawn(create_egress_bridge());
 }
 
@@ -296,7 +290,8 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
   const Container& container = live->record;
   const uint64_t exit_count = live->exit_count;
   const MonoTime start_time = deps_.loop.now();
-  std::optional<Duration> poll_interval = kMinListenPoll;  // Unset once the task accepts connections.
+  Backoff listen_poll(kMinListenPoll, kMaxListenPoll);
+  bool is_listening = false;
 
   while (live->exit_count == exit_count && container.state.phase != Phase::kExited && !live->removed) {
     if (interrupted_) co_return agent_is_stopping();
@@ -309,14 +304,13 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
 
     // Health is reported only once the task accepts connections. Without a health check, it is healthy.
     if (container.state.phase == Phase::kRunning) {
-      if (poll_interval &&
-          is_accepting_connections(container, tables_.assignments, cluster_networks_.is_on_overlay(container),
-                                   deps_.loop.now() - start_time))
-        poll_interval.reset();
-      if (!poll_interval) on_health(health.empty() || health == "healthy", container.state.pid);
+      is_listening = is_listening || is_accepting_connections(container, tables_.assignments,
+                                                              cluster_networks_.is_on_overlay(container),
+                                                              deps_.loop.now() - start_time);
+      if (is_listening) on_health(health.empty() || health == "healthy", container.state.pid);
     }
-    (void)co_await live->changed.wait(deps_.loop, poll_interval);
-    if (poll_interval) poll_interval = std::min<Duration>(*poll_interval * 2, kMaxListenPoll);
+    const auto timeout = is_listening ? std::nullopt : std::optional(listen_poll.next_delay());
+    (void)co_await live->changed.wait(deps_.loop, timeout);
   }
   // Wait for the teardown, because the leader gives the task's addresses and host ports to other tasks once
   // it learns of the exit.

@@ -12,17 +12,6 @@ static constexpr Duration kDevicePollInterval = 200ms;
 // A shorter wait for a volume is routine, and is not shown.
 static constexpr Duration kVolumeWaitNoticeDelay = 2s;
 
-void Worker::start() {
-  executor_.on_attachments_changed = [this] { report_attachments(); };
-}
-
-void Worker::stop() {
-  stopping_ = true;
-  executor_.on_attachments_changed = nullptr;
-  for (const auto& [id, local] : tasks_) local->changed.notify(loop_);
-  executor_.interrupt();
-}
-
 std::vector<std::pair<std::string, TaskStatus>> Worker::statuses() const {
   std::vector<std::pair<std::string, TaskStatus>> statuses;
   statuses.reserve(tasks_.size());
@@ -143,7 +132,7 @@ Task<void> Worker::run_task(TaskPtr local) {
   const auto has_started = [&] { return stage_of(*local) != Executor::Stage::kNotStarted; };
   if (!has_started()) co_await prepare_and_start(local);
   if (!is_terminal(local->status.state) && has_started()) co_await wait_for_exit(local);
-  if (stopping_) co_return;
+  if (stop_.is_cancelled()) co_return;
 
   // The task was shut down before its container started.
   if (!is_terminal(local->status.state)) set_status(*local, TaskState::kShutdown, "shutdown");
@@ -152,7 +141,7 @@ Task<void> Worker::run_task(TaskPtr local) {
 }
 
 Task<void> Worker::prepare_and_start(TaskPtr local) {
-  const auto is_cancelled = [&] { return !local->should_run || stopping_; };
+  const auto is_cancelled = [&] { return !local->should_run || stop_.is_cancelled(); };
   set_status(*local, TaskState::kAccepted, "accepted");
   if (is_cancelled()) co_return;
 
@@ -184,8 +173,8 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
 // NodeDevices::is_waiting() explains why the leader cannot rule that out.
 Task<void> Worker::wait_for_devices(TaskPtr local) {
   set_status(*local, TaskState::kReady, "waiting for another task to release a device");
-  while (local->should_run && !stopping_ && executor_.is_waiting_for_devices(local->container_id))
-    (void)co_await local->changed.wait(loop_, kDevicePollInterval);
+  while (local->should_run && !stop_.is_cancelled() && executor_.is_waiting_for_devices(local->container_id))
+    (void)co_await local->changed.wait(loop_, kDevicePollInterval, &stop_);
 }
 
 // Waits until the task's cluster volumes are usable on this node, or until the task or the agent stops. After
@@ -206,14 +195,14 @@ Task<void> Worker::wait_for_volumes(TaskPtr local) {
   };
   const TaskStatus& status = local->status;
   const MonoTime notice_time = loop_.now() + kVolumeWaitNoticeDelay;
-  while (local->should_run && !stopping_) {
+  while (local->should_run && !stop_.is_cancelled()) {
     const std::string reason = volumes_ ? volumes_->wait_reason(local->task, is_stopping_task)
                                         : "this node does not support cluster volumes";
     const bool is_shown = loop_.now() >= notice_time;
     if (is_shown && reason != status.error) set_status(*local, status.state, status.message, reason);
     if (reason.empty()) break;
-    (void)co_await local->changed.wait(loop_,
-                                       is_shown ? std::nullopt : std::optional(notice_time - loop_.now()));
+    const auto timeout = is_shown ? std::nullopt : std::optional(notice_time - loop_.now());
+    (void)co_await local->changed.wait(loop_, timeout, &stop_);
   }
 }
 
@@ -224,8 +213,8 @@ Task<void> Worker::wait_for_exit(TaskPtr local) {
   stopper.spawn(stop_when_requested(local));
   const auto report_health = [this, local](bool healthy, int pid) { on_health(*local, healthy, pid); };
   const auto exit = co_await executor_.wait(local->container_id, report_health);
-  if (!stopping_) on_exit(*local, exit);
-  // This wakes stop_when_requested(), which returns once the task has ended or the agent is stopping.
+  if (!stop_.is_cancelled()) on_exit(*local, exit);
+  // This wakes stop_when_requested(), which returns once the task has ended.
   local->changed.notify(loop_);
   co_await stopper.join();
 }
@@ -269,15 +258,15 @@ void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
 
 // Runs beside wait_for_exit(), and stops the container once the leader no longer wants the task to run.
 Task<void> Worker::stop_when_requested(TaskPtr local) {
-  const auto is_over = [&] { return stopping_ || is_terminal(local->status.state); };
-  while (local->should_run && !is_over()) (void)co_await local->changed.wait(loop_);
+  const auto is_over = [&] { return stop_.is_cancelled() || is_terminal(local->status.state); };
+  while (local->should_run && !is_over()) (void)co_await local->changed.wait(loop_, std::nullopt, &stop_);
   if (!is_over()) co_await stop_container(local->task.meta.id, local->container_id);
 }
 
 Task<void> Worker::stop_container(std::string task_id, std::string container_id) {
   // The container stops only once this node sends it no new connections, or after a few seconds.
   co_await tables_.wait_until_unrouted(task_id);
-  if (stopping_) co_return;
+  if (stop_.is_cancelled()) co_return;
   log::debug("stopping task", {{"task", task_id}, {"container", container_id}});
   const auto stopped = co_await executor_.stop(container_id);
   // kNotModified means that the container has already stopped.
@@ -289,7 +278,8 @@ Task<void> Worker::remove_container(std::string task_id, std::string container_i
   if (container_id.empty()) co_return;
   if (executor_.stage(container_id) == Executor::Stage::kRunning) {
     co_await stop_container(task_id, container_id);
-    if (stopping_) co_return;  // The next daemon start, or leaving the swarm, removes the container.
+    if (stop_.is_cancelled())
+      co_return;  // The next daemon start, or leaving the swarm, removes the container.
   }
   const auto removed = co_await executor_.remove(container_id);
   if (!removed && removed.error().code != Code::kNotFound)
@@ -329,8 +319,6 @@ void Worker::assign_attachments(const std::vector<ClusterTask>& tasks) {
   report_attachments();
 }
 
-// Reports each attachment as running once its container is connected, and as shut down once the engine no
-// longer has it.
 void Worker::report_attachments() {
   for (auto& [id, status] : attachments_) {
     const Executor::AttachmentState attachment = executor_.attachment_state(id);

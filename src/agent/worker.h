@@ -13,18 +13,17 @@ class VolumeAccess;
 class Worker {
  public:
   using StatusCallback = std::function<void(const std::string& task_id, const TaskStatus& status)>;
+  // Once `stop` is cancelled, the worker no longer watches the tasks, and their containers keep running.
   // `volumes` is null on a node without cluster volumes.
-  Worker(Loop& loop, Executor& executor, TableApplier& tables, const VolumeAccess* volumes,
+  Worker(Loop& loop, Executor& executor, CancelToken& stop, TableApplier& tables, const VolumeAccess* volumes,
          StatusCallback on_status)
       : loop_(loop),
         executor_(executor),
+        stop_(stop),
         tables_(tables),
         volumes_(volumes),
         on_status_(std::move(on_status)) {}
 
-  void start();
-  // Stops watching the tasks. Their containers keep running.
-  void stop();
   Task<void> join() { co_await scope_.join(); }
 
   // `tasks` is the complete list for this node, including the attachments of standalone containers.
@@ -37,6 +36,9 @@ class Worker {
   bool has_running_containers() const;
   // Wakes the tasks that wait for a cluster volume.
   void on_volumes_changed();
+  // Reports each attachment as running once its container is connected, and as shut down once the engine no
+  // longer has it.
+  void report_attachments();
 
  private:
   struct LocalTask {
@@ -68,10 +70,10 @@ class Worker {
   void set_status(LocalTask& local, TaskState state, std::string message, std::string error = {});
 
   void assign_attachments(const std::vector<ClusterTask>& tasks);
-  void report_attachments();
 
   Loop& loop_;
   Executor& executor_;
+  CancelToken& stop_;
   TableApplier& tables_;
   const VolumeAccess* const volumes_;
   const StatusCallback on_status_;
@@ -79,7 +81,6 @@ class Worker {
   std::map<std::string, TaskStatus> attachments_;  // The last reported statuses.
   // The first assign() removes the containers of tasks that were unassigned while the daemon was down.
   bool orphans_removed_ = false;
-  bool stopping_ = false;
   Scope scope_;
 };
 

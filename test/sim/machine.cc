@@ -21,9 +21,7 @@ Machine::Machine(SimLoop& world, Random random, std::string hostname)
 void Machine::connect_usb_stick() {
   usb_stick_ = UsbStick::kConnected;
   if (!executor_ || executor_->dead_) return;
-  executor_->loop_.post([executor = executor_] {
-    if (executor->on_description_changed) executor->on_description_changed();
-  });
+  executor_->loop_.post([executor = executor_] { executor->description_changed.emit(); });
 }
 
 void Machine::notify_changed() {

@@ -51,7 +51,7 @@ void NodeDevices::scan() {
   if (offer == offer_) return;
   offer_ = std::move(offer);
   log::info("the devices that services may use have changed", {{"devices", offer_.devices.size()}});
-  if (on_offer_changed) on_offer_changed();
+  offer_changed.emit();
 }
 
 // Returns the offered devices that the container would hold, whether or not another one holds them now. It

@@ -35,8 +35,7 @@ class NodeDevices {
   // Checks the container again, because the settings or a symlink may have changed, and starts it.
   Task<Result<>> start(LivePtr live);
 
-  // Makes the agent send the leader a new node description.
-  std::function<void()> on_offer_changed;
+  Signal<> offer_changed;
 
  private:
   void schedule_scan();

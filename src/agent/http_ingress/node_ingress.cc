@@ -23,7 +23,7 @@ NodeIngress::NodeIngress(Deps deps)
       routes_(deps_.containers, deps_.networks, deps_.certificates),
       saved_routes_(deps_.containers.host_files(), deps_.dir),
       proxy_(deps_.loop, {deps_.containers, deps_.networks, deps_.host, deps_.dir}, proxy_callbacks()),
-      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), [this] { wake(); }),
+      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), stop_, [this] { wake(); }),
       filter_(deps_.host, proxy_.container()) {
   deps_.certificates.on_served_changed = [this] {
     routes_.mark_stale();
@@ -70,12 +70,6 @@ void NodeIngress::restore_routes() {
               {{"error", saved.error().message}});
 }
 
-void NodeIngress::stop() {
-  stopping_ = true;
-  networks_.stop();
-  wake();
-}
-
 void NodeIngress::wake() {
   needs_pass_ = true;
   wake_.notify(deps_.loop);
@@ -108,17 +102,17 @@ void NodeIngress::on_container_changed(const Container& container) {
 // another pass in the meantime, that one follows without a delay.
 Task<void> NodeIngress::run() {
   Duration retry_delay{};
-  while (!stopping_) {
+  while (!stop_.is_cancelled()) {
     needs_pass_ = false;
     const auto result = co_await reconcile();
-    if (stopping_) break;
+    if (stop_.is_cancelled()) break;
     retry_delay = result ? Duration{} : std::min(retry_delay + kIngressRetryInterval, kMaxIngressRetryDelay);
     update_status(result);
     notify_agent();
     if (needs_pass_)
       co_await deps_.loop.yield();
     else
-      (void)co_await wake_.wait(deps_.loop, result ? time_to_next_pass() : retry_delay);
+      (void)co_await wake_.wait(deps_.loop, result ? time_to_next_pass() : retry_delay, &stop_);
   }
 }
 
@@ -205,7 +199,7 @@ Task<Result<>> NodeIngress::start_proxy() {
     log::warn("the ingress proxy has exited or was modified; starting a new one",
               {{"exit_code", live->record.state.exit_code}});
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
-  if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
+  if (stop_.is_cancelled()) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
   const auto started = co_await proxy_.container().start();
   if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
@@ -267,7 +261,7 @@ void NodeIngress::update_status(const Result<>& result) {
 
 void NodeIngress::notify_agent() {
   const std::pair current(report_version_, ack_limit());
-  if (std::exchange(last_notified_, current) != current && on_changed) on_changed();
+  if (std::exchange(last_notified_, current) != current) changed.emit();
 }
 
 // Without a running proxy, there is no limit.

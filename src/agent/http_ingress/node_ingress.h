@@ -40,7 +40,7 @@ class NodeIngress {
 
   Result<> start();
   // The proxy keeps serving with its current configuration.
-  void stop();
+  void stop() { stop_.cancel(); }
 
   // ---- For the executor
 
@@ -59,7 +59,7 @@ class NodeIngress {
   Duration drain_hold() const;
   // Changes whenever status() has changed or a drain_hold() has begun.
   uint64_t report_version() const { return report_version_; }
-  std::function<void()> on_changed;  // Called when report_version() or ack_limit() has changed.
+  Signal<> changed;  // Emitted when report_version() or ack_limit() has changed.
 
   // ---- For the API
 
@@ -90,6 +90,7 @@ class NodeIngress {
   void notify_agent();
 
   const Deps deps_;
+  CancelToken stop_;
   NodeRoutes routes_;
   SavedRoutes saved_routes_;
   ProxyInstance proxy_;
@@ -108,7 +109,6 @@ class NodeIngress {
   std::pair<uint64_t, uint64_t> last_notified_;  // The report version and the ack limit.
 
   bool needs_pass_ = true;
-  bool stopping_ = false;
   Event wake_;
   Scope scope_;
 };

@@ -65,7 +65,7 @@ std::optional<std::string> ProxyNetworks::next_to_connect() const {
 // Disconnects and connects one network at a time until nothing is due. Disconnecting comes first, because a
 // new network may have the name of a removed one.
 Task<void> ProxyNetworks::run() {
-  while (!stopping_ && proxy_.is_running()) {
+  while (!stop_.is_cancelled() && proxy_.is_running()) {
     if (const auto name = next_to_disconnect()) {
       const auto left = co_await containers_.networking().disconnect(proxy_.live(), *name, /*force=*/true);
       if (left) continue;

@@ -14,11 +14,12 @@ class ProxyNetworks {
 
   // `on_changed` is called after each attempt to connect.
   ProxyNetworks(Loop& loop, Containers& containers, const Networks& networks, const ProxyContainer& proxy,
-                std::function<void()> on_changed)
+                const CancelToken& stop, std::function<void()> on_changed)
       : loop_(loop),
         containers_(containers),
         networks_(networks),
         proxy_(proxy),
+        stop_(stop),
         on_changed_(std::move(on_changed)) {}
 
   // The proxy neither joins nor leaves the networks whose IDs are only in `kept`. Also call this with the
@@ -28,7 +29,6 @@ class ProxyNetworks {
   // they lack its attachment, as after a restore of the swarm, because its address may then belong to
   // something else.
   void set_assigned_tasks(const std::set<std::string_view>& ids);
-  void stop() { stopping_ = true; }
 
   std::set<std::string> connected() const;
   // Returns whether each desired network is connected or has failed to. A new proxy waits briefly for this
@@ -52,13 +52,13 @@ class ProxyNetworks {
   Containers& containers_;
   const Networks& networks_;
   const ProxyContainer& proxy_;
+  const CancelToken& stop_;
   const std::function<void()> on_changed_;
   Names desired_;
   std::set<std::string> kept_;
   std::map<std::string, Failure> failures_;  // By network ID.
   std::set<std::string> lost_attachments_;
   std::optional<MonoTime> connected_at_;  // When the last connection began or ended.
-  bool stopping_ = false;
   Scope scope_;
 };
 

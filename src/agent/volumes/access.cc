@@ -71,7 +71,8 @@ Error VolumeAccess::not_here_error(const std::string& name) const {
 }
 
 Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
-  (void)co_await context_.copies.wait_until([this] { return is_open_; }, kReadyTimeout);
+  (void)co_await context_.copies.changed.wait_until(
+      context_.loop, [this] { return is_open_; }, kReadyTimeout);
   const CopyPtr copy = context_.copies.find_by_name(name);
   if (!copy && !owns(name)) co_return fail(Code::kNotFound, "get " + name + ": no such volume");
   // A copy that the leader has not assigned must not stand in for a cluster volume of the same name.
@@ -89,7 +90,8 @@ Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
     copy->volume.removal.reset();
     context_.copies.end_term(*copy);
   }
-  (void)co_await context_.copies.wait_until([&] { return !copy->is_preparing(); }, kReadyTimeout);
+  const auto is_settled = [&] { return !copy->is_preparing(); };
+  (void)co_await context_.copies.changed.wait_until(context_.loop, is_settled, kReadyTimeout);
   if (copy->role() != VolumeRole::kPrimary) co_return fail(not_here_error(name));
   if (!copy->is_ready_for_role)
     co_return fail(Code::kConflict, "volume " + name + " is not ready: " + write_block_reason(*copy));
@@ -99,7 +101,7 @@ Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
 Task<Result<std::string>> VolumeAccess::acquire(std::string name, VolumeUser user) {
   CO_TRY(const CopyPtr copy, co_await find_primary(name));
   const auto is_decided = [&] { return !copy->is_preparing() && leases_.permits_writes(*copy); };
-  (void)co_await context_.copies.wait_until(is_decided, kReadyTimeout);
+  (void)co_await context_.copies.changed.wait_until(context_.loop, is_decided, kReadyTimeout);
   if (const std::string reason = write_block_reason(*copy); !reason.empty())
     co_return fail(Code::kConflict, "volume " + name + " is not ready: " + reason);
   // If the volume has automatic failover, this puts the container under the watchdog that enforces its lease.
@@ -133,7 +135,7 @@ Task<Result<CopyPtr>> VolumeAccess::ensure(std::string name, Labels labels, Labe
     const CopyPtr copy = context_.copies.find_by_name(name);
     return copy && (copy->volume.has_data || copy->creation.state == OperationState::kFailed);
   };
-  (void)co_await context_.copies.wait_until(has_arrived, kClaimTimeout);
+  (void)co_await context_.copies.changed.wait_until(context_.loop, has_arrived, kClaimTimeout);
   co_return co_await find_primary(name);
 }
 
@@ -169,9 +171,10 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
   const CopyPtr copy = context_.copies.add(std::move(volume), Ownership::kStandalone, /*node_id=*/"");
   run_copy_(copy);
   // If the creation fails, the reconciler marks the volume as removed and leaves the cause in the operation.
-  (void)co_await context_.copies.wait_until(
-      [&] { return copy->is_ready_for_role || !copy->error.empty() || copy->volume.is_removed; },
-      kDataTimeout);
+  const auto has_finished = [&] {
+    return copy->is_ready_for_role || !copy->error.empty() || copy->volume.is_removed;
+  };
+  (void)co_await context_.copies.changed.wait_until(context_.loop, has_finished, kDataTimeout);
   if (copy->is_primary()) co_return copy;
   co_return fail(Code::kConflict, copy->volume.is_removed ? copy->creation.error : write_block_reason(*copy));
 }
@@ -185,8 +188,8 @@ Task<Result<>> VolumeAccess::remove(std::string name) {
   // The reconciler deletes the data in the new term, and the copy then leaves the table.
   copy->volume.is_removed = true;
   context_.copies.end_term(*copy);
-  (void)co_await context_.copies.wait_until(
-      [&] { return context_.copies.find(copy->id()) != copy || !copy->error.empty(); }, kDataTimeout);
+  const auto has_finished = [&] { return context_.copies.find(copy->id()) != copy || !copy->error.empty(); };
+  (void)co_await context_.copies.changed.wait_until(context_.loop, has_finished, kDataTimeout);
   if (!copy->error.empty()) co_return fail(Code::kInternal, copy->error);
   co_return Result<>{};
 }

@@ -123,15 +123,9 @@ void VolumeCopies::notify(VolumeCopy& copy) {
   notify_all();
 }
 
-Task<bool> VolumeCopies::wait_until(std::function<bool()> condition, Duration timeout) {
-  const MonoTime deadline = loop_.now() + timeout;
-  while (!condition() && loop_.now() < deadline) (void)co_await changed_.wait(loop_, deadline - loop_.now());
-  co_return condition();
-}
-
 void VolumeCopies::notify_all() {
-  changed_.notify(loop_);
-  if (on_change) on_change();
+  changed.notify(loop_);
+  status_changed.emit();
 }
 
 }  // namespace panal

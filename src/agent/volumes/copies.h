@@ -6,6 +6,7 @@
 // for that role.
 #pragma once
 #include "agent/volumes/copy.h"
+#include "base/signal.h"
 #include "io/durable_files.h"
 
 namespace panal {
@@ -36,14 +37,12 @@ class VolumeCopies {
 
   // Ends the copy's term, so that its reconciler looks at the role again.
   void end_term(VolumeCopy& copy);
-  // Wakes everything that waits for this copy or for any copy, and calls `on_change`.
+  // Wakes everything that waits for this copy or for any copy, and emits `status_changed`.
   void notify(VolumeCopy& copy);
   void notify_all();
-  // Checks the condition whenever a copy changes. Returns false after the timeout.
-  Task<bool> wait_until(std::function<bool()> condition, Duration timeout);
-  Event& changed() { return changed_; }
-  // Makes the agent check its volume report and the tasks that wait for a volume.
-  std::function<void()> on_change;
+
+  Event changed;  // Notified when any copy changes.
+  Signal<> status_changed;
 
  private:
   std::string path_of(const VolumeCopy& copy) const { return dir_ + "/" + copy.id() + ".json"; }
@@ -52,7 +51,6 @@ class VolumeCopies {
   const std::shared_ptr<DurableFiles> files_;
   const std::string dir_;
   std::map<std::string, CopyPtr> copies_;  // by ID
-  Event changed_;
 };
 
 }  // namespace panal

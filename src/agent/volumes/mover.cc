@@ -82,9 +82,7 @@ Task<void> VolumeMover::follow_phase(CopyPtr copy, VolumeOperation move, std::fu
 
     // Once the move is prepared, further rounds only keep the target current.
     const bool pauses = !result || was_prepared || progress.state == OperationState::kPrepared;
-    const MonoTime resume_at = loop.now() + (pauses ? kRoundPause : 0s);
-    while (!has_ended() && loop.now() < resume_at)
-      (void)co_await copy->changed.wait(loop, resume_at - loop.now());
+    if (pauses) (void)co_await copy->changed.wait_until(loop, has_ended, kRoundPause);
   }
 }
 

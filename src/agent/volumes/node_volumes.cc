@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/volumes/copy_report.h"
+#include "base/backoff.h"
 #include "base/log.h"
 #include "swarm/transport.h"
 
@@ -205,12 +206,12 @@ std::optional<NodeVolumeReport> NodeVolumes::report() {
 
 void NodeVolumes::run_copy(CopyPtr copy) { scope_.spawn(follow_roles(std::move(copy))); }
 
-// Runs for as long as the copy exists. A term is a period in which the copy's role and epoch stay the same.
-// In each term, this reconciles the data with the role, with retries, and then does the work of that role.
+// Runs for as long as the copy exists. In each term, this reconciles the data with the role, with retries,
+// and then does the work of that role.
 Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
   Loop& loop = deps_.loop;
   co_await loop.yield();  // The caller is still applying the assignments.
-  Duration retry_delay = kMinReconcileDelay;
+  Backoff backoff(kMinReconcileDelay, kMaxReconcileDelay);
   while (!is_stopping_ && copies_.find(copy->id()) == copy) {
     const Term term = copy->term;
     const MonoTime start = loop.now();
@@ -230,11 +231,13 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
 
     if (result && copy->is_primary()) co_await act_as_primary(copy, term);
     if (result && copy->role() == VolumeRole::kReplica) scope_.spawn(receiver_.announce(copy, term));
-    // After a success, this waits for the next term, and after a failure at most until the retry.
-    const MonoTime retry_at = loop.now() + std::max(retry_delay, kSlowRetryFactor * (loop.now() - start));
-    while (!term->is_cancelled() && (result || loop.now() < retry_at))
-      (void)co_await copy->changed.wait(loop, result ? std::nullopt : std::optional(retry_at - loop.now()));
-    retry_delay = result ? kMinReconcileDelay : std::min(2 * retry_delay, kMaxReconcileDelay);
+    if (result) {
+      backoff.reset();
+      (void)co_await copy->changed.wait_until(loop, [&] { return term->is_cancelled(); });
+    } else {
+      const Duration delay = std::max(backoff.next_delay(), kSlowRetryFactor * (loop.now() - start));
+      (void)co_await sleep_unless_cancelled(loop, delay, *term);
+    }
   }
 }
 

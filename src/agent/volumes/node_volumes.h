@@ -54,8 +54,8 @@ class NodeVolumes {
   void assign(const Assignments& assignments);
   // Returns nullopt until the node knows the state of all its copies.
   std::optional<NodeVolumeReport> report();
-  // Sets the function that is called when the report or the wait reason of a task may have changed.
-  void set_listener(std::function<void()> listener) { copies_.on_change = std::move(listener); }
+  // Emitted when the report or the wait reason of a task may have changed.
+  Signal<>& changed() { return copies_.status_changed; }
 
   VolumeAccess& access() { return access_; }
   VolumeOperations& operations() { return router_; }

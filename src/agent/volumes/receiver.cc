@@ -9,6 +9,7 @@
 #include "agent/volumes/sender.h"
 #include "agent/volumes/transfer_messages.h"
 #include "agent/volumes/volume_call.h"
+#include "base/backoff.h"
 #include "base/log.h"
 #include "base/text.h"
 
@@ -35,17 +36,14 @@ VolumeReceiver::VolumeReceiver(const VolumeContext& context, VolumeSnapshots& sn
 }
 
 Task<void> VolumeReceiver::announce(CopyPtr copy, Term term) {
-  Loop& loop = context_.loop;
-  for (Duration delay = kMinAnnounceDelay; !term->is_cancelled();
-       delay = std::min(2 * delay, kMaxAnnounceDelay)) {
+  Backoff backoff(kMinAnnounceDelay, kMaxAnnounceDelay);
+  while (!term->is_cancelled()) {
     const auto primary = context_.swarm.peers.find(copy->volume.primary);
     if (primary != context_.swarm.peers.end() &&
         co_await context_.transport.call(primary->second.address, kSyncVolumeMethod, copy->id(),
                                          kAnnounceTimeout))
       co_return;
-    const MonoTime retry_at = loop.now() + delay;
-    while (!term->is_cancelled() && loop.now() < retry_at)
-      (void)co_await copy->changed.wait(loop, retry_at - loop.now());
+    (void)co_await sleep_unless_cancelled(context_.loop, backoff.next_delay(), *term);
   }
 }
 
@@ -66,7 +64,7 @@ Task<Result<CopyPtr>> VolumeReceiver::authorize(Peer peer, const TransferOffer& 
     if (is_replica && !copy->error.empty()) co_return fail(Code::kUnavailable, copy->error);
     if (context_.loop.now() >= deadline)
       co_return fail(Code::kUnavailable, "the node is not ready to receive this volume");
-    (void)co_await context_.copies.changed().wait(context_.loop, deadline - context_.loop.now());
+    (void)co_await context_.copies.changed.wait(context_.loop, deadline - context_.loop.now());
   }
 }
 

@@ -181,7 +181,7 @@ Task<Result<>> CopyReconciler::return_to_common_version(CopyPtr copy) {
                                [](const auto& entry) { return entry.second->is_inspected; });
   };
   if (copy->record.fallback.is_promotable &&
-      !co_await context_.copies.wait_until(knows_all_copies, kInspectionWait))
+      !co_await context_.copies.changed.wait_until(context_.loop, knows_all_copies, kInspectionWait))
     co_return fail(Code::kUnavailable, "the node is still reading its other volumes");
   const DataVersion common = common_version(context_.copies, *copy);
   if (!common.is_promotable) co_return Result<>{};

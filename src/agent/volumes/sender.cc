@@ -6,6 +6,7 @@
 #include "agent/volumes/lineage.h"
 #include "agent/volumes/transfer_messages.h"
 #include "agent/volumes/volume_call.h"
+#include "base/backoff.h"
 #include "base/log.h"
 
 namespace panal {
@@ -105,9 +106,8 @@ Task<void> VolumeSender::run(CopyPtr copy, Term term) {
 // failed attempt with a backoff.
 Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
   Loop& loop = context_.loop;
-  Duration retry_delay = kMinRetryDelay;
+  Backoff backoff(kMinRetryDelay, kMaxRetryDelay);
   while (!link->is_closed) {
-    // Requests are numbered. `attempted` and `completed` are the latest that was tried and that succeeded.
     const bool is_requested = link->completed < link->requested;
     if (!is_requested || loop.now() < link->retry_at) {
       (void)co_await copy->changed.wait(
@@ -126,7 +126,7 @@ Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
     if (progress) {
       link->completed = request;
       link->progress.error.clear();
-      retry_delay = kMinRetryDelay;
+      backoff.reset();
     } else {
       link->failure = progress.error();
       // Only the first failure in a row is logged.
@@ -134,9 +134,9 @@ Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
         log::warn("failed to update a replica", {{"volume", copy->volume.name},
                                                  {"node", link->progress.node_id},
                                                  {"error", link->progress.error}});
+      const Duration delay = backoff.next_delay();
       // A request that arrived during the attempt is tried at once.
-      if (link->requested == request) link->retry_at = loop.now() + retry_delay;
-      retry_delay = std::min(2 * retry_delay, kMaxRetryDelay);
+      if (link->requested == request) link->retry_at = loop.now() + delay;
     }
     context_.copies.notify(*copy);
     // A sealed copy is in the last phase of a move, where removing old snapshots would delay the task's start
@@ -273,17 +273,15 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
   co_return Result<>{};
 }
 
-// Transfer requests are numbered, and an attempt also covers all earlier ones.
 Task<Result<>> VolumeSender::wait_for_attempt(CopyPtr copy, LinkPtr link, uint64_t request, Duration timeout,
                                               std::function<bool()> gives_up) {
-  const MonoTime deadline = context_.loop.now() + timeout;
   context_.copies.notify(*copy);
-  while (link->attempted < request) {
-    if (link->is_closed || (gives_up && gives_up()))
-      co_return fail(Code::kCancelled, "the transfer was cancelled");
-    if (context_.loop.now() >= deadline) co_return fail(Code::kTimeout, "the transfer has not finished yet");
-    (void)co_await copy->changed.wait(context_.loop, deadline - context_.loop.now());
-  }
+  const auto has_ended = [&] {
+    return link->attempted >= request || link->is_closed || (gives_up && gives_up());
+  };
+  if (!co_await copy->changed.wait_until(context_.loop, has_ended, timeout))
+    co_return fail(Code::kTimeout, "the transfer has not finished yet");
+  if (link->attempted < request) co_return fail(Code::kCancelled, "the transfer was cancelled");
   if (link->completed < request) co_return fail(link->failure);
   co_return Result<>{};
 }

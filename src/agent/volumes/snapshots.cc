@@ -47,7 +47,7 @@ Task<Result<>> VolumeSnapshots::take(CopyPtr copy, SnapshotPlan plan) {
   const auto is_complete = [&] {
     return std::ranges::none_of(find_group(context_.copies, copy, plan.members), &VolumeCopy::is_preparing);
   };
-  (void)co_await context_.copies.wait_until(is_complete, kMemberWait);
+  (void)co_await context_.copies.changed.wait_until(context_.loop, is_complete, kMemberWait);
   const Group group = find_ready_group(context_.copies, copy, plan.members);
   const bool runs_hooks = plan.hooks != SnapshotPlan::Hooks::kSkip;
   if (runs_hooks)

@@ -19,13 +19,9 @@ Task<std::unique_ptr<TransferLimits::Slot>> TransferLimits::acquire(std::functio
                                                                     std::shared_ptr<CancelToken> cancel,
                                                                     Duration timeout) {
   const auto waiter = waiters_.insert(waiters_.end(), std::move(priority));
-  const MonoTime deadline = loop_.now() + timeout;
-  cancel->on_cancel(&*waiter, [this] { reconsider(); });
-  while (!cancel->is_cancelled() && !is_next(waiter) && loop_.now() < deadline)
-    (void)co_await changed_.wait(loop_, deadline - loop_.now());
-  cancel->remove_callback(&*waiter);
-
-  auto slot = !cancel->is_cancelled() && is_next(waiter) ? std::make_unique<Slot>(*this) : nullptr;
+  const auto may_start = [&] { return !cancel->is_cancelled() && is_next(waiter); };
+  const bool has_slot = co_await changed_.wait_until(loop_, may_start, timeout, cancel.get());
+  auto slot = has_slot ? std::make_unique<Slot>(*this) : nullptr;
   waiters_.erase(waiter);
   // With this waiter gone, another one may be first in line.
   reconsider();
