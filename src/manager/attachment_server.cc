@@ -71,9 +71,7 @@ static Command create_attachment_task(const AttachRequest& request, const std::s
 }
 
 void AttachmentServer::start() {
-  transport_.serve(kAttachMethod, {"manager", "worker"}, [this](Peer peer, std::string bytes) {
-    return on_attach(std::move(peer), std::move(bytes));
-  });
+  transport_.serve(kAttachMethod, {"manager", "worker"}, std::bind_front(&AttachmentServer::on_attach, this));
 }
 
 Task<void> AttachmentServer::join() { return transport_.stop_serving(kAttachMethod); }

@@ -43,9 +43,8 @@ struct Dispatcher::Session {
 };
 
 void Dispatcher::start() {
-  deps_.transport.serve_stream(kSessionMethod, {"manager", "worker"}, [this](Peer peer, RpcStream& stream) {
-    return on_session(std::move(peer), stream);
-  });
+  deps_.transport.serve_stream(kSessionMethod, {"manager", "worker"},
+                               std::bind_front(&Dispatcher::on_session, this));
 }
 
 void Dispatcher::stop() {

@@ -1,7 +1,6 @@
 #include "manager/image_prefetcher.h"
 
-#include <algorithm>
-
+#include "base/backoff.h"
 #include "base/log.h"
 #include "image/registry_message.h"
 #include "manager/prefetch_messages.h"
@@ -60,8 +59,8 @@ void ImagePrefetcher::record_result(Prefetch& prefetch, const ClusterTask& task,
   if (is_conclusive)
     prefetch.error =
         printable_message(display_name(*node) + " cannot get the image: " + response.error().message);
-  prefetch.retry_delay = std::clamp(prefetch.retry_delay * 2, kMinPrefetchRetryDelay, kMaxPrefetchRetryDelay);
-  prefetch.retry_at = loop_.now() + prefetch.retry_delay;
+  prefetch.retry_at =
+      loop_.now() + backoff_delay(kMinPrefetchRetryDelay, kMaxPrefetchRetryDelay, prefetch.failures++);
 }
 
 ImagePrefetcher::Prefetch* ImagePrefetcher::find_running(const std::string& task_id, MonoTime started) {
@@ -74,7 +73,7 @@ ImagePrefetcher::Prefetch* ImagePrefetcher::find_running(const std::string& task
 // `started` distinguishes this prefetch from a later one for the same task.
 Task<void> ImagePrefetcher::run(std::string task_id, MonoTime started, std::string address,
                                 std::string request) {
-  while (!stopping_) {
+  while (!stop_.is_cancelled()) {
     const auto response = co_await transport_.call(address, kPrefetchMethod, request, kPrefetchCallTimeout);
     Prefetch* prefetch = find_running(task_id, started);
     if (!prefetch || !store_.task(task_id)) break;

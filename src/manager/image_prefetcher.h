@@ -11,10 +11,10 @@ namespace panal {
 class ImagePrefetcher {
  public:
   // `finished` is notified whenever a prefetch ends.
-  ImagePrefetcher(Loop& loop, Transport& transport, const Store& store, Event& finished)
-      : loop_(loop), transport_(transport), store_(store), finished_(finished) {}
+  ImagePrefetcher(Loop& loop, Transport& transport, const Store& store, Event& finished,
+                  const CancelToken& stop)
+      : loop_(loop), transport_(transport), store_(store), finished_(finished), stop_(stop) {}
 
-  void stop() { stopping_ = true; }
   Task<void> join() { co_await scope_.join(); }
 
   // Starts the prefetch on `task.next_node` if necessary. Returns true once it has ended or timed out.
@@ -33,7 +33,7 @@ class ImagePrefetcher {
     MonoTime started;
     bool finished = false;
     std::string error;
-    Duration retry_delay{};
+    uint64_t failures = 0;
     MonoTime retry_at;
   };
 
@@ -46,8 +46,8 @@ class ImagePrefetcher {
   Transport& transport_;
   const Store& store_;
   Event& finished_;
+  const CancelToken& stop_;
   std::map<std::string, Prefetch> prefetches_;  // By the task that is about to be replaced.
-  bool stopping_ = false;
   Scope scope_;
 };
 

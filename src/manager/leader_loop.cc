@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "manager/plan_log.h"
+#include "swarm/allocator/encryption_keys.h"
 #include "swarm/volumes/observations.h"
 
 namespace panal {
@@ -13,13 +13,58 @@ static constexpr Duration kMaxIdleTime = 2s;
 static constexpr Duration kBatchDelay = 10ms;  // Lets updates that arrive together share an iteration.
 static constexpr Duration kCommitRetryDelay = 100ms;
 static constexpr Duration kPolicyInterval = 1s;
+static constexpr Duration kKeyCheckInterval = 1min;
 // The shortest pause of the leader after which a healthy node can appear to have timed out.
 static constexpr Duration kMinStall = kMinHeartbeatTimeout - kHeartbeatInterval;
 // An election takes less time, so a swarm that has no leader for this long has lost its quorum.
 static constexpr Duration kMinOutage = 15s;
 
+static void log_task_change(const ClusterTask* before, const ClusterTask& task) {
+  const std::string& id = task.meta.id;
+  if (!before)
+    log::debug("creating task", {{"task", id}, {"service", task.service_name}, {"slot", task.slot}});
+
+  const TaskState previous_state = before ? before->status.state : TaskState::kNew;
+  const TaskState state = task.status.state;
+  if (state == TaskState::kAssigned && previous_state != state) {
+    log::debug("assigning task", {{"task", id}, {"service", task.service_name}, {"node", task.node_id}});
+  } else if (state == TaskState::kPending && !task.status.error.empty()) {
+    log::debug("task cannot be scheduled",
+               {{"task", id}, {"service", task.service_name}, {"reason", task.status.error}});
+  } else if (previous_state != state) {
+    log::debug(
+        "task state changed",
+        {{"task", id}, {"node", task.node_id}, {"state", name_of(state)}, {"error", task.status.error}});
+  }
+
+  if (before && before->serving && !task.serving) log::debug("draining task", {{"task", id}});
+  if (before && before->desired_state != task.desired_state)
+    log::debug("changing the desired state of a task",
+               {{"task", id}, {"desired", name_of(task.desired_state)}});
+}
+
+// Writes the leader's decisions to the debug log, so that `--log-level debug` shows how each task was
+// created, where it was scheduled or why it was not, and how it ended. `store` is the state from which the
+// command was planned.
+static void log_plan(const Store& store, const Command& command) {
+  if (!log::enabled(log::Level::kDebug)) return;
+  for (const Change& change : command.changes) {
+    if (!change.object) {
+      log::debug("removing object", {{"kind", name_of(change.kind)}, {"id", change.id}});
+    } else if (const auto* task = std::get_if<ClusterTask>(&*change.object)) {
+      log_task_change(store.task(change.id), *task);
+    } else if (const auto* node = std::get_if<Node>(&*change.object)) {
+      log::debug("updating node",
+                 {{"node", change.id}, {"state", name_of(node->state)}, {"message", node->message}});
+    } else {
+      log::debug("updating object", {{"kind", name_of(change.kind)}, {"id", change.id}});
+    }
+  }
+}
+
 LeaderLoop::LeaderLoop(Deps deps)
-    : deps_(std::move(deps)), prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake) {}
+    : deps_(std::move(deps)),
+      prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake, stop_) {}
 
 // Notifies the node monitor if this manager becomes the leader directly after its start or after a loss of
 // quorum. Both happen after a power cut, but not when only the previous leader has failed.
@@ -45,7 +90,7 @@ void LeaderLoop::on_raft_progress() {
 }
 
 void LeaderLoop::stop() {
-  prefetcher_.stop();
+  stop_.cancel();
   if (tag_lookup_) tag_lookup_->cancel();
   deps_.wake.notify(deps_.loop);
 }
@@ -211,6 +256,18 @@ Task<void> LeaderLoop::resolve_followed_tag() {
   if (!digest)
     log::warn("failed to resolve a followed tag",
               {{"image", lookup->image}, {"error", digest.error().message}});
+}
+
+// Rotates the IPsec keys of encrypted overlay networks. It runs on every manager, but acts only on the
+// leader. The time of the last rotation is in the store, so an election does not delay the next one.
+Task<void> LeaderLoop::rotate_keys() {
+  while (co_await sleep_unless_cancelled(deps_.loop, kKeyCheckInterval, stop_)) {
+    if (!deps_.raft.is_leader()) continue;
+    // The command is empty if no network is due, and proposing it then writes nothing.
+    Command command = rotate_encryption_keys(store(), deps_.loop.wall_now(), deps_.entropy);
+    if (const auto rotated = co_await deps_.proposer.propose(std::move(command)); !rotated)
+      log::warn("failed to rotate the keys of encrypted networks", {{"error", rotated.error().message}});
+  }
 }
 
 }  // namespace panal

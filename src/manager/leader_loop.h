@@ -46,6 +46,7 @@ class LeaderLoop {
   };
   explicit LeaderLoop(Deps deps);
 
+  void start() { scope_.spawn(rotate_keys()); }
   // Starts the loop if this manager has become the leader, and wakes it if it is running.
   void on_raft_progress();
   // Call this after RaftNode::stop().
@@ -65,10 +66,12 @@ class LeaderLoop {
   Command plan_policies(WallTime now, const AgentProgress& agents);
   NodeMonitor::RaftStatus raft_status(raft::Id id) const;
   Task<void> resolve_followed_tag();
+  Task<void> rotate_keys();
 
   const Store& store() const { return deps_.raft.store(); }
 
   Deps deps_;
+  CancelToken stop_;
   ImagePrefetcher prefetcher_;
   TransportController transport_controller_;
   std::unique_ptr<Planner> planner_;          // Null unless the loop is running.

@@ -59,10 +59,10 @@ Task<bool> LeadershipCheck::confirm(raft::Id excluded) {
     const std::string last_used = raft_.peers().address(server.id);
     scope_.spawn(ask(round, server.id, last_used.empty() ? server.address : last_used));
   }
+  const auto has_majority = [&] { return round->confirmations * 2 > voters; };
   // Every call has a timeout, which also ends this wait.
-  while (round->confirmations * 2 <= voters && round->pending > 0) (void)co_await round->changed.wait(loop_);
-  const bool has_majority = round->confirmations * 2 > voters;
-  co_return has_majority&& raft_.is_leader() && raft_.replica().term() == round->term;
+  (void)co_await round->changed.wait_until(loop_, [&] { return has_majority() || round->pending == 0; });
+  co_return has_majority() && raft_.is_leader() && raft_.replica().term() == round->term;
 }
 
 }  // namespace panal

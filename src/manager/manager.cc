@@ -5,9 +5,11 @@ namespace panal {
 Manager::Manager(Deps deps)
     : loop_(deps.raft.loop),
       transport_(deps.raft.transport),
-      on_command_(std::move(deps.on_command)),
-      on_applied_(std::move(deps.on_applied)),
-      raft_(std::move(deps.raft), *this),
+      raft_(std::move(deps.raft),
+            {.on_command = std::move(deps.on_command),
+             .on_applied = std::move(deps.on_applied),
+             .on_touched = [this](const auto& touched) { dispatcher_.on_store_changed(touched); }},
+            [this] { leader_loop_.on_raft_progress(); }),
       proposer_(loop_, transport_, raft_),
       membership_(loop_, raft_),
       nodes_(raft_.store(), deps.heartbeat_scale_nodes),
@@ -42,11 +44,8 @@ Manager::Manager(Deps deps)
                     .node_id = std::move(deps.node_id),
                     .resolve_digest = std::move(deps.resolve_digest)}),
       attachments_(loop_, transport_, raft_, wake_leader_),
-      key_rotator_(loop_, deps.entropy, raft_, proposer_),
       volume_server_(loop_, transport_, raft_, volume_observations_),
       volume_leases_({loop_, transport_, raft_, proposer_, volume_observations_, wake_leader_}) {}
-
-Manager::~Manager() = default;
 
 Result<> Manager::start(RaftStartMode mode) {
   if (auto started = raft_.start(mode); !started) {
@@ -59,7 +58,7 @@ Result<> Manager::start(RaftStartMode mode) {
   paths_.start();
   ingress_statuses_.start();
   image_shortages_.start();
-  key_rotator_.start();
+  leader_loop_.start();
   volume_server_.start();
   volume_leases_.start();
   return {};
@@ -70,10 +69,8 @@ void Manager::shutdown() {
   raft_.stop();
   dispatcher_.stop();
   leader_loop_.stop();
-  key_rotator_.stop();
 }
 
-// Waits for the coroutines of all components, as a thread is joined. It is unrelated to joining a swarm.
 Task<void> Manager::join() {
   co_await proposer_.join();
   co_await attachments_.join();
@@ -85,7 +82,6 @@ Task<void> Manager::join() {
   co_await dispatcher_.join();
   co_await raft_.join();
   co_await leader_loop_.join();
-  co_await key_rotator_.join();
 }
 
 bool Manager::is_voter() const {
@@ -101,18 +97,6 @@ std::vector<std::string> Manager::other_addresses() const {
     if (server.id != raft_.id()) addresses.push_back(reported ? *reported : server.address);
   }
   return addresses;
-}
-
-void Manager::before_command(const Command& command) { on_command_(store(), &command); }
-
-void Manager::after_command(AssignmentCache::Touched touched, bool accepted) {
-  dispatcher_.on_store_changed(touched);
-  if (accepted) on_applied_(store());
-}
-
-void Manager::after_snapshot() {
-  on_command_(store(), nullptr);
-  on_applied_(store());
 }
 
 }  // namespace panal

@@ -7,7 +7,6 @@
 #include "manager/attachment_server.h"
 #include "manager/image_shortages.h"
 #include "manager/ingress_statuses.h"
-#include "manager/key_rotator.h"
 #include "manager/leader_loop.h"
 #include "manager/path_collector.h"
 #include "manager/volume_lease_server.h"
@@ -16,7 +15,7 @@
 
 namespace panal {
 
-class Manager final : private RaftNode::Listener {
+class Manager {
  public:
   struct Deps {
     Entropy& entropy;
@@ -30,7 +29,6 @@ class Manager final : private RaftNode::Listener {
     std::function<void(const Store&)> on_applied;
   };
   explicit Manager(Deps deps);
-  ~Manager() override;
 
   Result<> start(RaftStartMode mode);
   void shutdown();
@@ -85,15 +83,8 @@ class Manager final : private RaftNode::Listener {
   Task<void> extend_volume_leases() { return volume_leases_.extend_before_restart(); }
 
  private:
-  void on_progress() override { leader_loop_.on_raft_progress(); }
-  void before_command(const Command& command) override;
-  void after_command(AssignmentCache::Touched touched, bool accepted) override;
-  void after_snapshot() override;
-
   Loop& loop_;
   Transport& transport_;
-  const std::function<void(const Store&, const Command*)> on_command_;
-  const std::function<void(const Store&)> on_applied_;
 
   // Each component refers only to those above it.
   RaftNode raft_;
@@ -114,7 +105,6 @@ class Manager final : private RaftNode::Listener {
   Dispatcher dispatcher_;
   LeaderLoop leader_loop_;
   AttachmentServer attachments_;
-  KeyRotator key_rotator_;
   VolumeServer volume_server_;
   VolumeLeaseServer volume_leases_;
 };

@@ -132,9 +132,8 @@ Task<Result<>> Proposer::commit(Command command) {
 Task<void> Proposer::pause_writes() {
   paused_ = true;
   const raft::Replica& replica = raft_.replica();
-  const MonoTime deadline = loop_.now() + kPauseTimeout;
-  while (raft_.is_leader() && replica.applied() < replica.last_index() && loop_.now() < deadline)
-    (void)co_await raft_.changed().wait(loop_, deadline - loop_.now());
+  const auto is_idle = [&] { return !raft_.is_leader() || replica.applied() >= replica.last_index(); };
+  (void)co_await raft_.changed().wait_until(loop_, is_idle, kPauseTimeout);
 }
 
 void Proposer::resume_writes() {
@@ -173,8 +172,8 @@ Task<Result<std::string>> Proposer::on_index() {
 // Returns false if the local store has not reached the index from the leader's response by the deadline.
 Task<bool> Proposer::wait_for_index(std::string index, MonoTime deadline) {
   const uint64_t target = std::strtoull(index.c_str(), nullptr, 10);
-  while (raft_.store().index < target && loop_.now() < deadline && !raft_.is_stopping())
-    (void)co_await raft_.changed().wait(loop_, 500ms);
+  const auto has_ended = [&] { return raft_.store().index >= target || raft_.is_stopping(); };
+  (void)co_await raft_.changed().wait_until(loop_, has_ended, deadline - loop_.now());
   co_return raft_.store().index >= target;
 }
 

@@ -28,41 +28,38 @@ raft::Replica::Done completion_of(std::shared_ptr<PendingProposal> proposal, Loo
   };
 }
 
+uint64_t now_ms(const Loop& loop) { return static_cast<uint64_t>(loop.now().time_since_epoch() / 1ms); }
+
 }  // namespace
 
-RaftNode::RaftNode(Deps deps, Listener& listener)
+RaftNode::RaftNode(Deps deps, ReplicatedStore::Callbacks callbacks, std::function<void()> on_progress)
     : deps_(std::move(deps)),
-      listener_(listener),
-      peers_(deps_.loop, deps_.transport),
+      on_progress_(std::move(on_progress)),
+      state_(std::move(callbacks)),
+      peers_(deps_.loop, deps_.transport, stop_),
       replica_(
-          std::move(deps_.core), deps_.id, *deps_.disk, *this,
+          std::move(deps_.core), deps_.id, *deps_.disk, state_,
           [this](raft::Message message) { send(std::move(message)); }, deps_.retention),
-      snapshots_(deps_.loop, deps_.transport, replica_) {
+      snapshots_(deps_.loop, deps_.transport, replica_, stop_) {
   replica_.on_progress = [this] { on_replica_event(); };
-  replica_.on_snapshot_offer = [this](std::shared_ptr<raft::SnapshotDownload> download) {
-    snapshots_.start_download(std::move(download));
-  };
+  replica_.on_snapshot_offer = std::bind_front(&SnapshotTransfer::start_download, &snapshots_);
 }
 
 Result<> RaftNode::start(RaftStartMode mode) {
   raft::Configuration bootstrap;
   if (mode == RaftStartMode::kBootstrap) bootstrap = {{deps_.id, deps_.address, raft::Role::kVoter}};
-  TRYV(mode == RaftStartMode::kForceNew ? replica_.start_alone(now_ms(), deps_.address)
-                                        : replica_.start(now_ms(), bootstrap));
+  TRYV(mode == RaftStartMode::kForceNew ? replica_.start_alone(now_ms(deps_.loop), deps_.address)
+                                        : replica_.start(now_ms(deps_.loop), bootstrap));
 
   deps_.transport.set_local_address(deps_.address);
-  deps_.transport.serve(kRaftMethod, {"manager"}, [this](Peer peer, std::string bytes) {
-    return on_messages(std::move(peer), std::move(bytes));
-  });
+  deps_.transport.serve(kRaftMethod, {"manager"}, std::bind_front(&RaftNode::on_messages, this));
   snapshots_.start();
   return {};
 }
 
 void RaftNode::stop() {
-  stopping_ = true;
+  stop_.cancel();
   if (tick_timer_) deps_.loop.cancel(*std::exchange(tick_timer_, std::nullopt));
-  peers_.stop();
-  snapshots_.stop();
   replica_.stop();
   changed_.notify(deps_.loop);
 }
@@ -87,17 +84,17 @@ void RaftNode::send(raft::Message message) {
 }
 
 void RaftNode::schedule_tick() {
-  if (stopping_) return;
+  if (is_stopping()) return;
   if (tick_timer_) deps_.loop.cancel(*tick_timer_);
-  const uint64_t now = now_ms();
+  const uint64_t now = now_ms(deps_.loop);
   tick_timer_ = deps_.loop.call_after(std::chrono::milliseconds(replica_.next_tick_ms(now) - now), [this] {
     tick_timer_.reset();
-    replica_.tick(now_ms());
+    replica_.tick(now_ms(deps_.loop));
     schedule_tick();
   });
 }
 
-// Runs after each event of the replica. It reschedules the tick, and notifies the waiters and the listener if
+// Runs after each event of the replica. It reschedules the tick, and notifies the waiters and the owner if
 // anything in Progress has changed.
 void RaftNode::on_replica_event() {
   schedule_tick();
@@ -106,7 +103,7 @@ void RaftNode::on_replica_event() {
                           replica_.has_failed(), std::ranges::any_of(replica_.configuration(), can_promote)};
   if (std::exchange(progress_, progress) == progress) return;  // For example, after a heartbeat.
   changed_.notify(deps_.loop);
-  listener_.on_progress();
+  on_progress_();
 }
 
 // Passes a batch of messages from another manager to the replica. The response says why this manager cannot
@@ -130,7 +127,7 @@ Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
       const raft::Server* sender = find_member(message.from);
       message.address = sender ? sender->address : deps_.address_of(peer);
     }
-    replica_.receive(now_ms(), message);
+    replica_.receive(now_ms(deps_.loop), message);
     schedule_tick();
   }
   co_return replica_.write_error();  // Older releases send and expect an empty response.
@@ -141,13 +138,11 @@ Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
 Task<Result<>> RaftNode::append(Command command) {
   Loop& loop = deps_.loop;
   const auto proposal = std::make_shared<PendingProposal>();
-  replica_.propose(now_ms(), encode(command), completion_of(proposal, loop));
+  replica_.propose(now_ms(deps_.loop), encode(command), completion_of(proposal, loop));
 
-  const MonoTime deadline = loop.now() + kCommitTimeout;
-  while (!proposal->result) {
-    if (loop.now() >= deadline || stopping_) co_return fail(Code::kUnavailable, no_quorum_reason());
-    (void)co_await proposal->completed.wait(loop, deadline - loop.now());
-  }
+  const auto is_complete = [&] { return proposal->result.has_value(); };
+  if (!co_await proposal->completed.wait_until(loop, is_complete, kCommitTimeout, &stop_))
+    co_return fail(Code::kUnavailable, no_quorum_reason());
   if (*proposal->result) co_return Result<>{};
 
   Error& error = proposal->result->error();
@@ -162,11 +157,10 @@ Task<Result<>> RaftNode::change_member(raft::Server server, bool remove) {
   const MonoTime deadline = loop.now() + kMemberChangeTimeout;
   for (;;) {
     const auto proposal = std::make_shared<PendingProposal>();
-    replica_.change(now_ms(), server, remove, completion_of(proposal, loop));
-    while (!proposal->result && loop.now() < deadline && !stopping_)
-      (void)co_await proposal->completed.wait(loop, 1s);
+    replica_.change(now_ms(deps_.loop), server, remove, completion_of(proposal, loop));
 
-    if (!proposal->result)
+    const auto is_complete = [&] { return proposal->result.has_value(); };
+    if (!co_await proposal->completed.wait_until(loop, is_complete, deadline - loop.now(), &stop_))
       co_return fail(Code::kTimeout,
                      "the managers did not confirm the membership change within 30 seconds; check them with "
                      "docker node ls");
@@ -179,10 +173,9 @@ Task<Result<>> RaftNode::change_member(raft::Server server, bool remove) {
 }
 
 Task<bool> RaftNode::transfer_leadership(raft::Id successor) {
-  replica_.transfer(now_ms(), successor);
-  const MonoTime deadline = deps_.loop.now() + kLeadershipTransferTimeout;
-  while (replica_.is_leader() && deps_.loop.now() < deadline) (void)co_await changed_.wait(deps_.loop, 100ms);
-  co_return !replica_.is_leader();
+  replica_.transfer(now_ms(deps_.loop), successor);
+  const auto has_stepped_down = [this] { return !replica_.is_leader(); };
+  co_return co_await changed_.wait_until(deps_.loop, has_stepped_down, kLeadershipTransferTimeout);
 }
 
 // ---- Members
@@ -199,14 +192,14 @@ void RaftNode::set_address(std::string address) {
 
 void RaftNode::learn_address(raft::Id id, const std::string& address) {
   if (id == deps_.id) return;
-  addresses_.learn(id, address, deps_.loop.now());
+  peers_.learn_address(id, address);
   // A snapshot download from this member continues at its new address.
   if (const auto& download = replica_.download(); download && download->from == id)
     download->address = preferred_address(id);
 }
 
 const std::string* RaftNode::reported_address(raft::Id id) const {
-  return id == deps_.id ? &deps_.address : addresses_.find(id, deps_.loop.now());
+  return id == deps_.id ? &deps_.address : peers_.reported_address(id);
 }
 
 // Returns the address that overrides the configuration: the member's address inside the tunnel, or else the
@@ -222,7 +215,7 @@ std::string RaftNode::preferred_address(raft::Id id) const {
 std::string RaftNode::leader_address() const {
   const raft::Id leader = replica_.leader_id();
   if (std::string address = preferred_address(leader); !address.empty()) return address;
-  if (const Node* node = find_node_by_raft_id(store_, leader)) return node->manager_address;
+  if (const Node* node = find_node_by_raft_id(store(), leader)) return node->manager_address;
   if (const raft::Server* server = find_member(leader); server && leader != 0) return server->address;
   return peers_.address(leader);
 }
@@ -242,7 +235,7 @@ bool RaftNode::is_promotable(const raft::Server& server) const {
 std::vector<MemberHealth> RaftNode::member_health() const {
   std::vector<MemberHealth> members;
   for (const raft::Server& server : replica_.configuration()) {
-    const Node* node = find_node_by_raft_id(store_, server.id);
+    const Node* node = find_node_by_raft_id(store(), server.id);
     const bool has_hostname = node && !node->description.hostname.empty();
     members.push_back({.id = server.id,
                        .name = has_hostname ? node->description.hostname : server.address,
@@ -266,32 +259,34 @@ std::string RaftNode::no_quorum_reason() const {
          quorum_recovery_hint(member_health());
 }
 
-// ---- raft::StateMachine
+// ---- ReplicatedStore
 
-Result<> RaftNode::apply(raft::Index index, const std::string& bytes) {
+Result<> ReplicatedStore::apply(raft::Index index, const std::string& bytes) {
   TRY(const Command command, decode_command(bytes));
-  listener_.before_command(command);
-  auto applied = store_.apply(index, command);
-  listener_.after_command(std::exchange(store_.touched, {}), applied.has_value());
+  callbacks_.on_command(store, &command);
+  auto applied = store.apply(index, command);
+  callbacks_.on_touched(std::exchange(store.touched, {}));
+  if (applied) callbacks_.on_applied(store);
   return applied;
 }
 
-std::unique_ptr<raft::StateMachine::SnapshotSource> RaftNode::begin_snapshot() {
-  return std::make_unique<StoreSnapshotSource>(store_);
+std::unique_ptr<raft::StateMachine::SnapshotSource> ReplicatedStore::begin_snapshot() {
+  return std::make_unique<StoreSnapshotSource>(store);
 }
 
-std::shared_ptr<raft::StateMachine::SnapshotBuilder> RaftNode::make_snapshot_builder() {
+std::shared_ptr<raft::StateMachine::SnapshotBuilder> ReplicatedStore::make_snapshot_builder() {
   return std::make_shared<StoreSnapshotBuilder>();
 }
 
-void RaftNode::install_snapshot(SnapshotBuilder& builder) {
-  static_cast<StoreSnapshotBuilder&>(builder).swap_into(store_);
-  listener_.after_snapshot();
+void ReplicatedStore::install_snapshot(SnapshotBuilder& builder) {
+  static_cast<StoreSnapshotBuilder&>(builder).swap_into(store);
+  callbacks_.on_command(store, nullptr);
+  callbacks_.on_applied(store);
 }
 
 // A setting of 0 selects the default.
-raft::Retention RaftNode::effective_retention(raft::Retention defaults) const {
-  const ClusterSettings& settings = store_.cluster;
+raft::Retention ReplicatedStore::effective_retention(raft::Retention defaults) const {
+  const ClusterSettings& settings = store.cluster;
   return {settings.snapshot_interval ? settings.snapshot_interval : defaults.snapshot_every,
           settings.trailing_entries ? settings.trailing_entries : defaults.trailing};
 }

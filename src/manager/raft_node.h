@@ -9,7 +9,6 @@
 #include <functional>
 
 #include "manager/quorum.h"
-#include "manager/raft_address_book.h"
 #include "manager/raft_peers.h"
 #include "manager/snapshot_transfer.h"
 #include "store/store.h"
@@ -23,7 +22,29 @@ enum class RaftStartMode {
   kForceNew,   // Keeps the saved log and drops all other members.
 };
 
-class RaftNode final : public raft::StateMachine {
+class ReplicatedStore final : public raft::StateMachine {
+ public:
+  struct Callbacks {
+    std::function<void(const Store&, const Command*)> on_command;  // See Manager::Deps for these two.
+    std::function<void(const Store&)> on_applied;
+    // Called after each command. One that the store has rejected touches nothing, but it advances the index.
+    std::function<void(const decltype(Store::touched)&)> on_touched;
+  };
+  explicit ReplicatedStore(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
+
+  Result<> apply(raft::Index index, const std::string& bytes) override;
+  std::unique_ptr<SnapshotSource> begin_snapshot() override;
+  std::shared_ptr<SnapshotBuilder> make_snapshot_builder() override;
+  void install_snapshot(SnapshotBuilder& builder) override;
+  raft::Retention effective_retention(raft::Retention defaults) const override;
+
+  Store store;
+
+ private:
+  const Callbacks callbacks_;
+};
+
+class RaftNode {
  public:
   struct Deps {
     Loop& loop;
@@ -39,31 +60,21 @@ class RaftNode final : public raft::StateMachine {
     std::function<std::string(raft::Id)> tunnel_address_of = [](raft::Id) { return std::string(); };
   };
 
-  class Listener {
-   public:
-    virtual ~Listener() = default;
-    // A field of Progress has changed, such as the leader, the applied index or is_leader().
-    virtual void on_progress() = 0;
-    virtual void before_command(const Command& command) = 0;
-    // A command that the store has rejected touches nothing, but it advances the index.
-    virtual void after_command(decltype(Store::touched) touched, bool accepted) = 0;
-    virtual void after_snapshot() = 0;
-  };
-
-  RaftNode(Deps deps, Listener& listener);
+  // `on_progress` is called when a field of Progress has changed, such as the leader or the applied index.
+  RaftNode(Deps deps, ReplicatedStore::Callbacks callbacks, std::function<void()> on_progress);
 
   Result<> start(RaftStartMode mode);
   void stop();
   Task<void> join();
 
-  const Store& store() const { return store_; }
+  const Store& store() const { return state_.store; }
   // For registering a StoreObserver. All writes must go through Raft.
-  Store& mutable_store() { return store_; }
+  Store& mutable_store() { return state_.store; }
   raft::Replica& replica() { return replica_; }
   const raft::Replica& replica() const { return replica_; }
   const RaftPeers& peers() const { return peers_; }
   raft::Id id() const { return deps_.id; }
-  bool is_stopping() const { return stopping_; }
+  bool is_stopping() const { return stop_.is_cancelled(); }
   // Returns true if this manager is the leader and has applied all entries of earlier terms.
   bool is_leader() const { return replica_.is_ready(); }
   // Notified when the store or the Raft state changes.
@@ -96,13 +107,6 @@ class RaftNode final : public raft::StateMachine {
   // Explains to the user why writes are failing.
   std::string no_quorum_reason() const;
 
-  // raft::StateMachine
-  Result<> apply(raft::Index index, const std::string& bytes) override;
-  std::unique_ptr<SnapshotSource> begin_snapshot() override;
-  std::shared_ptr<SnapshotBuilder> make_snapshot_builder() override;
-  void install_snapshot(SnapshotBuilder& builder) override;
-  raft::Retention effective_retention(raft::Retention defaults) const override;
-
  private:
   struct Progress {
     raft::Index applied = 0;
@@ -113,7 +117,6 @@ class RaftNode final : public raft::StateMachine {
     bool operator==(const Progress&) const = default;
   };
 
-  uint64_t now_ms() const { return static_cast<uint64_t>(deps_.loop.now().time_since_epoch() / 1ms); }
   std::string preferred_address(raft::Id id) const;
   void send(raft::Message message);
   void schedule_tick();
@@ -121,9 +124,9 @@ class RaftNode final : public raft::StateMachine {
   Task<Result<std::string>> on_messages(Peer peer, std::string bytes);
 
   Deps deps_;
-  Listener& listener_;
-  Store store_;
-  RaftAddressBook addresses_;
+  const std::function<void()> on_progress_;
+  CancelToken stop_;
+  ReplicatedStore state_;
   RaftPeers peers_;
   RaftTimeouts timeouts_;  // Those that the replica uses.
   raft::Replica replica_;  // Refers to the disk and the store, so it is declared after them.
@@ -131,7 +134,6 @@ class RaftNode final : public raft::StateMachine {
   Event changed_;
   Progress progress_;
   std::optional<TimerId> tick_timer_;
-  bool stopping_ = false;
 };
 
 }  // namespace panal

@@ -13,6 +13,8 @@ static constexpr size_t kMaxLogErrorBytes = 1024;
 static constexpr Duration kRaftCallTimeout = 5s;
 static constexpr Duration kRaftRetryDelay = 50ms;
 static constexpr Duration kPeerTimeout = 3s;
+// A peer that is in contact renews its address with every message.
+static constexpr Duration kReportedAddressLifetime = 10s;
 
 // Returns true for a heartbeat that refers only to entries that the peer already has.
 static bool can_bypass_queue(const raft::Message& message, raft::Index match_index) {
@@ -27,7 +29,7 @@ bool RaftPeers::Outbox::can_send() const {
 void RaftPeers::send(raft::Message message, raft::Index match_index) {
   const raft::Id to = message.to;
   Outbox& box = outboxes_[to];
-  if (stopping_) return;
+  if (stop_.is_cancelled()) return;
   if (!message.address.empty() && message.address != box.address) {
     const auto previous = parse_host_port(std::exchange(box.address, message.address), 0);
     // Calls to the previous address would occupy the outbox until they time out.
@@ -73,7 +75,7 @@ Task<void> RaftPeers::flush(raft::Id to) {
   Outbox& box = outboxes_[to];
   box.flush_scheduled = false;
 
-  while (!stopping_ && box.can_send() && !box.messages.empty()) {
+  while (!stop_.is_cancelled() && box.can_send() && !box.messages.empty()) {
     const std::string batch = raft::encode_batch(std::exchange(box.messages, {}));
     const bool is_large = batch.size() > kLargeBatchBytes;
     box.large_batch_in_flight |= is_large;
@@ -114,6 +116,15 @@ std::string RaftPeers::log_error(raft::Id id) const {
 std::string RaftPeers::address(raft::Id id) const {
   const auto box = outboxes_.find(id);
   return box == outboxes_.end() ? "" : box->second.address;
+}
+
+void RaftPeers::learn_address(raft::Id id, const std::string& address) {
+  reported_[id] = {address, loop_.now() + kReportedAddressLifetime};
+}
+
+const std::string* RaftPeers::reported_address(raft::Id id) const {
+  const auto it = reported_.find(id);
+  return it != reported_.end() && loop_.now() < it->second.expires ? &it->second.address : nullptr;
 }
 
 }  // namespace panal

@@ -19,9 +19,9 @@ constexpr const char* kRaftMethod = "/panal.Raft/Send";
 
 class RaftPeers {
  public:
-  RaftPeers(Loop& loop, Transport& transport) : loop_(loop), transport_(transport) {}
+  RaftPeers(Loop& loop, Transport& transport, const CancelToken& stop)
+      : loop_(loop), transport_(transport), stop_(stop) {}
 
-  void stop() { stopping_ = true; }
   Task<void> join() { co_await scope_.join(); }
 
   // Queues a message for the peer `message.to`. `match_index` is the last entry that this peer is known to
@@ -40,6 +40,12 @@ class RaftPeers {
   std::string address(raft::Id id) const;
   RaftTimeouts timeouts() const { return timing_.timeouts(); }
 
+  // The Raft configuration can record a new address only while there is a quorum, and reaching a quorum may
+  // need that address. The address that a peer has reported therefore takes precedence until it expires.
+  void learn_address(raft::Id id, const std::string& address);
+  // Returns null unless the peer has recently reported an address.
+  const std::string* reported_address(raft::Id id) const;
+
  private:
   struct Outbox {
     std::vector<raft::Message> messages;
@@ -52,16 +58,22 @@ class RaftPeers {
     bool can_send() const;
   };
 
+  struct ReportedAddress {
+    std::string address;
+    MonoTime expires;
+  };
+
   Task<void> flush(raft::Id to);
   Task<void> abort_calls(std::string ip);
   Task<void> send_out_of_band(raft::Message message);
 
   Loop& loop_;
   Transport& transport_;
+  const CancelToken& stop_;
   std::map<raft::Id, Outbox> outboxes_;  // Never erased, so references stay valid across a suspension.
   std::map<raft::Id, MonoTime> last_seen_;
+  std::map<raft::Id, ReportedAddress> reported_;
   RaftTiming timing_;
-  bool stopping_ = false;
   Scope scope_;
 };
 

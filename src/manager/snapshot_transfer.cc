@@ -36,11 +36,11 @@ Task<Result<std::string>> SnapshotTransfer::on_chunk_request(std::string request
 }
 
 void SnapshotTransfer::start_download(std::shared_ptr<raft::SnapshotDownload> download) {
-  if (!stopping_) scope_.spawn(run_download(std::move(download)));
+  if (!stop_.is_cancelled()) scope_.spawn(run_download(std::move(download)));
 }
 
 Task<void> SnapshotTransfer::run_download(std::shared_ptr<raft::SnapshotDownload> download) {
-  const auto is_wanted = [&] { return !stopping_ && replica_.download() == download; };
+  const auto is_wanted = [&] { return !stop_.is_cancelled() && replica_.download() == download; };
   const std::string index = std::to_string(download->snapshot.index);
   log::info("downloading the Raft snapshot", {{"from", download->address}, {"index", index}});
 

@@ -9,12 +9,11 @@ namespace panal {
 
 class SnapshotTransfer {
  public:
-  SnapshotTransfer(Loop& loop, Transport& transport, raft::Replica& replica)
-      : loop_(loop), transport_(transport), replica_(replica) {}
+  SnapshotTransfer(Loop& loop, Transport& transport, raft::Replica& replica, const CancelToken& stop)
+      : loop_(loop), transport_(transport), replica_(replica), stop_(stop) {}
 
   // Starts to serve this manager's snapshots.
   void start();
-  void stop() { stopping_ = true; }
   Task<void> join();
 
   // Downloads an offered snapshot in the background, for as long as the replica wants it.
@@ -27,7 +26,7 @@ class SnapshotTransfer {
   Loop& loop_;
   Transport& transport_;
   raft::Replica& replica_;
-  bool stopping_ = false;
+  const CancelToken& stop_;
   Scope scope_;
 };
 

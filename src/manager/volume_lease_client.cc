@@ -47,9 +47,9 @@ Task<void> VolumeLeaseClient::run() {
   while (!leases_.empty() && !is_stopping_ && !is_restarting_) {
     is_due_ = false;
     const bool is_renewed = co_await renew();
-    const MonoTime next = deps_.loop.now() + (is_renewed ? kLeaseRenewalInterval : kRetryDelay);
-    while (!is_due_ && !is_stopping_ && !is_restarting_ && deps_.loop.now() < next)
-      (void)co_await wake_.wait(deps_.loop, next - deps_.loop.now());
+    const auto is_interrupted = [this] { return is_due_ || is_stopping_ || is_restarting_; };
+    (void)co_await wake_.wait_until(deps_.loop, is_interrupted,
+                                    is_renewed ? kLeaseRenewalInterval : kRetryDelay);
   }
   is_running_ = false;
   wake_.notify(deps_.loop);
@@ -60,7 +60,7 @@ Task<void> VolumeLeaseClient::run() {
 Task<void> VolumeLeaseClient::extend_for_restart() {
   is_restarting_ = true;
   wake_.notify(deps_.loop);
-  while (is_running_) (void)co_await wake_.wait(deps_.loop, kRenewTimeout);
+  (void)co_await wake_.wait_until(deps_.loop, [this] { return !is_running_; });
   const MonoTime deadline = deps_.loop.now() + kExtendTimeout;
   while (!leases_.empty()) {
     if (co_await renew()) co_return;

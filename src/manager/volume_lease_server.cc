@@ -21,9 +21,8 @@ static constexpr size_t kMaxRequestBytes = 1 << 20;
 
 void VolumeLeaseServer::start() {
   leadership_.start();
-  deps_.transport.serve(kRenewLeasesMethod, {"manager", "worker"}, [this](Peer peer, std::string bytes) {
-    return on_renew(std::move(peer), std::move(bytes));
-  });
+  deps_.transport.serve(kRenewLeasesMethod, {"manager", "worker"},
+                        std::bind_front(&VolumeLeaseServer::on_renew, this));
   deps_.transport.serve(kRestartMethod, {"manager"},
                         [this](Peer, std::string raft_id) { return on_manager_restart(std::move(raft_id)); });
 }
@@ -51,9 +50,8 @@ Task<Result<>> VolumeLeaseServer::confirm_state() {
   const raft::Index last_index = raft.replica().last_index();
   const raft::Term term = raft.replica().term();
   if (!co_await leadership_.confirm()) co_return fail(Code::kUnavailable, "the leader has no quorum");
-  const MonoTime deadline = deps_.loop.now() + kApplyTimeout;
-  while (raft.is_leader() && raft.replica().applied() < last_index && deps_.loop.now() < deadline)
-    (void)co_await raft.changed().wait(deps_.loop, deadline - deps_.loop.now());
+  const auto has_ended = [&] { return !raft.is_leader() || raft.replica().applied() >= last_index; };
+  (void)co_await raft.changed().wait_until(deps_.loop, has_ended, kApplyTimeout);
   if (!raft.is_leader() || raft.replica().term() != term || raft.replica().applied() < last_index)
     co_return fail(Code::kUnavailable, "the leader has not committed its latest writes");
   co_return Result<>{};
@@ -175,9 +173,8 @@ Task<Result<std::string>> VolumeLeaseServer::on_manager_restart(std::string raft
   const MonoTime until = handout_.until;
   CO_TRY(const uint64_t extension, co_await commit_extension(std::move(volume_ids)));
   if (handout_.until == until) handout_.extension = extension;  // Otherwise, a later restart has taken over.
-  const MonoTime deadline = deps_.loop.now() + kHandoutTimeout;
-  while (!handout_.waiting.empty() && deps_.raft.is_leader() && deps_.loop.now() < deadline)
-    (void)co_await granted_.wait(deps_.loop, deadline - deps_.loop.now());
+  const auto has_ended = [this] { return handout_.waiting.empty() || !deps_.raft.is_leader(); };
+  (void)co_await granted_.wait_until(deps_.loop, has_ended, kHandoutTimeout);
   co_await deps_.loop.sleep(kResponseFlushDelay);
   co_return "";
 }
