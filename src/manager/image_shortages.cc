@@ -1,13 +1,10 @@
 #include "manager/image_shortages.h"
 
-#include "manager/leader_errors.h"
 #include "model/container_json.h"
 
 namespace panal {
 
 static constexpr const char* kShortagesMethod = "/panal.Manager/ImageShortages";
-// `docker info` may wait for this call, and must stay usable while the leader hangs.
-static constexpr Duration kShortagesTimeout = 1s;
 
 template <class A>
 void fields(A& a, ImageShortage& s) {
@@ -24,24 +21,15 @@ void fields(A& a, ImageShortage& s) {
   time_field(a, "Since", s.since);
 }
 
-void ImageShortages::start() {
-  transport_.serve(kShortagesMethod, {"manager"}, [this](Peer, std::string) { return on_request(); });
+ImageShortages::ImageShortages(LeaderQueries& queries, const RaftNode& raft)
+    : queries_(queries), raft_(raft) {
+  queries_.add(kShortagesMethod, [this](const std::string&) { return encode_json(shortages_); });
 }
-
-Task<void> ImageShortages::join() { co_await transport_.stop_serving(kShortagesMethod); }
 
 Task<Result<std::vector<ImageShortage>>> ImageShortages::list() {
   if (raft_.is_leader()) co_return shortages_;
-  const std::string leader = raft_.leader_address();
-  if (leader.empty()) co_return not_leader();
-  CO_TRY(const std::string response,
-         co_await transport_.call(leader, kShortagesMethod, "", kShortagesTimeout));
+  CO_TRY(const std::string response, co_await queries_.ask_leader(kShortagesMethod, ""));
   co_return decode_json<std::vector<ImageShortage>>(response);
-}
-
-Task<Result<std::string>> ImageShortages::on_request() {
-  if (!raft_.is_leader()) co_return not_leader();
-  co_return encode_json(shortages_);
 }
 
 }  // namespace panal

@@ -1,7 +1,7 @@
 // Holds the images of services that have too few copies, in the leader's memory. The leader's ImageKeeper
 // records them, and other managers fetch them from the leader.
 #pragma once
-#include "manager/raft_node.h"
+#include "manager/leader_queries.h"
 
 namespace panal {
 
@@ -20,19 +20,14 @@ struct ImageShortage {
 
 class ImageShortages {
  public:
-  ImageShortages(Transport& transport, const RaftNode& raft) : transport_(transport), raft_(raft) {}
-
-  void start();
-  Task<void> join();
+  ImageShortages(LeaderQueries& queries, const RaftNode& raft);
 
   void record(std::vector<ImageShortage> shortages) { shortages_ = std::move(shortages); }
   // Fails if there is no leader, or if it runs a release before 0.9.0.
   Task<Result<std::vector<ImageShortage>>> list();
 
  private:
-  Task<Result<std::string>> on_request();
-
-  Transport& transport_;
+  LeaderQueries& queries_;
   const RaftNode& raft_;
   std::vector<ImageShortage> shortages_;
 };

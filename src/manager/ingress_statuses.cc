@@ -2,14 +2,11 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "manager/leader_errors.h"
 
 namespace panal {
 
 static constexpr const char* kListMethod = "/panal.Manager/IngressStatuses";
 static constexpr const char* kProblemsRequest = "problems";  // Any other request selects all nodes.
-// `ingress ls` and `doctor` wait for this call, and must stay usable while the leader hangs.
-static constexpr Duration kListTimeout = 1s;
 static constexpr size_t kMaxProblems = 32;
 static constexpr size_t kMaxTextBytes = 512;
 
@@ -20,12 +17,12 @@ static void sanitize(std::string& text) {
     if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = ' ';
 }
 
-void IngressStatuses::start() {
-  transport_.serve(kListMethod, {"manager"},
-                   [this](Peer, std::string request) { return on_request(std::move(request)); });
+IngressStatuses::IngressStatuses(LeaderQueries& queries, const RaftNode& raft)
+    : queries_(queries), raft_(raft) {
+  queries_.add(kListMethod, [this](const std::string& request) {
+    return encode_json(selected(request == kProblemsRequest ? Select::kWithProblems : Select::kAll));
+  });
 }
-
-Task<void> IngressStatuses::join() { co_await transport_.stop_serving(kListMethod); }
 
 void IngressStatuses::record(const std::string& node_id, IngressStatus status) {
   // An empty status has nothing to report, so it removes the entry.
@@ -50,16 +47,9 @@ IngressStatusMap IngressStatuses::selected(Select select) const {
 
 Task<Result<IngressStatusMap>> IngressStatuses::list(Select select) {
   if (raft_.is_leader()) co_return selected(select);
-  const std::string leader = raft_.leader_address();
-  if (leader.empty()) co_return not_leader();
   const std::string request = select == Select::kWithProblems ? kProblemsRequest : "";
-  CO_TRY(const std::string response, co_await transport_.call(leader, kListMethod, request, kListTimeout));
+  CO_TRY(const std::string response, co_await queries_.ask_leader(kListMethod, request));
   co_return decode_json<IngressStatusMap>(response);
-}
-
-Task<Result<std::string>> IngressStatuses::on_request(std::string request) {
-  if (!raft_.is_leader()) co_return not_leader();
-  co_return encode_json(selected(request == kProblemsRequest ? Select::kWithProblems : Select::kAll));
 }
 
 }  // namespace panal

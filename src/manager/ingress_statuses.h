@@ -1,8 +1,7 @@
 // Keeps the statuses of the nodes' HTTP ingress proxies, which agents send to the leader, in memory and for
-// as long as their sessions last. The other managers request them from the leader when a user needs them, so
-// they cause no Raft writes.
+// as long as their sessions last.
 #pragma once
-#include "manager/raft_node.h"
+#include "manager/leader_queries.h"
 #include "model/ingress_status.h"
 
 namespace panal {
@@ -11,10 +10,7 @@ class IngressStatuses {
  public:
   enum class Select { kAll, kWithProblems };
 
-  IngressStatuses(Transport& transport, RaftNode& raft) : transport_(transport), raft_(raft) {}
-
-  void start();
-  Task<void> join();
+  IngressStatuses(LeaderQueries& queries, const RaftNode& raft);
 
   // Truncates the status, so that a node cannot exhaust the leader's memory.
   void record(const std::string& node_id, IngressStatus status);
@@ -30,10 +26,9 @@ class IngressStatuses {
 
  private:
   IngressStatusMap selected(Select select) const;
-  Task<Result<std::string>> on_request(std::string request);
 
-  Transport& transport_;
-  RaftNode& raft_;
+  LeaderQueries& queries_;
+  const RaftNode& raft_;
   IngressStatusMap reports_;
 };
 

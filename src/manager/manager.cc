@@ -12,10 +12,11 @@ Manager::Manager(Deps deps)
             [this] { leader_loop_.on_raft_progress(); }),
       proposer_(loop_, transport_, raft_),
       membership_(loop_, raft_),
+      queries_(transport_, raft_),
       nodes_(raft_.store(), deps.heartbeat_scale_nodes),
-      paths_(loop_, transport_, raft_),
-      ingress_statuses_(transport_, raft_),
-      image_shortages_(transport_, raft_),
+      paths_(loop_, queries_, raft_),
+      ingress_statuses_(queries_, raft_),
+      image_shortages_(queries_, raft_),
       volume_observations_(raft_.store()),
       dispatcher_({.loop = loop_,
                    .transport = transport_,
@@ -44,7 +45,7 @@ Manager::Manager(Deps deps)
                     .node_id = std::move(deps.node_id),
                     .resolve_digest = std::move(deps.resolve_digest)}),
       attachments_(loop_, transport_, raft_, wake_leader_),
-      volume_server_(loop_, transport_, raft_, volume_observations_),
+      volume_server_(loop_, queries_, raft_, volume_observations_),
       volume_leases_({loop_, transport_, raft_, proposer_, volume_observations_, wake_leader_}) {}
 
 Result<> Manager::start(RaftStartMode mode) {
@@ -55,11 +56,8 @@ Result<> Manager::start(RaftStartMode mode) {
   proposer_.start();
   dispatcher_.start();
   attachments_.start();
-  paths_.start();
-  ingress_statuses_.start();
-  image_shortages_.start();
+  queries_.start();
   leader_loop_.start();
-  volume_server_.start();
   volume_leases_.start();
   return {};
 }
@@ -74,10 +72,7 @@ void Manager::shutdown() {
 Task<void> Manager::join() {
   co_await proposer_.join();
   co_await attachments_.join();
-  co_await paths_.join();
-  co_await ingress_statuses_.join();
-  co_await image_shortages_.join();
-  co_await volume_server_.join();
+  co_await queries_.join();
   co_await volume_leases_.join();
   co_await dispatcher_.join();
   co_await raft_.join();

@@ -90,6 +90,7 @@ class Manager {
   RaftNode raft_;
   Proposer proposer_;
   RaftMembership membership_;
+  LeaderQueries queries_;
 
   // The leader's in-memory state, which the dispatcher fills and the leader loop consumes.
   NodeMonitor nodes_;

@@ -1,23 +1,21 @@
 #include "manager/path_collector.h"
 
 #include "base/json.h"
-#include "manager/leader_errors.h"
 #include "swarm/path_report_limit.h"
 
 namespace panal {
 
 static constexpr const char* kPathsMethod = "/panal.Manager/Paths";
-// `docker node ls` waits for this call, and must stay usable while the leader hangs.
-static constexpr Duration kPathsTimeout = 1s;
 // A summary takes time in proportion to the nodes, and a client may inspect each node in turn.
 static constexpr Duration kCacheTimePerNode = 200us;
 
-void PathCollector::start() {
-  transport_.serve(kPathsMethod, {"manager"},
-                   [this](Peer, std::string request) { return on_request(std::move(request)); });
+PathCollector::PathCollector(Loop& loop, LeaderQueries& queries, const RaftNode& raft)
+    : loop_(loop), queries_(queries), raft_(raft) {
+  queries_.add(kPathsMethod, [this](const std::string& request) -> Result<std::string> {
+    TRY(const auto query, decode_json<PathQuery>(request));
+    return encode_json(summarize_reports(query));
+  });
 }
-
-Task<void> PathCollector::join() { co_await transport_.stop_serving(kPathsMethod); }
 
 void PathCollector::record(const std::string& node_id, PathReport report) {
   report.paths.resize(std::min(report.paths.size(), max_paths_per_report(raft_.store().nodes.size())));
@@ -37,17 +35,8 @@ Task<Result<SwarmPaths>> PathCollector::summarize(PathQuery query) {
 // Computes the summary on the leader, and requests it from the leader on any other manager.
 Task<Result<SwarmPaths>> PathCollector::request_summary(PathQuery query) {
   if (raft_.is_leader()) co_return summarize_reports(query);
-  const std::string leader = raft_.leader_address();
-  if (leader.empty()) co_return not_leader();
-  CO_TRY(const std::string response,
-         co_await transport_.call(leader, kPathsMethod, encode_json(query), kPathsTimeout));
+  CO_TRY(const std::string response, co_await queries_.ask_leader(kPathsMethod, encode_json(query)));
   co_return decode_json<SwarmPaths>(response);
-}
-
-Task<Result<std::string>> PathCollector::on_request(std::string request) {
-  if (!raft_.is_leader()) co_return not_leader();
-  CO_TRY(const auto query, decode_json<PathQuery>(request));
-  co_return encode_json(summarize_reports(query));
 }
 
 SwarmPaths PathCollector::summarize_reports(const PathQuery& query) const {

@@ -1,19 +1,14 @@
 // Keeps the path reports that agents send to the leader, in memory and for as long as their sessions last.
 // A path report says how a node's overlay traffic reaches other nodes; swarm/path_summary.h evaluates them.
-// The other managers request a summary from the leader when a user needs one, so paths cause no Raft writes.
 #pragma once
-#include "manager/raft_node.h"
+#include "manager/leader_queries.h"
 #include "swarm/path_summary.h"
 
 namespace panal {
 
 class PathCollector {
  public:
-  PathCollector(Loop& loop, Transport& transport, RaftNode& raft)
-      : loop_(loop), transport_(transport), raft_(raft) {}
-
-  void start();
-  Task<void> join();
+  PathCollector(Loop& loop, LeaderQueries& queries, const RaftNode& raft);
 
   void record(const std::string& node_id, PathReport report);
   void forget(const std::string& node_id) { reports_.erase(node_id); }
@@ -25,11 +20,10 @@ class PathCollector {
 
  private:
   Task<Result<SwarmPaths>> request_summary(PathQuery query);
-  Task<Result<std::string>> on_request(std::string request);
 
   Loop& loop_;
-  Transport& transport_;
-  RaftNode& raft_;
+  LeaderQueries& queries_;
+  const RaftNode& raft_;
   PathReports reports_;
   SwarmPaths cached_;  // The last summary without paths.
   MonoTime cache_expires_at_;

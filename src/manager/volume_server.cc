@@ -1,13 +1,11 @@
 #include "manager/volume_server.h"
 
-#include "manager/leader_errors.h"
 #include "swarm/volumes/observations.h"
 
 namespace panal {
 
 // The request is the name of a volume, or empty for all.
 static constexpr const char* kStatusesMethod = "/panal.Manager/VolumeStatuses";
-static constexpr Duration kStatusesTimeout = 1s;
 
 // Returns this manager's own view of the named volume, or of all volumes if `name` is empty. A follower has
 // no observations, so its statuses have no reports.
@@ -24,23 +22,18 @@ static std::vector<VolumeStatus> local_statuses(const Store& store, const Volume
   return statuses;
 }
 
-void VolumeServer::start() {
-  transport_.serve(kStatusesMethod, {"manager"},
-                   [this](Peer, std::string name) { return on_statuses(std::move(name)); });
-}
-
-Task<void> VolumeServer::join() { co_await transport_.stop_serving(kStatusesMethod); }
-
-Task<Result<std::string>> VolumeServer::on_statuses(std::string name) {
-  if (!raft_.is_leader()) co_return not_leader();
-  co_return encode(local_statuses(raft_.store(), observations_, name));
+VolumeServer::VolumeServer(Loop& loop, LeaderQueries& queries, RaftNode& raft,
+                           const VolumeObservations& observations)
+    : loop_(loop), queries_(queries), raft_(raft), observations_(observations) {
+  queries_.add(kStatusesMethod, [this](const std::string& name) {
+    return encode(local_statuses(raft_.store(), observations_, name));
+  });
 }
 
 Task<std::vector<VolumeStatus>> VolumeServer::statuses(std::string name) {
-  const std::string leader = raft_.leader_address();
   // Only the leader has the nodes' reports, so a follower asks it, unless there is no volume to report on.
-  if (!raft_.store().volumes.empty() && !raft_.is_leader() && !leader.empty()) {
-    const auto response = co_await transport_.call(leader, kStatusesMethod, name, kStatusesTimeout);
+  if (!raft_.store().volumes.empty() && !raft_.is_leader()) {
+    const auto response = co_await queries_.ask_leader(kStatusesMethod, name);
     if (auto decoded = decode_volume_statuses(response.value_or("")); response && decoded)
       co_return std::move(*decoded);
   }

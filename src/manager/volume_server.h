@@ -1,6 +1,6 @@
 // Serves the leader's knowledge of cluster volumes to the other managers, and follows operations for users.
 #pragma once
-#include "manager/raft_node.h"
+#include "manager/leader_queries.h"
 #include "swarm/volumes/report.h"
 
 namespace panal {
@@ -9,11 +9,7 @@ class VolumeObservations;
 
 class VolumeServer {
  public:
-  VolumeServer(Loop& loop, Transport& transport, RaftNode& raft, const VolumeObservations& observations)
-      : loop_(loop), transport_(transport), raft_(raft), observations_(observations) {}
-
-  void start();
-  Task<void> join();
+  VolumeServer(Loop& loop, LeaderQueries& queries, RaftNode& raft, const VolumeObservations& observations);
 
   // Returns the status of the named volume, or of all volumes if `name` is empty. It works on any manager. If
   // the leader does not respond within a second, the statuses have no reports.
@@ -22,10 +18,8 @@ class VolumeServer {
   Task<Result<>> wait_for_operation(std::string volume_id, uint64_t operation_id, Duration timeout);
 
  private:
-  Task<Result<std::string>> on_statuses(std::string name);
-
   Loop& loop_;
-  Transport& transport_;
+  LeaderQueries& queries_;
   RaftNode& raft_;
   const VolumeObservations& observations_;
 };
