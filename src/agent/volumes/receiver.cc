@@ -116,12 +116,13 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   if (reception->is_cancelled()) co_return fail(Code::kCancelled, "the transfer was cancelled");
 
   CO_TRYV(co_await prepare_directory(copy, offer));
-  CO_TRYV(co_await inherit_damage(context_, copy, offer.has_damage));
   // A primary before 0.9.0 does not say what it has.
   const bool has_lineage = offer.latest.snapshot.is_set();
   const bool is_ahead = has_lineage && is_replica_ahead(copy->version(), offer.latest, offer.epoch);
   if (!is_ahead) {
     if (has_lineage) CO_TRYV(co_await divergence_.save_unless_contained(copy, offer.latest));
+    // Only now does the replica follow this primary. One that is ahead keeps its data, and so its warning.
+    CO_TRYV(co_await inherit_damage(context_, copy, offer.has_damage));
     // A replica never returns to older data, so it must not go on without a named snapshot.
     if (const auto followed = co_await snapshots_.sync_named_snapshots(copy, offer.named); !followed)
       co_return fail(wrap("keep a named snapshot", followed.error()));
