@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "agent/http_ingress/node_ingress.h"
-#include "agent/path_report_sender.h"
+#include "agent/path_reporter.h"
 #include "agent/volumes/node_volumes.h"
 #include "base/log.h"
 #include "manager/leader_errors.h"

@@ -18,7 +18,6 @@ ClusterNetworks::ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& 
       tables_(tables),
       overlays_(networks, tables),
       mesh_(networks, tables),
-      vips_(loop, networks, tables, overlays_),
       mtus_(loop, networks, interfaces, tables) {}
 
 void ClusterNetworks::set_interrupted(bool interrupted) {
@@ -67,7 +66,7 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
 
   keep_first_error(co_await mesh_.apply(assignments));
   // With saved tables, running containers keep their virtual IPs, and starting ones get them on start.
-  if (!tables_.keeps_kernel_routes()) keep_first_error(co_await vips_.apply_all());
+  if (!tables_.keeps_kernel_routes()) keep_first_error(co_await apply_all_vips());
   co_await mtus_.apply_all();
   co_await remove_idle_networks(assignments);
   co_return result;
@@ -108,7 +107,7 @@ Task<void> ClusterNetworks::reroute() {
   if (tables_.keeps_kernel_routes()) co_return;
   on_endpoints_changed();
   const auto mesh = co_await mesh_.apply(tables_.assignments);
-  const auto vips = co_await vips_.apply_all();
+  const auto vips = co_await apply_all_vips();
   if (!mesh || !vips)
     log::warn("failed to route connections away from unresponsive nodes",
               {{"error", (mesh ? vips : mesh).error().message}});
@@ -160,6 +159,47 @@ Task<void> ClusterNetworks::remove_all() {
   ++tables_.version;
   local_endpoints_.clear();
   on_endpoints_changed();
+}
+
+// ---- Virtual IPs, in the network namespace of each container on an overlay network
+
+Task<Result<>> ClusterNetworks::apply_all_vips() {
+  const auto lock = co_await vips_mutex_.lock(loop_);
+  std::map<std::string, VipTable> by_namespace;
+  for (const auto& id : overlay_containers()) by_namespace[networks_.namespace_path(id)] = make_vip_table(id);
+  co_return co_await networks_.kernel().set_vips(std::move(by_namespace));
+}
+
+Task<Result<>> ClusterNetworks::apply_vips(std::string container_id) {
+  const auto lock = co_await vips_mutex_.lock(loop_);
+  std::map<std::string, VipTable> by_namespace;
+  by_namespace[networks_.namespace_path(container_id)] = make_vip_table(container_id);
+  co_return co_await networks_.kernel().set_vips(std::move(by_namespace));
+}
+
+// Includes starting containers, whose records list their networks only once they run.
+std::set<std::string> ClusterNetworks::overlay_containers() const {
+  std::set<std::string> containers;
+  for (const auto& network_id : overlays_.ids())
+    for (const auto& [container_id, member] : networks_.members(network_id)) containers.insert(container_id);
+  return containers;
+}
+
+// Returns each virtual IP on the container's overlay networks, except the ingress network, with the addresses
+// of the tasks that should receive its connections.
+VipTable ClusterNetworks::make_vip_table(const std::string& container_id) const {
+  VipTable vips;
+  for (const NetworkTable& table : tables_.assignments.networks) {
+    if (table.network.network.ingress || !networks_.members(table.network.meta.id).contains(container_id))
+      continue;
+    for (const auto& [service_id, vip] : table.vips) {
+      std::vector<std::string> addresses;
+      for (const EndpointRow* row : tables_.serving_endpoints(table.rows, service_id))
+        addresses.push_back(row->address);
+      vips.services.emplace_back(vip, std::move(addresses));
+    }
+  }
+  return vips;
 }
 
 // ---- Starting containers
@@ -216,13 +256,13 @@ Task<Result<>> ClusterNetworks::prepare_attachment(std::string attachment_id, Cl
 // so they normally arrive while the container is being created.
 Task<Result<>> ClusterNetworks::prepare_connectivity(const Container& container) {
   co_await mtus_.apply(container.id);
-  if (!vips_.overlay_containers().contains(container.id)) co_return Result<>{};
+  if (!overlay_containers().contains(container.id)) co_return Result<>{};
   const auto is_ready = [&] { return is_in_tables(container) || interrupted_; };
   (void)co_await tables_.changed.wait_until(loop_, is_ready, kEndpointTableTimeout);
   if (!is_in_tables(container))
     log::warn("starting a container before the managers have sent the endpoints of its networks",
               {{"container", container.id}});
-  co_return co_await vips_.apply(container.id);
+  co_return co_await apply_vips(container.id);
 }
 
 // Returns true if a starting container need not wait for tables, because the applied table of each of its

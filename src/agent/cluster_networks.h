@@ -1,13 +1,13 @@
 // Keeps this node's overlay networks, routing mesh and virtual IPs in line with the latest assignments. One
-// mutex serializes these changes, except in prepare_connectivity(), which relies on the mutexes of
-// ServiceVips and ContainerMtus.
+// mutex serializes these changes, except in prepare_connectivity(), which relies on `vips_mutex_` and on
+// the mutex of ContainerMtus.
 //
 // The tables are the leader's lists of each network's endpoints and virtual IPs. Saved tables are those that
 // an earlier daemon process stored, which the node uses until a manager sends current ones.
 #pragma once
 #include "agent/container_mtus.h"
 #include "agent/ingress_mesh.h"
-#include "agent/service_vips.h"
+#include "agent/overlay_networks.h"
 
 namespace panal {
 
@@ -57,6 +57,10 @@ class ClusterNetworks {
  private:
   void replace_assignments(Assignments next);
   Task<void> remove_idle_networks(const Assignments& assigned);
+  Task<Result<>> apply_all_vips();
+  Task<Result<>> apply_vips(std::string container_id);
+  std::set<std::string> overlay_containers() const;
+  VipTable make_vip_table(const std::string& container_id) const;
   bool is_in_tables(const Container& container) const;
 
   Loop& loop_;
@@ -65,13 +69,14 @@ class ClusterNetworks {
   const MonoTime started_at_ = loop_.now();
   OverlayNetworks overlays_;
   IngressMesh mesh_;
-  ServiceVips vips_;
   ContainerMtus mtus_;
   // The local tasks in the table that was last applied, by network. A starting container waits until it is
   // listed here.
   std::map<std::string, std::set<std::string>> local_endpoints_;
   bool interrupted_ = false;
   AsyncMutex mutex_;
+  // Each update of virtual IPs reads the newest tables under it, so a stale one is never applied last.
+  AsyncMutex vips_mutex_;
 };
 
 }  // namespace panal

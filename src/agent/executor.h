@@ -18,6 +18,15 @@ struct PathReport;
 class Tunnel;
 class TunnelPaths;
 
+// Managers learn why a task has failed from these texts. A status has no typed cause, and nodes of all
+// releases send them, so they are part of the wire format.
+//
+// TaskStatus::message while the container starts. It remains if the start fails.
+inline constexpr const char* kTaskStartingMessage = "starting";
+// The endings of TaskStatus::error.
+inline constexpr const char* kTaskOutOfMemorySuffix = "out of memory";
+inline constexpr const char* kTaskUnhealthySuffix = "unhealthy container";
+
 class Executor {
  public:
   struct Exit {

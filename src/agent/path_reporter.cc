@@ -12,6 +12,7 @@ namespace panal {
 
 // By this time after a failure, the other node's probes would have arrived if its direction worked.
 static constexpr Duration kDirectionKnownAfter = kIdleProbeInterval + 1s;
+static constexpr Duration kRttReportInterval = 30s;  // It grows with the heartbeat interval.
 
 std::vector<std::string> PathReporter::find_moved_paths(const TunnelPaths& tunnel) {
   std::vector<std::string> moved;
@@ -94,6 +95,18 @@ PathReport PathReporter::make_report(const DataDevice& device, const TunnelPaths
                     .nat_address = nat_address()};
   for (const auto& id : choose_nodes()) report.paths.push_back(make_path(id, tunnel, now));
   return report;
+}
+
+std::optional<PathReport> PathReportSender::take(const PathReport* report, uint32_t heartbeat_factor,
+                                                 MonoTime now) {
+  if (!report) return std::nullopt;
+  PathReport stable = *report;
+  for (NodePath& path : stable.paths) path.rtt_us = 0;
+  const bool has_old_times = !stable.paths.empty() && now - sent_at_ >= kRttReportInterval * heartbeat_factor;
+  if (sent_ == stable && !has_old_times) return std::nullopt;
+  sent_ = std::move(stable);
+  sent_at_ = now;
+  return *report;
 }
 
 }  // namespace panal

@@ -37,4 +37,17 @@ class PathReporter {
   std::string nat_address_;
 };
 
+// Decides which heartbeats of one session carry the report. It sends a change with the next one, but
+// round-trip times only now and then, because they change with every probe.
+class PathReportSender {
+ public:
+  // Returns the report if the next message should carry it. `report` may be null. The leader raises
+  // `heartbeat_factor` in a large swarm, which makes the reports of round-trip times less frequent.
+  std::optional<PathReport> take(const PathReport* report, uint32_t heartbeat_factor, MonoTime now);
+
+ private:
+  std::optional<PathReport> sent_;  // Without round-trip times.
+  MonoTime sent_at_;
+};
+
 }  // namespace panal

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "agent/path_report_sender.h"
+#include "agent/path_reporter.h"
 #include "base/version.h"
 
 namespace panal {

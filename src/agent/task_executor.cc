@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "agent/http_ingress/node_ingress.h"
-#include "agent/task_messages.h"
 #include "agent/task_readiness.h"
 #include "base/backoff.h"
 #include "base/host_port.h"
@@ -65,6 +64,14 @@ NodeDescription TaskExecutor::describe() {
   return description;
 }
 
+// The egress bridge gives containers on overlay networks their route to the outside, like Docker's
+// docker_gwbridge. It is created as soon as the node is in a swarm, because users' scripts read its gateway
+// address before any container uses it. If this fails, the first container retries.
+static Task<void> create_egress_bridge(Networks& networks) {
+  if (const auto created = co_await networks.ensure_egress_bridge(); !created)
+    log::warn("failed to create the egress bridge", {{"error", created.error().message}});
+}
+
 // Begins a swarm membership, including the probes of other nodes and the watch on volume plugins.
 void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t port) {
   tables_.node_id = std::move(node_id);
@@ -76,14 +83,7 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   cluster_networks_.set_interrupted(false);
   reachability_.start();
   deps_.plugins.watch([this] { description_changed.emit(); });
-  scope_.spawn(create_egress_bridge());
-}
-
-// Creates the bridge as soon as the node is in a swarm, because users' scripts read its gateway address
-// before any container uses it. If this fails, the first container retries.
-Task<void> TaskExecutor::create_egress_bridge() {
-  if (const auto created = co_await deps_.networks.ensure_egress_bridge(); !created)
-    log::warn("failed to create the egress bridge", {{"error", created.error().message}});
+  scope_.spawn(create_egress_bridge(deps_.networks));
 }
 
 void TaskExecutor::interrupt() {
@@ -277,7 +277,7 @@ static Executor::Exit exit_of(const Container& container) {
 }
 
 // Returns the exit of a container that was stopped because it was unhealthy. Managers recognize the end of
-// the text; see task_messages.h.
+// the text; see executor.h.
 static Executor::Exit unhealthy_exit(int code) {
   const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
   return {code, "task: " + prefix + "dockerexec: " + kTaskUnhealthySuffix};

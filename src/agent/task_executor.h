@@ -67,7 +67,6 @@ class TaskExecutor final : public Executor {
   SwarmPaths summarize_own_paths(const PathQuery& query) const override;
 
  private:
-  Task<void> create_egress_bridge();
   Task<Result<>> apply_routed_tables(const Assignments& assignments, std::string data_address);
   Task<Result<std::string>> create_container(const ClusterTask& task);
   Task<Result<std::map<std::string, Endpoint>>> make_endpoints(const ClusterTask& task, HostConfig& host);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/task_messages.h"
 #include "agent/volumes/access.h"
 #include "base/log.h"
 

@@ -23,8 +23,7 @@ NodeIngress::NodeIngress(Deps deps)
       routes_(deps_.containers, deps_.networks, deps_.certificates),
       saved_routes_(deps_.containers.host_files(), deps_.dir),
       proxy_(deps_.loop, {deps_.containers, deps_.networks, deps_.host, deps_.dir}, proxy_callbacks()),
-      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), stop_, [this] { wake(); }),
-      filter_(deps_.host, proxy_.container()) {
+      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), stop_, [this] { wake(); }) {
   deps_.certificates.on_served_changed = [this] {
     routes_.mark_stale();
     wake();
@@ -168,18 +167,14 @@ Task<Result<>> NodeIngress::reconcile() {
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   // Read the proxy's current servers first. The targets are updated even if that fails, because the
   // configuration and the status use them.
-  auto refreshed = co_await filter_.install();
-  if (refreshed) refreshed = co_await proxy_.refresh_servers();
-  targets_ =
-      find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(), servers_in_use());
+  auto refreshed = co_await proxy_.refresh_servers();
+  targets_ = find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(),
+                                proxy_.servers_in_use());
   if (!refreshed) co_return refreshed;
 
   // While a removed task still serves, the index stays behind, so the node does not acknowledge its removal.
   if (!targets_.keeps_removed_task) served_index_ = index;
-  // The filter opens before a server is added, and closes after it has drained.
-  CO_TRYV(co_await filter_.update(targets_.servers, servers_in_use()));
-  CO_TRYV(co_await proxy_.update_servers(targets_.servers, served_index_));
-  co_return co_await filter_.update(targets_.servers, servers_in_use());
+  co_return co_await proxy_.update_servers(targets_.servers, served_index_);
 }
 
 // Passes to ProxyNetworks the networks that the proxy must join or must not leave yet. Leaving a network
@@ -211,7 +206,6 @@ Task<Result<>> NodeIngress::start_proxy() {
 void NodeIngress::reset_proxy_state() {
   saved_routes_.reset();
   proxy_.reset();
-  filter_.reset();
   applied_routes_.clear();
   started_at_ = deps_.loop.now();
 }
@@ -273,7 +267,7 @@ bool NodeIngress::may_forward_to(const std::string& task_id) const {
   if (!proxy_.container().is_running()) return false;
   // Until its servers have been read, the proxy may have any task.
   return !proxy_.servers().is_known() ||
-         std::ranges::count(servers_in_use(), task_id, &ProxyServer::task_id) > 0;
+         std::ranges::count(proxy_.servers_in_use(), task_id, &ProxyServer::task_id) > 0;
 }
 
 Duration NodeIngress::drain_hold() const {

@@ -12,7 +12,6 @@
 // packet filter that limits where the proxy may connect.
 #pragma once
 #include "agent/http_ingress/node_routes.h"
-#include "agent/http_ingress/proxy_filter.h"
 #include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
 
@@ -84,7 +83,6 @@ class NodeIngress {
   Task<Result<>> update_servers(uint64_t index);
   void update_networks();
   Task<Result<>> configure_proxy();
-  std::set<ProxyServer> servers_in_use() const { return tracker().servers_in_use(deps_.loop.now()); }
   std::optional<Duration> time_to_next_pass() const;
   void update_status(const Result<>& result);
   void notify_agent();
@@ -95,7 +93,6 @@ class NodeIngress {
   SavedRoutes saved_routes_;
   ProxyInstance proxy_;
   ProxyNetworks networks_;
-  ProxyFilter filter_;
 
   uint64_t tables_index_ = 0;  // 0 until a manager has sent tables.
   uint64_t served_index_ = 0;  // Of the newest tables that the proxy's servers follow completely.

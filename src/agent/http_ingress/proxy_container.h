@@ -39,7 +39,7 @@ class ProxyContainer {
   bool has_ipv6() const;
 
   // Replaces the container. The new HAProxy listens on no port until its first reload. It has
-  // no packet filter until ProxyFilter::install(). An error includes the remedy.
+  // no packet filter until ProxyInstance::refresh_servers(). An error includes the remedy.
   Task<Result<>> start();
   // Also removes the network and the files.
   Task<Result<>> remove();

@@ -11,6 +11,7 @@ static constexpr Duration kFailedReloadRetryDelay = 5s;
 
 ProxyInstance::ProxyInstance(Loop& loop, const ProxyContainer::Deps& deps, Callbacks callbacks)
     : loop_(loop),
+      host_(deps.host),
       callbacks_(std::move(callbacks)),
       container_(deps),
       haproxy_(loop, deps.host, container_.socket_path(), [this] { return container_.is_running(); }),
@@ -20,6 +21,8 @@ ProxyInstance::ProxyInstance(Loop& loop, const ProxyContainer::Deps& deps, Callb
 void ProxyInstance::reset() {
   servers_.reset();
   config_.reset();
+  has_filter_ = false;
+  allowed_.reset();
   retired_counts_.clear();
   reload_result_ = {};
   next_reload_at_ = loop_.now();
@@ -28,6 +31,9 @@ void ProxyInstance::reset() {
 // ---- Servers
 
 Task<Result<>> ProxyInstance::refresh_servers() {
+  if (!has_filter_) CO_TRYV(co_await host_.install_filter(container_.namespace_path()));
+  has_filter_ = true;
+
   const bool was_known = servers_.is_known();
   const auto refreshed = co_await servers_.refresh();
   // The first successful read may find old workers in a proxy that an earlier daemon has left running.
@@ -36,8 +42,25 @@ Task<Result<>> ProxyInstance::refresh_servers() {
 }
 
 Task<Result<>> ProxyInstance::update_servers(const ServersByBackend& by_route, uint64_t index) {
+  // The filter opens before a server is added, and closes after it has drained.
+  CO_TRYV(co_await update_filter(by_route));
   const ServersByBackend servers = config_.worker_servers(by_route);
-  co_return co_await servers_.reconcile(servers, index);
+  CO_TRYV(co_await servers_.reconcile(servers, index));
+  co_return co_await update_filter(by_route);
+}
+
+Task<Result<>> ProxyInstance::update_filter(const ServersByBackend& desired) {
+  std::set<ProxyTarget> targets;
+  for (const auto& [backend, servers] : desired)
+    for (const ProxyServer& server : servers) targets.insert(server.target);
+  // A draining server keeps its exception, but never gains one, because a compromised proxy could report any
+  // server as being in use.
+  for (const ProxyServer& server : servers_in_use())
+    if (allowed_ && allowed_->contains(server.target)) targets.insert(server.target);
+  if (targets == allowed_) co_return Result<>{};
+  CO_TRYV(co_await host_.allow_targets(container_.namespace_path(), targets));
+  allowed_ = std::move(targets);
+  co_return Result<>{};
 }
 
 void ProxyInstance::request_repair() {

@@ -1,10 +1,6 @@
-// The node's HAProxy: its container, its configuration and its servers. It decides when to reload, and keeps
-// the request counters of the workers that reloads have replaced. The caller serializes the coroutines,
-// except for route_stats().
-//
-// A worker is the HAProxy process that serves requests. A reload starts a new one, while the old one finishes
-// its connections. A server is a task to which a route forwards. A drain hold asks the leader to wait longer
-// before it stops tasks, because an old worker may still send requests to them.
+// The node's HAProxy: its container, its configuration and its servers, and the packet filter that lets it
+// connect only to those. It decides when to reload, and keeps the request counters of the workers that
+// reloads have replaced. The caller serializes the coroutines, except for route_stats().
 #pragma once
 #include "agent/http_ingress/proxy_config.h"
 #include "agent/http_ingress/proxy_servers.h"
@@ -30,10 +26,11 @@ class ProxyInstance {
   ProxyConfig& config() { return config_; }
   const ProxyConfig& config() const { return config_; }
   const ProxyServers& servers() const { return servers_; }
+  std::set<ProxyServer> servers_in_use() const { return servers_.tracker().servers_in_use(loop_.now()); }
 
   // Call this for each container, whether it is new or adopted.
   void reset();
-  // Reads the servers from HAProxy, unless they are known.
+  // Installs the packet filter and reads the servers from HAProxy, unless that has been done.
   Task<Result<>> refresh_servers();
   // `by_route` is derived from the tables with the index `index`.
   Task<Result<>> update_servers(const ServersByBackend& by_route, uint64_t index);
@@ -48,15 +45,19 @@ class ProxyInstance {
   Task<Result<RouteStats>> route_stats();
 
  private:
+  Task<Result<>> update_filter(const ServersByBackend& desired);
   Task<Result<>> reload(const ServersByBackend& by_route);
 
   Loop& loop_;
+  ProxyHost& host_;
   const Callbacks callbacks_;
   ProxyContainer container_;
   HaproxyClient haproxy_;
   ProxyServers servers_;
   ProxyConfig config_;
 
+  bool has_filter_ = false;
+  std::optional<std::set<ProxyTarget>> allowed_;         // Unset if the filter's exceptions are unknown.
   std::map<std::string, RequestCounts> retired_counts_;  // Of earlier workers, by route ID.
   MonoTime next_reload_at_, next_upgrade_check_at_;
   Result<> reload_result_;  // Of the last attempt, while a reload is still needed.

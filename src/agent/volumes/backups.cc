@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <list>
 
-#include "agent/volumes/damage.h"
 #include "agent/volumes/problems.h"
 #include "base/log.h"
 #include "base/text.h"

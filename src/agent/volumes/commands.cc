@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/volumes/damage.h"
 #include "agent/volumes/lineage.h"
+#include "agent/volumes/problems.h"
 #include "agent/volumes/retention.h"
 #include "base/text.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "agent/volumes/decisions.h"
-#include "agent/volumes/diverged_label.h"
 #include "agent/volumes/lineage.h"
-#include "agent/volumes/received_version.h"
+#include "agent/volumes/operations.h"
+#include "agent/volumes/receiver.h"
 #include "agent/volumes/retention.h"
 #include "base/log.h"
 

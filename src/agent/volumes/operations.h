@@ -91,4 +91,8 @@ class VolumeOperations {
   virtual std::optional<VolumeStatus> local_status(const std::string& volume) const = 0;
 };
 
+// The label of a `local` volume that holds the writes which a failover has left behind. Its value is the name
+// of the cluster volume. Such a volume is the only copy of its data, so a prune never removes it.
+inline constexpr const char* kDivergedFromLabel = "panal.diverged-from";
+
 }  // namespace panal

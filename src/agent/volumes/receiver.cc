@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/volumes/damage.h"
 #include "agent/volumes/lineage.h"
-#include "agent/volumes/received_version.h"
+#include "agent/volumes/problems.h"
 #include "agent/volumes/retention.h"
 #include "agent/volumes/sender.h"
 #include "agent/volumes/transfer_messages.h"
@@ -199,6 +198,29 @@ Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term rece
   context_.copies.notify(*copy);
   co_await call.join();
   CO_TRYV(label);
+  co_return Result<>{};
+}
+
+void set_received(VolumeCopy& copy, const std::string& label) {
+  if (label.empty())
+    copy.received.reset();
+  else
+    copy.received = decode_json<DataVersion>(label).value_or(DataVersion{});
+}
+
+Task<Result<>> recover_received(const VolumeContext& context, CopyPtr copy) {
+  const auto label = co_await context.streams.recover(copy->id());
+  if (!label) {
+    copy->received = DataVersion{};
+    co_return fail(wrap("complete an interrupted update", label.error()));
+  }
+  set_received(*copy, *label);
+  co_return Result<>{};
+}
+
+Task<Result<>> forget_received(const VolumeContext& context, CopyPtr copy) {
+  CO_TRYV(co_await context.streams.detach(copy->id()));
+  copy->received.reset();
   co_return Result<>{};
 }
 

@@ -4,7 +4,7 @@
 
 #include "agent/volumes/decisions.h"
 #include "agent/volumes/problems.h"
-#include "agent/volumes/received_version.h"
+#include "agent/volumes/receiver.h"
 #include "agent/volumes/retention.h"
 #include "base/log.h"
 

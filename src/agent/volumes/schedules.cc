@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/volumes/damage.h"
 #include "agent/volumes/problems.h"
 #include "agent/volumes/retention.h"
 #include "base/log.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/task_messages.h"
+#include "agent/executor.h"
 
 namespace panal {
 namespace {

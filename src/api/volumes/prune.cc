@@ -1,6 +1,6 @@
 #include "api/volumes/prune.h"
 
-#include "agent/volumes/diverged_label.h"
+#include "agent/volumes/operations.h"
 #include "api/body.h"
 
 namespace panal {

@@ -1,5 +1,5 @@
 // The /volumes routes.
-#include "agent/volumes/diverged_label.h"
+#include "agent/volumes/operations.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/volumes/cluster_volumes.h"
