@@ -6,7 +6,7 @@
 #include "io/kernel_network.h"
 #include "network/subnet.h"
 #include "network/tunnel_address.h"
-#include "swarm/path_report_limit.h"
+#include "swarm/path_summary.h"
 
 namespace panal {
 

@@ -1,7 +1,6 @@
 #include "manager/path_collector.h"
 
 #include "base/json.h"
-#include "swarm/path_report_limit.h"
 
 namespace panal {
 

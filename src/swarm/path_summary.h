@@ -5,6 +5,8 @@
 // A path is the way that overlay and routing mesh packets take from one node to another. The plain transport
 // sends them without WireGuard.
 #pragma once
+#include <algorithm>
+
 #include "model/cluster.h"
 #include "model/path_report.h"
 #include "model/swarm_paths.h"
@@ -37,5 +39,12 @@ std::string describe_problems(const std::vector<const PathProblem*>& problems);
 
 // Limits the size of a report from another node, and replaces the control characters in its text.
 PathReport sanitize_report(PathReport report);
+
+// The leader keeps all reports in memory, so they get shorter as the swarm grows. Agents choose their paths
+// within this limit, and the leader enforces it.
+constexpr size_t max_paths_per_report(size_t node_count) {
+  constexpr size_t kMaxPathsInSwarm = 40'000, kMinReportedPaths = 4;
+  return std::clamp(kMaxPathsInSwarm / std::max<size_t>(node_count, 1), kMinReportedPaths, kMaxReportedPaths);
+}
 
 }  // namespace panal

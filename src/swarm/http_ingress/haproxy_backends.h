@@ -9,7 +9,4 @@ namespace panal {
 std::string render_haproxy_backends(std::span<const HttpRoute> routes, const RouteServers& servers,
                                     const HaproxyOptions& options);
 
-// Returns HAProxy's expression for the address of a request's client.
-std::string client_address_sample(const HaproxyOptions& options);
-
 }  // namespace panal

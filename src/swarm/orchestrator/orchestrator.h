@@ -2,8 +2,8 @@
 // updates, rollbacks, node drains and task history. It is pure and level-triggered: it may run at any time,
 // and has nothing more to do once its changes are applied.
 //
-// Each decision has its own file:
-// - desired_slots.h and jobs.h: which slots a service should have
+// It selects the slots that a service should have. Each other decision has its own file:
+// - jobs.h: which slots a job should have
 // - slot_reconciler.h: the next step of one slot
 // - rolling_update.h: how many slots may update at once, and whether an update has failed
 // - history.h: which finished tasks are deleted

@@ -5,10 +5,8 @@
 //   satisfied on 2 nodes; ...)
 #pragma once
 #include <array>
-#include <map>
-#include <string>
 
-#include "swarm/plan/inventory.h"
+#include "swarm/plan/draft.h"
 #include "swarm/scheduler/constraint.h"
 
 namespace panal {
@@ -44,7 +42,9 @@ class PendingMessageBuilder {
 // Conjugates a detail for a single node: "lack a disk" becomes "lacks a disk".
 std::string singular(const std::string& detail);
 
-std::string explain_availability(const Node& node);
+// Returns a detail for PendingMessageBuilder::add(). `filter` must reject the node.
+std::string describe_failure(const Draft& draft, SchedulingFilter filter, const ClusterTask& task,
+                             const Node& node);
 // Describes the first constraint that the node does not satisfy.
 std::string explain_constraints(const std::vector<Constraint>& constraints, const Node& node);
 // Describes what the node lacks: CPUs, memory or a generic resource.

@@ -10,7 +10,6 @@
 
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
-#include "swarm/scheduler/filter_failure.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/pending_message.h"
 #include "swarm/scheduler/placement_trial.h"

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/orchestrator/volumes/group.h"
 #include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/transitions.h"
 

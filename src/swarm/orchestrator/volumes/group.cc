@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "model/cluster_state.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
@@ -162,10 +163,9 @@ void VolumeGroup::record_failure(ClusterVolume& volume, const std::string& node_
 bool VolumeGroup::is_backing_off(const ClusterVolume& volume, const std::string& node_id) const {
   const VolumeNodeFailure* failure = recent_failure(volume, node_id);
   if (!failure) return false;
-  Duration backoff = kMinBackoff;
-  for (uint32_t i = 1; i < failure->count && backoff < kMaxBackoff; ++i) backoff *= 2;
+  const Duration backoff = backoff_delay(kMinBackoff, kMaxBackoff, std::max(failure->count, 1U) - 1);
   // If the backoff has not ended, has_elapsed() also schedules the pass for its end.
-  return !draft.has_elapsed(subject(), failure->time, std::min(backoff, kMaxBackoff));
+  return !draft.has_elapsed(subject(), failure->time, backoff);
 }
 
 // ---- Choosing the primary

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "model/cluster_state.h"
-#include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/orchestrator/volumes/group.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/volumes/transitions.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "model/cluster_state.h"
-#include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/orchestrator/volumes/group.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/options.h"
 

@@ -1,7 +1,7 @@
 // Decides when the copies of a removed volume are deleted. Until then, a user can undelete it.
 #include <algorithm>
 
-#include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/orchestrator/volumes/group.h"
 #include "swarm/volumes/transitions.h"
 
 namespace panal {

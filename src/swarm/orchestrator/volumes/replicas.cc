@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "model/cluster_state.h"
-#include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/orchestrator/volumes/group.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/transitions.h"
 
