@@ -3,9 +3,6 @@
 // scheduling decisions: while no manager responds, tasks keep running and the last tables stay in effect.
 //
 // Call start() once, then shutdown() and join().
-//
-// The tables are the part of the assignments that configures networking: the nodes, the routing mesh and the
-// endpoints of each network. The agent acknowledges a set of tables by its index once the kernel has it.
 #pragma once
 #include <memory>
 

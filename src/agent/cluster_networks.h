@@ -1,9 +1,6 @@
 // Keeps this node's overlay networks, routing mesh and virtual IPs in line with the latest assignments. One
 // mutex serializes these changes, except in prepare_connectivity(), which relies on `vips_mutex_` and on
 // the mutex of ContainerMtus.
-//
-// The tables are the leader's lists of each network's endpoints and virtual IPs. Saved tables are those that
-// an earlier daemon process stored, which the node uses until a manager sends current ones.
 #pragma once
 #include "agent/container_mtus.h"
 #include "agent/ingress_mesh.h"

@@ -1,7 +1,5 @@
 // The engine's view of the swarm's networks. It attaches standalone containers to attachable overlay networks
 // with an address from the leader, and resolves names from the endpoint tables for all containers.
-//
-// An attachment is the task with which the leader reserves such an address for one container on one network.
 #pragma once
 #include "agent/cluster_networks.h"
 #include "agent/executor.h"

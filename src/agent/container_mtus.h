@@ -1,9 +1,6 @@
 // Keeps the MTUs of containers on overlay networks and in the routing mesh within what the node's device and
 // its paths carry. It makes no system calls in a swarm whose paths carry full Ethernet frames. Updates are
 // serialized and each reads the newest tables, so a stale update is never applied last.
-//
-// A path is the route to another node. A plan is the pair of MTUs for the interfaces on one network, and a
-// default plan is one that imposes no limit beyond those of a new interface.
 #pragma once
 #include "agent/node_tables.h"
 #include "engine/networks/networks.h"
@@ -25,6 +22,7 @@ class ContainerMtus {
   Task<void> apply(std::string container_id);
 
  private:
+  // The MTUs for the interfaces on one network.
   struct Plan {
     int link_mtu = 0, route_mtu = 0;  // As in InterfaceMtu.
     bool is_default = false;          // A new interface already has these values.

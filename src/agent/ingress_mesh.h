@@ -1,8 +1,7 @@
 // Configures this node's part of the routing mesh, which forwards connections to a published port to a
 // serving task on any node. The caller serializes all coroutines of this class.
 //
-// A task is serving if it is running, healthy and not draining. The mesh runs on the ingress network, in
-// which the leader gives each node an address and an index.
+// The mesh runs on the ingress network, in which the leader gives each node an address and an index.
 #pragma once
 #include "agent/node_tables.h"
 #include "engine/networks/networks.h"

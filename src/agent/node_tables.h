@@ -1,9 +1,6 @@
 // What this node knows about the swarm's networks: its own addresses, the latest assignments, and the state
 // of its paths to other nodes. The components that configure the kernel all read it. ClusterNetworks writes
 // the assignments, and ReachabilityMonitor the state of the paths.
-//
-// A serving node is one that has an endpoint which receives traffic. The data address is the local address
-// from which this node sends VXLAN packets.
 #pragma once
 #include "io/event.h"
 #include "model/swarm_ports.h"
@@ -14,7 +11,7 @@ namespace panal {
 
 struct NodeTables {
   std::string node_id;
-  std::string data_address;
+  std::string data_address;  // The local address from which this node sends VXLAN packets.
   uint16_t data_port = kDataPort;
 
   Assignments assignments;

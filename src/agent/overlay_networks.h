@@ -1,9 +1,6 @@
 // Creates and removes the swarm's networks on this node: VXLAN overlays with their peers and IPsec state, and
 // node-local networks with swarm scope. A network exists here only while it is assigned or in use. The caller
 // serializes all coroutines of this class.
-//
-// A network's table is what the leader assigns to this node for it: its definition, and one row for each
-// endpoint. A peer is an endpoint on another node. A node's mesh index is its number in the routing mesh.
 #pragma once
 #include "agent/node_tables.h"
 #include "engine/networks/networks.h"

@@ -1,9 +1,6 @@
 // Builds this node's PathReport from the results of its probes and, with WireGuard, from the tunnel's choice
 // of paths. It also notices when the tunnel has moved a path. The cost grows with the number of probed nodes,
 // not with the swarm.
-//
-// A path is the network route to another node. A node is silent once it has missed its probes, and idle
-// targets are the nodes that are probed even while they receive no traffic.
 #pragma once
 #include "agent/probe_rounds.h"
 #include "model/path_report.h"

@@ -1,9 +1,9 @@
 // Sends one round of probes at a time, and passes what arrives to the two pure monitors that it owns: one
 // decides which nodes are silent, and the other finds the MTU of each path. The caller provides the timing.
 //
-// A probe is a small packet that is sent over VXLAN to another node, which responds to it. The targets are
-// the nodes that can be probed. A node is silent once it has missed its probes, and serving if it runs a task
-// that may receive requests. An MTU search sends padded probes to find the largest size that arrives.
+// A probe is a small packet that is sent over VXLAN to another node, which responds to it. A node is
+// unconfirmed until its first response, and silent once it has missed its probes. An MTU search sends padded
+// probes to find the largest size that arrives.
 #pragma once
 #include <array>
 

@@ -1,10 +1,6 @@
 // Chooses which nodes this node probes and how, from its tables. In a small swarm it probes all nodes, even
 // without traffic. In a large one it probes those that it sends traffic to, and the serving nodes if they are
 // few, so that the number of probes does not grow with the square of the swarm. This code does no I/O.
-//
-// A target is a node that may be probed, and an idle target is one that is probed even without traffic. A
-// node is serving if it has an endpoint that should receive new connections. A policy's trust says how a node
-// is treated until its first response.
 #pragma once
 #include "agent/node_tables.h"
 #include "io/path_prober.h"
@@ -20,8 +16,8 @@ constexpr Duration kServingProbeInterval = 1s, kIdleProbeInterval = 3s;
 
 struct ProbeTarget {
   std::string data_address;
-  ProbePacket packet;  // Without a tag and an announcement.
-  bool is_serving = false;
+  ProbePacket packet;       // Without a tag and an announcement.
+  bool is_serving = false;  // The node has a serving endpoint.
 };
 
 struct ProbeTargets {

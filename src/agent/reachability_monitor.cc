@@ -14,9 +14,9 @@ using Trust = NeighborMonitor::Trust;
 static constexpr Duration kPollInterval = 1s;
 static constexpr Duration kIdlePollInterval = 10s;  // While no node has an endpoint.
 static constexpr Duration kFirstResponsePollInterval = 5ms;
-static constexpr Duration kFirstVerdictsTimeout = 1s;
+static constexpr Duration kFirstResultsTimeout = 1s;
 // The mesh is briefly missing while it is created or replaced. After this time, the node stops waiting for
-// verdicts that it cannot get.
+// results that it cannot get.
 static constexpr Duration kProberGracePeriod = 2s;
 static constexpr Duration kMtuSettleTime = 10s;  // Longer than a search and an idle probe interval.
 static constexpr Duration kWithdrawDelay = 1s;   // The time that other nodes need to route around this one.
@@ -33,7 +33,7 @@ ReachabilityMonitor::ReachabilityMonitor(Loop& loop, KernelNetwork& kernel, Path
 }
 
 void ReachabilityMonitor::start() {
-  awaits_first_verdicts_ = true;
+  awaits_first_results_ = true;
   tables_.has_seen_unreachable_endpoint = false;
   if (scope_.size() == 0) scope_.spawn(run());
 }
@@ -76,7 +76,7 @@ Task<void> ReachabilityMonitor::run() {
 
     const bool has_sent = configured && rounds_.send_round(loop_.now());
     log_changes();
-    if (!awaits_first_verdicts_ && update_unreachable_nodes()) co_await networks_.reroute();
+    if (!awaits_first_results_ && update_unreachable_nodes()) co_await networks_.reroute();
     co_await update_mtus();
     co_await update_tunnel_routes();
     if (!tables_.assignments.mesh_nodes.empty())
@@ -118,7 +118,7 @@ Task<void> ReachabilityMonitor::wait_for_responses() {
   while (!rounds_.neighbors().unconfirmed().empty() && loop_.now() + kFirstResponsePollInterval < deadline) {
     co_await loop_.sleep(kFirstResponsePollInterval);
     rounds_.receive(loop_.now());
-    if (!awaits_first_verdicts_ && update_unreachable_nodes()) co_await networks_.reroute();
+    if (!awaits_first_results_ && update_unreachable_nodes()) co_await networks_.reroute();
   }
   if (loop_.now() < deadline) co_await loop_.sleep(deadline - loop_.now());
 }
@@ -152,18 +152,18 @@ void ReachabilityMonitor::update_targets(Trust idle_trust) {
 Task<void> ReachabilityMonitor::before_routing() {
   // `mesh_nodes` includes this node, which is not a probe target.
   const bool is_small = tables_.assignments.mesh_nodes.size() <= kMaxIdleTargets + 1;
-  if (!is_small && !awaits_first_verdicts_) co_return;
+  if (!is_small && !awaits_first_results_) co_return;
   update_targets(Trust::kAfterResponse);
   tables_.changed.notify(loop_);
 
-  if (awaits_first_verdicts_) {
+  if (awaits_first_results_) {
     first_tables_at_ = loop_.now();
     const auto has_results = [this] {
       return configured_version_ == targets_version_ &&
              (failing_since_ || !any_has_serving_endpoint(rounds_.neighbors().unconfirmed()));
     };
-    (void)co_await poll_until(loop_, kFirstResponsePollInterval, has_results, kFirstVerdictsTimeout);
-    awaits_first_verdicts_ = false;
+    (void)co_await poll_until(loop_, kFirstResponsePollInterval, has_results, kFirstResultsTimeout);
+    awaits_first_results_ = false;
     tables_.device_mtu = prober_.device().mtu;
   }
   update_unreachable_nodes();
@@ -221,7 +221,7 @@ void ReachabilityMonitor::log_changes() {
 // daemon has lowered must not be raised merely because its path is not measured yet. The first results are
 // therefore applied together, and `may_lift_mtus` stays false while other nodes may still announce theirs.
 Task<void> ReachabilityMonitor::update_mtus() {
-  if (awaits_first_verdicts_) co_return;
+  if (awaits_first_results_) co_return;
   const PathMtuMonitor& mtus = rounds_.mtus();
   const bool is_settled = tables_.may_lift_mtus || loop_.now() - first_tables_at_ >= kMtuSettleTime;
   // The first results wait until all searches have finished, but at most for kMtuSettleTime.

@@ -1,10 +1,6 @@
 // Probes this node's data paths and acts on the results: unreachable nodes get no new connections, long
 // before the leader reschedules their tasks, and packets stay within the MTU of each path. It is the only
 // writer of those fields in NodeTables. Once started, it runs until the daemon exits.
-//
-// The tables (NodeTables) are this node's copy of the leader's network assignments, and the targets are the
-// nodes in them that can be probed. A node is unconfirmed until its first response, and silent once it has
-// missed its probes. A serving endpoint is a task that may receive connections. The tunnel is WireGuard.
 #pragma once
 #include "agent/cluster_networks.h"
 #include "agent/path_reporter.h"
@@ -58,8 +54,7 @@ class ReachabilityMonitor {
 
   uint64_t targets_version_ = 0;  // The version of the tables that the targets reflect.
   // Set from start() until the first tables may be routed. Until then, the kernel's routes stay as they are.
-  // A verdict is the result of probing a node: it responds, or it is silent.
-  bool awaits_first_verdicts_ = true;
+  bool awaits_first_results_ = true;
   MonoTime first_tables_at_, next_poll_at_;
   uint64_t configured_version_ = 0;        // The targets_version_ for which the prober was last configured.
   std::optional<MonoTime> failing_since_;  // Set while the prober cannot be configured.

@@ -1,8 +1,5 @@
 // Applies the network tables from the leader to the kernel, one set at a time and always the newest. A failed
 // set is retried until a newer one replaces it.
-//
-// The tables are the parts of the assignments that list the endpoints of each network and of the routing
-// mesh.
 #pragma once
 #include "agent/executor.h"
 #include "io/loop.h"

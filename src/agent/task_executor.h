@@ -1,9 +1,5 @@
 // Runs tasks as containers of the real engine. It owns the components that provide their secrets and
 // networks, and lives as long as the daemon, across any number of swarm memberships.
-//
-// The tables are the leader's description of the networks, their endpoints and the nodes. The data address is
-// the one from which this node sends overlay traffic. The egress bridge gives containers on overlay networks
-// their route to the outside, like Docker's docker_gwbridge.
 #pragma once
 #include "agent/container_attachments.h"
 #include "agent/devices/node_devices.h"

@@ -1,8 +1,6 @@
 // Runs the tasks that the leader has assigned to this node and reports their statuses. Each task moves from
 // accepted to a terminal state exactly once: a container is never restarted, and one that exited while the
 // daemon was down is reported as it is. A container stays until its task is no longer assigned.
-//
-// An attachment is a placeholder task that connects a standalone container to a swarm network.
 #pragma once
 #include "agent/table_applier.h"
 

@@ -1,9 +1,5 @@
 // Derives the rows of the nodes' assignments from the objects of the store. AssignmentCache describes their
 // scopes, and AssignmentView decodes them. This code does no I/O.
-//
-// A node's assignments are what the leader sends it: its tasks, and the tables for DNS and load balancing. A
-// row is one JSON value in them. A scope, such as "node/ID" or "network/ID", is a group of rows that a node
-// receives together.
 #pragma once
 #include "store/store.h"
 

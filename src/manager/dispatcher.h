@@ -2,10 +2,6 @@
 // and passes the agent's heartbeats, task statuses and acknowledgements on to the trackers in Deps. It never
 // writes to the store; the leader loop commits what the trackers have collected.
 //
-// A node's tables are its copy of the networks and endpoints, by which it routes traffic. An index is a
-// position in the Raft log, and a node acknowledges the index whose tables it has applied. A drain is the
-// wait for those acknowledgements before a task that has left the tables may stop.
-//
 // A follower's dispatcher redirects agents to the leader. Call start() once, then stop() and join().
 #pragma once
 #include "manager/assignment_cache.h"

@@ -1,8 +1,5 @@
 // Decides when a task that has left the endpoint tables can be stopped without dropping connections: once
 // every node that routed to it has applied the new tables, or after a timeout. It does no I/O.
-//
-// The endpoint tables list the tasks that receive a service's connections. An index is the Raft index of a
-// write, which a node acknowledges once it has applied that write.
 #pragma once
 #include "manager/ack_tracker.h"
 #include "store/store.h"

@@ -4,9 +4,6 @@
 //
 // The cost of an iteration does not depend on the size of the swarm: it checks only the nodes that may have
 // changed, and the managers, whose reachability must be updated within seconds.
-//
-// A hello is the first message of an agent's session, and describes its node. A node is dirty if it must be
-// checked again.
 #pragma once
 #include <functional>
 
@@ -28,7 +25,7 @@ class NodeMonitor {
 
   // The input that add_changes() has not processed yet.
   struct Pending {
-    std::set<std::string> dirty_nodes;
+    std::set<std::string> dirty_nodes;  // Those that must be checked again.
     std::map<std::string, AgentMessage> hellos;
     bool is_outage_ending = false;
   };

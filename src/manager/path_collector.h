@@ -1,5 +1,5 @@
 // Keeps the path reports that agents send to the leader, in memory and for as long as their sessions last.
-// A path report says how a node's overlay traffic reaches other nodes; swarm/path_summary.h evaluates them.
+// swarm/path_summary.h evaluates them.
 #pragma once
 #include "manager/leader_queries.h"
 #include "swarm/path_summary.h"

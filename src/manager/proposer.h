@@ -1,8 +1,6 @@
 // Commits commands and serves up-to-date reads on any manager. A follower forwards each write to the leader,
 // and the leader checks its references before it appends it. A write is retried only if it certainly did not
 // reach the log, so no command is applied twice.
-//
-// A command's references are the secrets, configs and networks that it starts to use or removes.
 #pragma once
 #include <list>
 

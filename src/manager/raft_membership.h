@@ -1,8 +1,6 @@
 // Keeps the Raft group consistent with the store. A node with the manager role and a raft_id belongs to the
 // group, first as a standby and, once its log has caught up, as a voter. The leader removes every member
 // without such a node, even if the member is down, unless the removal would cost the quorum.
-//
-// A standby receives the log but does not vote.
 #pragma once
 #include "io/async_mutex.h"
 #include "manager/raft_node.h"

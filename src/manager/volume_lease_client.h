@@ -2,12 +2,8 @@
 // itself, so neither a broken session nor the long heartbeat interval of a large swarm delays a renewal. It
 // sends nothing while the node has no such volume.
 //
-// It runs in the agent of any node, and VolumeLeaseServer is its counterpart on the leader. A lease is the
-// time for which a volume's tasks may run; see docs/internals/volumes.md. Call start() once, then stop() and
-// join().
-//
-// The primary is the node on which a volume's tasks run. The watchdog is a process that freezes them when
-// their lease expires. An extension is a longer lease that covers a daemon restart; extensions are numbered.
+// It runs in the agent of any node, and VolumeLeaseServer is its counterpart on the leader. Call start()
+// once, then stop() and join().
 #pragma once
 #include <functional>
 

@@ -1,12 +1,7 @@
 // Grants the leases of volumes with automatic failover. A grant is sent only after a majority has confirmed
 // this leader and every earlier write has been applied, so no failover can overlap with it. An extended lease
 // is recorded in the store first, so that every later leader waits for it, too.
-//
-// A lease is the time for which a volume's primary node may write to it. A claim is a primary's request for
-// one, and a grant is the response.
-//
-// An extended lease is long enough to outlast a daemon restart. An extension is the number that identifies
-// it in ClusterVolume::lease_extension. docs/internals/volumes.md describes the protocol.
+// docs/internals/volumes.md describes the protocol.
 #pragma once
 #include "manager/leadership_check.h"
 #include "manager/proposer.h"

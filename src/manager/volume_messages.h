@@ -8,6 +8,7 @@ namespace panal {
 
 constexpr const char* kRenewLeasesMethod = "/panal.Dispatcher/RenewLeases";
 
+// A primary's request for the lease of one volume.
 struct LeaseClaim {
   std::string volume_id;
   uint64_t epoch = 0;

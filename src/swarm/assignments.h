@@ -2,6 +2,11 @@
 // endpoint tables of their networks, and the routing mesh. The leader derives them from the store and sends
 // incremental updates. On the agent, an AssignmentView reassembles them.
 //
+// The tables are the part that configures networking: the nodes, the routing mesh, the HTTP routes and the
+// endpoints of each network. Their index is the Raft index that they reflect. An agent acknowledges it once
+// the kernel has them, and the leader waits for that before it stops a task that has left them. Saved tables
+// are those of an earlier daemon process. They have the index 0, and apply until a manager responds.
+//
 // An update consists of rows, each with a scope, a key and a JSON value. A scope is a group of rows that is
 // dropped as a whole, such as "network/ID" or "node/ID".
 #pragma once

@@ -5,10 +5,6 @@
 // its deadline has passed, a relevant field of one of its nodes has changed, or something that it waits for
 // has become free. All services are reconciled after the cluster settings change or the clock is set back.
 //
-// The unit of work is a subject, which is the ID of a service, an attachment or a cluster volume; see
-// plan/draft.h. A draft collects the changes of one pass. A wait condition records what a subject waits for,
-// and the inventory records the addresses, ports and resources that are in use.
-//
 // Invariant: a planner that has watched every write produces the same plans as a new one (see
 // planner_test.cc).
 #pragma once

@@ -1,8 +1,6 @@
 // Finds the devices that a node's settings allow and that are present. A device is offered under every name
 // that leads only to allowed device nodes: its path, the symlinks that udev creates for it, and a directory
 // in which all devices are allowed.
-//
-// The offer is the list of devices that the node reports to the leader for scheduling.
 #pragma once
 #include "agent/devices/daemon_settings.h"
 #include "io/directory_watch.h"

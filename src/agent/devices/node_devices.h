@@ -1,8 +1,6 @@
 // Owns the node's offer of devices, and keeps it current as devices, CDI specs and the settings change. It
 // also enforces the offer: whatever a manager assigns, a task's container starts only with devices that this
 // node allows. It lives as long as the daemon.
-//
-// The offer is the DeviceOffer in the node's description, from which the scheduler learns what tasks may use.
 #pragma once
 #include <set>
 
@@ -24,6 +22,7 @@ class NodeDevices {
 
   // Containers that are running keep their devices.
   void set_policy(DevicePolicy policy);
+  // It is a part of the node's description, from which the scheduler learns what tasks may use.
   const DeviceOffer& offer() const { return offer_; }
 
   // Checks a task's container before it is created, and records its devices in a label.

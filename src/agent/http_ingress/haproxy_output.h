@@ -1,8 +1,5 @@
 // Parses the responses of HAProxy's control socket. The proxy faces the internet, so its output is untrusted:
 // anything unexpected is an error or is skipped. This code does no I/O.
-//
-// HAProxy's master process starts a new worker process at each reload. The old workers finish their
-// connections.
 #pragma once
 #include <cstdint>
 #include <set>

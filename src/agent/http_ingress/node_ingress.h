@@ -5,11 +5,8 @@
 // It lives as long as the daemon. Call start() once the containers are adopted and the swarm has resumed.
 //
 // This directory uses HAProxy's terms. A worker is the HAProxy process that serves requests, and a reload
-// replaces it. A backend serves one route, and its servers are the route's tasks or containers. A pass is one
-// run of reconcile().
-//
-// The tables are the leader's lists of routes and tasks, and their index is their version. The filter is the
-// packet filter that limits where the proxy may connect.
+// replaces it, while the old worker finishes its connections. A backend serves one route, and its servers are
+// the route's tasks or containers. A pass is one run of reconcile().
 #pragma once
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_instance.h"

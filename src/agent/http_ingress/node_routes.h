@@ -1,9 +1,6 @@
 // The routes that this node should serve, with their endpoints and certificates. It merges the swarm's routes
 // with those of the standalone containers, and requests the certificates of the latter. Inputs only mark it
 // as stale, so its results change only in update().
-//
-// A source is a service or a standalone container with routing labels. The tables are the data that the
-// leader sends to this node. Local routes and certificates are those of the standalone containers.
 #pragma once
 #include "agent/http_ingress/container_routes.h"
 #include "agent/http_ingress/saved_routes.h"
@@ -41,6 +38,7 @@ class NodeRoutes {
   const std::vector<ServedCertificate>& certificates() const { return certificates_; }
   // The names of the networks that the proxy must be on, by ID.
   const std::map<std::string, std::string>& networks() const { return route_networks_; }
+  // Returns whether the route is that of a standalone container.
   bool is_local(const HttpRoute& route) const { return local_source_ids_.contains(route.source_id); }
   // Considers only standalone containers, so it is false for every route of a service.
   bool has_running_standalone_container(const HttpRoute& route) const {

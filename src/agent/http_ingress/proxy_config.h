@@ -2,9 +2,6 @@
 // changes the worker through its socket where it can. If HAProxy rejects a reload, it keeps the old
 // configuration, and this class finds the offending routes and certificates and excludes them from the next
 // attempt.
-//
-// The worker is the HAProxy process that serves requests. Its maps are lookup tables from hosts and paths to
-// backends.
 #pragma once
 #include "agent/http_ingress/haproxy_client.h"
 #include "agent/http_ingress/proxy_container.h"

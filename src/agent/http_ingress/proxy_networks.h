@@ -1,8 +1,6 @@
 // Connects the running proxy to the networks of its routes, and disconnects it from the others. It works in
 // the background, because joining an overlay network needs the leader, and updates of the proxy's servers
 // must not wait for that. A failed connection is retried.
-//
-// The proxy is this node's HAProxy container for the HTTP ingress.
 #pragma once
 #include "agent/http_ingress/proxy_container.h"
 

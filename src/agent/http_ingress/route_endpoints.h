@@ -1,10 +1,6 @@
 // Finds the servers of routes: the tasks and standalone containers that should receive requests. Servers are
 // never virtual IPs, because the proxy's pooled connections would stay on a task that has been removed. This
 // code does no I/O.
-//
-// A source is a service or a standalone container with routing labels. The tables are the leader's lists of
-// tasks. The node acknowledges them once it no longer uses a removed task, and the leader then stops that
-// task.
 #pragma once
 #include <span>
 

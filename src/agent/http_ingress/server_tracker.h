@@ -1,10 +1,6 @@
 // Tracks which servers the proxy's workers may still send requests to. It derives the changes that give the
 // current worker the desired servers, and decides which tables the node may acknowledge: those whose removed
 // tasks get no more requests. This code does no I/O.
-//
-// A worker is an HAProxy process, and a server is one task's port in a backend. The tables are the lists of
-// endpoints from the leader, each version with an index. The leader waits for the nodes to acknowledge the
-// tables that remove a task before it stops that task.
 #pragma once
 #include <map>
 #include <optional>

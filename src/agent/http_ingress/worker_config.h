@@ -2,9 +2,8 @@
 // reload. A reload parses every certificate again and leaves an old worker behind. Each worker therefore has
 // spare backends, which new routes take, and its maps change through the socket. This code does no I/O.
 //
-// A worker is the HAProxy process that serves requests, and a map is a lookup table that it has loaded from a
-// file. A site is "SCHEME:HOST", and its zones distinguish its protected paths; see RouteMaps. The
-// thumbprints answer ACME HTTP-01 challenges.
+// A map is a lookup table that the worker has loaded from a file. A site is "SCHEME:HOST", and its zones
+// distinguish its protected paths; see RouteMaps. The thumbprints answer ACME HTTP-01 challenges.
 #pragma once
 #include "agent/http_ingress/server_tracker.h"
 #include "base/result.h"

@@ -1,10 +1,6 @@
 // Decides whether a task or a container may use a `panal` volume on this node, and creates and removes the
 // volumes that no swarm manages. A volume is usable only on its primary, with the data of the current epoch
 // and a valid lease, and while no move or restore needs it.
-//
-// A copy is this node's data of one volume. It is assigned if the leader decides its role, orphaned if it no
-// longer belongs to a swarm, and standalone if only this node knows the volume. copy.h defines primary, epoch
-// and term. To claim a volume is to create it in the swarm with this node as its primary.
 #pragma once
 #include "agent/volumes/lease_guard.h"
 

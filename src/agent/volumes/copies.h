@@ -1,9 +1,5 @@
 // The table of this node's copies, and the only writer of their records. A change of a record is durable
 // before it is visible in memory. Each record is a file, and the directory exists only once there is a copy.
-//
-// A copy is this node's instance of a cluster volume. It is assigned if the leader has given this node a role
-// for it. Its term is the time for which it keeps one role in one epoch, and is a token that cancels all work
-// for that role.
 #pragma once
 #include "agent/volumes/copy.h"
 #include "base/signal.h"

@@ -1,9 +1,9 @@
 // This node's copy of one `panal` volume: the record that survives a reboot, and the state in memory that the
 // components of this directory share. docs/internals/volume-copies.md describes its life.
 //
-// A volume has one primary, whose copy containers use, and may have replicas. An epoch is the number under
-// which the leader has made a node the primary. A term is the time for which a copy keeps one role in one
-// epoch. A tree is the directory tree of one snapshot in the node's storage pool.
+// A term is the time for which a copy keeps one role in one epoch; model/cluster_volume.h defines those two.
+// A tree is the directory tree of one snapshot in the node's storage pool. A namesake is an unassigned copy
+// that has the same name as another copy.
 #pragma once
 #include "agent/volumes/snapshot_set.h"
 #include "io/async_mutex.h"

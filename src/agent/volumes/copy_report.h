@@ -1,5 +1,4 @@
-// Describes this node's copies of cluster volumes for the leader. A copy is the primary, which tasks write
-// to, a replica of it, or retired, which means that the node must delete it.
+// Describes this node's copies of cluster volumes for the leader.
 #pragma once
 #include "agent/volumes/context.h"
 

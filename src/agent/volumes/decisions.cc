@@ -21,7 +21,6 @@ bool is_outdated(const ClusterVolume& assigned, const ClusterVolume& known) {
   // A removal is final, so only a state without it can be outdated.
   if (assigned.is_removed || known.is_removed) return !assigned.is_removed;
   if (assigned.epoch != known.epoch) return assigned.epoch < known.epoch;
-  // A move seals the primary, which means that it forbids all writes.
   // In the last phase of a move, an earlier state would lift the seal while the target may become the
   // primary.
   const bool is_sealed = known.operation && known.operation->kind == VolumeOperationKind::kMove &&

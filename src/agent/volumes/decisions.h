@@ -1,14 +1,11 @@
 // The decisions that a node makes about its copy of a volume. These functions do no I/O.
-//
-// copy.h defines primary, epoch, term and tree. `assigned` is the state of a volume that the leader has just
-// sent, and `known` is the one that the node had before. A version is promotable if a copy that has it may
-// become the primary.
 #pragma once
 #include "agent/volumes/copy.h"
 
 namespace panal {
 
-// ---- Assignments
+// ---- Assignments. `assigned` is the state of a volume that the leader has just sent, and `known` the one
+// that the node had before.
 
 // Whether `assigned` precedes `known` in a way that could permit a second writer. A deposed leader can send
 // such a state. Other steps back are accepted, because they also follow the restore of a swarm's backup.

@@ -1,10 +1,6 @@
 // Keeps the watchdog in step with the leases of the volumes that have automatic failover. Every container of
 // such a volume is under the watchdog before it starts. When the node is no longer the primary, the
 // containers are killed without running again.
-//
-// A lease is the leader's permission to write to a volume until a deadline. The watchdog freezes the volume's
-// containers, which are its "users", at that deadline. An epoch is the period in which one node is the
-// primary, and a "copy" is this node's data of one volume.
 #pragma once
 #include "agent/volumes/context.h"
 #include "io/lease_watchdog.h"

@@ -141,8 +141,7 @@ Task<Result<>> VolumeMover::send_latest(CopyPtr copy, const VolumeOperation& mov
     (void)co_await copy->changed.wait(context_.loop);
   }
   const LinkPtr link = copy->primary.links.at(move.target);
-  // A new snapshot has already requested a transfer, which is awaited instead of requesting another. Each
-  // request is a number, which a later attempt satisfies.
+  // A new snapshot has already requested a transfer, which is awaited instead of requesting another.
   const bool has_pending_request = link->attempted < link->requested && snapshots_.check_supported();
   const uint64_t request = has_pending_request ? link->requested : link->request();
   co_return co_await sender_.wait_for_attempt(copy, link, request, kMaxTransferTime, has_ended);

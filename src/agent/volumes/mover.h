@@ -1,10 +1,6 @@
 // The primary's part in a planned move. It copies ahead while the tasks run, seals the volume once they have
 // ended, and sends the rest. The seal is durable before the leader learns that the move is done, and is
 // lifted only when the leader has cancelled the move.
-//
-// A move makes another node, the target, the primary of a cluster volume. The seal is a mark in the record
-// of this node's copy that forbids writes. A link is the primary's connection to one replica. A term is the
-// time for which the copy keeps its role.
 #pragma once
 #include "agent/volumes/sender.h"
 

@@ -4,10 +4,6 @@
 //
 // The constructor reads the records. A swarm member then calls enter_swarm(), which calls start(). Only a
 // node outside a swarm calls start() directly.
-//
-// A copy is this node's data and record of one volume. Its role is primary, replica, retired or none, and a
-// term is the time for which it keeps one role. An orphaned copy keeps its data, but no swarm assigns it any
-// more. copy.h has the details.
 #pragma once
 #include "agent/volumes/command_router.h"
 #include "agent/volumes/mover.h"

@@ -1,8 +1,6 @@
 // A replica's end of replication. It accepts data only from the node that its own assignment names as the
 // primary, and only for that epoch. It saves its own data first unless the primary's descends from it. A new
 // term cancels a transfer before the data changes its role.
-//
-// An offer is the message with which the primary starts a transfer. copy.h defines primary, epoch and term.
 #pragma once
 #include "agent/volumes/divergence.h"
 

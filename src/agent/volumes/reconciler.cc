@@ -105,7 +105,6 @@ Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
 }
 
 // Does what the copy's role requires after any diverged data has been saved. Then it marks the copy as ready.
-// For a retired copy, which the leader no longer wants on this node, that means that its data is deleted.
 Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
   switch (copy->role()) {
     case VolumeRole::kRetired:

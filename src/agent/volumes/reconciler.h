@@ -1,11 +1,6 @@
 // Brings the data of a copy in line with its role: it creates, promotes, demotes and deletes copies. It
 // creates empty data only on the leader's order, and deletes a complete copy only when the node is retired.
 // Each step can be repeated after a crash.
-//
-// A copy is this node's data of one volume; copy.h defines its epochs and terms. A copy is retired if the
-// leader no longer wants it on this node, and deposed if it holds the data of a primary whose epoch has
-// ended. An adoption fills a new cluster volume from an existing volume of the same name. A namesake is an
-// unassigned copy that has the same name as another copy.
 #pragma once
 #include "agent/volumes/divergence.h"
 #include "agent/volumes/lineage_check.h"

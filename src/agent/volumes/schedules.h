@@ -1,8 +1,6 @@
 // The recurring work of a primary: a snapshot for the replicas at each interval, the named snapshots and
 // backups of the options `keep` and `backup`, and a monthly verification. An unchanged volume causes no
 // snapshot.
-//
-// copy.h defines primary, term and tree. A link is the primary's connection to one replica.
 #pragma once
 #include "agent/volumes/backups.h"
 #include "agent/volumes/operations.h"

@@ -1,11 +1,5 @@
 // The primary's end of replication. For each link, it brings the replica up to date whenever that is
 // requested, and retries with a backoff. It sends nothing while the replica is current.
-//
-// The primary is the node that may write to a cluster volume, and a copy is one node's data of a volume. A
-// link is the primary's state for one replica. Each call to a replica starts with an offer, which describes
-// the primary's data. A tree is the directory of a snapshot. A term lasts until this node's role or the
-// volume's epoch changes. A copy is sealed while a move forbids all writes. A verification compares all of a
-// replica's files with the primary's.
 #pragma once
 #include "agent/volumes/decisions.h"
 #include "agent/volumes/snapshots.h"
@@ -18,7 +12,7 @@ class VolumeSender {
  public:
   VolumeSender(const VolumeContext& context, VolumeSnapshots& snapshots);
 
-  // Keeps a link for each replica and for the target of a move, until the term ends.
+  // Keeps a ReplicaLink for each replica and for the target of a move, until the term ends.
   Task<void> run(CopyPtr copy, Term term);
   // Wakes the link, waits until it has made an attempt for the request, and returns its error. It also fails
   // once `gives_up` returns true, which is checked whenever the copy changes.

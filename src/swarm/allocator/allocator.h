@@ -2,9 +2,7 @@
 // and mesh indices to nodes. It never assigns a value twice while its holder exists. Free values are derived
 // from the store's objects rather than from counters, so a new leader needs no other state.
 //
-// The draft holds the changes of one planning pass, and its inventory tracks what is in use. The subjects of
-// a pass are the IDs of the objects that it reconciles, such as services. A mesh index is a node's unique
-// number in the routing mesh.
+// A mesh index is a node's unique number in the routing mesh.
 #pragma once
 #include "swarm/plan/draft.h"
 

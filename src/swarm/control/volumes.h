@@ -1,9 +1,5 @@
 // Creates, adopts, moves, fails over and removes cluster volumes. A command only records the
 // request. The leader then carries it out, and ClusterVolume::last_result holds the outcome.
-//
-// A volume's primary is the node on which its services use it, and replicas are copies on other nodes. The
-// epoch increases with each new primary. Shared volumes are those that services mount together, so they must
-// be on one node.
 #pragma once
 #include "swarm/control/context.h"
 #include "swarm/volumes/report.h"

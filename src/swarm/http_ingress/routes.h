@@ -2,8 +2,7 @@
 // yields a route with an error, which responds with 503, so a protected site never becomes public. This code
 // does no I/O.
 //
-// A source is a service or container with routing labels. Its rank is its order of creation, and the lower
-// rank wins a conflict. A match is one host and path of a route. A router is a route in Traefik's labels.
+// A router is a route in Traefik's labels.
 #pragma once
 #include <span>
 

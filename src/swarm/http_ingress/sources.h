@@ -1,7 +1,4 @@
 // Finds the services with routes in the store, and describes them as route sources. This code does no I/O.
-//
-// A route source holds what the HTTP ingress needs to build the routes of one service: its routing labels,
-// its networks and the password secrets that the labels name.
 #pragma once
 #include "store/store.h"
 #include "swarm/http_ingress/route.h"

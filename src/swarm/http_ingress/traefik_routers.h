@@ -1,8 +1,5 @@
 // Derives routes from Traefik's routers. A router that uses an option which may restrict access, and which
 // Panal does not implement, gets an error, and so responds with 503. This code does no I/O.
-//
-// A source is a service or a container with routing labels. A match is one host and path of a route, and an
-// empty host matches any.
 #pragma once
 #include "swarm/http_ingress/traefik_middlewares.h"
 

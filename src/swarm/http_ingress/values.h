@@ -1,7 +1,5 @@
 // Parses the values that Panal's and Traefik's routing labels have in common. Each function accepts only a
 // small set of characters, and returns the canonical form or an error for the user. This code does no I/O.
-//
-// A source is a service or a standalone container with routing labels.
 #pragma once
 #include <string_view>
 

@@ -1,8 +1,5 @@
 // Deletes tasks that are no longer needed: finished tasks beyond the history limit, and the tasks of removed
 // services.
-//
-// A slot is the sequence of tasks that one replica of a service has had, oldest first. An attachment is the
-// placeholder task of a standalone container on a swarm network.
 #pragma once
 #include "swarm/orchestrator/service_slots.h"
 

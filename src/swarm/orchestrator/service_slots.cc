@@ -91,7 +91,7 @@ bool ServiceSlots::is_lost(const ClusterTask& task) const {
   // outlasts its node's absence, because the lease pauses it and it may resume.
   if (is_fenced(draft, task)) return true;
   if (node && is_guarded_by_lease(draft, task)) return false;
-  if (node && is_singleton_service() && is_in_restart_grace(*node, draft.now)) {
+  if (node && is_singleton(service) && is_in_restart_grace(*node, draft.now)) {
     draft.wake_at(service.meta.id, node->restart_grace_until);
     return false;
   }
@@ -107,8 +107,6 @@ bool ServiceSlots::can_stay(const ClusterTask& task) const {
   return node && node->spec.availability != Availability::kDrain && satisfies_constraints(task.spec, *node) &&
          !has_stale_device(draft, service, task, *node);
 }
-
-bool ServiceSlots::is_singleton_service() const { return is_singleton(service); }
 
 bool ServiceSlots::has_live_task(const Slot& slot) const {
   return std::ranges::any_of(slot.tasks, [this](const ClusterTask* task) { return !is_finished(*task); });
@@ -142,7 +140,7 @@ const ClusterTask* ServiceSlots::create_task(Slot& slot, ClusterTask task) {
   task.spec_version = service.spec_version;
   task.belongs_to_job = is_job(service.spec.mode);
   // The scheduler prefers `next_node`, which has prefetched the image for this task.
-  if (is_singleton_service() && !slot.tasks.empty() && slot.tasks.back()->next_node != kNoNextNode)
+  if (is_singleton(service) && !slot.tasks.empty() && slot.tasks.back()->next_node != kNoNextNode)
     task.next_node = slot.tasks.back()->next_node;
   task.reports_usage = service.scaled_replicas != 0;
   task.reports_requests = task.reports_usage && counts_requests(service.spec);
@@ -200,7 +198,7 @@ const ClusterTask* ServiceSlots::keep_serving(Slot& slot, const ClusterTask* tas
 
 bool ServiceSlots::needs_prefetch(const ClusterTask& task) const {
   return agents_.is_image_prefetched &&
-         (is_singleton_service() || task.spec.container.image != service.spec.task.container.image);
+         (is_singleton(service) || task.spec.container.image != service.spec.task.container.image);
 }
 
 Result<bool> ServiceSlots::poll_prefetch(const ClusterTask& task) {
@@ -213,7 +211,7 @@ Result<bool> ServiceSlots::poll_prefetch(const ClusterTask& task) {
 
 bool ServiceSlots::waits_for_prefetch(const ClusterTask& task) {
   // There is no wait if prefetching is off, the task does not serve, or no node would accept its successor.
-  if (!agents_.is_image_prefetched || !is_singleton_service() || !task.serving || !is_running_healthy(task) ||
+  if (!agents_.is_image_prefetched || !is_singleton(service) || !task.serving || !is_running_healthy(task) ||
       task.next_node == kNoNextNode)
     return false;
   const Node* next = draft.node(task.next_node);

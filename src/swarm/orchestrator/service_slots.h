@@ -5,9 +5,6 @@
 // that has the current spec version, is alive, and is on a node where it may stay. A task is withdrawn from
 // the endpoint tables (`serving`) before its desired state changes. The desired state `remove` frees the slot
 // along with the task, whereas `shutdown` makes room for the slot's next task.
-//
-// A pass is one run of the planner, and the draft collects its changes to the store. The endpoint tables list
-// the tasks that receive traffic. A singleton is a service with one replica and the stop-first order.
 #pragma once
 #include "swarm/plan/draft.h"
 
@@ -45,8 +42,6 @@ class ServiceSlots {
   // Whether the task may stay on its node: the node is not drained, still satisfies the constraints, and has
   // not reconnected one of the task's devices.
   bool can_stay(const ClusterTask& task) const;
-  // A singleton has one replica and the stop-first order. Two of its tasks must never run at the same time.
-  bool is_singleton_service() const;
   // Whether the slot has a task that is not finished, including one that is stopping.
   bool has_live_task(const Slot& slot) const;
   // Like has_live_task(), for all slots of the service.

@@ -164,7 +164,7 @@ void fill_empty_slot(ServiceSlots& slots, Slot& slot) {
     return !slots.is_finished(*task) && !should_run(*task);
   };
   if (std::ranges::any_of(slot.tasks, is_stopping) ||
-      (slots.is_singleton_service() && slots.has_any_live_task()))
+      (is_singleton(slots.service) && slots.has_any_live_task()))
     return;
   create_next_task(slots, slot);
 }
@@ -178,7 +178,7 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live,
   const bool is_unschedulable = current.status.state <= TaskState::kPending && !current.status.error.empty();
   // An old task can stay only while the current one is not healthy, and in a singleton only while it has no
   // node.
-  if (!is_running_healthy(current) && (is_unschedulable || !slots.is_singleton_service())) {
+  if (!is_running_healthy(current) && (is_unschedulable || !is_singleton(slots.service))) {
     survivor = pick_survivor(live.outdated);
     if (survivor && !is_running_healthy(*survivor)) survivor = nullptr;
     if (survivor && is_unschedulable) {
@@ -250,11 +250,11 @@ void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced,
   if (std::ranges::any_of(misplaced,
                           [&](const ClusterTask* task) { return slots.waits_for_prefetch(*task); }))
     return;
-  const bool overlap = !slots.is_singleton_service() && std::ranges::any_of(misplaced, has_started);
+  const bool overlap = !is_singleton(slots.service) && std::ranges::any_of(misplaced, has_started);
   if (!overlap) stop_listed_tasks(slots, slot, misplaced);
   // A singleton's next task is created in a later pass, after the old one has ended. If the restart policy
   // allows no new task, the misplaced ones stop without a replacement.
-  if (!slots.is_singleton_service() && !create_next_task(slots, slot))
+  if (!is_singleton(slots.service) && !create_next_task(slots, slot))
     stop_listed_tasks(slots, slot, misplaced);
 }
 

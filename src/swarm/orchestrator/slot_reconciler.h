@@ -1,19 +1,15 @@
 // Reconciles one slot of a replicated or global service. Each call takes one step towards a slot with a
 // single task that is current, healthy and on an eligible node. It keeps a serving task for as long as the
 // update order allows.
-//
-// A task is current if it has the service's latest spec version, and serving while it is in the endpoint
-// tables. rolling_update.h defines update steps and verdicts.
 #pragma once
 #include "swarm/orchestrator/replacement_gate.h"
 
 namespace panal {
 
 // Takes the next step for the slot. `budget` limits only the replacement of outdated tasks that still serve:
-// a slot without a live task, or one that must leave its node, gets the current version regardless. A
-// singleton is a service with one replica and the stop-first order. Its tasks never overlap.
-// A task that would stop before its replacement runs is only added to `replacements`, for
-// gate_replacements().
+// a slot without a live task, or one that must leave its node, gets the current version regardless. The
+// tasks of a singleton never overlap. A task that would stop before its replacement runs is only added to
+// `replacements`, for gate_replacements().
 void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot,
                     std::vector<Replacement>& replacements);
 // Creates the slot's next task. Returns false if the restart policy does not allow another one.

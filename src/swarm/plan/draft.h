@@ -4,10 +4,6 @@
 //
 // A pass reconciles a set of subjects. A subject is the ID of a service, of a removed service that still has
 // tasks, of an attachment, or of a cluster volume. The draft also records what each subject is waiting for.
-// An attachment is a task without a service that connects a standalone container to a network.
-//
-// The inventory tracks what the objects have taken, such as addresses and ports. The endpoint tables list the
-// tasks that receive traffic. A singleton task is the only replica of a stop-first service.
 #pragma once
 #include <functional>
 #include <unordered_map>

@@ -1,8 +1,6 @@
 // Decides which of a node's devices a task gets. An exclusive device goes to one task at a time, under
 // whichever name it is requested. The agent repeats the decision against its own offer before it starts a
 // container. These functions do no I/O.
-//
-// A node's offer lists the devices that its settings allow and that are present.
 #pragma once
 #include <expected>
 #include <set>

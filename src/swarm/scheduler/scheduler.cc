@@ -1,8 +1,3 @@
-// The Scheduler class works on a Draft, which is the store with the changes of the current planning pass. A
-// filter is one test that a node must pass; SchedulingFilter lists them in the order of failed_filter(). A
-// slot is the number of a replica, which its successive tasks share. A spread branch is a group of nodes with
-// the same value for a placement preference. The primary of a cluster volume is the node that may write to
-// it.
 #include "swarm/scheduler/scheduler.h"
 
 #include <algorithm>

@@ -17,8 +17,7 @@ bool may_be_running(const ClusterTask& task, const Node& node, WallTime now);
 // The value of ClusterTask::next_node if no node would accept the successor.
 inline constexpr const char* kNoNextNode = "none";
 
-// Assigns each pending task of the draft's subjects to a node, or records why it stays pending. The subjects
-// are the services and other objects that the current planning pass reconciles.
+// Assigns each pending task of the draft's subjects to a node, or records why it stays pending.
 void schedule(Draft& draft);
 
 // Returns the task that the service would get on the node, with the resources that it would claim, or nullopt

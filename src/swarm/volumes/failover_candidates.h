@@ -1,8 +1,6 @@
 // Decides which nodes a failover can promote. The leader, `volume failover` and `panal doctor` all use this
 // order. After a swarm is restored from an old backup, the nodes may know a newer epoch than the store, and
 // the newest data may then be on a node that the store does not list as a replica.
-//
-// The epoch increases with each new primary. The members of a volume are its primary and its replicas.
 #pragma once
 #include "store/store.h"
 #include "swarm/volumes/report.h"

@@ -1,9 +1,6 @@
 // What the leader knows about cluster volumes beyond the store: the nodes' reports, and when each lease was
 // last renewed. It exists only in memory and does no I/O. A new leader assumes that every lease was renewed
 // at the start of its term, so forgetting this state is always safe.
-//
-// A lease lets a volume's primary node run the volume's tasks for a limited time. An extension is a longer
-// lease that covers a daemon restart. An epoch is the number under which a node was made the primary.
 #pragma once
 #include "store/store.h"
 #include "swarm/volumes/report.h"

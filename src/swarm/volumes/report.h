@@ -1,9 +1,6 @@
 // What a node reports to the leader about its copies of cluster volumes. Reports travel in the agent's
 // session and are never stored, so snapshots cause no Raft writes. A new leader learns them again when the
 // nodes connect.
-//
-// The primary is the node on which a volume's tasks run, and the replicas hold asynchronous copies. The epoch
-// increases with each new primary.
 #pragma once
 #include "base/result.h"
 #include "model/cluster_volume.h"

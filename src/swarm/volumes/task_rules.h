@@ -1,9 +1,6 @@
 // How cluster volumes constrain tasks: a task runs only on the primary of its volumes, stays there while they
 // are copied ahead, and stops before they are handed over. The scheduler and the orchestrator apply these
 // rules.
-//
-// The primary is the node that may write to a volume, and the epoch is a number that changes when the volume
-// gets a new one. A move first copies the data while tasks still run (kPreparing), and then hands it over.
 #pragma once
 #include "swarm/plan/draft.h"
 

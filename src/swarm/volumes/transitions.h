@@ -1,7 +1,6 @@
 // The changes of a volume's record that both users' requests and the leader make. They keep the record
 // consistent: a node has one role, epochs only increase, and no node with a copy is forgotten.
 //
-// The primary is the node whose copy containers use, and an epoch is the number under which it got that role.
 // A retired node must delete its copy. An operation is a creation, an adoption or a move.
 #pragma once
 #include "model/cluster_volume.h"

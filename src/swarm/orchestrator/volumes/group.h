@@ -1,8 +1,5 @@
 // A VolumeGroup holds the volumes and services that must be on one node, for the duration of a planning pass.
 // The steps in this directory change its copies of the volumes, and write_changes() puts them into the draft.
-//
-// The draft holds the pass's uncommitted changes on top of the store, which is `draft.base`. The observations
-// are what the nodes have reported about their volumes. A volume's primary is the node that may write to it.
 #pragma once
 #include "swarm/plan/draft.h"
 #include "swarm/volumes/mounts.h"

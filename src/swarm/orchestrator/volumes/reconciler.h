@@ -1,9 +1,6 @@
 // Reconciles cluster volumes as the first stage of a planning pass: it creates, moves, fails over and
 // replicates them. The orchestrator and the scheduler then follow the result (swarm/volumes/task_rules.h). It
 // does no I/O. docs/internals/volumes.md describes the protocol.
-//
-// The subjects of a pass are the IDs of the objects that it reconciles, such as services and volumes. A group
-// is a set of volumes that are connected through the services that mount them, and must be on one node.
 #pragma once
 #include "swarm/plan/draft.h"
 
