@@ -208,7 +208,6 @@ Task<Result<>> Agent::run_session(std::string address) {
 AgentMessage Agent::make_hello() const {
   AgentMessage hello;
   hello.is_hello = true;
-  // This allows the leader to lengthen the heartbeat interval in a large swarm.
   hello.supports_scaling = true;
   hello.description = deps_.describe ? deps_.describe() : deps_.executor.describe();
   hello.address = deps_.address;
@@ -327,17 +326,15 @@ void Agent::on_volumes_changed() {
   if (changed_volume_report()) wake_.notify(deps_.loop);
 }
 
-// `scale` is the factor by which the leader has lengthened the heartbeat interval. All agents learn a new
-// scale at the same time. Each uses an offset derived from its node ID, so that their heartbeats are spread
-// out. Usage is sent with heartbeats, so an agent that reports it ignores the scale.
+// All agents learn a new heartbeat scale at the same time. Each uses an offset derived from its node ID, so
+// that their heartbeats are spread out. Usage travels with heartbeats, so reporting it overrides the scale.
 Duration Agent::time_to_next_heartbeat(uint32_t scale) const {
   const Duration period = kHeartbeatInterval * (reports_usage_ ? 1 : scale);
   const Duration offset = period / 100 * (std::hash<std::string>{}(deps_.node_id) % 100);
   return period - (deps_.loop.now().time_since_epoch() + offset) % period;
 }
 
-// Cancels the stream. If only the daemon is stopping, it first reports to the leader that the containers keep
-// running.
+// If only the daemon is stopping, this first reports to the leader that the containers keep running.
 Task<void> Agent::close_session(Session& session) {
   if (announce_restart_ && !session.ended) {
     AgentMessage last;

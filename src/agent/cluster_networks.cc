@@ -27,9 +27,9 @@ void ClusterNetworks::set_interrupted(bool interrupted) {
 
 // ---- Applying tables
 
-// Lists the management and data addresses of all nodes. Saved tables have the index 0 and are not current.
+// Lists the management and data addresses of all nodes.
 static VxlanPeers vxlan_peers(const Assignments& assignments, uint16_t port) {
-  VxlanPeers peers{.port = port, .addresses = {}, .is_current = assignments.index != 0};
+  VxlanPeers peers{.port = port, .addresses = {}, .is_current = assignments.is_from_leader()};
   for (const auto& node : assignments.mesh_nodes) {
     peers.addresses.push_back(node.address);
     if (!node.data_address.empty()) peers.addresses.push_back(node.data_address);
@@ -103,7 +103,6 @@ void ClusterNetworks::replace_assignments(Assignments next) {
 
 Task<void> ClusterNetworks::reroute() {
   const auto lock = co_await mutex_.lock(loop_);
-  // The node has only saved tables, which may be older than the routes in the kernel.
   if (tables_.keeps_kernel_routes()) co_return;
   on_endpoints_changed();
   const auto mesh = co_await mesh_.apply(tables_.assignments);

@@ -42,8 +42,6 @@ void EngineVolumes::connect(VolumeAccess& access) {
   deps_.containers.changed.subscribe_permanently(std::bind_front(&EngineVolumes::on_container_changed, this));
 }
 
-// Reports a possible change of users for each watched volume that the container mounts, and wakes
-// stop_users().
 void EngineVolumes::on_container_changed(const Container& container) {
   for (const std::string& id : watched_) {
     if (!mounts_path(container, deps_.pool.data_path(id))) continue;

@@ -30,8 +30,6 @@ Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
     CO_TRY(preexisted_, co_await networks_.kernel().ensure_mesh(table));
     placement_ = placement;
   }
-  // After a restart, the agent at first has only the tables that it saved on disk. The mesh that the earlier
-  // daemon left in the kernel may be newer, so it is not overwritten with them.
   if (tables_.keeps_kernel_routes() && preexisted_) co_return Result<>{};
   co_return co_await networks_.kernel().set_mesh(table);
 }

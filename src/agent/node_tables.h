@@ -36,14 +36,10 @@ struct NodeTables {
     return it == path_mtus.end() ? device_mtu : it->second;
   }
 
-  // Returns true until a manager has responded. Until then, the node has at most the tables that SavedTables
-  // has loaded from disk. They may be older than the kernel's state, so they are applied only to what the
-  // kernel does not have, for example after a reboot.
-  bool is_saved_copy() const { return assignments.index == 0; }
-  // Returns true while the load balancing that an earlier daemon left in the kernel must stay as it is,
-  // because the node has only saved tables. That ends once a serving node is unreachable, because that node
-  // may be the only manager.
-  bool keeps_kernel_routes() const { return is_saved_copy() && !has_seen_unreachable_endpoint; }
+  // Returns true while the load balancing that an earlier daemon left in the kernel must stay as it is. Saved
+  // tables may be older than it, so they are applied only to what the kernel lacks, as after a reboot. That
+  // ends once a node with a serving endpoint is unreachable, because that node may be the only manager.
+  bool keeps_kernel_routes() const { return !assignments.is_from_leader() && !has_seen_unreachable_endpoint; }
 
   // Returns null if the network is not assigned to this node.
   const NetworkTable* find(const std::string& network_id) const {

@@ -53,7 +53,7 @@ Task<Result<>> OverlayNetworks::apply(NetworkTable table) {
   if (network.network.ingress || !spans_nodes(network)) co_return Result<>{};
   CO_TRYV(co_await ensure(network));
   // The peers that an earlier daemon left in the kernel may be newer than the saved tables.
-  if (tables_.is_saved_copy() && preexisting_.contains(network.meta.id)) co_return Result<>{};
+  if (!tables_.assignments.is_from_leader() && preexisting_.contains(network.meta.id)) co_return Result<>{};
 
   std::vector<OverlayPeer> peers;
   const std::vector<IpamPool> pools = all_pools(network);

@@ -42,7 +42,7 @@ std::vector<std::string> PathReporter::choose_nodes() const {
 }
 
 // Describes the path to one node from the results of the probes. With a WireGuard tunnel, it adds the node's
-// UDP endpoint (a direct path), or the relay, which is another node that forwards the packets.
+// UDP endpoint (a direct path), or the relay.
 NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* tunnel, MonoTime now) const {
   const NeighborMonitor::Status& status = rounds_.neighbors().status(node_id);
   NodePath path{.node_id = node_id, .address = rounds_.targets().nodes.at(node_id).data_address};
@@ -65,7 +65,6 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
     path.relay_id = route->relay_id;
     const bool is_relayed = !route->relay_id.empty() && !route->reason.empty();
     path.detail = (is_relayed ? "no direct path: " : "") + route->reason;
-    // These are the VXLAN IDs of the networks that the relay cannot carry.
     if (!route->blocked_vnis.empty())
       path.detail += std::string(path.detail.empty() ? "" : "; ") +
                      "encrypted networks cannot use a relay that is not attached to them";

@@ -30,9 +30,8 @@ static bool has_spare_device(const Node& node) {
   return !node.description.engine_version.empty() && !is_older(node, kRelease7);
 }
 
-// Chooses the nodes that are probed even without traffic, and updates their policies. In a small swarm, these
-// are all nodes. In a larger one, they are the nodes with serving tasks, or none if those also exceed
-// kMaxIdleTargets.
+// In a small swarm, all nodes are idle targets. In a larger one, the nodes with serving tasks are, or none if
+// those also exceed kMaxIdleTargets. This also updates their policies.
 static void choose_idle_targets(ProbeTargets& targets, Trust idle_trust) {
   const bool is_small = targets.nodes.size() <= kMaxIdleTargets;
   for (const auto& [id, target] : targets.nodes) {

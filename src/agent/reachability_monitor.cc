@@ -56,8 +56,6 @@ bool ReachabilityMonitor::any_has_serving_endpoint(const std::set<std::string>& 
 
 // ---- Probing
 
-// Each iteration reads the responses, sends one round of probes, and updates the routes, the MTUs and the
-// report.
 Task<void> ReachabilityMonitor::run() {
   // Until there are tables, the state of an earlier daemon must keep responding to probes.
   while (targets_version_ == 0) (void)co_await tables_.changed.wait(loop_);
@@ -178,8 +176,6 @@ bool ReachabilityMonitor::update_unreachable_nodes() {
   // that no response can be expected.
   if (!failing_since_ || loop_.now() - *failing_since_ < kProberGracePeriod)
     unreachable.insert(neighbors.unconfirmed().begin(), neighbors.unconfirmed().end());
-  // After a restart, the agent keeps the kernel's load balancing until a manager sends new tables. It stops
-  // waiting once a node with a serving endpoint is unreachable, because that node may be the only manager.
   if (any_has_serving_endpoint(unreachable)) tables_.has_seen_unreachable_endpoint = true;
   if (unreachable == tables_.unreachable_nodes) return false;
 

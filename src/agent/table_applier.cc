@@ -41,8 +41,8 @@ Task<void> TableApplier::run() {
     }
 
     log::debug("network tables applied", {{"index", assignments.index}});
-    // Saved tables have the index 0, and may be older than the routes in the kernel.
-    if (assignments.index != 0) routed_tasks_ = routed_tasks(assignments, node_id_);
+    // Saved tables may be older than the routes in the kernel.
+    if (assignments.is_from_leader()) routed_tasks_ = routed_tasks(assignments, node_id_);
     applied_.notify(loop_);
     on_applied_(assignments);
   }

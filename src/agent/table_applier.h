@@ -20,7 +20,6 @@ class TableApplier {
   // Runs until `stop` is cancelled.
   Task<void> run();
 
-  // Tables with the index 0 are saved ones, which do not come from the current leader.
   void submit(Assignments assignments);
   // Waits until this node no longer routes connections to the task, for a few seconds at most.
   Task<void> wait_until_unrouted(std::string task_id);

@@ -94,7 +94,6 @@ void TaskExecutor::interrupt() {
   for (const auto& [id, live] : deps_.containers.all()) live->changed.notify(deps_.loop);
 }
 
-// Summarizes the network paths to the other nodes from this node's own probes alone.
 SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
   // Right after a join, the tables do not have this node's address and state yet.
   Node self;
@@ -136,14 +135,13 @@ Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
 // `data_address`, are those of the transport that is in use.
 Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments, std::string data_address) {
   tables_.data_address = std::move(data_address);
-  // These are the nodes from which this one may fetch images.
-  std::vector<std::string> peers;
+  std::vector<std::string> image_peers;
   for (const auto& node : assignments.mesh_nodes)
     if (node.meta.id != tables_.node_id && !node.address.empty())
-      peers.push_back(HostPort{node.address, kPeerPort}.text());
-  deps_.images.set_peers(std::move(peers));
-  // Saved tables have the index 0, and list no tasks.
-  if (assignments.index != 0) scope_.spawn(attachments_.reclaim_lost(assignments));
+      image_peers.push_back(HostPort{node.address, kPeerPort}.text());
+  deps_.images.set_peers(std::move(image_peers));
+  // Saved tables list no tasks.
+  if (assignments.is_from_leader()) scope_.spawn(attachments_.reclaim_lost(assignments));
   return cluster_networks_.apply_tables(assignments);
 }
 

@@ -87,7 +87,6 @@ void TunnelPaths::request_step() {
   wakeup_.notify(loop_);
 }
 
-// Runs a step of the PathSelector, which decides how each peer is reached, whenever one is due or requested.
 // Only this coroutine reads and updates the WireGuard device, so a read never overlaps with an update.
 Task<void> TunnelPaths::run() {
   while (is_running_) {
@@ -114,8 +113,6 @@ Task<void> TunnelPaths::read_device() {
     log::warn("failed to read the WireGuard peers", {{"error", device.error().message}});
 }
 
-// Asks the selector for its next actions and performs them: it configures the device, and sends the messages
-// and the probes.
 Task<void> TunnelPaths::step() {
   has_events_ = false;
   wireguard::Actions actions = selector_->step(loop_.now());
@@ -207,8 +204,7 @@ void TunnelPaths::add_address_hint(const std::string& node_id, const std::string
   request_step();
 }
 
-// Passes the pending address hints to the selector. Those for nodes that are not in the topology stay
-// pending.
+// The hints for nodes that are not in the topology stay pending.
 void TunnelPaths::apply_hints() {
   std::erase_if(pending_hints_, [this](const auto& hint) {
     const wireguard::Member* member = selector_->membership().find(hint.first);

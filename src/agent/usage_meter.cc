@@ -41,8 +41,6 @@ std::optional<uint64_t> UsageMeter::request_count(const std::string& container_i
   return counter.count;
 }
 
-// Reads the container's request count from the kernel into its counter, and drops the counters of removed
-// containers.
 Task<void> UsageMeter::refresh(std::string container_id) {
   const auto count = co_await networks_.kernel().count_requests(networks_.namespace_path(container_id));
   std::erase_if(counters_, [this](const auto& entry) { return !containers_.find(entry.first); });

@@ -24,7 +24,6 @@ std::vector<std::pair<std::string, TaskStatus>> Worker::statuses() const {
 std::vector<std::pair<std::string, TaskUsage>> Worker::usage() {
   std::vector<std::pair<std::string, TaskUsage>> reports;
   for (const auto& [id, local] : tasks_) {
-    // The leader sets `reports_usage` only on the tasks of autoscaled services.
     if (!local->task.reports_usage || local->status.state != TaskState::kRunning) continue;
     auto used = executor_.usage(local->container_id);
     if (!used) continue;
@@ -73,7 +72,6 @@ void Worker::assign(const std::vector<ClusterTask>& tasks) {
     unassign_task(local);
   }
 
-  // Remove the containers of tasks that were unassigned while the daemon was down.
   if (!std::exchange(orphans_removed_, true))
     for (const auto& [task_id, container_id] : containers)
       if (!assigned.contains(task_id)) scope_.spawn(remove_container(task_id, container_id));

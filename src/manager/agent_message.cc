@@ -26,24 +26,20 @@ void fields(A& a, UsageRow& r) {
   a.opt("Connections", r.usage.connections);
   a.opt("Requests", r.usage.requests);
 }
-// Encodes or decodes the pairs of task ID and usage as a list of objects.
-template <class A>
-void usage_field(A& a, AgentMessage& m) {
-  std::vector<UsageRow> rows;
-  rows.reserve(m.usage.size());
-  for (const auto& [id, usage] : m.usage) rows.push_back({id, usage});
-  a.opt("Usage", rows);
+// Encodes or decodes pairs of a task ID and a value as a list of objects.
+template <class Row, class A, class Value>
+static void rows_field(A& a, const char* key, std::vector<std::pair<std::string, Value>>& pairs) {
+  std::vector<Row> rows;
+  rows.reserve(pairs.size());
+  for (const auto& [id, value] : pairs) rows.push_back({id, value});
+  a.opt(key, rows);
   if (!A::kReading) return;
-  m.usage.clear();
-  for (const auto& r : rows) m.usage.emplace_back(r.id, r.usage);
+  pairs.clear();
+  for (auto& [id, value] : rows) pairs.emplace_back(std::move(id), std::move(value));
 }
 template <class A>
 void fields(A& a, AgentMessage& m) {
-  // This function both encodes and decodes, so the statuses are copied into rows here, and back at the end.
-  std::vector<StatusRow> rows;
-  rows.reserve(m.statuses.size());
-  for (auto& [id, s] : m.statuses) rows.push_back({id, s});
-  a.opt("Statuses", rows);
+  rows_field<StatusRow>(a, "Statuses", m.statuses);
   a.opt("Ack", m.ack);
   a.opt("Hello", m.is_hello);
   if (m.is_hello) {
@@ -57,20 +53,13 @@ void fields(A& a, AgentMessage& m) {
   // These two keys differ from the field names, and are fixed by the wire format.
   a.opt("RunsOn", m.containers_keep_running);
   a.opt("Calms", m.supports_scaling);
-  usage_field(a, m);
+  rows_field<UsageRow>(a, "Usage", m.usage);
   a.opt("Paths", m.paths);
   a.opt("Volumes", m.volumes);
   a.opt("Ingress", m.ingress);
   a.opt("DrainHold", m.drain_hold_ms);
-  if (!A::kReading) return;
-  m.statuses.clear();
-  for (auto& r : rows) m.statuses.emplace_back(r.id, r.status);
 }
-std::string encode(const AgentMessage& m) {
-  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): fields() also modifies what it encodes.
-  AgentMessage copy = m;
-  return encode_json(copy);
-}
+std::string encode(const AgentMessage& message) { return encode_json(message); }
 Result<AgentMessage> decode_agent_message(const std::string& bytes) {
   return decode_json<AgentMessage>(bytes);
 }

@@ -11,9 +11,8 @@
 
 namespace panal {
 
-static constexpr size_t kMaxTombstones = 256,
-                        // Per scope. A node that is further behind receives the whole scope.
-    kKeptTombstones = 64;
+// Per scope. A node that is further behind receives the whole scope.
+static constexpr size_t kMaxTombstones = 256, kKeptTombstones = 64;
 static constexpr size_t kLargeUpdateBytes = 64 << 10;
 
 // Derives the rows and subscriptions of one object again, and deletes those that it no longer has.

@@ -77,8 +77,8 @@ class AssignmentCache {
 
   std::map<std::string, Scope> scopes_;
   std::map<std::pair<Kind, std::string>, Source> sources_;
-  std::map<std::string, std::map<std::string, size_t>>
-      subscriptions_;  // By node scope: how many of its tasks need each scope.
+  // By node scope: how many of its tasks need each scope.
+  std::map<std::string, std::map<std::string, size_t>> subscriptions_;
   std::map<std::string, std::set<std::string>> subscribers_;  // The node IDs by scope.
   std::set<std::string> nodes_without_http_;                  // These must not receive its private keys.
   IngressSettings ingress_settings_;

@@ -75,9 +75,9 @@ std::vector<std::string> NodeMonitor::disconnected_nodes() const {
 
 // ---- Timeouts
 
-// Returns the factor by which a swarm of this size stretches the heartbeat interval. A heartbeat costs the
-// leader about 100 us, so 60 nodes use 0.2% of a CPU, and the factor keeps that share in larger swarms. TCP
-// keepalive still detects a lost machine within 20 seconds; heartbeats only detect a hung daemon.
+// A heartbeat costs the leader about 100 us, so 60 nodes use 0.2% of a CPU, and the scale keeps that share in
+// larger swarms. TCP keepalive still detects a lost machine within 20 s; heartbeats only detect a hung
+// daemon.
 static uint32_t heartbeat_scale_for(size_t nodes, size_t nodes_per_step) {
   return static_cast<uint32_t>(std::clamp<size_t>(nodes / nodes_per_step, 1, kMaxHeartbeatFactor));
 }

@@ -31,7 +31,6 @@ Task<Result<SwarmPaths>> PathCollector::summarize(PathQuery query) {
   co_return cached_;
 }
 
-// Computes the summary on the leader, and requests it from the leader on any other manager.
 Task<Result<SwarmPaths>> PathCollector::request_summary(PathQuery query) {
   if (raft_.is_leader()) co_return summarize_reports(query);
   CO_TRY(const std::string response, co_await queries_.ask_leader(kPathsMethod, encode_json(query)));

@@ -1,5 +1,4 @@
 // Keeps the path reports that agents send to the leader, in memory and for as long as their sessions last.
-// swarm/path_summary.h evaluates them.
 #pragma once
 #include "manager/leader_queries.h"
 #include "swarm/path_summary.h"

@@ -141,8 +141,8 @@ bool RaftMembership::has_manager_node(raft::Id id) const {
 }
 
 // Returns the member's address from its node object, or null if that is uncertain. A member that is in
-// contact must have reported the same address. A standby cannot make contact until the
-// leader knows its address, so without a report, it suffices that its node is ready.
+// contact must have reported the same address. A standby cannot make contact until the leader knows its
+// address, so without a report, it suffices that its node is ready.
 const std::string* RaftMembership::current_address(raft::Id id) const {
   const Store& store = raft_.store();
   const auto& node_ids = store.indexes.nodes_by_raft_id(std::to_string(id));

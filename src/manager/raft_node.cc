@@ -94,8 +94,6 @@ void RaftNode::schedule_tick() {
   });
 }
 
-// Runs after each event of the replica. It reschedules the tick, and notifies the waiters and the owner if
-// anything in Progress has changed.
 void RaftNode::on_replica_event() {
   schedule_tick();
   const auto can_promote = [this](const raft::Server& server) { return is_promotable(server); };

@@ -87,6 +87,8 @@ struct Assignments {
   // The source address of the node's session, if the node has advertised a different one. It is not saved.
   // The node uses it to detect that it is behind NAT.
   std::string observed_address;
+
+  bool is_from_leader() const { return index != 0; }
 };
 
 std::string encode(const Assignments& assignments);

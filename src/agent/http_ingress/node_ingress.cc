@@ -77,9 +77,9 @@ void NodeIngress::wake() {
 // ---- Inputs
 
 void NodeIngress::on_tables_changed(const RouteTables& tables) {
-  // Saved tables have the index 0 and no routes. The agent applies them whenever it starts, for example after
-  // --force-new-cluster. Leaving the swarm also yields the index 0, and does remove the routes.
-  if (tables.assignments.index == 0 && deps_.networks.is_in_swarm()) return;
+  // Saved tables have no routes. The agent applies them whenever it starts, for example after
+  // --force-new-cluster. The empty tables after leaving the swarm do remove the routes.
+  if (!tables.assignments.is_from_leader() && deps_.networks.is_in_swarm()) return;
   tables_index_ = tables.assignments.index;
   lacks_routes_ = false;
   if (proxy_.container().is_running()) {

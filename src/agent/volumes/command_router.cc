@@ -226,7 +226,6 @@ Task<Result<CommandOutput>> CommandRouter::forward(std::string node_id, VolumeCo
   VolumeCall call(context_.loop, **stream, std::make_shared<CancelToken>(), kCommandTimeout);
   CO_TRYV(co_await call.write_message(encode_json(command)));
   if (input) CO_TRYV(co_await upload(call, std::move(input)));
-  // The server first sends the output, if any, then an empty message, and then the result.
   for (;;) {
     CO_TRY(const std::string chunk, co_await call.read_message());
     if (chunk.empty()) break;

@@ -37,8 +37,8 @@ class VolumeCopies {
   void notify(VolumeCopy& copy);
   void notify_all();
 
-  Event changed;  // Notified when any copy changes.
-  Signal<> status_changed;
+  Event changed;            // Notified when any copy changes.
+  Signal<> status_changed;  // The same, for the agent; see NodeVolumes::changed().
 
  private:
   std::string path_of(const VolumeCopy& copy) const { return dir_ + "/" + copy.id() + ".json"; }

@@ -97,8 +97,6 @@ void LeaseGuard::on_users_changed(const std::string& id) {
   log_failure(id, arm(id, {it->second.epoch, it->second.deadline, {}}));
 }
 
-// Passes the deadline of a lease that the leader has granted on to the watchdog, and wakes whatever waits for
-// that lease.
 Result<> LeaseGuard::on_granted(const std::string& id, uint64_t epoch, BootTime deadline) {
   const CopyPtr copy = context_.copies.find(id);
   if (!copy || !copy->needs_lease() || copy->volume.epoch != epoch)

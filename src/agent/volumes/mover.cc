@@ -28,7 +28,7 @@ Task<void> VolumeMover::run(CopyPtr copy, Term term) {
       context_.copies.notify(*copy);
     }
 
-    // A move has sealed the copy against writes, and the leader has since cancelled that move.
+    // The leader has cancelled the move that sealed the copy.
     if (copy->record.sealed_by_move != 0 && copy->record.sealed_by_move != id) {
       const auto unsealed = co_await unseal(copy);
       if (unsealed) continue;
@@ -112,8 +112,6 @@ Task<Result<>> VolumeMover::check_room_for_seal(CopyPtr copy) {
   co_return co_await context_.copies.rewrite(copy);
 }
 
-// Runs the final copy of a move: stops the remaining containers, seals the volume, and sends the final
-// version to the target.
 Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
                                       std::function<bool()> has_ended) {
   // A retry finds the volume sealed already, and only repeats the transfer.

@@ -155,8 +155,7 @@ void NodeVolumes::assign_volume(const ClusterVolume& volume) {
     if (is_renamed || is_resized) scope_.spawn(save_assignment(copy));
   } else {
     copies_.notify(*copy);
-    // A move seals the copy against writes for its final snapshot. That step saves the assignment in any
-    // case, and must not wait for a second write of the record.
+    // Sealing saves the assignment in any case, and must not wait for a second write of the record.
     if (!copy->is_sealed()) scope_.spawn(save_assignment(copy));
   }
 }

@@ -35,7 +35,6 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
     // The snapshot of any member of the group serves all of them.
     const MonoTime previous = std::max(last_start, copy->primary.last_attempt);
     const MonoTime due = std::min(previous + interval_of(copy), last_start + max_delay);
-    // A move has sealed the volume against writes, or the snapshot is not due yet.
     if (copy->is_sealed() || loop.now() < due) {
       (void)co_await copy->changed.wait(loop,
                                         copy->is_sealed() ? std::nullopt : std::optional(due - loop.now()));

@@ -102,8 +102,6 @@ Task<void> VolumeSender::run(CopyPtr copy, Term term) {
   co_await links.join();
 }
 
-// Brings one replica up to date whenever its link has an open request, until the link is closed. It retries a
-// failed attempt with a backoff.
 Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
   Loop& loop = context_.loop;
   Backoff backoff(kMinRetryDelay, kMaxRetryDelay);

@@ -22,8 +22,7 @@ Result<> VolumeSnapshots::check_supported() const {
               "this node cannot take snapshots: " + status.fallback_reason);
 }
 
-// Runs each service's command for before or after a snapshot, once for the group. It runs all of them even if
-// one fails, and returns the first error.
+// Runs each service's command once for the group, even after another has failed. Returns the first error.
 Task<Result<>> VolumeSnapshots::run_hooks(Group group, Hook hook) {
   Result<> outcome;
   std::set<std::string> services;

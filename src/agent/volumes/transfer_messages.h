@@ -19,6 +19,7 @@ constexpr Duration kOfferTimeout = 3 * kOfferWait;
 // A transfer is silent while one side hashes or applies files.
 constexpr Duration kTransferTimeout = 30min;
 
+// Describes the primary's data.
 struct TransferOffer {
   std::string volume_id;
   uint64_t epoch = 0;

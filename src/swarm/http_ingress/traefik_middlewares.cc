@@ -136,8 +136,6 @@ static Result<> take_traefik_headers(TraefikOptions& middleware, const std::stri
   return check_no_traefik_options(options);
 }
 
-// ---- The other middlewares
-
 // ---- Redirects and paths
 
 static Result<Middleware> take_redirect_scheme(TraefikOptions& options) {

@@ -148,8 +148,7 @@ void Inventory::track(const Node& n, Direction direction) {
   erase_if_unused(n.meta.id);
   if (!n.mesh_address.empty())
     for (const auto& network_id : ingress_network_ids_) track_address(network_id, n.mesh_address, direction);
-  // The mesh index starts at 1, so 0 means that none is
-  // assigned.
+  // The mesh index starts at 1, so 0 means that none is assigned.
   if (n.mesh_index == 0) return;
   if (is_hold)
     mesh_indices_.acquire(n.mesh_index);
