@@ -11,6 +11,8 @@ namespace panal {
 // The request is the Raft ID of the manager that restarts.
 static constexpr const char* kRestartMethod = "/panal.Manager/PrepareRestart";
 static constexpr Duration kRestartTimeout = 5s;
+static constexpr const char* kTermMethod = "/panal.Manager/Term";
+static constexpr Duration kTermTimeout = 1s;
 static constexpr Duration kHandoutTimeout = 2s;
 // Renewals stay extended for this long, because the daemon needs some time to stop.
 static constexpr Duration kHandoutPeriod = 10s;
@@ -20,7 +22,7 @@ static constexpr int kMaxCommitAttempts = 3;
 static constexpr size_t kMaxRequestBytes = 1 << 20;
 
 void VolumeLeaseServer::start() {
-  leadership_.start();
+  deps_.transport.serve(kTermMethod, {"manager"}, [this](Peer, std::string) { return on_term(); });
   deps_.transport.serve(kRenewLeasesMethod, {"manager", "worker"},
                         std::bind_front(&VolumeLeaseServer::on_renew, this));
   deps_.transport.serve(kRestartMethod, {"manager"},
@@ -30,8 +32,68 @@ void VolumeLeaseServer::start() {
 Task<void> VolumeLeaseServer::join() {
   co_await deps_.transport.stop_serving(kRenewLeasesMethod);
   co_await deps_.transport.stop_serving(kRestartMethod);
-  co_await leadership_.join();
+  co_await deps_.transport.stop_serving(kTermMethod);
+  co_await scope_.join();
 }
+
+// ---- Confirming the leadership without a write to the Raft log. A voter that is still in this leader's term
+// has not elected another one.
+
+// Returns the response to kTermMethod. The ID guards against an address that now belongs to another manager.
+static std::string encode_term(raft::Id id, raft::Term term) {
+  return std::to_string(id) + " " + std::to_string(term);
+}
+
+struct VolumeLeaseServer::TermRound {
+  raft::Term term = 0;
+  size_t confirmations = 0, pending = 0;
+  Event changed;
+};
+
+Task<Result<std::string>> VolumeLeaseServer::on_term() {
+  if (deps_.raft.is_stopping() || deps_.raft.replica().has_failed())
+    co_return fail(Code::kUnavailable, "this manager has stopped");
+  co_return encode_term(deps_.raft.id(), deps_.raft.replica().term());
+}
+
+// Requests one voter's term, and counts a confirmation if it is the term of the round.
+Task<void> VolumeLeaseServer::ask_term(std::shared_ptr<TermRound> round, raft::Id voter,
+                                       std::string address) {
+  const auto response = co_await deps_.transport.call(std::move(address), kTermMethod, "", kTermTimeout);
+  round->confirmations += response && *response == encode_term(voter, round->term);
+  --round->pending;
+  round->changed.notify(deps_.loop);
+}
+
+// Returns true if this manager is the leader, and no other one was elected before the call. The response of
+// the member `excluded` does not count, even if that is this manager.
+Task<bool> VolumeLeaseServer::confirm_leadership(raft::Id excluded) {
+  if (!deps_.raft.is_leader()) co_return false;
+  const auto round = std::make_shared<TermRound>();
+  round->term = deps_.raft.replica().term();
+  size_t voters = 0;
+  for (const raft::Server& server : deps_.raft.replica().newest_configuration()) {
+    if (server.role != raft::Role::kVoter) continue;
+    // An excluded voter still counts toward the size of the majority.
+    ++voters;
+    if (server.id == excluded) continue;
+    if (server.id == deps_.raft.id()) {
+      ++round->confirmations;
+      continue;
+    }
+    ++round->pending;
+    // The address that Raft last sent to is preferred, because the configured one is wrong inside the tunnel
+    // or after the member has moved.
+    const std::string last_used = deps_.raft.peers().address(server.id);
+    scope_.spawn(ask_term(round, server.id, last_used.empty() ? server.address : last_used));
+  }
+  const auto has_majority = [&] { return round->confirmations * 2 > voters; };
+  // Every call has a timeout, which also ends this wait.
+  (void)co_await round->changed.wait_until(deps_.loop, [&] { return has_majority() || round->pending == 0; });
+  co_return has_majority() && deps_.raft.is_leader() && deps_.raft.replica().term() == round->term;
+}
+
+// ---- Renewals
 
 // Returns the claimed volume if the node may hold its lease, or null. A primary that a user wants to replace
 // gets no further lease.
@@ -49,7 +111,7 @@ Task<Result<>> VolumeLeaseServer::confirm_state() {
   RaftNode& raft = deps_.raft;
   const raft::Index last_index = raft.replica().last_index();
   const raft::Term term = raft.replica().term();
-  if (!co_await leadership_.confirm()) co_return fail(Code::kUnavailable, "the leader has no quorum");
+  if (!co_await confirm_leadership()) co_return fail(Code::kUnavailable, "the leader has no quorum");
   const auto has_ended = [&] { return !raft.is_leader() || raft.replica().applied() >= last_index; };
   (void)co_await raft.changed().wait_until(deps_.loop, has_ended, kApplyTimeout);
   if (!raft.is_leader() || raft.replica().term() != term || raft.replica().applied() < last_index)
@@ -160,7 +222,7 @@ Task<void> VolumeLeaseServer::extend_before_restart() {
 Task<Result<std::string>> VolumeLeaseServer::on_manager_restart(std::string raft_id) {
   if (!deps_.raft.is_leader()) co_return not_leader();
   // No lease needs an extension if the other managers form a quorum without the one that restarts.
-  if (co_await leadership_.confirm(std::strtoull(raft_id.c_str(), nullptr, 10))) co_return "";
+  if (co_await confirm_leadership(std::strtoull(raft_id.c_str(), nullptr, 10))) co_return "";
 
   // A primary whose lease has run out is left alone, so that its failover is not delayed.
   std::set<std::string> volume_ids;

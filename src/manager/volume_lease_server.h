@@ -3,7 +3,6 @@
 // is recorded in the store first, so that every later leader waits for it, too.
 // docs/internals/volumes.md describes the protocol.
 #pragma once
-#include "manager/leadership_check.h"
 #include "manager/proposer.h"
 #include "manager/volume_messages.h"
 
@@ -21,7 +20,7 @@ class VolumeLeaseServer {
     VolumeObservations& observations;
     Event& wake_leader;
   };
-  explicit VolumeLeaseServer(Deps deps) : deps_(deps), leadership_(deps.loop, deps.transport, deps.raft) {}
+  explicit VolumeLeaseServer(Deps deps) : deps_(deps) {}
 
   void start();
   Task<void> join();
@@ -39,6 +38,11 @@ class VolumeLeaseServer {
     std::set<std::string> waiting;  // the volumes whose primary has not received it yet
   };
 
+  struct TermRound;
+
+  Task<Result<std::string>> on_term();
+  Task<void> ask_term(std::shared_ptr<TermRound> round, raft::Id voter, std::string address);
+  Task<bool> confirm_leadership(raft::Id excluded = 0);
   Task<Result<std::string>> on_renew(Peer peer, std::string bytes);
   Task<Result<std::string>> on_manager_restart(std::string raft_id);
   Task<Result<uint64_t>> commit_extension(std::set<std::string> volume_ids);
@@ -48,9 +52,9 @@ class VolumeLeaseServer {
   LeaseGrant make_grant(const ClusterVolume& volume, uint64_t own_extension);
 
   Deps deps_;
-  LeadershipCheck leadership_;
   Handout handout_;
   Event granted_;
+  Scope scope_;
 };
 
 }  // namespace panal
