@@ -9,7 +9,7 @@
 
 namespace panal {
 
-static constexpr Duration kMinBackoff = 15s, kMaxBackoff = 10min;
+static constexpr Duration kMinNodeBackoff = 15s, kMaxNodeBackoff = 10min;
 static constexpr Duration kFailureMemory = 1h;
 static constexpr size_t kMaxFailures = 16;
 // A copy must leave this much of the disk free, and at least a tenth of it.
@@ -163,7 +163,7 @@ void VolumeGroup::record_failure(ClusterVolume& volume, const std::string& node_
 bool VolumeGroup::is_backing_off(const ClusterVolume& volume, const std::string& node_id) const {
   const VolumeNodeFailure* failure = recent_failure(volume, node_id);
   if (!failure) return false;
-  const Duration backoff = backoff_delay(kMinBackoff, kMaxBackoff, std::max(failure->count, 1U) - 1);
+  const Duration backoff = backoff_delay(kMinNodeBackoff, kMaxNodeBackoff, std::max(failure->count, 1U) - 1);
   // If the backoff has not ended, has_elapsed() also schedules the pass for its end.
   return !draft.has_elapsed(subject(), failure->time, backoff);
 }
