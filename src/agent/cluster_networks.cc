@@ -18,7 +18,6 @@ ClusterNetworks::ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& 
       tables_(tables),
       overlays_(networks, tables),
       mesh_(networks, tables),
-      vips_(loop, networks, tables, overlays_),
       mtus_(loop, networks, interfaces, tables) {}
 
 void ClusterNetworks::set_interrupted(bool interrupted) {
@@ -28,9 +27,9 @@ void ClusterNetworks::set_interrupted(bool interrupted) {
 
 // ---- Applying tables
 
-// Lists the management and data addresses of all nodes. Saved tables have the index 0 and are not current.
+// Lists the management and data addresses of all nodes.
 static VxlanPeers vxlan_peers(const Assignments& assignments, uint16_t port) {
-  VxlanPeers peers{.port = port, .addresses = {}, .is_current = assignments.index != 0};
+  VxlanPeers peers{.port = port, .addresses = {}, .is_current = assignments.is_from_leader()};
   for (const auto& node : assignments.mesh_nodes) {
     peers.addresses.push_back(node.address);
     if (!node.data_address.empty()) peers.addresses.push_back(node.data_address);
@@ -67,16 +66,16 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
 
   keep_first_error(co_await mesh_.apply(assignments));
   // With saved tables, running containers keep their virtual IPs, and starting ones get them on start.
-  if (!tables_.keeps_kernel_routes()) keep_first_error(co_await vips_.apply_all());
+  if (!tables_.keeps_kernel_routes()) keep_first_error(co_await apply_all_vips());
   co_await mtus_.apply_all();
   co_await remove_idle_networks(assignments);
   co_return result;
 }
 
 Task<void> ClusterNetworks::wait_for_first_tables() {
-  const MonoTime deadline = started_at_ + kFirstTablesTimeout;
-  while (tables_.version == 0 && !interrupted_ && loop_.now() < deadline)
-    (void)co_await tables_.changed.wait(loop_, deadline - loop_.now());
+  const auto has_tables = [this] { return tables_.version != 0 || interrupted_; };
+  (void)co_await tables_.changed.wait_until(loop_, has_tables,
+                                            started_at_ + kFirstTablesTimeout - loop_.now());
 }
 
 Task<void> ClusterNetworks::remove_idle_networks(const Assignments& assigned) {
@@ -104,11 +103,10 @@ void ClusterNetworks::replace_assignments(Assignments next) {
 
 Task<void> ClusterNetworks::reroute() {
   const auto lock = co_await mutex_.lock(loop_);
-  // The node has only saved tables, which may be older than the routes in the kernel.
   if (tables_.keeps_kernel_routes()) co_return;
   on_endpoints_changed();
   const auto mesh = co_await mesh_.apply(tables_.assignments);
-  const auto vips = co_await vips_.apply_all();
+  const auto vips = co_await apply_all_vips();
   if (!mesh || !vips)
     log::warn("failed to route connections away from unresponsive nodes",
               {{"error", (mesh ? vips : mesh).error().message}});
@@ -162,6 +160,47 @@ Task<void> ClusterNetworks::remove_all() {
   on_endpoints_changed();
 }
 
+// ---- Virtual IPs, in the network namespace of each container on an overlay network
+
+Task<Result<>> ClusterNetworks::apply_all_vips() {
+  const auto lock = co_await vips_mutex_.lock(loop_);
+  std::map<std::string, VipTable> by_namespace;
+  for (const auto& id : overlay_containers()) by_namespace[networks_.namespace_path(id)] = make_vip_table(id);
+  co_return co_await networks_.kernel().set_vips(std::move(by_namespace));
+}
+
+Task<Result<>> ClusterNetworks::apply_vips(std::string container_id) {
+  const auto lock = co_await vips_mutex_.lock(loop_);
+  std::map<std::string, VipTable> by_namespace;
+  by_namespace[networks_.namespace_path(container_id)] = make_vip_table(container_id);
+  co_return co_await networks_.kernel().set_vips(std::move(by_namespace));
+}
+
+// Includes starting containers, whose records list their networks only once they run.
+std::set<std::string> ClusterNetworks::overlay_containers() const {
+  std::set<std::string> containers;
+  for (const auto& network_id : overlays_.ids())
+    for (const auto& [container_id, member] : networks_.members(network_id)) containers.insert(container_id);
+  return containers;
+}
+
+// Returns each virtual IP on the container's overlay networks, except the ingress network, with the addresses
+// of the tasks that should receive its connections.
+VipTable ClusterNetworks::make_vip_table(const std::string& container_id) const {
+  VipTable vips;
+  for (const NetworkTable& table : tables_.assignments.networks) {
+    if (table.network.network.ingress || !networks_.members(table.network.meta.id).contains(container_id))
+      continue;
+    for (const auto& [service_id, vip] : table.vips) {
+      std::vector<std::string> addresses;
+      for (const EndpointRow* row : tables_.serving_endpoints(table.rows, service_id))
+        addresses.push_back(row->address);
+      vips.services.emplace_back(vip, std::move(addresses));
+    }
+  }
+  return vips;
+}
+
 // ---- Starting containers
 
 // Returns true if the tables have all secrets, configs and networks that the task uses.
@@ -183,9 +222,8 @@ static bool has_dependencies(const NodeTables& tables, const ClusterTask& task) 
 Task<Result<>> ClusterNetworks::prepare_task(const ClusterTask& task) {
   // The worker starts a task at once, but the tables of the same update may still be waiting for earlier ones
   // to be applied.
-  const MonoTime deadline = loop_.now() + kTaskDependencyTimeout;
-  while (!has_dependencies(tables_, task) && !interrupted_ && loop_.now() < deadline)
-    (void)co_await tables_.changed.wait(loop_, 1s);
+  const auto is_ready = [&] { return has_dependencies(tables_, task) || interrupted_; };
+  (void)co_await tables_.changed.wait_until(loop_, is_ready, kTaskDependencyTimeout);
 
   const auto lock = co_await mutex_.lock(loop_);
   for (const TaskNetwork& attachment : task.networks) {
@@ -217,14 +255,13 @@ Task<Result<>> ClusterNetworks::prepare_attachment(std::string attachment_id, Cl
 // so they normally arrive while the container is being created.
 Task<Result<>> ClusterNetworks::prepare_connectivity(const Container& container) {
   co_await mtus_.apply(container.id);
-  if (!vips_.overlay_containers().contains(container.id)) co_return Result<>{};
-  const MonoTime deadline = loop_.now() + kEndpointTableTimeout;
-  while (!is_in_tables(container) && !interrupted_ && loop_.now() < deadline)
-    (void)co_await tables_.changed.wait(loop_, deadline - loop_.now());
+  if (!overlay_containers().contains(container.id)) co_return Result<>{};
+  const auto is_ready = [&] { return is_in_tables(container) || interrupted_; };
+  (void)co_await tables_.changed.wait_until(loop_, is_ready, kEndpointTableTimeout);
   if (!is_in_tables(container))
     log::warn("starting a container before the managers have sent the endpoints of its networks",
               {{"container", container.id}});
-  co_return co_await vips_.apply(container.id);
+  co_return co_await apply_vips(container.id);
 }
 
 // Returns true if a starting container need not wait for tables, because the applied table of each of its

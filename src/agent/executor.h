@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "base/result.h"
+#include "base/signal.h"
 #include "base/task.h"
 #include "model/swarm_paths.h"
 #include "swarm/assignments.h"
@@ -16,6 +17,15 @@ struct PathQuery;
 struct PathReport;
 class Tunnel;
 class TunnelPaths;
+
+// Managers learn why a task has failed from these texts. A status has no typed cause, and nodes of all
+// releases send them, so they are part of the wire format.
+//
+// TaskStatus::message while the container starts. It remains if the start fails.
+inline constexpr const char* kTaskStartingMessage = "starting";
+// The endings of TaskStatus::error.
+inline constexpr const char* kTaskOutOfMemorySuffix = "out of memory";
+inline constexpr const char* kTaskUnhealthySuffix = "unhealthy container";
 
 class Executor {
  public:
@@ -96,10 +106,8 @@ class Executor {
 
   // Requests network attachments for standalone containers. It is set only while the node is in a swarm.
   LeaderCall call_leader;
-  // Makes the worker report each changed attachment_state() to the leader. It is set while the worker runs.
-  std::function<void()> on_attachments_changed;
-  // Makes the agent start a new session, which sends describe() again. It is set while the agent runs.
-  std::function<void()> on_description_changed;
+  Signal<> attachments_changed;    // An attachment_state() may have changed.
+  Signal<> description_changed;    // The result of describe() has changed.
   NodeIngress* ingress = nullptr;  // The HTTP ingress proxy; null if the executor cannot run one.
 };
 

@@ -6,12 +6,13 @@
 #include "io/kernel_network.h"
 #include "network/subnet.h"
 #include "network/tunnel_address.h"
-#include "swarm/path_report_limit.h"
+#include "swarm/path_summary.h"
 
 namespace panal {
 
 // By this time after a failure, the other node's probes would have arrived if its direction worked.
 static constexpr Duration kDirectionKnownAfter = kIdleProbeInterval + 1s;
+static constexpr Duration kRttReportInterval = 30s;  // It grows with the heartbeat interval.
 
 std::vector<std::string> PathReporter::find_moved_paths(const TunnelPaths& tunnel) {
   std::vector<std::string> moved;
@@ -41,7 +42,7 @@ std::vector<std::string> PathReporter::choose_nodes() const {
 }
 
 // Describes the path to one node from the results of the probes. With a WireGuard tunnel, it adds the node's
-// UDP endpoint (a direct path), or the relay, which is another node that forwards the packets.
+// UDP endpoint (a direct path), or the relay.
 NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* tunnel, MonoTime now) const {
   const NeighborMonitor::Status& status = rounds_.neighbors().status(node_id);
   NodePath path{.node_id = node_id, .address = rounds_.targets().nodes.at(node_id).data_address};
@@ -64,7 +65,6 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
     path.relay_id = route->relay_id;
     const bool is_relayed = !route->relay_id.empty() && !route->reason.empty();
     path.detail = (is_relayed ? "no direct path: " : "") + route->reason;
-    // These are the VXLAN IDs of the networks that the relay cannot carry.
     if (!route->blocked_vnis.empty())
       path.detail += std::string(path.detail.empty() ? "" : "; ") +
                      "encrypted networks cannot use a relay that is not attached to them";
@@ -94,6 +94,18 @@ PathReport PathReporter::make_report(const DataDevice& device, const TunnelPaths
                     .nat_address = nat_address()};
   for (const auto& id : choose_nodes()) report.paths.push_back(make_path(id, tunnel, now));
   return report;
+}
+
+std::optional<PathReport> PathReportSender::take(const PathReport* report, uint32_t heartbeat_factor,
+                                                 MonoTime now) {
+  if (!report) return std::nullopt;
+  PathReport stable = *report;
+  for (NodePath& path : stable.paths) path.rtt_us = 0;
+  const bool has_old_times = !stable.paths.empty() && now - sent_at_ >= kRttReportInterval * heartbeat_factor;
+  if (sent_ == stable && !has_old_times) return std::nullopt;
+  sent_ = std::move(stable);
+  sent_at_ = now;
+  return *report;
 }
 
 }  // namespace panal

@@ -1,9 +1,6 @@
 // Builds this node's PathReport from the results of its probes and, with WireGuard, from the tunnel's choice
 // of paths. It also notices when the tunnel has moved a path. The cost grows with the number of probed nodes,
 // not with the swarm.
-//
-// A path is the network route to another node. A node is silent once it has missed its probes, and idle
-// targets are the nodes that are probed even while they receive no traffic.
 #pragma once
 #include "agent/probe_rounds.h"
 #include "model/path_report.h"
@@ -35,6 +32,19 @@ class PathReporter {
   std::map<std::string, std::string> tunnel_hops_;  // The relay or the endpoint, by node ID.
   std::string observed_address_;                    // The input from which nat_address_ was derived.
   std::string nat_address_;
+};
+
+// Decides which heartbeats of one session carry the report. It sends a change with the next one, but
+// round-trip times only now and then, because they change with every probe.
+class PathReportSender {
+ public:
+  // Returns the report if the next message should carry it. `report` may be null. The leader raises
+  // `heartbeat_factor` in a large swarm, which makes the reports of round-trip times less frequent.
+  std::optional<PathReport> take(const PathReport* report, uint32_t heartbeat_factor, MonoTime now);
+
+ private:
+  std::optional<PathReport> sent_;  // Without round-trip times.
+  MonoTime sent_at_;
 };
 
 }  // namespace panal

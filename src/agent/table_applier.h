@@ -1,8 +1,5 @@
 // Applies the network tables from the leader to the kernel, one set at a time and always the newest. A failed
 // set is retried until a newer one replaces it.
-//
-// The tables are the parts of the assignments that list the endpoints of each network and of the routing
-// mesh.
 #pragma once
 #include "agent/executor.h"
 #include "io/loop.h"
@@ -12,15 +9,17 @@ namespace panal {
 class TableApplier {
  public:
   // `on_applied` is called once the kernel has a set of tables.
-  TableApplier(Loop& loop, Executor& executor, std::string node_id,
+  TableApplier(Loop& loop, Executor& executor, CancelToken& stop, std::string node_id,
                std::function<void(const Assignments&)> on_applied)
-      : loop_(loop), executor_(executor), node_id_(std::move(node_id)), on_applied_(std::move(on_applied)) {}
+      : loop_(loop),
+        executor_(executor),
+        stop_(stop),
+        node_id_(std::move(node_id)),
+        on_applied_(std::move(on_applied)) {}
 
-  // Runs until stop().
+  // Runs until `stop` is cancelled.
   Task<void> run();
-  void stop();
 
-  // Tables with the index 0 are saved ones, which do not come from the current leader.
   void submit(Assignments assignments);
   // Waits until this node no longer routes connections to the task, for a few seconds at most.
   Task<void> wait_until_unrouted(std::string task_id);
@@ -28,6 +27,7 @@ class TableApplier {
  private:
   Loop& loop_;
   Executor& executor_;
+  CancelToken& stop_;
   const std::string node_id_;
   const std::function<void(const Assignments&)> on_applied_;
   std::optional<Assignments> pending_;
@@ -35,7 +35,6 @@ class TableApplier {
   std::optional<std::set<std::string>> routed_tasks_;
   Event submitted_;
   Event applied_;
-  bool stopping_ = false;
 };
 
 }  // namespace panal

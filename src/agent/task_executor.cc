@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "agent/http_ingress/node_ingress.h"
-#include "agent/task_messages.h"
 #include "agent/task_readiness.h"
+#include "base/backoff.h"
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -30,16 +30,11 @@ TaskExecutor::TaskExecutor(Deps deps)
     : deps_(std::move(deps)),
       cluster_networks_(deps_.loop, deps_.networks, deps_.interface_mtus, tables_),
       reachability_(deps_.loop, deps_.networks.kernel(), deps_.prober, tables_, cluster_networks_),
-      attachments_({deps_.containers, cluster_networks_, tables_, call_leader,
-                    [this] {
-                      if (on_attachments_changed) on_attachments_changed();
-                    }}),
+      attachments_({deps_.containers, cluster_networks_, tables_, call_leader, attachments_changed}),
       secrets_(deps_.secrets_dir, deps_.ids),
       meter_(deps_.containers, deps_.networks) {
   deps_.networks.set_swarm(attachments_);
-  deps_.devices.on_offer_changed = [this] {
-    if (on_description_changed) on_description_changed();
-  };
+  deps_.devices.offer_changed.subscribe_permanently([this] { description_changed.emit(); });
   deps_.containers.changed.subscribe_permanently([this](const Container& container) {
     secrets_.on_container_changed(container);
     attachments_.on_container_changed(container);
@@ -69,6 +64,14 @@ NodeDescription TaskExecutor::describe() {
   return description;
 }
 
+// The egress bridge gives containers on overlay networks their route to the outside, like Docker's
+// docker_gwbridge. It is created as soon as the node is in a swarm, because users' scripts read its gateway
+// address before any container uses it. If this fails, the first container retries.
+static Task<void> create_egress_bridge(Networks& networks) {
+  if (const auto created = co_await networks.ensure_egress_bridge(); !created)
+    log::warn("failed to create the egress bridge", {{"error", created.error().message}});
+}
+
 // Begins a swarm membership, including the probes of other nodes and the watch on volume plugins.
 void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t port) {
   tables_.node_id = std::move(node_id);
@@ -79,17 +82,8 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   interrupted_ = false;
   cluster_networks_.set_interrupted(false);
   reachability_.start();
-  deps_.plugins.watch([this] {
-    if (on_description_changed) on_description_changed();
-  });
-  scope_.spawn(create_egress_bridge());
-}
-
-// Creates the bridge as soon as the node is in a swarm, because users' scripts read its gateway address
-// before any container uses it. If this fails, the first container retries.
-Task<void> TaskExecutor::create_egress_bridge() {
-  if (const auto created = co_await deps_.networks.ensure_egress_bridge(); !created)
-    log::warn("failed to create the egress bridge", {{"error", created.error().message}});
+  deps_.plugins.watch([this] { description_changed.emit(); });
+  scope_.spawn(create_egress_bridge(deps_.networks));
 }
 
 void TaskExecutor::interrupt() {
@@ -100,7 +94,6 @@ void TaskExecutor::interrupt() {
   for (const auto& [id, live] : deps_.containers.all()) live->changed.notify(deps_.loop);
 }
 
-// Summarizes the network paths to the other nodes from this node's own probes alone.
 SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
   // Right after a join, the tables do not have this node's address and state yet.
   Node self;
@@ -142,14 +135,13 @@ Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
 // `data_address`, are those of the transport that is in use.
 Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments, std::string data_address) {
   tables_.data_address = std::move(data_address);
-  // These are the nodes from which this one may fetch images.
-  std::vector<std::string> peers;
+  std::vector<std::string> image_peers;
   for (const auto& node : assignments.mesh_nodes)
     if (node.meta.id != tables_.node_id && !node.address.empty())
-      peers.push_back(HostPort{node.address, kPeerPort}.text());
-  deps_.images.set_peers(std::move(peers));
-  // Saved tables have the index 0, and list no tasks.
-  if (assignments.index != 0) scope_.spawn(attachments_.reclaim_lost(assignments));
+      image_peers.push_back(HostPort{node.address, kPeerPort}.text());
+  deps_.images.set_peers(std::move(image_peers));
+  // Saved tables list no tasks.
+  if (assignments.is_from_leader()) scope_.spawn(attachments_.reclaim_lost(assignments));
   return cluster_networks_.apply_tables(assignments);
 }
 
@@ -283,7 +275,7 @@ static Executor::Exit exit_of(const Container& container) {
 }
 
 // Returns the exit of a container that was stopped because it was unhealthy. Managers recognize the end of
-// the text; see task_messages.h.
+// the text; see executor.h.
 static Executor::Exit unhealthy_exit(int code) {
   const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
   return {code, "task: " + prefix + "dockerexec: " + kTaskUnhealthySuffix};
@@ -296,7 +288,8 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
   const Container& container = live->record;
   const uint64_t exit_count = live->exit_count;
   const MonoTime start_time = deps_.loop.now();
-  std::optional<Duration> poll_interval = kMinListenPoll;  // Unset once the task accepts connections.
+  Backoff listen_poll(kMinListenPoll, kMaxListenPoll);
+  bool is_listening = false;
 
   while (live->exit_count == exit_count && container.state.phase != Phase::kExited && !live->removed) {
     if (interrupted_) co_return agent_is_stopping();
@@ -309,14 +302,13 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
 
     // Health is reported only once the task accepts connections. Without a health check, it is healthy.
     if (container.state.phase == Phase::kRunning) {
-      if (poll_interval &&
-          is_accepting_connections(container, tables_.assignments, cluster_networks_.is_on_overlay(container),
-                                   deps_.loop.now() - start_time))
-        poll_interval.reset();
-      if (!poll_interval) on_health(health.empty() || health == "healthy", container.state.pid);
+      is_listening = is_listening || is_accepting_connections(container, tables_.assignments,
+                                                              cluster_networks_.is_on_overlay(container),
+                                                              deps_.loop.now() - start_time);
+      if (is_listening) on_health(health.empty() || health == "healthy", container.state.pid);
     }
-    (void)co_await live->changed.wait(deps_.loop, poll_interval);
-    if (poll_interval) poll_interval = std::min<Duration>(*poll_interval * 2, kMaxListenPoll);
+    const auto timeout = is_listening ? std::nullopt : std::optional(listen_poll.next_delay());
+    (void)co_await live->changed.wait(deps_.loop, timeout);
   }
   // Wait for the teardown, because the leader gives the task's addresses and host ports to other tasks once
   // it learns of the exit.

@@ -23,8 +23,7 @@ NodeIngress::NodeIngress(Deps deps)
       routes_(deps_.containers, deps_.networks, deps_.certificates),
       saved_routes_(deps_.containers.host_files(), deps_.dir),
       proxy_(deps_.loop, {deps_.containers, deps_.networks, deps_.host, deps_.dir}, proxy_callbacks()),
-      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), [this] { wake(); }),
-      filter_(deps_.host, proxy_.container()) {
+      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), stop_, [this] { wake(); }) {
   deps_.certificates.on_served_changed = [this] {
     routes_.mark_stale();
     wake();
@@ -70,12 +69,6 @@ void NodeIngress::restore_routes() {
               {{"error", saved.error().message}});
 }
 
-void NodeIngress::stop() {
-  stopping_ = true;
-  networks_.stop();
-  wake();
-}
-
 void NodeIngress::wake() {
   needs_pass_ = true;
   wake_.notify(deps_.loop);
@@ -84,9 +77,9 @@ void NodeIngress::wake() {
 // ---- Inputs
 
 void NodeIngress::on_tables_changed(const RouteTables& tables) {
-  // Saved tables have the index 0 and no routes. The agent applies them whenever it starts, for example after
-  // --force-new-cluster. Leaving the swarm also yields the index 0, and does remove the routes.
-  if (tables.assignments.index == 0 && deps_.networks.is_in_swarm()) return;
+  // Saved tables have no routes. The agent applies them whenever it starts, for example after
+  // --force-new-cluster. The empty tables after leaving the swarm do remove the routes.
+  if (!tables.assignments.is_from_leader() && deps_.networks.is_in_swarm()) return;
   tables_index_ = tables.assignments.index;
   lacks_routes_ = false;
   if (proxy_.container().is_running()) {
@@ -108,17 +101,17 @@ void NodeIngress::on_container_changed(const Container& container) {
 // another pass in the meantime, that one follows without a delay.
 Task<void> NodeIngress::run() {
   Duration retry_delay{};
-  while (!stopping_) {
+  while (!stop_.is_cancelled()) {
     needs_pass_ = false;
     const auto result = co_await reconcile();
-    if (stopping_) break;
+    if (stop_.is_cancelled()) break;
     retry_delay = result ? Duration{} : std::min(retry_delay + kIngressRetryInterval, kMaxIngressRetryDelay);
     update_status(result);
     notify_agent();
     if (needs_pass_)
       co_await deps_.loop.yield();
     else
-      (void)co_await wake_.wait(deps_.loop, result ? time_to_next_pass() : retry_delay);
+      (void)co_await wake_.wait(deps_.loop, result ? time_to_next_pass() : retry_delay, &stop_);
   }
 }
 
@@ -174,18 +167,14 @@ Task<Result<>> NodeIngress::reconcile() {
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   // Read the proxy's current servers first. The targets are updated even if that fails, because the
   // configuration and the status use them.
-  auto refreshed = co_await filter_.install();
-  if (refreshed) refreshed = co_await proxy_.refresh_servers();
-  targets_ =
-      find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(), servers_in_use());
+  auto refreshed = co_await proxy_.refresh_servers();
+  targets_ = find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(),
+                                proxy_.servers_in_use());
   if (!refreshed) co_return refreshed;
 
   // While a removed task still serves, the index stays behind, so the node does not acknowledge its removal.
   if (!targets_.keeps_removed_task) served_index_ = index;
-  // The filter opens before a server is added, and closes after it has drained.
-  CO_TRYV(co_await filter_.update(targets_.servers, servers_in_use()));
-  CO_TRYV(co_await proxy_.update_servers(targets_.servers, served_index_));
-  co_return co_await filter_.update(targets_.servers, servers_in_use());
+  co_return co_await proxy_.update_servers(targets_.servers, served_index_);
 }
 
 // Passes to ProxyNetworks the networks that the proxy must join or must not leave yet. Leaving a network
@@ -205,7 +194,7 @@ Task<Result<>> NodeIngress::start_proxy() {
     log::warn("the ingress proxy has exited or was modified; starting a new one",
               {{"exit_code", live->record.state.exit_code}});
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
-  if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
+  if (stop_.is_cancelled()) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
   const auto started = co_await proxy_.container().start();
   if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
@@ -217,7 +206,6 @@ Task<Result<>> NodeIngress::start_proxy() {
 void NodeIngress::reset_proxy_state() {
   saved_routes_.reset();
   proxy_.reset();
-  filter_.reset();
   applied_routes_.clear();
   started_at_ = deps_.loop.now();
 }
@@ -267,7 +255,7 @@ void NodeIngress::update_status(const Result<>& result) {
 
 void NodeIngress::notify_agent() {
   const std::pair current(report_version_, ack_limit());
-  if (std::exchange(last_notified_, current) != current && on_changed) on_changed();
+  if (std::exchange(last_notified_, current) != current) changed.emit();
 }
 
 // Without a running proxy, there is no limit.
@@ -279,7 +267,7 @@ bool NodeIngress::may_forward_to(const std::string& task_id) const {
   if (!proxy_.container().is_running()) return false;
   // Until its servers have been read, the proxy may have any task.
   return !proxy_.servers().is_known() ||
-         std::ranges::count(servers_in_use(), task_id, &ProxyServer::task_id) > 0;
+         std::ranges::count(proxy_.servers_in_use(), task_id, &ProxyServer::task_id) > 0;
 }
 
 Duration NodeIngress::drain_hold() const {

@@ -5,14 +5,10 @@
 // It lives as long as the daemon. Call start() once the containers are adopted and the swarm has resumed.
 //
 // This directory uses HAProxy's terms. A worker is the HAProxy process that serves requests, and a reload
-// replaces it. A backend serves one route, and its servers are the route's tasks or containers. A pass is one
-// run of reconcile().
-//
-// The tables are the leader's lists of routes and tasks, and their index is their version. The filter is the
-// packet filter that limits where the proxy may connect.
+// replaces it, while the old worker finishes its connections. A backend serves one route, and its servers are
+// the route's tasks or containers. A pass is one run of reconcile().
 #pragma once
 #include "agent/http_ingress/node_routes.h"
-#include "agent/http_ingress/proxy_filter.h"
 #include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
 
@@ -40,7 +36,7 @@ class NodeIngress {
 
   Result<> start();
   // The proxy keeps serving with its current configuration.
-  void stop();
+  void stop() { stop_.cancel(); }
 
   // ---- For the executor
 
@@ -59,7 +55,7 @@ class NodeIngress {
   Duration drain_hold() const;
   // Changes whenever status() has changed or a drain_hold() has begun.
   uint64_t report_version() const { return report_version_; }
-  std::function<void()> on_changed;  // Called when report_version() or ack_limit() has changed.
+  Signal<> changed;  // Emitted when report_version() or ack_limit() has changed.
 
   // ---- For the API
 
@@ -84,17 +80,16 @@ class NodeIngress {
   Task<Result<>> update_servers(uint64_t index);
   void update_networks();
   Task<Result<>> configure_proxy();
-  std::set<ProxyServer> servers_in_use() const { return tracker().servers_in_use(deps_.loop.now()); }
   std::optional<Duration> time_to_next_pass() const;
   void update_status(const Result<>& result);
   void notify_agent();
 
   const Deps deps_;
+  CancelToken stop_;
   NodeRoutes routes_;
   SavedRoutes saved_routes_;
   ProxyInstance proxy_;
   ProxyNetworks networks_;
-  ProxyFilter filter_;
 
   uint64_t tables_index_ = 0;  // 0 until a manager has sent tables.
   uint64_t served_index_ = 0;  // Of the newest tables that the proxy's servers follow completely.
@@ -108,7 +103,6 @@ class NodeIngress {
   std::pair<uint64_t, uint64_t> last_notified_;  // The report version and the ack limit.
 
   bool needs_pass_ = true;
-  bool stopping_ = false;
   Event wake_;
   Scope scope_;
 };

@@ -28,7 +28,7 @@ Task<void> VolumeMover::run(CopyPtr copy, Term term) {
       context_.copies.notify(*copy);
     }
 
-    // A move has sealed the copy against writes, and the leader has since cancelled that move.
+    // The leader has cancelled the move that sealed the copy.
     if (copy->record.sealed_by_move != 0 && copy->record.sealed_by_move != id) {
       const auto unsealed = co_await unseal(copy);
       if (unsealed) continue;
@@ -82,9 +82,7 @@ Task<void> VolumeMover::follow_phase(CopyPtr copy, VolumeOperation move, std::fu
 
     // Once the move is prepared, further rounds only keep the target current.
     const bool pauses = !result || was_prepared || progress.state == OperationState::kPrepared;
-    const MonoTime resume_at = loop.now() + (pauses ? kRoundPause : 0s);
-    while (!has_ended() && loop.now() < resume_at)
-      (void)co_await copy->changed.wait(loop, resume_at - loop.now());
+    if (pauses) (void)co_await copy->changed.wait_until(loop, has_ended, kRoundPause);
   }
 }
 
@@ -114,8 +112,6 @@ Task<Result<>> VolumeMover::check_room_for_seal(CopyPtr copy) {
   co_return co_await context_.copies.rewrite(copy);
 }
 
-// Runs the final copy of a move: stops the remaining containers, seals the volume, and sends the final
-// version to the target.
 Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
                                       std::function<bool()> has_ended) {
   // A retry finds the volume sealed already, and only repeats the transfer.
@@ -143,8 +139,7 @@ Task<Result<>> VolumeMover::send_latest(CopyPtr copy, const VolumeOperation& mov
     (void)co_await copy->changed.wait(context_.loop);
   }
   const LinkPtr link = copy->primary.links.at(move.target);
-  // A new snapshot has already requested a transfer, which is awaited instead of requesting another. Each
-  // request is a number, which a later attempt satisfies.
+  // A new snapshot has already requested a transfer, which is awaited instead of requesting another.
   const bool has_pending_request = link->attempted < link->requested && snapshots_.check_supported();
   const uint64_t request = has_pending_request ? link->requested : link->request();
   co_return co_await sender_.wait_for_attempt(copy, link, request, kMaxTransferTime, has_ended);

@@ -4,10 +4,6 @@
 //
 // The constructor reads the records. A swarm member then calls enter_swarm(), which calls start(). Only a
 // node outside a swarm calls start() directly.
-//
-// A copy is this node's data and record of one volume. Its role is primary, replica, retired or none, and a
-// term is the time for which it keeps one role. An orphaned copy keeps its data, but no swarm assigns it any
-// more. copy.h has the details.
 #pragma once
 #include "agent/volumes/command_router.h"
 #include "agent/volumes/mover.h"
@@ -54,8 +50,8 @@ class NodeVolumes {
   void assign(const Assignments& assignments);
   // Returns nullopt until the node knows the state of all its copies.
   std::optional<NodeVolumeReport> report();
-  // Sets the function that is called when the report or the wait reason of a task may have changed.
-  void set_listener(std::function<void()> listener) { copies_.on_change = std::move(listener); }
+  // Emitted when the report or the wait reason of a task may have changed.
+  Signal<>& changed() { return copies_.status_changed; }
 
   VolumeAccess& access() { return access_; }
   VolumeOperations& operations() { return router_; }

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "agent/volumes/damage.h"
 #include "agent/volumes/lineage.h"
-#include "agent/volumes/received_version.h"
+#include "agent/volumes/problems.h"
 #include "agent/volumes/retention.h"
 #include "agent/volumes/sender.h"
 #include "agent/volumes/transfer_messages.h"
 #include "agent/volumes/volume_call.h"
+#include "base/backoff.h"
 #include "base/log.h"
 #include "base/text.h"
 
@@ -35,17 +35,14 @@ VolumeReceiver::VolumeReceiver(const VolumeContext& context, VolumeSnapshots& sn
 }
 
 Task<void> VolumeReceiver::announce(CopyPtr copy, Term term) {
-  Loop& loop = context_.loop;
-  for (Duration delay = kMinAnnounceDelay; !term->is_cancelled();
-       delay = std::min(2 * delay, kMaxAnnounceDelay)) {
+  Backoff backoff(kMinAnnounceDelay, kMaxAnnounceDelay);
+  while (!term->is_cancelled()) {
     const auto primary = context_.swarm.peers.find(copy->volume.primary);
     if (primary != context_.swarm.peers.end() &&
         co_await context_.transport.call(primary->second.address, kSyncVolumeMethod, copy->id(),
                                          kAnnounceTimeout))
       co_return;
-    const MonoTime retry_at = loop.now() + delay;
-    while (!term->is_cancelled() && loop.now() < retry_at)
-      (void)co_await copy->changed.wait(loop, retry_at - loop.now());
+    (void)co_await sleep_unless_cancelled(context_.loop, backoff.next_delay(), *term);
   }
 }
 
@@ -66,7 +63,7 @@ Task<Result<CopyPtr>> VolumeReceiver::authorize(Peer peer, const TransferOffer& 
     if (is_replica && !copy->error.empty()) co_return fail(Code::kUnavailable, copy->error);
     if (context_.loop.now() >= deadline)
       co_return fail(Code::kUnavailable, "the node is not ready to receive this volume");
-    (void)co_await context_.copies.changed().wait(context_.loop, deadline - context_.loop.now());
+    (void)co_await context_.copies.changed.wait(context_.loop, deadline - context_.loop.now());
   }
 }
 
@@ -118,12 +115,13 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   if (reception->is_cancelled()) co_return fail(Code::kCancelled, "the transfer was cancelled");
 
   CO_TRYV(co_await prepare_directory(copy, offer));
-  CO_TRYV(co_await inherit_damage(context_, copy, offer.has_damage));
   // A primary before 0.9.0 does not say what it has.
   const bool has_lineage = offer.latest.snapshot.is_set();
   const bool is_ahead = has_lineage && is_replica_ahead(copy->version(), offer.latest, offer.epoch);
   if (!is_ahead) {
     if (has_lineage) CO_TRYV(co_await divergence_.save_unless_contained(copy, offer.latest));
+    // Only now does the replica follow this primary. One that is ahead keeps its data, and so its warning.
+    CO_TRYV(co_await inherit_damage(context_, copy, offer.has_damage));
     // A replica never returns to older data, so it must not go on without a named snapshot.
     if (const auto followed = co_await snapshots_.sync_named_snapshots(copy, offer.named); !followed)
       co_return fail(wrap("keep a named snapshot", followed.error()));
@@ -200,6 +198,29 @@ Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term rece
   context_.copies.notify(*copy);
   co_await call.join();
   CO_TRYV(label);
+  co_return Result<>{};
+}
+
+void set_received(VolumeCopy& copy, const std::string& label) {
+  if (label.empty())
+    copy.received.reset();
+  else
+    copy.received = decode_json<DataVersion>(label).value_or(DataVersion{});
+}
+
+Task<Result<>> recover_received(const VolumeContext& context, CopyPtr copy) {
+  const auto label = co_await context.streams.recover(copy->id());
+  if (!label) {
+    copy->received = DataVersion{};
+    co_return fail(wrap("complete an interrupted update", label.error()));
+  }
+  set_received(*copy, *label);
+  co_return Result<>{};
+}
+
+Task<Result<>> forget_received(const VolumeContext& context, CopyPtr copy) {
+  CO_TRYV(co_await context.streams.detach(copy->id()));
+  copy->received.reset();
   co_return Result<>{};
 }
 

@@ -1,8 +1,6 @@
 // A replica's end of replication. It accepts data only from the node that its own assignment names as the
 // primary, and only for that epoch. It saves its own data first unless the primary's descends from it. A new
 // term cancels a transfer before the data changes its role.
-//
-// An offer is the message with which the primary starts a transfer. copy.h defines primary, epoch and term.
 #pragma once
 #include "agent/volumes/divergence.h"
 
@@ -33,5 +31,15 @@ class VolumeReceiver {
   VolumeDivergence& divergence_;
   Scope checksums_;
 };
+
+// The only writers of VolumeCopy::received. A replica stores its version atomically with its files, as the
+// label of a transfer. The caller holds the copy's mutex.
+//
+// An empty label means that the files are no received version, so that the record describes them.
+void set_received(VolumeCopy& copy, const std::string& label);
+// Completes an interrupted update, and reads the label. After a failure, the copy has no version.
+Task<Result<>> recover_received(const VolumeContext& context, CopyPtr copy);
+// Discards the label and any partial transfer. Call it before anything but a transfer changes the files.
+Task<Result<>> forget_received(const VolumeContext& context, CopyPtr copy);
 
 }  // namespace panal

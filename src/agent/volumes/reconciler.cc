@@ -4,7 +4,7 @@
 
 #include "agent/volumes/decisions.h"
 #include "agent/volumes/problems.h"
-#include "agent/volumes/received_version.h"
+#include "agent/volumes/receiver.h"
 #include "agent/volumes/retention.h"
 #include "base/log.h"
 
@@ -105,7 +105,6 @@ Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
 }
 
 // Does what the copy's role requires after any diverged data has been saved. Then it marks the copy as ready.
-// For a retired copy, which the leader no longer wants on this node, that means that its data is deleted.
 Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
   switch (copy->role()) {
     case VolumeRole::kRetired:
@@ -181,7 +180,7 @@ Task<Result<>> CopyReconciler::return_to_common_version(CopyPtr copy) {
                                [](const auto& entry) { return entry.second->is_inspected; });
   };
   if (copy->record.fallback.is_promotable &&
-      !co_await context_.copies.wait_until(knows_all_copies, kInspectionWait))
+      !co_await context_.copies.changed.wait_until(context_.loop, knows_all_copies, kInspectionWait))
     co_return fail(Code::kUnavailable, "the node is still reading its other volumes");
   const DataVersion common = common_version(context_.copies, *copy);
   if (!common.is_promotable) co_return Result<>{};

@@ -22,8 +22,7 @@ Result<> VolumeSnapshots::check_supported() const {
               "this node cannot take snapshots: " + status.fallback_reason);
 }
 
-// Runs each service's command for before or after a snapshot, once for the group. It runs all of them even if
-// one fails, and returns the first error.
+// Runs each service's command once for the group, even after another has failed. Returns the first error.
 Task<Result<>> VolumeSnapshots::run_hooks(Group group, Hook hook) {
   Result<> outcome;
   std::set<std::string> services;
@@ -47,7 +46,7 @@ Task<Result<>> VolumeSnapshots::take(CopyPtr copy, SnapshotPlan plan) {
   const auto is_complete = [&] {
     return std::ranges::none_of(find_group(context_.copies, copy, plan.members), &VolumeCopy::is_preparing);
   };
-  (void)co_await context_.copies.wait_until(is_complete, kMemberWait);
+  (void)co_await context_.copies.changed.wait_until(context_.loop, is_complete, kMemberWait);
   const Group group = find_ready_group(context_.copies, copy, plan.members);
   const bool runs_hooks = plan.hooks != SnapshotPlan::Hooks::kSkip;
   if (runs_hooks)

@@ -1,8 +1,5 @@
 // A VolumeGroup holds the volumes and services that must be on one node, for the duration of a planning pass.
 // The steps in this directory change its copies of the volumes, and write_changes() puts them into the draft.
-//
-// The draft holds the pass's uncommitted changes on top of the store, which is `draft.base`. The observations
-// are what the nodes have reported about their volumes. A volume's primary is the node that may write to it.
 #pragma once
 #include "swarm/plan/draft.h"
 #include "swarm/volumes/mounts.h"
@@ -62,5 +59,26 @@ class VolumeGroup {
 // off. It ranks the nodes by recent failures, snapshot support, the copies that they have, disk space and
 // load, in that order.
 const Node* choose_primary(const VolumeGroup& group);
+
+// ---- The steps that reconcile a group, in the order in which they run. A step that keeps tasks from
+// starting sets the volume's `wait_reason`.
+
+// Places a volume that has no data yet, and follows its creation or adoption.
+void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume);
+// Completes the group's move if all its data has arrived. This needs nothing more from the old primary.
+void complete_move(VolumeGroup& group);
+// Promotes replicas if a user has requested it, or if a service needs the volumes and their primary was
+// removed or has let its enforced lease expire. Returns the volumes with data that then have a working
+// primary.
+std::vector<ClusterVolume*> reconcile_failover(VolumeGroup& group);
+// Starts, advances or cancels the move of the whole group. Every volume must have a working primary.
+void reconcile_move(VolumeGroup& group);
+// Adds and retires the replicas of volumes that have a working primary. It skips a volume during an
+// operation, and until the primary has reported its copy in the current epoch.
+void reconcile_replicas(const VolumeGroup& group, std::vector<ClusterVolume*> volumes);
+
+// The only step for a volume that can be undeleted. It retires its nodes when the delay has passed, or when
+// they need the space.
+void reconcile_delayed_removal(const VolumeGroup& group, ClusterVolume& volume);
 
 }  // namespace panal
