@@ -12,7 +12,40 @@ namespace panal {
 
 std::string error_json(std::string_view message) { return dump(JsonObject{{"message", message}}) + "\n"; }
 
-Api::Api(ApiDeps deps) : deps_(std::move(deps)) {}
+Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
+  add_system_routes(*this);
+  add_unsupported_routes(*this);  // Must precede DELETE /containers/{*}, which matches any path.
+  add_event_routes(*this);
+  add_disk_usage_routes(*this);
+  add_container_create_route(*this);
+  add_container_routes(*this);
+  add_container_stream_routes(*this);
+  add_container_log_routes(*this);
+  add_container_stats_routes(*this);
+  add_exec_routes(*this);
+  add_file_routes(*this);
+  add_image_routes(*this);
+  add_image_transfer_routes(*this);
+  add_search_routes(*this);
+  add_network_routes(*this);
+  add_volume_routes(*this);
+  add_volume_data_routes(*this);
+  add_swarm_routes(*this);
+  add_backup_routes(*this);
+  add_node_routes(*this);
+  add_path_routes(*this);
+  add_ingress_report_routes(*this);
+  add_service_routes(*this);
+  add_service_log_routes(*this);
+  add_task_routes(*this);
+  add_secret_routes(*this);
+  add_change_routes(*this);
+  add_task_stats_routes(*this);
+  add_node_resource_routes(*this);
+  add_build_routes(*this);
+  add_doctor_routes(*this);
+  serve_forwarded_task_requests(*this);
+}
 
 void Api::route(std::string method, std::string pattern, Handler handler, RouteScope scope) {
   routes_.push_back({std::move(method), split(pattern.substr(1), '/'), std::move(handler), scope});

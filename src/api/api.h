@@ -24,6 +24,7 @@ namespace panal {
 
 class DiskUsage;
 class BuildKitServer;
+class IngressCertificates;
 class ProblemMonitor;
 class SwarmNode;
 class VolumeOperations;
@@ -101,6 +102,7 @@ enum class RouteScope { kLocal, kSwarmTasks };
 class Api {
  public:
   using Handler = std::function<Task<Result<>>(Call&)>;
+  // Registers the routes of all resources.
   explicit Api(ApiDeps deps);
 
   enum class Origin { kClient, kManager };  // kManager: a manager forwarded a client's request
@@ -132,9 +134,12 @@ class Api {
   uint64_t request_count_ = 0;  // numbers the requests in the debug log
 };
 
+// Each is defined at the end of its resource's file.
 void add_system_routes(Api&);
+void add_unsupported_routes(Api&);
 void add_event_routes(Api&);
 void add_disk_usage_routes(Api&);
+void add_container_create_route(Api&);
 void add_container_routes(Api&);
 void add_container_stream_routes(Api&);
 void add_container_log_routes(Api&);
@@ -146,11 +151,23 @@ void add_image_transfer_routes(Api&);
 void add_search_routes(Api&);
 void add_network_routes(Api&);
 void add_volume_routes(Api&);
+void add_volume_data_routes(Api&);
+void add_swarm_routes(Api&);
+void add_backup_routes(Api&);
+void add_node_routes(Api&);
+void add_path_routes(Api&);
+void add_ingress_report_routes(Api&);
+void add_service_routes(Api&);
+void add_service_log_routes(Api&);
+void add_task_routes(Api&);
+void add_secret_routes(Api&);
+void add_change_routes(Api&);
+void add_task_stats_routes(Api&);
+void add_node_resource_routes(Api&);
 void add_build_routes(Api&);
-void add_buildkit_routes(Api&);
-void add_unsupported_routes(Api&);
-// Serves the RPC through which managers forward task requests to this node. It adds no HTTP route.
-void serve_forwarded_task_requests(Api&);
+void add_doctor_routes(Api&);
+// The daemon calls this one, because it creates `certificates` after the Api.
+void add_ingress_settings_routes(Api&, IngressCertificates& certificates);
 
 // Returns the body of an error response.
 std::string error_json(std::string_view message);

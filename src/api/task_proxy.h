@@ -11,6 +11,8 @@ namespace panal {
 // path, of which one is a placeholder in braces for the container or exec.
 Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::string>& pattern);
 
+// Serves the RPC through which managers forward task requests to this node.
+void serve_forwarded_task_requests(Api& api);
 // Checks a request that a manager has forwarded to this node. It must be about a task's container.
 Result<> check_forwarded_request(Api& api, const Call& call, const std::vector<std::string>& pattern);
 // Returns the error for a forwarded request whose route managers may not use.

@@ -1,7 +1,6 @@
 #include "daemon/certificate_issuers.h"
 
 #include "agent/http_ingress/node_ingress.h"
-#include "api/http_ingress/settings.h"
 #include "daemon/system_info.h"
 #include "node/http_ingress/certificates.h"
 #include "sys/tls/openssl_web_crypto.h"

@@ -10,7 +10,6 @@
 #include <filesystem>
 
 #include "agent/task_executor.h"
-#include "api/server/routes.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
@@ -443,7 +442,6 @@ Result<> run(DaemonOptions options) {
            make_http_handler(loop),
            &disk,
            &cluster_volumes.node.operations()});
-  add_all_routes(api);
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
   IdleMemory idle_memory(loop, events);

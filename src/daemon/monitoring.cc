@@ -1,6 +1,5 @@
 #include "daemon/monitoring.h"
 
-#include "api/doctor/doctor.h"
 #include "api/volumes/view.h"
 #include "base/log.h"
 #include "daemon/host_facts.h"
@@ -23,7 +22,6 @@ Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
                  {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}),
       problems_(deps_, inspector_, *crypto_, [this] { return summarize_volumes(deps_); }) {
   deps_.problems = &problems_;
-  add_doctor_routes(api, problems_);
 }
 
 Task<HostFacts> Monitoring::collect_facts() {

@@ -3,7 +3,6 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
-#include "api/cluster/routes.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "engine/networks/networks.h"
@@ -51,10 +50,8 @@ static Task<Result<>> handle_backup(Api& api, Call& call) {
 
 // Parses and validates the first line of a backup. `header_end` is the position of its newline, or npos.
 static Result<BackupHeader> read_header(const std::string& text, size_t header_end) {
-  if (header_end == std::string::npos)
-    return fail(Code::kInvalid,
-                "the input is not a swarm backup: use a file created by \"panal swarm backup\"");
-  const auto header = decode_json<BackupHeader>(text.substr(0, header_end));
+  const auto header =
+      decode_json<BackupHeader>(header_end == std::string::npos ? "" : text.substr(0, header_end));
   if (!header || header->cluster_id.empty())
     return fail(Code::kInvalid,
                 "the input is not a swarm backup: use a file created by \"panal swarm backup\"");
@@ -76,7 +73,6 @@ static Task<Result<>> handle_restore(Api& api, Call& call) {
   options.listen = request.param("listen", options.listen);
   options.advertise = request.param("advertise");
   options.data_path = request.param("datapath");
-  // Other nodes cannot reach the addresses on Panal's own bridges, so the node must know which they are.
   options.bridges = managed_bridges(api.deps().networks);
   CO_TRY(std::string text, co_await call.http.body(kMaxBackupBytes));
   const size_t header_end = text.find('\n');

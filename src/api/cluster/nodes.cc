@@ -6,7 +6,6 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/cluster/paths.h"
-#include "api/cluster/routes.h"
 #include "api/plugins.h"
 #include "base/text.h"
 #include "model/cluster_json.h"

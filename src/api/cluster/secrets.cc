@@ -4,7 +4,6 @@
 
 #include "api/body.h"
 #include "api/cluster/common.h"
-#include "api/cluster/routes.h"
 #include "base/text.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/secret_versions.h"

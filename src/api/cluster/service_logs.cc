@@ -7,7 +7,6 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/cluster/log_line_assembler.h"
-#include "api/cluster/routes.h"
 #include "api/containers/streams.h"
 #include "base/host_port.h"
 #include "base/text.h"

@@ -1,15 +1,15 @@
 // Handles /services. POST /services/{id}/rebalance and the field RebalanceStatus are Panal extensions.
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "agent/volumes/operations.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
-#include "api/cluster/image_platforms.h"
 #include "api/cluster/job_status.h"
-#include "api/cluster/local_image.h"
-#include "api/cluster/routes.h"
+#include "api/cluster/service_image.h"
 #include "api/cluster/spec_view.h"
-#include "api/cluster/volume_namesakes.h"
 #include "base/text.h"
 #include "engine/containers/random_name.h"
 #include "image/registry_auth.h"
@@ -23,6 +23,7 @@
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/spec/policies.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -171,6 +172,28 @@ static Result<> check_http_routes(ApiDeps& deps, const Store& store, const Servi
   const auto image_port = image ? std::optional(only_exposed_port((*image)->config)) : std::nullopt;
   TRY(const auto more, control::check_service_routes(store, spec, current, image_port));
   warnings.insert(warnings.end(), more.begin(), more.end());
+  return {};
+}
+
+// Returns true if this node has a volume of this name that the swarm does not manage. The copy of a removed
+// cluster volume, which the engine lists until the agent has deleted it, does not count.
+static bool has_own_volume(const ApiDeps& deps, const Store& store, const std::string& name) {
+  const auto volume = deps.volumes.find(name);
+  if (!volume) return false;
+  if ((*volume)->driver != kClusterVolumeDriver) return true;
+  const auto copy = deps.volume_operations->local_status(name);
+  return copy && !store.volume(copy->volume.meta.id);
+}
+
+// Keeps a service from starting on a new, empty cluster volume while this node has data under that name, such
+// as from a Compose project that ran before the swarm. The store knows nothing of such volumes.
+static Result<> check_volume_namesakes(const ApiDeps& deps, const Store& store, const ServiceSpec& spec) {
+  for (const std::string& name : cluster_volume_names(store, spec.task))
+    if (!store.volume_by_name(name) && has_own_volume(deps, store, name))
+      return fail(Code::kConflict,
+                  fmt::format("this node has a volume named {0} that is not a cluster volume: remove it, or "
+                              "keep its data with: panal volume adopt {0}",
+                              name));
   return {};
 }
 

@@ -1,17 +1,85 @@
-// Handles /swarm: creating, joining, leaving, inspecting and updating a swarm.
+// Handles /swarm: creating, joining, leaving, inspecting, updating and unlocking a swarm.
+#include <fmt/format.h>
+
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
-#include "api/cluster/routes.h"
 #include "api/cluster/swarm_spec.h"
-#include "api/cluster/transport.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
 #include "node/swarm_info.h"
+#include "node/swarm_node.h"
 #include "node/unlock_key.h"
 #include "swarm/control/swarm_settings.h"
+#include "swarm/transport_switch.h"
 
 namespace panal {
+
+// ---- Spec.Transport, which is "plain" or "wireguard". Docker's clients do not know the field, so a request
+// without it leaves the transport as it is.
+
+// A switch has up to three phases.
+static constexpr int kPhasesPerSwitch = 3;
+
+struct TransportSection {
+  std::string name;
+};
+template <class A>
+void fields(A& a, TransportSection& section) {
+  a("Transport", section.name);
+}
+
+// Returns nullopt if the spec does not name a transport.
+static Result<std::optional<TransportKind>> read_transport(const Json& spec) {
+  if (!spec.is_object()) return std::nullopt;
+  TRY(const auto section, from_json<TransportSection>(spec));
+  if (section.name.empty()) return std::nullopt;
+  if (TransportKind kind{}; from_name(lower(section.name), kind)) return kind;
+  return fail(Code::kInvalid, "invalid transport \"" + section.name + "\": it must be plain or wireguard");
+}
+
+// Returns the requested transport for a new swarm, or else the daemon's default.
+static Result<TransportKind> initial_transport(const ApiDeps& deps, const Json& spec,
+                                               bool force_new_cluster) {
+  TRY(const auto requested, read_transport(spec));
+  if (force_new_cluster && requested && *requested != deps.swarm->transport_settings().target())
+    return fail(Code::kInvalid,
+                "--force-new-cluster keeps the swarm's transport: change it afterwards with panal swarm "
+                "update --transport");
+  return requested.value_or(deps.swarm->default_transport());
+}
+
+// Returns the timeout error, which names a node that has not completed the current phase, if there is one.
+static std::unexpected<Error> still_switching(const Store& store) {
+  const Node* pending = find_pending_node(store);
+  return fail(
+      Code::kTimeout,
+      fmt::format("the switch of the transport is still waiting for {} and continues in the background: "
+                  "repeat this command to wait for it again",
+                  pending ? pending->description.hostname : "the leader"));
+}
+
+// Waits until the swarm has stopped switching, and fails unless it then has `target`.
+static Task<Result<>> wait_for_transport(ApiDeps& deps, ManagerPtr manager, TransportKind target) {
+  const Store& store = manager->store();
+  const MonoTime deadline = deps.loop.now() + kPhasesPerSwitch * transport_phase_timeout(store);
+  while (store.cluster.transport.is_switching()) {
+    if (deps.swarm->manager() != manager)
+      co_return fail(Code::kUnavailable,
+                     "this node has stopped being a manager: repeat this command on another one");
+    if (deps.loop.now() >= deadline) co_return still_switching(store);
+    (void)co_await manager->changed().wait(deps.loop, 1s);
+  }
+
+  const TransportSettings& settings = store.cluster.transport;
+  if (settings.target() == target) co_return Result<>{};
+  co_return fail(
+      Code::kConflict,
+      fmt::format("cannot switch to the {} transport: {}", name_of(target),
+                  settings.failure.empty() ? "another request has reversed the switch" : settings.failure));
+}
+
+// ---- Handlers
 
 struct SwarmInitRequest {
   std::string listen, advertise, data_path;
@@ -52,7 +120,6 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
   options.data_path = body.data_path;
   if (body.data_path_port != 0) options.data_port = static_cast<uint16_t>(body.data_path_port);
   CO_TRY(options.listen, require_listen_address(body.listen));
-  // Other nodes cannot reach the addresses on Panal's own bridges, so the node must know which they are.
   options.bridges = managed_bridges(api.deps().networks);
   options.advertise = body.advertise;
   options.default_pool = body.pools;
@@ -93,7 +160,6 @@ static Task<Result<>> handle_join(Api& api, Call& call) {
   JoinOptions options;
   options.data_path = body.data_path;
   CO_TRY(options.listen, require_listen_address(body.listen));
-  // Other nodes cannot reach the addresses on Panal's own bridges, so the node must know which they are.
   options.bridges = managed_bridges(api.deps().networks);
   options.advertise = body.advertise;
   options.token = body.token;
@@ -170,12 +236,74 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+struct UnlockRequest {
+  std::string key;
+};
+template <class A>
+void fields(A& a, UnlockRequest& request) {
+  a("UnlockKey", request.key);
+}
+
+static Task<Result<>> handle_unlock(Api& api, Call& call) {
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(const auto body, from_json<UnlockRequest>(json));
+  CO_TRYV(co_await api.deps().swarm->driver().unlock(body.key));
+  co_await call.http.reply(200, "");
+  co_return Result<>{};
+}
+
+static Task<Result<>> handle_get_unlock_key(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  co_await call.http.reply(200, dump(JsonObject{{"UnlockKey", manager->store().cluster.unlock_key}}));
+  co_return Result<>{};
+}
+
+struct SwarmAddressesRequest {
+  AddressOptions own;
+  std::string manager;
+};
+template <class A>
+void fields(A& a, SwarmAddressesRequest& request) {
+  a("ListenAddr", request.own.listen);
+  a("AdvertiseAddr", request.own.advertise);
+  a("DataPathAddr", request.own.data_path);
+  a("ManagerAddr", request.manager);
+}
+
+// Changes the addresses of this node, or gives it a manager's. Docker has no such route.
+static Task<Result<>> handle_update_addresses(Api& api, Call& call) {
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(const auto request, from_json<SwarmAddressesRequest>(json));
+  const AddressOptions& own = request.own;
+  if (!own.listen.empty() || !own.advertise.empty() || !own.data_path.empty()) {
+    CO_TRYV(co_await api.deps().swarm->driver().update_addresses(own));
+    co_await api.deps().networks.kernel().sync_firewall();  // The management port may have changed.
+  } else if (request.manager.empty()) {
+    co_return fail(Code::kInvalid,
+                   "no address to update: set AdvertiseAddr, DataPathAddr or ListenAddr, or ManagerAddr");
+  }
+
+  std::string body;
+  if (!request.manager.empty()) {
+    CO_TRY(const std::string warning,
+           co_await api.deps().swarm->driver().add_manager_address(request.manager));
+    JsonArray warnings;
+    if (!warning.empty()) warnings.emplace_back(warning);
+    body = dump(JsonObject{{"Warnings", std::move(warnings)}});
+  }
+  co_await call.http.reply(200, body);
+  co_return Result<>{};
+}
+
 void add_swarm_routes(Api& api) {
   api.route("GET", "/swarm", [&api](Call& c) { return handle_inspect_swarm(api, c); });
   api.route("POST", "/swarm/init", [&api](Call& c) { return handle_init(api, c); });
   api.route("POST", "/swarm/join", [&api](Call& c) { return handle_join(api, c); });
   api.route("POST", "/swarm/leave", [&api](Call& c) { return handle_leave(api, c); });
   api.route("POST", "/swarm/update", [&api](Call& c) { return handle_update_swarm(api, c); });
+  api.route("GET", "/swarm/unlockkey", [&api](Call& c) { return handle_get_unlock_key(api, c); });
+  api.route("POST", "/swarm/unlock", [&api](Call& c) { return handle_unlock(api, c); });
+  api.route("POST", "/swarm/addresses", [&api](Call& c) { return handle_update_addresses(api, c); });
 }
 
 }  // namespace panal

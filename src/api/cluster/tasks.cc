@@ -4,7 +4,6 @@
 #include "api/api.h"
 #include "api/cluster/common.h"
 #include "api/cluster/job_status.h"
-#include "api/cluster/routes.h"
 #include "api/cluster/spec_view.h"
 #include "base/text.h"
 #include "model/cluster_json.h"

@@ -1,97 +1,16 @@
-// The container endpoints that create, list, inspect, update and remove containers or change their state.
+// The container endpoints that list, inspect, update, remove and prune containers or change their state.
 #include <algorithm>
 
-#include "agent/http_ingress/node_ingress.h"
 #include "api/api.h"
 #include "api/body.h"
-#include "api/containers/create_body_json.h"
-#include "api/containers/prune.h"
-#include "api/containers/versioned_view.h"
 #include "api/containers/view.h"
 #include "base/port_range.h"
 #include "base/text.h"
 #include "engine/containers/transitions.h"
-#include "image/index.h"
+#include "engine/disk/disk_usage.h"
 #include "model/container_json.h"
-#include "node/swarm_node.h"
 
 namespace panal {
-
-// Docker accepts a single string for some lists, as in {"Cmd": "ls"}.
-static void accept_strings_as_lists(Json& object, std::initializer_list<const char*> keys) {
-  if (!object.is_object()) return;
-  for (const char* key : keys)
-    if (auto* value = const_cast<Json*>(find_field(object.get_object(), key)); value && value->is_string()) {
-      Json single = *value;
-      *value = JsonArray{single};
-    }
-}
-
-static Task<Result<>> create(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  const int minor = api_minor_version(call.request());
-  // API 1.41 added the parameter.
-  const std::string platform = minor < 41 ? "" : call.request().param("platform");
-  CO_TRY(Json body, co_await read_json_body(call));
-  accept_strings_as_lists(body, {"Cmd", "Entrypoint", "Shell"});
-  if (Json* host = body.get_object().if_contains("HostConfig"))
-    accept_strings_as_lists(*host, {"CapAdd", "CapDrop"});
-  CO_TRYV(check_mount_options(body, minor));
-  std::vector<std::string> warnings = discard_unused_limits(body, minor);
-  CO_TRY(auto request, from_json<CreateBody>(body));
-  CO_TRYV(apply_api_version(request, minor, deps.system_info.cgroup_v2));
-  // API 1.52 deprecated empty lists of port bindings.
-  if (minor >= 52) warn_about_empty_port_bindings(request, warnings);
-  // The fields of the container's config are at the top level of the body, next to these two sections.
-  if (std::ranges::all_of(body.get_object(), [](const auto& field) {
-        return field.key() == "HostConfig" || field.key() == "NetworkingConfig";
-      }))
-    co_return fail(Code::kInvalid, "config cannot be empty in order to create a container");
-  std::optional<ImagePlatform> requested;
-  if (!platform.empty()) {
-    CO_TRY(requested, parse_platform(platform));
-    if (const auto image = deps.images.resolve(request.config.image);
-        image && !deps.images.catalog().select_platform(*image, *requested))
-      co_return fail(Code::kNotFound, "image with reference " + request.config.image +
-                                          " was found but does not provide the specified platform (" +
-                                          platform + ")");
-  }
-  std::map<std::string, Endpoint> endpoints;
-  for (auto& [name, e] : request.networking.endpoints) endpoints[name] = e.value_or(Endpoint{});
-  // The endpoint settings under "default" belong to the network that NetworkMode names.
-  if (endpoints.contains("default") && request.host.network_mode != "default" &&
-      request.host.network_mode != "") {
-    endpoints[request.host.network_mode] = endpoints["default"];
-    endpoints.erase("default");
-  }
-  // API 1.44 added support for several networks at creation.
-  if (minor < 44 && endpoints.size() > 1) {
-    std::string names;
-    for (const auto& [name, e] : endpoints) names += (names.empty() ? "" : ", ") + name;
-    co_return fail(Code::kInvalid, "Container cannot be created with multiple network endpoints: " + names);
-  }
-  CO_TRYV(migrate_mac_address(request, minor, endpoints));
-  if (request.host.network_mode == "host" && !request.host.port_bindings.empty())
-    warnings.push_back("Published ports are discarded when using host network mode");
-  // A container's labels can define routes of the HTTP ingress, which are validated before it is created.
-  CO_TRY(const auto route_warnings,
-         deps.swarm->executor().ingress->routes().check(call.request().param("name"), request.config,
-                                                        request.host, endpoints));
-  warnings.insert(warnings.end(), route_warnings.begin(), route_warnings.end());
-  // A start usually follows, so the runtime begins its slow kernel operations now.
-  deps.containers.runtime().prepare_for_start();
-  CO_TRY(const auto created,
-         co_await deps.containers.create(call.request().param("name"), std::move(request.config),
-                                         std::move(request.host), std::move(endpoints),
-                                         ContainerOrigin::kUser, requested));
-  warnings.insert(warnings.begin(), created.warnings.begin(), created.warnings.end());
-  if (!request.mac_address.empty() && minor >= 44)
-    warnings.push_back(
-        "The container-wide MacAddress field is now deprecated. It should be specified in EndpointsConfig "
-        "instead.");
-  co_await call.http.reply(201, dump(JsonObject{{"Id", created.id}, {"Warnings", to_json(warnings)}}));
-  co_return Result<>{};
-}
 
 // The value of a port filter: "80", "80/udp" or "8000-8010/tcp".
 struct PortFilter {
@@ -381,6 +300,37 @@ static Task<Result<>> remove(Api& api, Call& call) {
                                                               call.request().flag("v"));
 }
 
+static Task<Result<>> prune_containers(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
+  CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
+  std::vector<LivePtr> candidates;
+  for (const auto& [id, live] : deps.containers.all()) {
+    const Phase phase = live->record.state.phase;
+    if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
+    // The daemon manages the container of the HTTP ingress proxy, so a prune leaves it alone.
+    if (live->record.is_ingress_proxy || !filters.matches_prune_labels(live->record.config.labels)) continue;
+    if (!until || live->record.created < *until) candidates.push_back(live);
+  }
+  JsonArray deleted;
+  int64_t reclaimed = 0;
+  for (const auto& live : candidates) {
+    // "diff" is the container's writable layer.
+    const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
+    const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
+    // A container that cannot be removed, for example because it has been started meanwhile, is skipped.
+    auto result = co_await deps.containers.lifecycle().remove(live, /*force=*/false, /*volumes=*/false);
+    if (!result) continue;
+    deleted.push_back(Json(live->record.id));
+    reclaimed += size + logs;
+  }
+  deps.events.publish("container", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
+  co_await call.http.reply(
+      200, dump(JsonObject{{"ContainersDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)},
+                           {"SpaceReclaimed", reclaimed}}));
+  co_return Result<>{};
+}
+
 static Task<Result<>> resize(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   CO_TRY(const auto size, terminal_size(call.request()));
@@ -392,7 +342,6 @@ static Task<Result<>> resize(Api& api, Call& call) {
 
 void add_container_routes(Api& api) {
   // Inspect and remove use "{*}", because the name of a legacy link contains a slash.
-  api.route("POST", "/containers/create", [&api](Call& c) { return create(api, c); });
   api.route("GET", "/containers/json", [&api](Call& c) { return list(api, c); });
   api.route("POST", "/containers/prune", [&api](Call& c) { return prune_containers(api, c); });
   api.route(

@@ -8,6 +8,10 @@ namespace panal {
 Json container_inspect(ApiDeps& deps, const LiveContainer& live);
 // `links` holds the link names of all containers, so that a list computes them only once.
 Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links);
+// The two views above are those of API 1.51. These functions adapt them to API 1.`minor`.
+void adapt_container_summary(const Container& container, int minor, Json& summary);
+void adapt_container_inspect(const Container& container, int minor, Json& view);
+
 // Adds SizeRw and SizeRootFs, which requires measuring the writable layer.
 Task<void> add_sizes(ApiDeps& deps, LivePtr live, Json& view);
 // Returns a text such as "Up 3 minutes (healthy)" or "Exited (0) 2 hours ago".

@@ -3,6 +3,7 @@
 #include "api/cluster/paths.h"
 #include "api/doctor/swarm_survey.h"
 #include "api/http_ingress/report.h"
+#include "base/json.h"
 #include "doctor/ingress_checks.h"
 #include "doctor/path_checks.h"
 #include "doctor/volume_checks.h"
@@ -224,6 +225,27 @@ Task<std::vector<std::string>> ProblemMonitor::warnings() {
   const Reports reports = co_await known_reports();
   warnings_ = {problem_warnings(evaluate(reports, Probes{})), cache_expiry(reports)};
   co_return warnings_.value;
+}
+
+// ---- Routes
+
+static Task<Result<>> handle_doctor(Api& api, Call& call) {
+  const DoctorReport report = co_await api.deps().problems->diagnose();
+  co_await call.http.reply(200, encode_json(report));
+  co_return Result<>{};
+}
+
+static Task<Result<>> handle_problems(Api& api, Call& call) {
+  if (call.request().flag("probe")) api.deps().problems->probe_if_due();
+  co_await api.deps().problems->refresh_reports();
+  const DoctorReport report = co_await api.deps().problems->list();
+  co_await call.http.reply(200, encode_json(report));
+  co_return Result<>{};
+}
+
+void add_doctor_routes(Api& api) {
+  api.route("GET", "/panal/doctor", [&api](Call& call) { return handle_doctor(api, call); });
+  api.route("GET", "/panal/problems", [&api](Call& call) { return handle_problems(api, call); });
 }
 
 }  // namespace panal

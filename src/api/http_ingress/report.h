@@ -9,6 +9,5 @@ namespace panal {
 // Returns the routes that this node knows, with their state. Without a leader, the report has a note and
 // lacks the state of the other nodes.
 Task<IngressReport> collect_ingress_report(ApiDeps& deps);
-void add_ingress_report_route(Api& api);
 
 }  // namespace panal

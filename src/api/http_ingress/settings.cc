@@ -1,5 +1,4 @@
-#include "api/http_ingress/settings.h"
-
+// The routes for the settings and certificates of the HTTP ingress. None of them returns a private key.
 #include "api/body.h"
 #include "model/ingress_settings_json.h"
 #include "node/http_ingress/certificates.h"

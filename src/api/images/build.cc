@@ -1,5 +1,5 @@
-// Handlers for POST /build, /build/cancel and /build/prune. A request with version=2 goes to BuildKitBuilds;
-// every other build runs on the classic builder.
+// Handlers for POST /build, /build/cancel and /build/prune, and for BuildKit's connections. A build with
+// version=2 goes to BuildKitBuilds; every other one runs on the classic builder.
 #include <algorithm>
 #include <array>
 
@@ -245,6 +245,30 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// POST /grpc and POST /session upgrade the connection to HTTP/2, and pass it to BuildKitServer.
+Task<Result<Stream*>> upgrade_to_http2(Call& call) {
+  if (call.request().header("upgrade") != "h2c")
+    co_return fail(Code::kInvalid, "invalid request: the \"Upgrade: h2c\" header is missing");
+  // dockerode sends an empty chunked body, which is not part of the HTTP/2 connection.
+  CO_TRYV(co_await call.http.body(kMaxJsonBody));
+  co_return co_await call.http.upgrade("h2c");
+}
+
+Task<Result<>> serve_buildkit_grpc(Api& api, Call& call) {
+  CO_TRY(Stream* const stream, co_await upgrade_to_http2(call));
+  co_await api.deps().buildkit.serve(*stream);
+  co_return Result<>{};
+}
+
+Task<Result<>> attach_buildkit_session(Api& api, Call& call) {
+  const std::string id = call.request().header("x-docker-expose-session-uuid");
+  if (id.empty()) co_return fail(Code::kInvalid, "invalid build session: the session ID is missing");
+  CO_TRY(Stream* const stream, co_await upgrade_to_http2(call));
+  co_await api.deps().buildkit.attach_session(*stream, id,
+                                              call.request().header("x-docker-expose-session-sharedkey"));
+  co_return Result<>{};
+}
+
 }  // namespace
 
 void add_build_routes(Api& api) {
@@ -255,6 +279,8 @@ void add_build_routes(Api& api) {
   api.route("POST", "/build", [&api, buildkit](Call& c) { return handle_build(api, *buildkit, c); });
   api.route("POST", "/build/cancel", [buildkit](Call& c) { return cancel_build(*buildkit, c); });
   api.route("POST", "/build/prune", [&api](Call& c) { return prune_build_cache(api, c); });
+  api.route("POST", "/grpc", [&api](Call& c) { return serve_buildkit_grpc(api, c); });
+  api.route("POST", "/session", [&api](Call& c) { return attach_buildkit_session(api, c); });
 }
 
 }  // namespace panal

@@ -1,4 +1,4 @@
-// GET /_ping, GET /version and GET /info.
+// GET /_ping, GET /version, GET /info, and the web UI's static files.
 #include <filesystem>
 
 #include "api/api.h"
@@ -11,6 +11,7 @@
 #include "engine/containers/host_devices.h"
 #include "engine/disk/disk_usage.h"
 #include "engine/volumes/plugins.h"
+#include "io/ui_files.h"
 #include "model/task_options_json.h"
 #include "node/swarm_info.h"
 #include "node/swarm_node.h"
@@ -331,6 +332,8 @@ void add_system_routes(Api& api) {
   api.route("GET", "/_ping", [&api](Call& call) { return ping(api, call); });
   api.route("GET", "/version", [&api](Call& call) { return version(api, call); });
   api.route("GET", "/info", [&api](Call& call) { return info(api, call); });
+  // Clients of 0.5.0 load the web UI from here.
+  api.route("GET", "/panal/page/{*}", [](Call& call) { return send_ui_file(call.http, call.arg()); });
 }
 
 }  // namespace panal

@@ -1,12 +1,99 @@
 // Handles GET /panal/changes, which streams a snapshot of the cluster and then its changes, as one JSON
 // object per line. docs/reference/api.md describes the format.
+#include "api/api.h"
+#include "api/cluster/paths.h"
+#include "api/doctor/problem_monitor.h"
 #include "api/ui/cluster_feed.h"
 #include "api/ui/engine_feed.h"
 #include "api/ui/line_stream.h"
-#include "api/ui/polled_feed.h"
-#include "api/ui/routes.h"
+#include "base/json.h"
 
 namespace panal {
+
+static constexpr Duration kFeedPollInterval = 3s;
+// The limit is for each kind, so that a thousand nodes that are down do not hide a failing backup.
+static constexpr size_t kMaxFeedProblemsPerKind = 20;
+
+static JsonObject problem_row(const Problem& problem) {
+  JsonObject row{{"check", problem.check},     {"kind", problem.kind},
+                 {"object", problem.object},   {"since", problem.since.time_since_epoch() / 1s},
+                 {"message", problem.message}, {"fix", problem.fix}};
+  if (!problem.node.empty()) row["node"] = problem.node;
+  if (!problem.run_on.empty()) row["run_on"] = problem.run_on;
+  if (!problem.commands.empty()) row["commands"] = to_json(problem.commands);
+  // A read-only view may have this name, but not `object`, which can name a volume or a label.
+  if (constexpr std::string_view kPrefix = "service/"; problem.object.starts_with(kPrefix))
+    row["service"] = problem.object.substr(kPrefix.size());
+  return row;
+}
+
+static Task<std::string> fetch_problems_json(ApiDeps& deps) {
+  deps.problems->probe_if_due();
+  const DoctorReport report = co_await deps.problems->list();
+  JsonArray rows;
+  std::map<std::string_view, size_t> counts;
+  for (const Problem& problem : report.problems)
+    if (++counts[problem.kind] <= kMaxFeedProblemsPerKind) rows.push_back(problem_row(problem));
+  for (const Problem& hint : report.hints) {
+    if (++counts[hint.kind] > kMaxFeedProblemsPerKind) continue;
+    JsonObject row = problem_row(hint);
+    row["hint"] = true;
+    rows.push_back(std::move(row));
+  }
+  co_return dump(rows);
+}
+
+static Task<std::string> fetch_paths_json(ApiDeps& deps) {
+  const SwarmPaths paths = co_await collect_paths(deps);
+  JsonObject out;
+  JsonArray problems;
+  for (const PathProblem& problem : paths.problems)
+    problems.push_back(
+        JsonObject{{"receiver", problem.receiver_id}, {"sender", problem.sender_id}, {"port", problem.port}});
+  if (!problems.empty()) out["problems"] = std::move(problems);
+  if (!paths.warnings.empty()) out["warnings"] = to_json(paths.warnings);
+  co_return dump(out);
+}
+
+namespace {
+
+// Adds state that is not in the store to one client's stream. It requests that state every few seconds, and
+// sends a line when it has changed.
+class PolledFeed {
+ public:
+  // A client starts without problems of the paths between nodes.
+  static PolledFeed paths(ApiDeps& deps, LineStream& stream) {
+    return {deps, stream, "paths", fetch_paths_json, "{}"};
+  }
+  // Even an empty list is sent once, because a client keeps its list when it reconnects.
+  static PolledFeed problems(ApiDeps& deps, LineStream& stream) {
+    return {deps, stream, "problems", fetch_problems_json, ""};
+  }
+
+  Duration time_until_poll() const { return std::max<Duration>(next_poll_at_ - deps_.loop.now(), 0s); }
+
+  Task<Result<>> poll() {
+    const std::string json = co_await fetch_(deps_);
+    next_poll_at_ = deps_.loop.now() + kFeedPollInterval;
+    if (std::exchange(sent_, json) == json) co_return Result<>{};
+    const std::string line = "{\"" + key_ + "\":" + json + "}\n";
+    co_return co_await stream_.send(line);
+  }
+
+ private:
+  using FetchJson = Task<std::string> (*)(ApiDeps&);
+  PolledFeed(ApiDeps& deps, LineStream& stream, std::string key, FetchJson fetch, std::string initial)
+      : deps_(deps), stream_(stream), key_(std::move(key)), fetch_(fetch), sent_(std::move(initial)) {}
+
+  ApiDeps& deps_;
+  LineStream& stream_;
+  const std::string key_;  // of the line's only field
+  const FetchJson fetch_;
+  MonoTime next_poll_at_;
+  std::string sent_;  // the value that the client has
+};
+
+}  // namespace
 
 // Streams until the client disconnects or this node is no longer a manager.
 static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPtr manager,
@@ -14,7 +101,6 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   ClusterFeed::Subscription subscription(feed, *manager);
   const std::string snapshot = feed.snapshot(*manager);
   CO_TRYV(co_await stream.send(snapshot));
-  // The paths between nodes and the list of problems are not in the store, so they are polled separately.
   PolledFeed paths = PolledFeed::paths(deps, stream);
   PolledFeed problems = PolledFeed::problems(deps, stream);
   while (!stream.is_disconnected() && deps.swarm->manager() == manager) {

@@ -3,7 +3,6 @@
 #include <set>
 
 #include "api/ui/node_query.h"
-#include "api/ui/routes.h"
 #include "base/json.h"
 #include "node/swarm_node.h"
 
@@ -75,6 +74,7 @@ static Task<Result<>> handle_volumes(Api& api, Call& call) {
 }
 
 void add_node_resource_routes(Api& api) {
+  serve_node_queries(api.deps());
   api.route("GET", "/panal/images", [&api](Call& c) { return handle_images(api, c); });
   api.route("GET", "/panal/volumes", [&api](Call& c) { return handle_volumes(api, c); });
 }

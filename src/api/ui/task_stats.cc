@@ -3,7 +3,6 @@
 #include "api/cluster/common.h"
 #include "api/ui/line_stream.h"
 #include "api/ui/node_query.h"
-#include "api/ui/routes.h"
 #include "api/ui/rows.h"
 #include "swarm/control/lookup.h"
 

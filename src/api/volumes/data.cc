@@ -1,5 +1,5 @@
-#include "api/volumes/data.h"
-
+// The routes that work on the data of a `panal` volume: snapshots, backup, restore and verify. The agent
+// forwards each request to the volume's primary node.
 #include "agent/volumes/operations.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
