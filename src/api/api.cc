@@ -12,6 +12,22 @@ namespace panal {
 
 std::string error_json(std::string_view message) { return dump(JsonObject{{"message", message}}) + "\n"; }
 
+std::string uname_architecture(const std::string& architecture) {
+  if (architecture == "amd64") return "x86_64";
+  return architecture == "arm64" ? "aarch64" : architecture;
+}
+
+Task<Result<>> Call::reply(int status, std::string body, std::string content_type) {
+  co_await http.reply(status, std::move(body), std::move(content_type));
+  co_return Result<>{};
+}
+
+std::shared_ptr<CancelToken> Call::cancel_on_disconnect() {
+  auto cancel = std::make_shared<CancelToken>();
+  http.on_close([cancel] { cancel->cancel(); });
+  return cancel;
+}
+
 Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_system_routes(*this);
   add_unsupported_routes(*this);  // Must precede DELETE /containers/{*}, which matches any path.
@@ -58,49 +74,33 @@ static Task<Result<>> reject_backup_get(Call& call) {
 }
 
 void Api::route_backup(const std::string& pattern, Handler handler) {
-  route("GET", pattern, [this, handler](Call& call) {
-    return deps_.system_info.allow_backup_get ? handler(call) : reject_backup_get(call);
+  route("GET", pattern, [handler](ApiDeps& deps, Call& call) {
+    return deps.system_info.allow_backup_get ? handler(deps, call) : reject_backup_get(call);
   });
   route("POST", "/panal" + pattern, std::move(handler));
 }
 
-// Returns the first matching route, or null, and stores its placeholders' values in `args`. A GET route also
-// matches a HEAD request.
-const Api::Route* Api::match_route(const std::string& method, const std::string& path,
-                                   std::vector<std::string>& args) const {
-  const auto segments = split(std::string_view(path).substr(1), '/');
-  for (const auto& route : routes_) {
-    std::vector<std::string> captures;
-    size_t position = 0;
-    bool is_match = true;
-    for (size_t index = 0; index < route.segments.size() && is_match; ++index) {
+// Returns the values of the pattern's placeholders, or nullopt if the path does not match.
+static std::optional<std::vector<std::string>> match_path(const std::vector<std::string>& pattern,
+                                                          const std::vector<std::string>& path) {
+  std::vector<std::string> captures;
+  auto next = path.begin();
+  for (auto segment = pattern.begin(); segment != pattern.end(); ++segment) {
+    if (next == path.end()) return std::nullopt;
+    if (*segment == "{*}") {
       // Capture all segments except those that the rest of the pattern needs.
-      if (route.segments[index] == "{*}") {
-        const size_t rest = route.segments.size() - index - 1;
-        if (segments.size() < position + rest + 1) {
-          is_match = false;
-          break;
-        }
-        const size_t count = segments.size() - position - rest;
-        std::vector<std::string> captured(segments.begin() + static_cast<long>(position),
-                                          segments.begin() + static_cast<long>(position + count));
-        captures.push_back(join(captured, "/"));
-        position += count;
-      } else if (position >= segments.size()) {
-        is_match = false;
-      } else if (route.segments[index] == "{}") {
-        is_match = !segments[position].empty();
-        captures.push_back(segments[position++]);
-      } else {
-        is_match = route.segments[index] == segments[position++];
-      }
+      const auto count = (path.end() - next) - (pattern.end() - segment - 1);
+      if (count < 1) return std::nullopt;
+      captures.push_back(join(std::vector<std::string>(next, next + count), "/"));
+      next += count;
+    } else if (*segment == "{}" && !next->empty()) {
+      captures.push_back(*next++);
+    } else if (*segment != *next++) {
+      return std::nullopt;
     }
-    if (!is_match || position != segments.size()) continue;
-    if (route.method != method && !(method == "HEAD" && route.method == "GET")) continue;
-    args = std::move(captures);
-    return &route;
   }
-  return nullptr;
+  if (next != path.end()) return std::nullopt;
+  return captures;
 }
 
 // Converts "1.43" to 1043. Returns 0 if the text is not a version.
@@ -120,14 +120,14 @@ int api_minor_version(const HttpRequest& request) {
 Task<Result<>> Api::dispatch(const Route& route, Call& call, Origin origin) {
   if (origin == Origin::kManager) {
     // A handler prefixes the IDs of new execs with this node's ID, so that managers can route later requests.
-    call.node_id = deps_.swarm->node_id();
-    CO_TRYV(route.scope == RouteScope::kSwarmTasks ? check_forwarded_request(*this, call, route.segments)
+    call.node_id = deps_.swarm.node_id();
+    CO_TRYV(route.scope == RouteScope::kSwarmTasks ? check_forwarded_request(deps_, call, route.segments)
                                                    : reject_forwarded_request(call));
-  } else if (route.scope == RouteScope::kSwarmTasks && deps_.swarm) {
-    CO_TRY(const bool was_forwarded, co_await forward_to_task(*this, call, route.segments));
+  } else if (route.scope == RouteScope::kSwarmTasks) {
+    CO_TRY(const bool was_forwarded, co_await forward_to_task(deps_, call, route.segments));
     if (was_forwarded) co_return Result<>{};
   }
-  co_return co_await route.handler(call);
+  co_return co_await route.handler(deps_, call);
 }
 
 // `requested` is the version in the request's path, such as "1.43". A path without one is always accepted.
@@ -148,9 +148,14 @@ static Result<> check_api_version(const std::string& requested) {
 Task<Result<>> Api::route_request(HttpExchange& http, Origin origin) {
   const HttpRequest& request = http.request();
   CO_TRYV(check_api_version(request.api_version));
-  Call call{http, {}};
-  if (const Route* route = match_route(request.method, request.path, call.args))
-    co_return co_await dispatch(*route, call, origin);
+  const auto path = split(std::string_view(request.path).substr(1), '/');
+  for (const Route& route : routes_) {
+    if (route.method != request.method && !(request.method == "HEAD" && route.method == "GET")) continue;
+    if (auto args = match_path(route.segments, path)) {
+      Call call{http, std::move(*args)};
+      co_return co_await dispatch(route, call, origin);
+    }
+  }
 
   // Docker also responds with 404 if only the method is wrong.
   if (request.method != "OPTIONS") co_return fail(Code::kNotFound, "page not found");

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "builder/builder.h"
 #include "engine/containers/containers.h"
 #include "engine/images/push.h"
@@ -73,11 +74,11 @@ struct ApiDeps {
   ImagePusher& image_push;
   Builder& builder;
   BuildKitServer& buildkit;
-  SwarmNode* swarm = nullptr;
+  SwarmNode& swarm;
   std::function<Task<std::vector<Component>>()> components;
   ServeHttp serve_http;  // only for the task requests that managers forward over RPC
-  DiskUsage* disk = nullptr;
-  VolumeOperations* volume_operations = nullptr;
+  DiskUsage& disk;
+  VolumeOperations& volume_operations;
   ProblemMonitor* problems = nullptr;  // set by the daemon before it serves requests
 };
 
@@ -86,13 +87,22 @@ int api_minor_version(const HttpRequest& request);
 constexpr const char* kMinApiVersion = "1.24";
 constexpr size_t kMaxJsonBody = 4 << 20;
 
-// The argument of a handler: the HTTP exchange and the path segments that the route's placeholders matched.
+// One request: the HTTP exchange and the path segments that the route's placeholders matched.
 struct Call {
   HttpExchange& http;
   std::vector<std::string> args;
   std::string node_id = {};  // this node's ID if a manager forwarded the request
   const HttpRequest& request() const { return http.request(); }
   const std::string& arg(size_t i = 0) const { return args.at(i); }
+
+  // Sends a whole response, and returns success for the handler to return.
+  Task<Result<>> reply(int status, std::string body = "", std::string content_type = "application/json");
+  Task<Result<>> reply_json(int status, const Json& body) { return reply(status, dump(body)); }
+  Source body_source() {
+    return [this] { return http.read_body(); };
+  }
+  // Returns a token that a disconnect of the client cancels. See HttpExchange::on_close().
+  std::shared_ptr<CancelToken> cancel_on_disconnect();
 };
 
 // Defines where to look for the container or exec that a route's first placeholder names: only on this node,
@@ -101,7 +111,7 @@ enum class RouteScope { kLocal, kSwarmTasks };
 
 class Api {
  public:
-  using Handler = std::function<Task<Result<>>(Call&)>;
+  using Handler = std::function<Task<Result<>>(ApiDeps&, Call&)>;
   // Registers the routes of all resources.
   explicit Api(ApiDeps deps);
 
@@ -126,8 +136,6 @@ class Api {
   };
   Task<Result<>> route_request(HttpExchange& http, Origin origin);
   Task<Result<>> dispatch(const Route& route, Call& call, Origin origin);
-  const Route* match_route(const std::string& method, const std::string& path,
-                           std::vector<std::string>& args) const;
 
   ApiDeps deps_;
   std::vector<Route> routes_;
@@ -171,6 +179,18 @@ void add_ingress_settings_routes(Api&, IngressCertificates& certificates);
 
 // Returns the body of an error response.
 std::string error_json(std::string_view message);
+// Docker's responses have null in place of many empty lists and maps.
+template <class T>
+Json null_if_empty(const T& values) {
+  return values.empty() ? Json(nullptr) : to_json(values);
+}
+inline Json null_if_empty(const JsonArray& values) { return values.empty() ? Json(nullptr) : Json(values); }
+JsonArray json_array(const auto& values) { return JsonArray(values.begin(), values.end()); }
+// Converts Go's name of an architecture to that of uname, which Docker reports in some fields.
+std::string uname_architecture(const std::string& architecture);
+
+// Returns all values of a query parameter that may be repeated.
+std::vector<std::string> query_values(const HttpRequest& request, const std::string& name);
 // Parses a client's timestamp (see parse_timestamp), and fails with Docker's error message.
 Result<WallTime> parse_time_parameter(const std::string& text, WallTime now);
 
@@ -188,6 +208,8 @@ class Filters {
   Result<std::optional<bool>> get_bool(const std::string& key) const;
   // Returns true if one of the filter's values equals `value`.
   bool matches_exactly(const std::string& key, const std::string& value) const;
+  // Returns true if `value` starts with one of the filter's values.
+  bool matches_prefix(const std::string& key, const std::string& value) const;
   // Converts the filter's values to lower case, and fails if one of them is not in `allowed`.
   Result<> restrict_to(const std::string& key, std::initializer_list<std::string_view> allowed);
   // Returns true if one of the filter's values, read as an RE2 regular expression, matches part of `value`.

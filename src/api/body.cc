@@ -17,10 +17,9 @@ Task<Result<Json>> read_json_body(Call& call) {
     co_return fail(Code::kInvalid,
                    "unsupported Content-Type header (" + type + "): must be 'application/json'");
   if (trim(text).empty()) co_return Json(JsonObject{});
-  auto parsed = parse_json(text);
-  if (!parsed) co_return std::unexpected(parsed.error());
-  if (!parsed->is_object()) co_return fail(Code::kInvalid, "invalid JSON: the body must be an object");
-  co_return std::move(*parsed);
+  CO_TRY(Json json, parse_json(text));
+  if (!json.is_object()) co_return fail(Code::kInvalid, "invalid JSON: the body must be an object");
+  co_return json;
 }
 
 // Parses the query parameter `key` as a number of terminal rows or columns. `name` describes it in errors.

@@ -8,6 +8,11 @@ namespace panal {
 // Reads the request body as a JSON object. An empty body is read as {}. Any other body must have the
 // Content-Type application/json.
 Task<Result<Json>> read_json_body(Call& call);
+template <class T>
+Task<Result<T>> read_body_as(Call& call) {
+  CO_TRY(const Json json, co_await read_json_body(call));
+  co_return from_json<T>(json);
+}
 
 struct TerminalSize {
   int rows = 0, columns = 0;

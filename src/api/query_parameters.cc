@@ -11,6 +11,12 @@
 
 namespace panal {
 
+std::vector<std::string> query_values(const HttpRequest& request, const std::string& name) {
+  std::vector<std::string> values;
+  for (auto [it, end] = request.query.equal_range(name); it != end; ++it) values.push_back(it->second);
+  return values;
+}
+
 Result<WallTime> parse_time_parameter(const std::string& text, WallTime now) {
   const auto time = parse_timestamp(text, now);
   if (!time) return fail(Code::kInvalid, "failed to parse value as time or duration: \"" + text + "\"");
@@ -50,6 +56,9 @@ const std::vector<std::string>& Filters::get(const std::string& key) const {
 }
 bool Filters::matches_exactly(const std::string& key, const std::string& value) const {
   return !has(key) || std::ranges::find(get(key), value) != get(key).end();
+}
+bool Filters::matches_prefix(const std::string& key, const std::string& value) const {
+  return matches_any(key, [&value](const std::string& prefix) { return value.starts_with(prefix); });
 }
 Result<> Filters::restrict_to(const std::string& key, std::initializer_list<std::string_view> allowed) {
   if (!has(key)) return {};
@@ -128,8 +137,9 @@ Result<LogQuery> parse_log_query(const HttpRequest& request, WallTime now) {
   return query;
 }
 
-std::string parse_detach_keys(const std::string& spec, std::string& error) {
+Result<std::string> decode_detach_keys(const std::string& spec) {
   std::string out;
+  std::optional<std::string> unknown;  // The error names the last one.
   for (const auto& key : split(spec.empty() ? "ctrl-p,ctrl-q" : spec, ',')) {
     if (key.size() == 1)
       out += key;
@@ -140,8 +150,11 @@ std::string parse_detach_keys(const std::string& spec, std::string& error) {
       // A control character is the low five bits of its key's ASCII code.
       out += static_cast<char>(key[5] & 0x1f);
     else
-      error = "Unknown character: '" + key + "'";
+      unknown = key;
   }
+  if (unknown)
+    return fail(Code::kInvalid,
+                "Invalid detach keys (" + spec + ") provided: Unknown character: '" + *unknown + "'");
   return out;
 }
 

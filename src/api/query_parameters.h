@@ -6,8 +6,8 @@
 namespace panal {
 
 // Converts a key list such as "ctrl-p,ctrl-q" to the bytes that a terminal sends. An empty list means those
-// two keys. An invalid key sets `error`.
-std::string parse_detach_keys(const std::string& text, std::string& error);
+// two keys.
+Result<std::string> decode_detach_keys(const std::string& spec);
 
 struct LogQuery {
   bool out = true, err = true, follow = false, timestamps = false, details = false;

@@ -51,7 +51,6 @@ Result<TaskLocation> location_on(const Store& store, const std::string& node_id,
 }  // namespace
 
 // Matches "web.1" and "web.1.ID", and for global services "agent.NODE" with the node's ID or hostname.
-// An attachment is the placeholder task of a standalone container, so it never matches.
 static bool has_name(const Store& store, const ClusterTask& task, std::string_view name) {
   if (!name.starts_with(task.service_name) || is_attachment(task)) return false;
   name.remove_prefix(task.service_name.size());
@@ -109,8 +108,8 @@ static Result<TaskLocation> locate_exec(const Store& store, const std::string& n
 
 // Returns whether this node knows the container or exec. An error other than "not found" also counts as
 // local.
-static bool is_local(Api& api, const Call& call, const std::vector<std::string>& pattern) {
-  const Containers& containers = api.deps().containers;
+static bool is_local(ApiDeps& deps, const Call& call, const std::vector<std::string>& pattern) {
+  const Containers& containers = deps.containers;
   if (is_exec(pattern)) return containers.execs().find(call.arg()).has_value();
   const auto found = containers.find(call.arg());
   return found || found.error().code != Code::kNotFound;
@@ -223,9 +222,9 @@ static Error node_error(const TaskLocation& location, const Error& cause) {
 
 // Opens an RPC stream to the task's node, takes over the client's connection, and relays bytes between the
 // two. `head` is the request line and headers.
-static Task<Result<>> forward_request(Api& api, Call& call, TaskLocation location, std::string head) {
+static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location, std::string head) {
   auto opened =
-      co_await api.deps().swarm->transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
+      co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
   if (!opened) co_return fail(node_error(location, opened.error()));
   ProxyPipe tunnel(*call.http.take_connection(), **opened);
   tunnel.on_failure = [&](const Error& cause) -> Task<void> {
@@ -235,10 +234,10 @@ static Task<Result<>> forward_request(Api& api, Call& call, TaskLocation locatio
   co_return co_await tunnel.run(std::move(head));
 }
 
-Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::string>& pattern) {
-  SwarmNode& swarm = *api.deps().swarm;
+Task<Result<bool>> forward_to_task(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern) {
+  SwarmNode& swarm = deps.swarm;
   const ManagerPtr manager = swarm.manager();
-  if (!manager || is_local(api, call, pattern)) co_return false;
+  if (!manager || is_local(deps, call, pattern)) co_return false;
   const auto location = is_exec(pattern) ? locate_exec(manager->store(), call.arg())
                                          : locate_container(manager->store(), call.arg());
   if (!location && location.error().message.empty())
@@ -253,7 +252,7 @@ Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::
     co_return fail(Code::kUnavailable,
                    location->name + " is on node " + location->hostname + ", which is down");
   CO_TRYV(co_await forward_request(
-      api, call, *location,
+      deps, call, *location,
       serialize_request_head(call.request(), *location, expand_path(pattern, location->id))));
   co_return true;
 }
@@ -266,8 +265,8 @@ static Result<> check_task_container(const Containers& containers, const std::st
   return fail(Code::kForbidden, "container " + id + " does not belong to a swarm task");
 }
 
-Result<> check_forwarded_request(Api& api, const Call& call, const std::vector<std::string>& pattern) {
-  const Containers& containers = api.deps().containers;
+Result<> check_forwarded_request(ApiDeps& deps, const Call& call, const std::vector<std::string>& pattern) {
+  const Containers& containers = deps.containers;
   if (!is_exec(pattern)) return check_task_container(containers, call.arg());
   TRY(const auto exec, containers.execs().find(call.arg()));
   return check_task_container(containers, exec->container_id);
@@ -293,7 +292,7 @@ static Task<Result<>> serve_forwarded_request(Api& api, std::string remote, RpcS
 }
 
 void serve_forwarded_task_requests(Api& api) {
-  api.deps().swarm->transport().serve_stream(kProxyMethod, {"manager"}, [&api](Peer peer, RpcStream& call) {
+  api.deps().swarm.transport().serve_stream(kProxyMethod, {"manager"}, [&api](Peer peer, RpcStream& call) {
     return serve_forwarded_request(api, std::move(peer.address), call);
   });
 }

@@ -9,12 +9,12 @@ namespace panal {
 // Returns true if it has done so. Returns false if this node should handle the request; if the client named a
 // local task, the first argument is then the container's ID. `pattern` holds the segments of the route's
 // path, of which one is a placeholder in braces for the container or exec.
-Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::string>& pattern);
+Task<Result<bool>> forward_to_task(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern);
 
 // Serves the RPC through which managers forward task requests to this node.
 void serve_forwarded_task_requests(Api& api);
 // Checks a request that a manager has forwarded to this node. It must be about a task's container.
-Result<> check_forwarded_request(Api& api, const Call& call, const std::vector<std::string>& pattern);
+Result<> check_forwarded_request(ApiDeps& deps, const Call& call, const std::vector<std::string>& pattern);
 // Returns the error for a forwarded request whose route managers may not use.
 Result<> reject_forwarded_request(const Call& call);
 

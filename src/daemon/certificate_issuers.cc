@@ -21,8 +21,8 @@ static acme::NameServers::Deps host_dns(ApiDeps& deps) {
 
 static std::unique_ptr<IngressCertificates> make_ingress_certificates(ApiDeps& deps, WebCrypto& crypto) {
   return std::make_unique<IngressCertificates>(IngressCertificates::Deps{
-      deps.loop, deps.entropy, crypto, deps.http, deps.events, deps.containers, *deps.swarm,
-      deps.swarm->executor().ingress->local_certificates(), host_dns(deps)});
+      deps.loop, deps.entropy, crypto, deps.http, deps.events, deps.containers, deps.swarm,
+      deps.swarm.executor().ingress->local_certificates(), host_dns(deps)});
 }
 
 CertificateIssuers::CertificateIssuers(Api& api)

@@ -437,11 +437,11 @@ Result<> run(DaemonOptions options) {
            registry.push,
            build_services.builder,
            build_services.buildkit,
-           &swarm,
+           swarm,
            make_component_lookup(loop),
            make_http_handler(loop),
-           &disk,
-           &cluster_volumes.node.operations()});
+           disk,
+           cluster_volumes.node.operations()});
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
   IdleMemory idle_memory(loop, events);

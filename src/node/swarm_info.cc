@@ -38,16 +38,16 @@ static Json task_defaults(const ClusterSettings& cluster) {
   return out;
 }
 
-static const char* state_outside_swarm(const SwarmNode* swarm) {
-  const membership::Phase phase = swarm ? swarm->state().phase : membership::Phase::kInactive;
+static const char* state_outside_swarm(const SwarmNode& swarm) {
+  const membership::Phase phase = swarm.state().phase;
   if (phase == membership::Phase::kJoining) return "pending";
   return phase == membership::Phase::kJoinFailed ? "error" : "inactive";
 }
 
-std::string swarm_state(const SwarmNode* swarm) {
-  if (!swarm || !swarm->is_member()) return state_outside_swarm(swarm);
-  if (swarm->is_locked()) return "locked";
-  return swarm->manager() ? "active/manager" : "active/worker";
+std::string swarm_state(const SwarmNode& swarm) {
+  if (!swarm.is_member()) return state_outside_swarm(swarm);
+  if (swarm.is_locked()) return "locked";
+  return swarm.manager() ? "active/manager" : "active/worker";
 }
 
 Json tls_info(const SwarmNode& swarm) {
@@ -97,15 +97,14 @@ static void add_battery_warnings(const Store& store, std::vector<std::string>& w
         warnings.push_back(battery_warning(description.hostname));
 }
 
-std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
-  if (!swarm) return {};
-  std::vector<std::string> warnings = transport_warnings(*swarm);
+std::vector<std::string> swarm_warnings(const SwarmNode& swarm) {
+  std::vector<std::string> warnings = transport_warnings(swarm);
   // In the tunnel, the advertised address is only a hint, so a node that has lost it is still reachable.
-  if (const std::string error = swarm->connection_errors().address;
-      !error.empty() && !swarm->transport_settings().uses_tunnel())
+  if (const std::string error = swarm.connection_errors().address;
+      !error.empty() && !swarm.transport_settings().uses_tunnel())
     warnings.push_back("WARNING: Other nodes cannot reach this node: " + error + ".");
-  if (!swarm->manager()) return warnings;
-  const Manager& manager = *swarm->manager();
+  if (!swarm.manager()) return warnings;
+  const Manager& manager = *swarm.manager();
   if (count_managers(manager.store()) == 2)
     warnings.push_back(
         "WARNING: This swarm has a two-manager configuration, which tolerates no failure: it loses its "
@@ -120,28 +119,28 @@ std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
   return warnings;
 }
 
-Json swarm_info(const SwarmNode* swarm) {
-  if (!swarm || !swarm->is_member())
+Json swarm_info(const SwarmNode& swarm) {
+  if (!swarm.is_member())
     return JsonObject{{"NodeID", ""},
                       {"NodeAddr", ""},
                       {"LocalNodeState", state_outside_swarm(swarm)},
                       {"ControlAvailable", false},
-                      {"Error", swarm ? swarm->state().join_error : ""},
+                      {"Error", swarm.state().join_error},
                       {"RemoteManagers", nullptr}};
-  const bool locked = swarm->is_locked();
+  const bool locked = swarm.is_locked();
   JsonArray remotes;
-  for (const auto& [id, address] : swarm->membership().managers)
+  for (const auto& [id, address] : swarm.membership().managers)
     remotes.push_back(JsonObject{{"NodeID", id}, {"Addr", address}});
-  JsonObject out{{"NodeID", swarm->node_id()},
-                 {"NodeAddr", swarm->membership().address},
+  JsonObject out{{"NodeID", swarm.node_id()},
+                 {"NodeAddr", swarm.membership().address},
                  {"LocalNodeState", locked ? "locked" : "active"},
-                 {"ControlAvailable", swarm->manager() != nullptr},
-                 {"Error", swarm_error(*swarm)},
+                 {"ControlAvailable", swarm.manager() != nullptr},
+                 {"Error", swarm_error(swarm)},
                  {"RemoteManagers", remotes}};
   // Only a manager has the store, from which the remaining fields come.
-  if (const ManagerPtr m = swarm->manager()) {
+  if (const ManagerPtr m = swarm.manager()) {
     const Store& s = m->store();
-    const RotationStatus rotation = swarm->ca().rotation_status(s);
+    const RotationStatus rotation = swarm.ca().rotation_status(s);
     JsonObject ca{{"NodeCertExpiry", s.cluster.cert_expiry_ns}, {"ForceRotate", s.cluster.force_rotate}};
     if (!s.cluster.external_cas.empty()) ca["ExternalCAs"] = to_json(s.cluster.external_cas);
     out["Nodes"] = s.nodes.size();
@@ -161,14 +160,14 @@ Json swarm_info(const SwarmNode* swarm) {
                     {"CAConfig", ca},
                     {"TaskDefaults", task_defaults(s.cluster)},
                     {"EncryptionConfig", JsonObject{{"AutoLockManagers", !s.cluster.unlock_key.empty()}}}}},
-        {"TLSInfo", tls_info(*swarm)},
+        {"TLSInfo", tls_info(swarm)},
         {"RootRotationInProgress", rotation.is_in_progress},
         {"DefaultAddrPool", to_json(s.cluster.default_pool)},
         {"SubnetSize", s.cluster.subnet_size},
-        {"DataPathPort", swarm->membership().data_port}};
+        {"DataPathPort", swarm.membership().data_port}};
     if (rotation.is_in_progress) out["Cluster"].get_object()["RootRotationStatus"] = rotation_json(rotation);
   }
-  add_transport_info(*swarm, out);
+  add_transport_info(swarm, out);
   return out;
 }
 

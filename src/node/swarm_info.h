@@ -1,5 +1,4 @@
-// Describes the swarm for the /_ping and /info endpoints and for `docker swarm inspect`. A null SwarmNode
-// stands for a daemon without swarm support.
+// Describes the swarm for the /_ping and /info endpoints and for `docker swarm inspect`.
 #pragma once
 #include <string>
 
@@ -10,14 +9,14 @@ namespace panal {
 class SwarmNode;
 
 // Returns the Swarm header of /_ping: "inactive", "active/manager", "active/worker", "locked" or "pending".
-std::string swarm_state(const SwarmNode* swarm);
+std::string swarm_state(const SwarmNode& swarm);
 // Returns the TLSInfo of the cluster and its nodes. The node must be a manager.
 Json tls_info(const SwarmNode& swarm);
 // Returns the warnings for /info: those about the transport and this node's address, and on a manager also
 // those about the swarm's managers.
-std::vector<std::string> swarm_warnings(const SwarmNode* swarm);
+std::vector<std::string> swarm_warnings(const SwarmNode& swarm);
 // Returns the Swarm object of /info.
-Json swarm_info(const SwarmNode* swarm);
+Json swarm_info(const SwarmNode& swarm);
 
 struct ClusterSettings;
 

@@ -19,7 +19,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   const WallTime now{1'800'000'000s};
   if (auto logs = parse_log_query(request, now)) MUST(logs->out || logs->err);
-  std::string error;
-  (void)parse_detach_keys(request.param("detachKeys"), error);
+  (void)decode_detach_keys(request.param("detachKeys"));
   return 0;
 }

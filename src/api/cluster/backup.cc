@@ -29,23 +29,20 @@ void fields(A& a, BackupHeader& header) {
 }
 
 // Responds with a backup of this manager's store.
-static Task<Result<>> handle_backup(Api& api, Call& call) {
-  SwarmNode* node = api.deps().swarm;
-  const ManagerPtr manager = node->manager();
-  if (!manager) co_return std::unexpected(node->not_manager_error());
+static Task<Result<>> handle_backup(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
   // Errors are ignored: without a quorum, this manager's store is the best copy available.
   const auto record = [](const control::Context& context) -> Result<Command> {
     return record_swarm_backup(context.store, context.now);
   };
-  if (co_await manager->catch_up()) (void)co_await propose_with_retry(api.deps(), *manager, record);
+  if (co_await manager->catch_up()) (void)co_await propose_with_retry(deps, *manager, record);
   const std::string snapshot = manager->store().snapshot();
   BackupHeader header{.version = kVersion,
-                      .time = rfc3339(api.deps().loop.wall_now()),
-                      .cluster_id = node->membership().cluster_id,
-                      .data_port = node->membership().data_port,
+                      .time = rfc3339(deps.loop.wall_now()),
+                      .cluster_id = deps.swarm.membership().cluster_id,
+                      .data_port = deps.swarm.membership().data_port,
                       .bytes = snapshot.size()};
-  co_await call.http.reply(200, encode_json(header) + "\n" + snapshot, "application/octet-stream");
-  co_return Result<>{};
+  co_return co_await call.reply(200, encode_json(header) + "\n" + snapshot, "application/octet-stream");
 }
 
 // Parses and validates the first line of a backup. `header_end` is the position of its newline, or npos.
@@ -67,27 +64,25 @@ static Result<BackupHeader> read_header(const std::string& text, size_t header_e
 
 // Restores a swarm from the backup in the request body. The query has this node's addresses, as for `swarm
 // init`.
-static Task<Result<>> handle_restore(Api& api, Call& call) {
+static Task<Result<>> handle_restore(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   InitOptions options;
   options.listen = request.param("listen", options.listen);
   options.advertise = request.param("advertise");
   options.data_path = request.param("datapath");
-  options.bridges = managed_bridges(api.deps().networks);
+  options.bridges = managed_bridges(deps.networks);
   CO_TRY(std::string text, co_await call.http.body(kMaxBackupBytes));
   const size_t header_end = text.find('\n');
   CO_TRY(const BackupHeader header, read_header(text, header_end));
   options.data_port = header.data_port;
   text.erase(0, header_end + 1);
-  CO_TRY(const std::string id,
-         co_await api.deps().swarm->driver().restore(std::move(options), std::move(text)));
-  co_await call.http.reply(200, dump(Json(id)));
-  co_return Result<>{};
+  CO_TRY(const std::string id, co_await deps.swarm.driver().restore(std::move(options), std::move(text)));
+  co_return co_await call.reply_json(200, Json(id));
 }
 
 void add_backup_routes(Api& api) {
-  api.route_backup("/swarm/backup", [&api](Call& c) { return handle_backup(api, c); });
-  api.route("POST", "/swarm/restore", [&api](Call& c) { return handle_restore(api, c); });
+  api.route_backup("/swarm/backup", handle_backup);
+  api.route("POST", "/swarm/restore", handle_restore);
 }
 
 }  // namespace panal

@@ -6,13 +6,11 @@
 
 namespace panal {
 
-Task<Result<ManagerPtr>> synced_manager(Api& api) {
-  SwarmNode* node = api.deps().swarm;
-  const ManagerPtr manager = node->manager();
-  if (!manager) co_return std::unexpected(node->not_manager_error());
+Task<Result<ManagerPtr>> synced_manager(ApiDeps& deps) {
+  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
   CO_TRYV(co_await manager->catch_up());
   // The node may have been demoted while it waited.
-  if (node->manager() != manager) co_return std::unexpected(node->not_manager_error());
+  if (deps.swarm.manager() != manager) co_return fail(deps.swarm.not_manager_error());
   co_return manager;
 }
 
@@ -23,7 +21,7 @@ control::Context control_context(ApiDeps& deps, const Manager& manager) {
   return {.store = manager.store(),
           .entropy = deps.entropy,
           .now = deps.loop.wall_now(),
-          .data_port = deps.swarm->membership().data_port,
+          .data_port = deps.swarm.membership().data_port,
           .find_local_network = find_local_network,
           .local_routes = [&deps] { return deps.networks.external_routes(); },
           .check_runnable = check_runnable,
@@ -57,7 +55,7 @@ Result<bool> parse_rollback_param(const HttpRequest& request) {
 }
 
 std::string resolve_self(const ApiDeps& deps, const std::string& name) {
-  return name == "self" ? deps.swarm->node_id() : name;
+  return name == "self" ? deps.swarm.node_id() : name;
 }
 
 Json meta_json(const Meta& meta) {

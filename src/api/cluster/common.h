@@ -10,7 +10,7 @@ namespace panal {
 
 // Returns this node's manager once it has applied every write that was acknowledged before the call. Fails
 // with Docker's error on other nodes.
-Task<Result<ManagerPtr>> synced_manager(Api& api);
+Task<Result<ManagerPtr>> synced_manager(ApiDeps& deps);
 // The context refers to `deps` and `manager`, and holds the current time. Do not keep it across a co_await.
 control::Context control_context(ApiDeps& deps, const Manager& manager);
 

@@ -40,19 +40,16 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
   auto& object = out.get_object();
   object["Spec"] = to_json(node.spec);
   const auto& description = node.description;
-  // The store has Go's names for architectures, but Docker reports those of uname.
-  const std::string architecture = description.architecture == "amd64"   ? "x86_64"
-                                   : description.architecture == "arm64" ? "aarch64"
-                                                                         : description.architecture;
-  object["Description"] =
-      JsonObject{{"Hostname", description.hostname},
-                 {"Platform", JsonObject{{"Architecture", architecture}, {"OS", description.os}}},
-                 {"Resources",
-                  JsonObject{{"NanoCPUs", description.nano_cpus}, {"MemoryBytes", description.memory_bytes}}},
-                 {"Engine", JsonObject{{"EngineVersion", description.engine_version},
-                                       {"Labels", to_json(description.engine_labels)},
-                                       {"Plugins", sorted_plugins(description)}}},
-                 {"TLSInfo", tls}};
+  object["Description"] = JsonObject{
+      {"Hostname", description.hostname},
+      {"Platform",
+       JsonObject{{"Architecture", uname_architecture(description.architecture)}, {"OS", description.os}}},
+      {"Resources",
+       JsonObject{{"NanoCPUs", description.nano_cpus}, {"MemoryBytes", description.memory_bytes}}},
+      {"Engine", JsonObject{{"EngineVersion", description.engine_version},
+                            {"Labels", to_json(description.engine_labels)},
+                            {"Plugins", sorted_plugins(description)}}},
+      {"TLSInfo", tls}};
   if (!description.generic_resources.empty())
     object["Description"].get_object()["Resources"].get_object()["GenericResources"] =
         to_json(description.generic_resources);
@@ -77,10 +74,9 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
   return out;
 }
 
-static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  // The problems are the failed network paths between nodes, which the response adds to a node's message.
-  const NodeProblems problems(co_await collect_paths(api.deps()));
+static Task<Result<>> handle_list_nodes(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const NodePathProblems problems(co_await collect_paths(deps));
   // `docker node ls` does not show a node's message, so the docker CLI also gets the failed paths in the
   // engine version.
   const bool is_cli = call.request().header("user-agent").starts_with("Docker-Client/");
@@ -88,36 +84,31 @@ static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
          Filters::parse(call.request(), {"id", "label", "node.label", "membership", "name", "role"}));
   CO_TRYV(filters.restrict_to("role", {"worker", "manager"}));
   CO_TRYV(filters.restrict_to("membership", {"accepted", "pending"}));
-  const Json tls = swarm_tls_info(*api.deps().swarm);
+  const Json tls = swarm_tls_info(deps.swarm);
   JsonArray out;
   for (const auto& [id, node] : manager->store().nodes) {
     // Every node in the store counts as accepted, so the membership "pending" matches none.
-    const bool is_match =
-        filters.matches_any("id", [&, &key = id](const std::string& v) { return key.starts_with(v); }) &&
-        filters.matches_any("name",
-                            [&](const std::string& v) { return node.description.hostname.starts_with(v); }) &&
-        filters.matches_exactly("role", std::string(name_of(node.spec.role))) &&
-        filters.matches_exactly("membership", "accepted") &&
-        filters.matches_labels("label", node.description.engine_labels) &&
-        filters.matches_labels("node.label", node.spec.labels);
+    const bool is_match = filters.matches_prefix("id", id) &&
+                          filters.matches_prefix("name", node.description.hostname) &&
+                          filters.matches_exactly("role", std::string(name_of(node.spec.role))) &&
+                          filters.matches_exactly("membership", "accepted") &&
+                          filters.matches_labels("label", node.description.engine_labels) &&
+                          filters.matches_labels("node.label", node.spec.labels);
     if (!is_match) continue;
     JsonObject& json = out.emplace_back(node_json(tls, *manager, node)).get_object();
     problems.add_message(id, json);
     if (is_cli) problems.add_to_engine_version(id, json);
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> handle_inspect_node(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  // The problems are the failed network paths between nodes, which the response adds to the node's message.
-  const NodeProblems problems(co_await collect_paths(api.deps()));
-  CO_TRY(const Node* node, control::find_node(manager->store(), resolve_self(api.deps(), call.arg())));
-  Json json = node_json(swarm_tls_info(*api.deps().swarm), *manager, *node);
+static Task<Result<>> handle_inspect_node(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const NodePathProblems problems(co_await collect_paths(deps));
+  CO_TRY(const Node* node, control::find_node(manager->store(), resolve_self(deps, call.arg())));
+  Json json = node_json(swarm_tls_info(deps.swarm), *manager, *node);
   problems.add_message(node->meta.id, json.get_object());
-  co_await call.http.reply(200, dump(json));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, json);
 }
 
 // An update replaces the whole node spec, so the role and the availability are required.
@@ -135,38 +126,36 @@ static Result<NodeSpec> parse_node_spec(Json json) {
   return from_json<NodeSpec>(json);
 }
 
-static Task<Result<>> handle_update_node(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_update_node(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const uint64_t version, parse_version_param(call.request(), "node"));
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const NodeSpec spec, parse_node_spec(json));
-  const std::string name = resolve_self(api.deps(), call.arg());
+  const std::string name = resolve_self(deps, call.arg());
   const auto build = [&](const control::Context& context) {
     return control::update_node(context, name, version, spec);
   };
-  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> handle_remove_node(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  const std::string name = resolve_self(api.deps(), call.arg());
+static Task<Result<>> handle_remove_node(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const std::string name = resolve_self(deps, call.arg());
   const auto mode =
       call.request().flag("force") ? control::NodeRemoval::kForce : control::NodeRemoval::kIfDown;
   const auto build = [&](const control::Context& context) {
     return control::remove_node(context, name, mode);
   };
-  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  co_return co_await call.reply(200);
 }
 
 void add_node_routes(Api& api) {
-  api.route("GET", "/nodes", [&api](Call& c) { return handle_list_nodes(api, c); });
-  api.route("GET", "/nodes/{}", [&api](Call& c) { return handle_inspect_node(api, c); });
-  api.route("POST", "/nodes/{}/update", [&api](Call& c) { return handle_update_node(api, c); });
-  api.route("DELETE", "/nodes/{}", [&api](Call& c) { return handle_remove_node(api, c); });
+  api.route("GET", "/nodes", handle_list_nodes);
+  api.route("GET", "/nodes/{}", handle_inspect_node);
+  api.route("POST", "/nodes/{}/update", handle_update_node);
+  api.route("DELETE", "/nodes/{}", handle_remove_node);
 }
 
 }  // namespace panal

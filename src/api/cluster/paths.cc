@@ -9,13 +9,13 @@ namespace panal {
 static constexpr Duration kFirstReportTimeout = 2s, kFirstReportPollInterval = 20ms;
 
 Task<SwarmPaths> collect_paths(ApiDeps& deps, PathQuery query) {
-  if (!deps.swarm || !deps.swarm->is_member()) co_return SwarmPaths{};
-  if (const ManagerPtr manager = deps.swarm->manager())
+  if (!deps.swarm.is_member()) co_return SwarmPaths{};
+  if (const ManagerPtr manager = deps.swarm.manager())
     if (auto paths = co_await manager->paths().summarize(query)) co_return std::move(*paths);
-  co_return deps.swarm->executor().summarize_own_paths(query);
+  co_return deps.swarm.executor().summarize_own_paths(query);
 }
 
-void NodeProblems::add_message(const std::string& node_id, JsonObject& node) const {
+void NodePathProblems::add_message(const std::string& node_id, JsonObject& node) const {
   std::vector<const PathProblem*> own;
   for (const PathProblem& problem : problems_)
     if (problem.receiver_id == node_id || problem.sender_id == node_id) own.push_back(&problem);
@@ -23,7 +23,7 @@ void NodeProblems::add_message(const std::string& node_id, JsonObject& node) con
   if (!own.empty()) node["Status"].get_object().emplace("Message", describe_problems(own));
 }
 
-void NodeProblems::add_to_engine_version(const std::string& node_id, JsonObject& node) const {
+void NodePathProblems::add_to_engine_version(const std::string& node_id, JsonObject& node) const {
   std::vector<const PathProblem*> own;
   for (const PathProblem& problem : problems_)
     if (problem.receiver_id == node_id) own.push_back(&problem);
@@ -33,12 +33,12 @@ void NodeProblems::add_to_engine_version(const std::string& node_id, JsonObject&
 }
 
 // Converts node names to IDs. A worker can resolve only "self" and its own ID.
-static Task<Result<std::vector<std::string>>> resolve_nodes(Api& api, std::vector<std::string> names) {
+static Task<Result<std::vector<std::string>>> resolve_nodes(ApiDeps& deps, std::vector<std::string> names) {
   std::vector<std::string> ids;
   for (const auto& name : names) {
-    std::string id = resolve_self(api.deps(), name);
-    if (id != api.deps().swarm->node_id()) {
-      CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+    std::string id = resolve_self(deps, name);
+    if (id != deps.swarm.node_id()) {
+      CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
       CO_TRY(const Node* node, control::find_node(manager->store(), id));
       id = node->meta.id;
     }
@@ -48,30 +48,21 @@ static Task<Result<std::vector<std::string>>> resolve_nodes(Api& api, std::vecto
 }
 
 // Handles GET /panal/paths. Each ?node= selects a node, and ?summary omits the list of individual paths.
-static Task<Result<>> handle_paths(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  SwarmNode& swarm = *deps.swarm;
+static Task<Result<>> handle_paths(ApiDeps& deps, Call& call) {
+  SwarmNode& swarm = deps.swarm;
   if (!swarm.is_member()) co_return fail(swarm.not_manager_error());
   if (swarm.is_locked()) co_return fail(swarm_locked_error());
 
   const HttpRequest& request = call.request();
   PathQuery query{.lists_paths = !request.flag("summary")};
-  std::vector<std::string> names;
-  for (const auto& [key, value] : request.query)
-    if (key == "node") names.push_back(value);
-  CO_TRY(query.node_ids, co_await resolve_nodes(api, std::move(names)));
-  // A node that has just joined gets a short time to produce its first report.
-  const MonoTime deadline = deps.loop.now() + kFirstReportTimeout;
-  while (!swarm.executor().path_report() && deps.loop.now() < deadline)
-    co_await deps.loop.sleep(kFirstReportPollInterval);
+  CO_TRY(query.node_ids, co_await resolve_nodes(deps, query_values(request, "node")));
+  const auto has_report = [&swarm] { return swarm.executor().path_report() != nullptr; };
+  (void)co_await poll_until(deps.loop, kFirstReportPollInterval, has_report, kFirstReportTimeout);
 
   const SwarmPaths paths = co_await collect_paths(deps, std::move(query));
-  co_await call.http.reply(200, encode_json(paths));
-  co_return Result<>{};
+  co_return co_await call.reply(200, encode_json(paths));
 }
 
-void add_path_routes(Api& api) {
-  api.route("GET", "/panal/paths", [&api](Call& c) { return handle_paths(api, c); });
-}
+void add_path_routes(Api& api) { api.route("GET", "/panal/paths", handle_paths); }
 
 }  // namespace panal

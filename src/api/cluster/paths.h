@@ -12,9 +12,9 @@ namespace panal {
 Task<SwarmPaths> collect_paths(ApiDeps& deps, PathQuery query = {});
 
 // Adds the failed paths of a node to its object in a response.
-class NodeProblems {
+class NodePathProblems {
  public:
-  explicit NodeProblems(SwarmPaths paths) : problems_(std::move(paths.problems)) {}
+  explicit NodePathProblems(SwarmPaths paths) : problems_(std::move(paths.problems)) {}
 
   // Describes the failed paths to and from the node in its Status.Message, unless it already has a message.
   void add_message(const std::string& node_id, JsonObject& node) const;
@@ -26,7 +26,5 @@ class NodeProblems {
  private:
   std::vector<PathProblem> problems_;
 };
-
-void add_path_routes(Api& api);
 
 }  // namespace panal

@@ -44,61 +44,52 @@ static Json secret_json(Kind kind, const SecretObject& secret) {
   return out;
 }
 
-static Task<Result<>> handle_list_secrets(Api& api, Call& call, Kind kind) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_list_secrets(ApiDeps& deps, Call& call, Kind kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"id", "label", "name", "names"}));
   JsonArray out;
   for (const auto& [id, secret] : control::secret_table(manager->store(), kind)) {
-    const bool is_match =
-        filters.matches_any("id", [&](const std::string& prefix) { return id.starts_with(prefix); }) &&
-        filters.matches_any("name",
-                            [&](const std::string& prefix) { return secret.name.starts_with(prefix); }) &&
-        filters.matches_exactly("names", secret.name) && filters.matches_labels("label", secret.labels);
+    const bool is_match = filters.matches_prefix("id", id) && filters.matches_prefix("name", secret.name) &&
+                          filters.matches_exactly("names", secret.name) &&
+                          filters.matches_labels("label", secret.labels);
     if (is_match) out.push_back(secret_json(kind, secret));
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> handle_inspect_secret(Api& api, Call& call, Kind kind) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_inspect_secret(ApiDeps& deps, Call& call, Kind kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const SecretObject* secret, control::find_secret(manager->store(), kind, call.arg()));
-  co_await call.http.reply(200, dump(secret_json(kind, *secret)));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, secret_json(kind, *secret));
 }
 
-static Task<Result<>> handle_create_secret(Api& api, Call& call, Kind kind) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto request, from_json<SecretRequest>(json));
-  CO_TRY(Command command, control::create_secret(control_context(api.deps(), *manager), kind, request.spec));
+static Task<Result<>> handle_create_secret(ApiDeps& deps, Call& call, Kind kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(const auto request, co_await read_body_as<SecretRequest>(call));
+  CO_TRY(Command command, control::create_secret(control_context(deps, *manager), kind, request.spec));
   // The first change of the command creates the object.
   const std::string id = command.changes.front().id;
   CO_TRYV(co_await manager->propose(std::move(command)));
-  co_await call.http.reply(201, dump(JsonObject{{"ID", id}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(201, JsonObject{{"ID", id}});
 }
 
-static Task<Result<>> handle_update_secret(Api& api, Call& call, Kind kind) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_update_secret(ApiDeps& deps, Call& call, Kind kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   control::SecretUpdate update;
   CO_TRY(update.version, parse_version_param(call.request(), name_of(kind)));
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto request, from_json<SecretRequest>(json));
+  CO_TRY(const auto request, co_await read_body_as<SecretRequest>(call));
   CO_TRY(const bool is_rollback, parse_rollback_param(call.request()));
   // update_secret() takes an update without a spec as a rollback to the previous version.
   if (!is_rollback) update.spec = request.spec;
   const auto build = [&](const control::Context& context) {
     return control::update_secret(context, kind, call.arg(), update);
   };
-  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> handle_remove_secret(Api& api, Call& call, Kind kind, RemovedVersions& removed) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_remove_secret(ApiDeps& deps, Call& call, Kind kind, RemovedVersions& removed) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   // `docker stack rm` lists first and then removes each entry, so it may name a previous version that was
   // just removed together with its object. That request succeeds.
   if (!control::find_secret(manager->store(), kind, call.arg()) && removed.take(call.arg(), deps.loop.now()))
@@ -119,13 +110,17 @@ void add_secret_routes(Api& api) {
   for (const Kind kind : {Kind::kSecret, Kind::kConfig}) {
     const std::string base = kind == Kind::kSecret ? "/secrets" : "/configs";
     const auto removed = std::make_shared<RemovedVersions>();
-    api.route("GET", base, [&api, kind](Call& c) { return handle_list_secrets(api, c, kind); });
-    api.route("POST", base + "/create", [&api, kind](Call& c) { return handle_create_secret(api, c, kind); });
-    api.route("GET", base + "/{}", [&api, kind](Call& c) { return handle_inspect_secret(api, c, kind); });
+    api.route("GET", base,
+              [kind](ApiDeps& deps, Call& call) { return handle_list_secrets(deps, call, kind); });
+    api.route("POST", base + "/create",
+              [kind](ApiDeps& deps, Call& call) { return handle_create_secret(deps, call, kind); });
+    api.route("GET", base + "/{}",
+              [kind](ApiDeps& deps, Call& call) { return handle_inspect_secret(deps, call, kind); });
     api.route("POST", base + "/{}/update",
-              [&api, kind](Call& c) { return handle_update_secret(api, c, kind); });
-    api.route("DELETE", base + "/{}",
-              [&api, kind, removed](Call& c) { return handle_remove_secret(api, c, kind, *removed); });
+              [kind](ApiDeps& deps, Call& call) { return handle_update_secret(deps, call, kind); });
+    api.route("DELETE", base + "/{}", [kind, removed](ApiDeps& deps, Call& call) {
+      return handle_remove_secret(deps, call, kind, *removed);
+    });
   }
 }
 

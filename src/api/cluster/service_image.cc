@@ -5,6 +5,7 @@
 #include "image/config.h"
 #include "image/reference.h"
 #include "image/registry_auth.h"
+#include "io/timer.h"
 #include "model/cluster_json.h"
 #include "node/swarm_node.h"
 #include "swarm/control/context.h"
@@ -22,7 +23,7 @@ static constexpr size_t kMaxNodesAsked = 32;
 
 // Returns true if this node is a manager and another node has a different CPU architecture.
 static bool has_mixed_platforms(ApiDeps& deps) {
-  const ManagerPtr manager = deps.swarm->manager();
+  const ManagerPtr manager = deps.swarm.manager();
   return manager && std::ranges::any_of(manager->store().nodes, [&deps](const auto& entry) {
            const std::string& architecture = entry.second.description.architecture;
            return !architecture.empty() && architecture != deps.system_info.architecture;
@@ -32,10 +33,10 @@ static bool has_mixed_platforms(ApiDeps& deps) {
 // Returns the addresses of up to kMaxNodesAsked other ready nodes that cannot run an image for `platforms`.
 static std::vector<std::string> unsupported_nodes(ApiDeps& deps, const std::vector<std::string>& platforms) {
   std::vector<std::string> addresses;
-  const ManagerPtr manager = deps.swarm->manager();
+  const ManagerPtr manager = deps.swarm.manager();
   if (!manager) return addresses;
   for (const auto& [id, node] : manager->store().nodes)
-    if (addresses.size() < kMaxNodesAsked && id != deps.swarm->node_id() && node.state == NodeState::kReady &&
+    if (addresses.size() < kMaxNodesAsked && id != deps.swarm.node_id() && node.state == NodeState::kReady &&
         !runs_on(platforms, node.description))
       addresses.push_back(peer_address(manager->store().cluster.transport, node));
   return addresses;
@@ -51,7 +52,7 @@ static Task<std::vector<ImagePlatform>> with_other_sources(ApiDeps& deps, ImageR
   if (addresses.empty()) co_return platforms;
 
   const auto ask_node = [&](std::string address) -> Task<void> {
-    const auto found = co_await deps.swarm->images().ask_peer(std::move(address), ref.familiar());
+    const auto found = co_await deps.swarm.images().ask_peer(std::move(address), ref.familiar());
     if (found) std::ranges::copy(found->platforms, std::back_inserter(platforms));
   };
   Scope lookups;
@@ -60,10 +61,10 @@ static Task<std::vector<ImagePlatform>> with_other_sources(ApiDeps& deps, ImageR
   if (lookup == RegistryLookup::kAllow) {
     constexpr Duration kRegistryTimeout = 5s;
     const auto cancel = std::make_shared<CancelToken>();
-    const TimerId timer = deps.loop.call_after(kRegistryTimeout, [cancel] { cancel->cancel(); });
+    Timer timeout(deps.loop, *cancel);
+    timeout.start(kRegistryTimeout, [cancel] { cancel->cancel(); });
     const RegistryAuth auth = parse_registry_auth(registry_auth).value_or(RegistryAuth{});
     const auto in_registry = co_await deps.image_pull.describe(ref, auth, cancel);
-    if (!cancel->is_cancelled()) deps.loop.cancel(timer);
     if (in_registry) std::ranges::copy(in_registry->platforms, std::back_inserter(platforms));
   }
   co_await lookups.join();
@@ -72,7 +73,7 @@ static Task<std::vector<ImagePlatform>> with_other_sources(ApiDeps& deps, ImageR
 
 Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string image,
                                                     std::string registry_auth, RegistryLookup lookup) {
-  ImagePeers& peers = deps.swarm->images();
+  ImagePeers& peers = deps.swarm.images();
   const auto ref = parse_tagged_reference(image);
   if (!deps.images.find_content(image)) {
     // The manager remembers the platforms of the digests that it has resolved for clients.
@@ -147,7 +148,7 @@ static Task<std::string> current_local_image(ApiDeps& deps, Service service, Ser
   if (requested != service.spec.task.container.image) co_return requested;
   if (!replaces_all_tasks(service, next)) co_return requested;
 
-  ImagePeers& peers = deps.swarm->images();
+  ImagePeers& peers = deps.swarm.images();
   const auto pinned = co_await peers.find(requested, PeerScope::kAll);
   // An image from a registry keeps its digest, as in Docker.
   if (pinned && pinned->from_registry) co_return requested;
@@ -222,7 +223,7 @@ Task<Result<>> check_rollback_image(ApiDeps& deps, const Store& store, Service s
   const std::string& image = service.previous->task.container.image;
   const auto ref = parse_tagged_reference(image);
   if (!ref || image == service.spec.task.container.image) co_return Result<>{};
-  if (co_await deps.swarm->images().find(image, PeerScope::kAll)) co_return Result<>{};
+  if (co_await deps.swarm.images().find(image, PeerScope::kAll)) co_return Result<>{};
   if (co_await is_in_registry(deps, *ref, service.previous_auth)) co_return Result<>{};
   co_return control::failed_precondition(
       "cannot roll back service " + service.spec.name + ": no node has the image " + image +

@@ -45,8 +45,7 @@ void fields(A& a, LogRecord& r) {
 }
 
 // Streams a task's log to a manager. It runs on the task's node.
-static Task<Result<>> serve_task_log(Api& api, RpcStream& stream) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> serve_task_log(ApiDeps& deps, RpcStream& stream) {
   CO_TRY(auto first, co_await stream.read());
   if (!first) co_return fail(Code::kInvalid, "invalid log request: the message is missing");
   CO_TRY(const auto request, decode_json<LogRequest>(*first));
@@ -188,13 +187,13 @@ class LogStream {
     call_.http.on_close([this] {
       for (auto& log : logs_) log.cancel();
       // This wakes follow(), which may be waiting for a change to the store.
-      if (const ManagerPtr manager = deps_.swarm->manager()) manager->changed().notify(deps_.loop);
+      if (const ManagerPtr manager = deps_.swarm.manager()) manager->changed().notify(deps_.loop);
     });
     CO_TRYV(co_await call_.http.begin_chunked(
         200, tty_ ? "application/vnd.docker.raw-stream" : "application/vnd.docker.multiplexed-stream"));
     if (query_.follow)
       co_await follow(find);
-    else if (const ManagerPtr manager = deps_.swarm->manager())
+    else if (const ManagerPtr manager = deps_.swarm.manager())
       CO_TRYV(co_await merge(find(*manager)));
     co_return co_await call_.http.end_chunked();
   }
@@ -221,7 +220,7 @@ class LogStream {
   Task<Result<>> merge(const Sources& sources) {
     Scope openers;
     for (const auto& source : sources.tasks)
-      openers.spawn(logs_.emplace_back(source).open(deps_.swarm->transport(), make_request(query_.tail)));
+      openers.spawn(logs_.emplace_back(source).open(deps_.swarm.transport(), make_request(query_.tail)));
     co_await openers.join();
     for (;;) {
       TaskLogReader* oldest = nullptr;
@@ -254,7 +253,7 @@ class LogStream {
     Scope readers;
     // The tail limit applies only to the tasks of the first pass. Later tasks are read from their beginning.
     for (auto tail = query_.tail; !call_.http.is_closed(); tail.reset()) {
-      const ManagerPtr manager = deps_.swarm->manager();
+      const ManagerPtr manager = deps_.swarm.manager();
       if (!manager) break;
       const Sources sources = find(*manager);
       for (const auto& source : sources.tasks) {
@@ -272,11 +271,11 @@ class LogStream {
     co_await readers.join();
   }
   Task<void> stream_task(TaskLogReader& log, std::optional<size_t> tail) {
-    co_await log.open(deps_.swarm->transport(), make_request(tail));
+    co_await log.open(deps_.swarm.transport(), make_request(tail));
     co_await stream_lines(log);
   }
   Task<void> resume_task(TaskLogReader& log) {
-    co_await log.resume(deps_.swarm->transport(), make_request({}));
+    co_await log.resume(deps_.swarm.transport(), make_request({}));
     co_await stream_lines(log);
   }
   Task<void> stream_lines(TaskLogReader& log) {
@@ -293,9 +292,9 @@ class LogStream {
   std::list<TaskLogReader> logs_;
 };
 
-Task<Result<>> stream_logs(Api& api, Call& call, FindSources find, bool tty) {
-  CO_TRY(LogQuery query, parse_log_query(call.request(), api.deps().loop.wall_now()));
-  LogStream stream(api.deps(), call, query, tty);
+Task<Result<>> stream_logs(ApiDeps& deps, Call& call, FindSources find, bool tty) {
+  CO_TRY(LogQuery query, parse_log_query(call.request(), deps.loop.wall_now()));
+  LogStream stream(deps, call, query, tty);
   co_return co_await stream.run(find);
 }
 
@@ -312,8 +311,8 @@ static void add_source(const Manager& manager, const ClusterTask& task, Sources&
 }
 
 // Handles GET /services/{id}/logs. More tasks may appear for as long as the service exists.
-static Task<Result<>> service_logs(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> service_logs(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const Service* service, control::find_service(manager->store(), call.arg()));
   const auto sources = [id = service->meta.id](const Manager& current) {
     Sources out{{}, current.store().service(id) != nullptr, {}};
@@ -321,13 +320,12 @@ static Task<Result<>> service_logs(Api& api, Call& call) {
       add_source(current, *current.store().task(task_id), out);
     return out;
   };
-  const bool tty = service->spec.task.container.tty;
-  co_return co_await stream_logs(api, call, sources, tty);
+  co_return co_await stream_logs(deps, call, sources, service->spec.task.container.tty);
 }
 
 // Handles GET /tasks/{id}/logs. A follower waits for the task's log until the task has ended or was removed.
-static Task<Result<>> task_logs(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> task_logs(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const ClusterTask* task, control::find_task(manager->store(), call.arg()));
   const auto sources = [id = task->meta.id](const Manager& current) {
     const ClusterTask* task = current.store().task(id);
@@ -335,16 +333,15 @@ static Task<Result<>> task_logs(Api& api, Call& call) {
     if (task) add_source(current, *task, out);
     return out;
   };
-  const bool tty = task->spec.container.tty;
-  co_return co_await stream_logs(api, call, sources, tty);
+  co_return co_await stream_logs(deps, call, sources, task->spec.container.tty);
 }
 
 void add_service_log_routes(Api& api) {
-  api.route("GET", "/services/{}/logs", [&api](Call& c) { return service_logs(api, c); });
-  api.route("GET", "/tasks/{}/logs", [&api](Call& c) { return task_logs(api, c); });
-  api.deps().swarm->transport().serve_stream(
+  api.route("GET", "/services/{}/logs", service_logs);
+  api.route("GET", "/tasks/{}/logs", task_logs);
+  api.deps().swarm.transport().serve_stream(
       "/panal.Node/Logs", {"manager"},
-      [&api](Peer, RpcStream& stream) { return serve_task_log(api, stream); });
+      [&deps = api.deps()](Peer, RpcStream& stream) { return serve_task_log(deps, stream); });
 }
 
 }  // namespace panal

@@ -86,30 +86,27 @@ static Json service_json(const Manager& manager, const Service& service, bool wi
   return out;
 }
 
-static Task<Result<>> handle_list_services(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_list_services(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(Filters filters, Filters::parse(call.request(), {"id", "label", "mode", "name", "runtime"}));
   CO_TRYV(filters.restrict_to("mode", {"replicated", "global", "replicated-job", "global-job"}));
   JsonArray out;
   for (const auto& [id, service] : manager->store().services) {
-    const bool is_match =
-        filters.matches_any("id", [&, &key = id](const std::string& v) { return key.starts_with(v); }) &&
-        filters.matches_any("name", [&](const std::string& v) { return service.spec.name.starts_with(v); }) &&
-        filters.matches_exactly("mode", mode_name(service.spec.mode)) &&
-        filters.matches_exactly("runtime", "container") &&
-        filters.matches_labels("label", service.spec.labels);
+    const bool is_match = filters.matches_prefix("id", id) &&
+                          filters.matches_prefix("name", service.spec.name) &&
+                          filters.matches_exactly("mode", mode_name(service.spec.mode)) &&
+                          filters.matches_exactly("runtime", "container") &&
+                          filters.matches_labels("label", service.spec.labels);
     if (is_match) out.push_back(service_json(*manager, service, call.request().flag("status")));
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> handle_inspect_service(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_inspect_service(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const Service* service, control::find_service(manager->store(), call.arg()));
   const Defaults defaults = call.request().flag("insertDefaults") ? Defaults::kInsert : Defaults::kOmit;
-  co_await call.http.reply(200, dump(service_json(*manager, *service, /*with_status=*/false, defaults)));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, service_json(*manager, *service, /*with_status=*/false, defaults));
 }
 
 // ---- Writes
@@ -181,7 +178,7 @@ static bool has_own_volume(const ApiDeps& deps, const Store& store, const std::s
   const auto volume = deps.volumes.find(name);
   if (!volume) return false;
   if ((*volume)->driver != kClusterVolumeDriver) return true;
-  const auto copy = deps.volume_operations->local_status(name);
+  const auto copy = deps.volume_operations.local_status(name);
   return copy && !store.volume(copy->volume.meta.id);
 }
 
@@ -200,12 +197,11 @@ static Result<> check_volume_namesakes(const ApiDeps& deps, const Store& store, 
 // Drops empty strings, which stand for "no warning", and returns null if nothing is left.
 static Json warnings_json(std::vector<std::string> warnings) {
   std::erase(warnings, "");
-  return warnings.empty() ? Json(nullptr) : to_json(warnings);
+  return null_if_empty(warnings);
 }
 
-static Task<Result<>> handle_create_service(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_create_service(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(ServiceSpec spec, parse_service_spec(control_context(deps, *manager), json));
   const auto is_taken = [&](const std::string& name) {
@@ -224,7 +220,7 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
   if (daemon_resolves_digest(call.request()))
     warnings.push_back(co_await pin_image(deps, image, service.registry_auth));
   // The client gets a warning if only a worker has the tag, since that worker then controls what runs.
-  warnings.push_back(deps.swarm->images().warning_for(image));
+  warnings.push_back(deps.swarm.images().warning_for(image));
   service.spec.task.placement.image_platforms =
       co_await find_image_platforms(deps, image, service.registry_auth);
 
@@ -232,9 +228,8 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
     return control::create_service(context, service);
   };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
-  co_await call.http.reply(
-      201, dump(JsonObject{{"ID", service.meta.id}, {"Warnings", warnings_json(std::move(warnings))}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(
+      201, JsonObject{{"ID", service.meta.id}, {"Warnings", warnings_json(std::move(warnings))}});
 }
 
 // Reads the query parameters and headers of an update. Unless it is a rollback, the caller must fill in
@@ -262,9 +257,8 @@ static Result<ServiceSpec> parse_updated_spec(const control::Context& context, c
   return control::with_network_ids(context.store, std::move(spec));
 }
 
-static Task<Result<>> handle_update_service(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_update_service(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(control::ServiceUpdate update, parse_update_options(call));
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const Service* found, control::find_service(manager->store(), call.arg()));
@@ -297,40 +291,37 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
     return command;
   };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
-  warnings.push_back(deps.swarm->images().warning_for(written_image));
-  co_await call.http.reply(200, dump(JsonObject{{"Warnings", warnings_json(std::move(warnings))}}));
-  co_return Result<>{};
+  warnings.push_back(deps.swarm.images().warning_for(written_image));
+  co_return co_await call.reply_json(200, JsonObject{{"Warnings", warnings_json(std::move(warnings))}});
 }
 
 // Starts a rebalance and responds at once. Clients follow its progress by inspecting the service.
-static Task<Result<>> handle_rebalance_service(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_rebalance_service(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   std::string id;
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(Command command, control::rebalance_service(context, call.arg()));
     id = command.changes.front().id;
     return command;
   };
-  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
-  co_await call.http.reply(200, dump(JsonObject{{"ID", id}}));
-  co_return Result<>{};
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  co_return co_await call.reply_json(200, JsonObject{{"ID", id}});
 }
 
-static Task<Result<>> handle_remove_service(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(Command command, control::remove_service(control_context(api.deps(), *manager), call.arg()));
+static Task<Result<>> handle_remove_service(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(Command command, control::remove_service(control_context(deps, *manager), call.arg()));
   CO_TRYV(co_await manager->propose(std::move(command)));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
 void add_service_routes(Api& api) {
-  api.route("GET", "/services", [&api](Call& c) { return handle_list_services(api, c); });
-  api.route("POST", "/services/create", [&api](Call& c) { return handle_create_service(api, c); });
-  api.route("GET", "/services/{}", [&api](Call& c) { return handle_inspect_service(api, c); });
-  api.route("POST", "/services/{}/update", [&api](Call& c) { return handle_update_service(api, c); });
-  api.route("DELETE", "/services/{}", [&api](Call& c) { return handle_remove_service(api, c); });
-  api.route("POST", "/services/{}/rebalance", [&api](Call& c) { return handle_rebalance_service(api, c); });
+  api.route("GET", "/services", handle_list_services);
+  api.route("POST", "/services/create", handle_create_service);
+  api.route("GET", "/services/{}", handle_inspect_service);
+  api.route("POST", "/services/{}/update", handle_update_service);
+  api.route("DELETE", "/services/{}", handle_remove_service);
+  api.route("POST", "/services/{}/rebalance", handle_rebalance_service);
 }
 
 }  // namespace panal

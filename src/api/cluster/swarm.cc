@@ -42,11 +42,11 @@ static Result<std::optional<TransportKind>> read_transport(const Json& spec) {
 static Result<TransportKind> initial_transport(const ApiDeps& deps, const Json& spec,
                                                bool force_new_cluster) {
   TRY(const auto requested, read_transport(spec));
-  if (force_new_cluster && requested && *requested != deps.swarm->transport_settings().target())
+  if (force_new_cluster && requested && *requested != deps.swarm.transport_settings().target())
     return fail(Code::kInvalid,
                 "--force-new-cluster keeps the swarm's transport: change it afterwards with panal swarm "
                 "update --transport");
-  return requested.value_or(deps.swarm->default_transport());
+  return requested.value_or(deps.swarm.default_transport());
 }
 
 // Returns the timeout error, which names a node that has not completed the current phase, if there is one.
@@ -64,7 +64,7 @@ static Task<Result<>> wait_for_transport(ApiDeps& deps, ManagerPtr manager, Tran
   const Store& store = manager->store();
   const MonoTime deadline = deps.loop.now() + kPhasesPerSwitch * transport_phase_timeout(store);
   while (store.cluster.transport.is_switching()) {
-    if (deps.swarm->manager() != manager)
+    if (deps.swarm.manager() != manager)
       co_return fail(Code::kUnavailable,
                      "this node has stopped being a manager: repeat this command on another one");
     if (deps.loop.now() >= deadline) co_return still_switching(store);
@@ -109,9 +109,8 @@ static Result<std::string> require_listen_address(const std::string& input) {
   return input;
 }
 
-static Task<Result<>> handle_init(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto body, from_json<SwarmInitRequest>(json));
+static Task<Result<>> handle_init(ApiDeps& deps, Call& call) {
+  CO_TRY(const auto body, co_await read_body_as<SwarmInitRequest>(call));
   // 0 selects the default port. The range is that of IANA's registered ports.
   if (body.data_path_port != 0 && (body.data_path_port < 1024 || body.data_path_port > 49151))
     co_return fail(Code::kInvalid, "VXLAN UDP port number is not in valid range (1024-49151): " +
@@ -120,7 +119,7 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
   options.data_path = body.data_path;
   if (body.data_path_port != 0) options.data_port = static_cast<uint16_t>(body.data_path_port);
   CO_TRY(options.listen, require_listen_address(body.listen));
-  options.bridges = managed_bridges(api.deps().networks);
+  options.bridges = managed_bridges(deps.networks);
   options.advertise = body.advertise;
   options.default_pool = body.pools;
   options.force_new_cluster = body.force;
@@ -129,15 +128,14 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
     co_return fail(Code::kInvalid, "subnet size must be between 8 and 29");
   if (!body.availability.empty() && !from_name(lower(body.availability), options.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
-  CO_TRY(options.transport, initial_transport(api.deps(), body.spec, body.force));
+  CO_TRY(options.transport, initial_transport(deps, body.spec, body.force));
   bool autolock = false;
   CO_TRYV(read_swarm_spec(body.spec, options.spec, options.ca_config, autolock));
   // The API accepts AutoLockManagers both at the top level and in Spec.EncryptionConfig.
-  if (autolock || body.autolock) options.spec.unlock_key = make_unlock_key(api.deps().entropy);
-  CO_TRY(const std::string id, co_await api.deps().swarm->driver().init(std::move(options)));
-  co_await api.deps().networks.kernel().sync_firewall();  // other nodes may connect after this response
-  co_await call.http.reply(200, dump(Json(id)));
-  co_return Result<>{};
+  if (autolock || body.autolock) options.spec.unlock_key = make_unlock_key(deps.entropy);
+  CO_TRY(const std::string id, co_await deps.swarm.driver().init(std::move(options)));
+  co_await deps.networks.kernel().sync_firewall();  // other nodes may connect after this response
+  co_return co_await call.reply_json(200, Json(id));
 }
 
 struct SwarmJoinRequest {
@@ -154,40 +152,36 @@ void fields(A& a, SwarmJoinRequest& request) {
   a("Availability", request.availability);
 }
 
-static Task<Result<>> handle_join(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto body, from_json<SwarmJoinRequest>(json));
+static Task<Result<>> handle_join(ApiDeps& deps, Call& call) {
+  CO_TRY(const auto body, co_await read_body_as<SwarmJoinRequest>(call));
   JoinOptions options;
   options.data_path = body.data_path;
   CO_TRY(options.listen, require_listen_address(body.listen));
-  options.bridges = managed_bridges(api.deps().networks);
+  options.bridges = managed_bridges(deps.networks);
   options.advertise = body.advertise;
   options.token = body.token;
   options.remotes = body.remotes;
   if (!body.availability.empty() && !from_name(lower(body.availability), options.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
-  CO_TRYV(co_await api.deps().swarm->driver().join(std::move(options)));
-  co_await api.deps().networks.kernel().sync_firewall();  // other nodes may connect after this response
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  CO_TRYV(co_await deps.swarm.driver().join(std::move(options)));
+  co_await deps.networks.kernel().sync_firewall();  // other nodes may connect after this response
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> handle_leave(Api& api, Call& call) {
-  CO_TRYV(co_await api.deps().swarm->driver().leave(call.request().flag("force")));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+static Task<Result<>> handle_leave(ApiDeps& deps, Call& call) {
+  CO_TRYV(co_await deps.swarm.driver().leave(call.request().flag("force")));
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> handle_inspect_swarm(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  const CaServer& ca = api.deps().swarm->ca();
-  Json info = swarm_info(api.deps().swarm);
+static Task<Result<>> handle_inspect_swarm(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const CaServer& ca = deps.swarm.ca();
+  Json info = swarm_info(deps.swarm);
   Json out = info.get_object()["Cluster"];
   out.get_object()["JoinTokens"] =
       JsonObject{{"Worker", ca.join_token(manager->store().cluster, NodeRole::kWorker)},
                  {"Manager", ca.join_token(manager->store().cluster, NodeRole::kManager)}};
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Merges a request into the stored settings. `ca_config` receives the request's CA configuration.
@@ -200,9 +194,9 @@ static Result<control::SwarmUpdate> merge_swarm_spec(const Store& store, const J
   return update;
 }
 
-static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
+static Task<Result<>> handle_update_swarm(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const uint64_t version, parse_version_param(request, "swarm"));
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto transport, read_transport(json));
@@ -212,7 +206,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
   CaConfig requested_ca;
   CO_TRYV(merge_swarm_spec(manager->store(), json, requested_ca));
   CO_TRY(CaConfig ca_config,
-         co_await api.deps().swarm->ca().validate_config(requested_ca, manager->store().cluster));
+         co_await deps.swarm.ca().validate_config(requested_ca, manager->store().cluster));
 
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(control::SwarmUpdate update, merge_swarm_spec(context.store, json, requested_ca));
@@ -226,14 +220,13 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
     // The merge above has decided again, from the current store, whether the request asks for a new root.
     ca_config.generate_root = requested_ca.generate_root;
     update.apply_ca_config = [&](ClusterSettings& settings) {
-      return api.deps().swarm->ca().apply_config(context.store, ca_config, settings);
+      return deps.swarm.ca().apply_config(context.store, ca_config, settings);
     };
     return control::update_swarm(context, std::move(update));
   };
-  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
-  if (transport) CO_TRYV(co_await wait_for_transport(api.deps(), manager, *transport));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  if (transport) CO_TRYV(co_await wait_for_transport(deps, manager, *transport));
+  co_return co_await call.reply(200);
 }
 
 struct UnlockRequest {
@@ -244,18 +237,15 @@ void fields(A& a, UnlockRequest& request) {
   a("UnlockKey", request.key);
 }
 
-static Task<Result<>> handle_unlock(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto body, from_json<UnlockRequest>(json));
-  CO_TRYV(co_await api.deps().swarm->driver().unlock(body.key));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+static Task<Result<>> handle_unlock(ApiDeps& deps, Call& call) {
+  CO_TRY(const auto body, co_await read_body_as<UnlockRequest>(call));
+  CO_TRYV(co_await deps.swarm.driver().unlock(body.key));
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> handle_get_unlock_key(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  co_await call.http.reply(200, dump(JsonObject{{"UnlockKey", manager->store().cluster.unlock_key}}));
-  co_return Result<>{};
+static Task<Result<>> handle_get_unlock_key(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  co_return co_await call.reply_json(200, JsonObject{{"UnlockKey", manager->store().cluster.unlock_key}});
 }
 
 struct SwarmAddressesRequest {
@@ -271,13 +261,12 @@ void fields(A& a, SwarmAddressesRequest& request) {
 }
 
 // Changes the addresses of this node, or gives it a manager's. Docker has no such route.
-static Task<Result<>> handle_update_addresses(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto request, from_json<SwarmAddressesRequest>(json));
+static Task<Result<>> handle_update_addresses(ApiDeps& deps, Call& call) {
+  CO_TRY(const auto request, co_await read_body_as<SwarmAddressesRequest>(call));
   const AddressOptions& own = request.own;
   if (!own.listen.empty() || !own.advertise.empty() || !own.data_path.empty()) {
-    CO_TRYV(co_await api.deps().swarm->driver().update_addresses(own));
-    co_await api.deps().networks.kernel().sync_firewall();  // The management port may have changed.
+    CO_TRYV(co_await deps.swarm.driver().update_addresses(own));
+    co_await deps.networks.kernel().sync_firewall();  // The management port may have changed.
   } else if (request.manager.empty()) {
     co_return fail(Code::kInvalid,
                    "no address to update: set AdvertiseAddr, DataPathAddr or ListenAddr, or ManagerAddr");
@@ -285,25 +274,23 @@ static Task<Result<>> handle_update_addresses(Api& api, Call& call) {
 
   std::string body;
   if (!request.manager.empty()) {
-    CO_TRY(const std::string warning,
-           co_await api.deps().swarm->driver().add_manager_address(request.manager));
+    CO_TRY(const std::string warning, co_await deps.swarm.driver().add_manager_address(request.manager));
     JsonArray warnings;
     if (!warning.empty()) warnings.emplace_back(warning);
     body = dump(JsonObject{{"Warnings", std::move(warnings)}});
   }
-  co_await call.http.reply(200, body);
-  co_return Result<>{};
+  co_return co_await call.reply(200, body);
 }
 
 void add_swarm_routes(Api& api) {
-  api.route("GET", "/swarm", [&api](Call& c) { return handle_inspect_swarm(api, c); });
-  api.route("POST", "/swarm/init", [&api](Call& c) { return handle_init(api, c); });
-  api.route("POST", "/swarm/join", [&api](Call& c) { return handle_join(api, c); });
-  api.route("POST", "/swarm/leave", [&api](Call& c) { return handle_leave(api, c); });
-  api.route("POST", "/swarm/update", [&api](Call& c) { return handle_update_swarm(api, c); });
-  api.route("GET", "/swarm/unlockkey", [&api](Call& c) { return handle_get_unlock_key(api, c); });
-  api.route("POST", "/swarm/unlock", [&api](Call& c) { return handle_unlock(api, c); });
-  api.route("POST", "/swarm/addresses", [&api](Call& c) { return handle_update_addresses(api, c); });
+  api.route("GET", "/swarm", handle_inspect_swarm);
+  api.route("POST", "/swarm/init", handle_init);
+  api.route("POST", "/swarm/join", handle_join);
+  api.route("POST", "/swarm/leave", handle_leave);
+  api.route("POST", "/swarm/update", handle_update_swarm);
+  api.route("GET", "/swarm/unlockkey", handle_get_unlock_key);
+  api.route("POST", "/swarm/unlock", handle_unlock);
+  api.route("POST", "/swarm/addresses", handle_update_addresses);
 }
 
 }  // namespace panal

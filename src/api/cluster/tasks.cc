@@ -28,8 +28,6 @@ static std::string backoff_note(const ClusterTask& task) {
 // Returns the text for the task's Status.Err, or "". A task that waits for its restart shows the error of its
 // predecessor. The docker CLI displays that while it waits for a new service.
 static std::string displayed_error(const Manager& manager, const ClusterTask& task) {
-  // A stranded task is a global service's task on a node that is down. The orchestrator keeps it in case the
-  // node returns, but the API shows it as shut down.
   if (is_stranded(manager.store(), task)) return "node is down";
   if (std::string note = volume_task_note(manager.store(), task); !note.empty() && task.status.error.empty())
     return note;
@@ -76,7 +74,6 @@ static Json network_json(const ClusterNetwork& stored) {
   if (network.internal) spec["Internal"] = true;
   if (network.attachable) spec["Attachable"] = true;
 
-  // Only an overlay network has a VXLAN ID. wire_vni() removes the bit that marks an encrypted network.
   if (spans_nodes(stored)) {
     auto options = network.options;
     options["com.docker.network.driver.overlay.vxlanid_list"] = std::to_string(wire_vni(stored.vni));
@@ -112,9 +109,8 @@ static Json task_json(const Manager& manager, const ClusterTask& task) {
     status["ContainerStatus"] = JsonObject{{"ContainerID", task.status.container_id},
                                            {"PID", task.status.pid},
                                            {"ExitCode", task.status.exit_code.value_or(0)}};
-  JsonArray ports;
-  for (const auto& port : task.status.ports) ports.push_back(to_json(port));
-  status["PortStatus"] = ports.empty() ? Json(JsonObject{}) : Json(JsonObject{{"Ports", ports}});
+  JsonObject& port_status = status["PortStatus"].emplace_object();
+  if (!task.status.ports.empty()) port_status["Ports"] = to_json(task.status.ports);
   object["Status"] = status;
   object["DesiredState"] = desired_state_of(manager.store(), task);
   JsonArray attachments;
@@ -147,7 +143,7 @@ static Result<std::set<TaskState>> desired_states(const Filters& filters) {
 
 // Applies one value of the desired-state filter. "accepted" selects the tasks that should run but do not run
 // yet, and "running" omits the tasks of a job that have ended.
-// A stranded task (see displayed_error()) counts as shut down, and so does one that is being removed.
+// A stranded task counts as shut down, and so does one that is being removed.
 static bool has_desired_state(const Store& store, const ClusterTask& task, TaskState state) {
   if (is_stranded(store, task)) return state == TaskState::kShutdown;
   if (state == TaskState::kAccepted)
@@ -158,15 +154,15 @@ static bool has_desired_state(const Store& store, const ClusterTask& task, TaskS
          (state == TaskState::kShutdown && task.desired_state == TaskState::kRemove);
 }
 
-static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_list_tasks(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"desired-state", "id", "label", "name", "node", "service",
                                          "_up-to-date", "runtime"}));
   // The node filter accepts an ID, a prefix of an ID, a hostname or "self".
   const auto matches_node = [&](const ClusterTask& task) {
     return filters.matches_any("node", [&](const std::string& input) {
-      const std::string v = resolve_self(api.deps(), input);
+      const std::string v = resolve_self(deps, input);
       const Node* node = manager->store().node(task.node_id);
       return task.node_id == v || (node && node->description.hostname == v) ||
              (!v.empty() && task.node_id.starts_with(v));
@@ -179,7 +175,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
   };
   // An unknown node is an error, unless tasks still refer to that ID.
   for (const auto& name : filters.get("node"))
-    if (const auto node = control::find_node(manager->store(), resolve_self(api.deps(), name));
+    if (const auto node = control::find_node(manager->store(), resolve_self(deps, name));
         !node && node.error().code == Code::kNotFound)
       if (manager->store().indexes.tasks_by_node(name).empty()) co_return std::unexpected(node.error());
   Index::Ids service_tasks;  // a service filter avoids a scan of all tasks
@@ -191,7 +187,6 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
   CO_TRY(const auto states, desired_states(filters));
   JsonArray out;
   const auto add_if_matching = [&](const std::string& id, const ClusterTask& task) {
-    // An attachment is the placeholder task of a standalone container, and is not listed.
     if (is_attachment(task)) return;
     const Service* service = manager->store().service(task.service_id);
     const std::string name =
@@ -203,8 +198,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
                          return has_desired_state(manager->store(), task, v);
                        });
     if (state && matches_node(task) && filters.matches_labels("label", labels_of(task)) &&
-        filters.matches_exactly("runtime", "container") &&
-        filters.matches_any("id", [&](const std::string& v) { return id.starts_with(v); }) &&
+        filters.matches_exactly("runtime", "container") && filters.matches_prefix("id", id) &&
         filters.matches_any(
             "name", [&](const std::string& v) { return name.starts_with(v) || task.service_name == v; }))
       out.push_back(task_json(*manager, task));
@@ -213,20 +207,18 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
     for (const auto& id : service_tasks) add_if_matching(id, *manager->store().task(id));
   else
     for (const auto& [id, task] : manager->store().tasks) add_if_matching(id, task);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> handle_inspect_task(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_inspect_task(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const ClusterTask* task, control::find_task(manager->store(), call.arg()));
-  co_await call.http.reply(200, dump(task_json(*manager, *task)));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, task_json(*manager, *task));
 }
 
 void add_task_routes(Api& api) {
-  api.route("GET", "/tasks", [&api](Call& c) { return handle_list_tasks(api, c); });
-  api.route("GET", "/tasks/{}", [&api](Call& c) { return handle_inspect_task(api, c); });
+  api.route("GET", "/tasks", handle_list_tasks);
+  api.route("GET", "/tasks/{}", handle_inspect_task);
 }
 
 }  // namespace panal

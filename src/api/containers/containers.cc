@@ -70,7 +70,7 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
   });
 }
 
-// Leaves "is-task", "before" and "since" to list(). The "isolation" filter has no effect.
+// Leaves "is-task", "before" and "since" to handle_list_containers(). The "isolation" filter has no effect.
 static bool matches_filters(ApiDeps& deps, const Filters& filters, const Container& c) {
   // Matches the container's image and the images that it was built on. A name that no longer resolves matches
   // the reference with which the container was created.
@@ -126,8 +126,7 @@ static const Container& listed_record(const LiveContainer& live, std::optional<C
   return running;
 }
 
-static Task<Result<>> list(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters,
          Filters::parse(call.request(),
                         {"id", "name", "label", "status", "exited", "health", "network", "volume", "ancestor",
@@ -140,7 +139,6 @@ static Task<Result<>> list(Api& api, Call& call) {
   std::optional<Container> copy;
   for (const auto& [id, live] : deps.containers.all()) {
     const Container& c = listed_record(*live, copy);
-    // The daemon manages the container of the HTTP ingress proxy, and hides it from lists.
     if (c.is_ingress_proxy || (!all && !is_running(c.state.phase))) continue;
     if (filters.has("is-task") &&
         (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") != c.managed_by_swarm)
@@ -167,19 +165,16 @@ static Task<Result<>> list(Api& api, Call& call) {
     if (call.request().flag("size")) co_await add_sizes(deps, live, summary);
     out.push_back(std::move(summary));
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> inspect(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_inspect_container(ApiDeps& deps, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   co_await wait_for_transition(deps.loop, live);
   Json out = container_inspect(deps, *live);
   adapt_container_inspect(live->record, api_minor_version(call.request()), out);
   if (call.request().flag("size")) co_await add_sizes(deps, live, out);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Parses ?t=, the seconds to wait before the container is killed. Returns nullopt if it is absent, and -1,
@@ -197,7 +192,7 @@ static std::string stop_signal_param(const HttpRequest& request) {
   return api_minor_version(request) < 42 ? "" : request.param("signal");
 }
 
-static Task<Result<>> start(Api& api, Call& call) {
+static Task<Result<>> handle_start(ApiDeps& deps, Call& call) {
   constexpr int64_t kMaxEmptyBody = 7;  // "{}" or "null", with white space
   if (parse_int(call.request().header("content-length")).value_or(0) > kMaxEmptyBody)
     co_return fail(
@@ -205,35 +200,34 @@ static Task<Result<>> start(Api& api, Call& call) {
         "starting container with non-empty request body was deprecated since API v1.22 and removed in v1.24");
   if (!call.request().param("checkpoint").empty())
     co_return fail(Code::kInvalid, "starting a container from a checkpoint is not supported");
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().start(live);
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().start(live);
 }
-static Task<Result<>> stop(Api& api, Call& call) {
+static Task<Result<>> handle_stop(ApiDeps& deps, Call& call) {
   CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().stop(live, timeout, stop_signal_param(call.request()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().stop(live, timeout, stop_signal_param(call.request()));
 }
-static Task<Result<>> restart(Api& api, Call& call) {
+static Task<Result<>> handle_restart(ApiDeps& deps, Call& call) {
   CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().restart(live, timeout,
-                                                               stop_signal_param(call.request()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().restart(live, timeout, stop_signal_param(call.request()));
 }
-static Task<Result<>> kill(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().kill(live, call.request().param("signal"));
+static Task<Result<>> handle_kill(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().kill(live, call.request().param("signal"));
 }
-static Task<Result<>> pause(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().pause(live);
+static Task<Result<>> handle_pause(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().pause(live);
 }
-static Task<Result<>> unpause(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().unpause(live);
+static Task<Result<>> handle_unpause(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().unpause(live);
 }
-static Task<Result<>> rename(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.updates().rename(live, call.request().param("name"));
+static Task<Result<>> handle_rename(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.updates().rename(live, call.request().param("name"));
 }
 static constexpr const char* kImmutableFields[] = {
     "CgroupParent",      "Devices",          "DeviceCgroupRules", "DeviceRequests",
@@ -278,37 +272,33 @@ static void drop_unchanged_fields(Json& body, const HostConfig& current) {
   }
 }
 
-static Task<Result<>> update(Api& api, Call& call) {
+static Task<Result<>> handle_update_container(ApiDeps& deps, Call& call) {
   CO_TRY(Json body, co_await read_json_body(call));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   drop_unchanged_fields(body, live->record.host);
   if (api_minor_version(call.request()) >= 52)
     body.get_object().erase("KernelMemoryTCP");  // removed in API 1.52
   CO_TRY(auto request, from_json<UpdateRequest>(body));
   if (api_minor_version(call.request()) < 40) request.limits.pids_limit.reset();  // added in API 1.40
-  CO_TRY(auto warnings, co_await api.deps().containers.updates().update(live, std::move(request)));
-  co_await call.http.reply(
-      200, dump(JsonObject{{"Warnings", warnings.empty() ? Json(nullptr) : to_json(warnings)}}));
-  co_return Result<>{};
+  CO_TRY(auto warnings, co_await deps.containers.updates().update(live, std::move(request)));
+  co_return co_await call.reply_json(200, JsonObject{{"Warnings", null_if_empty(warnings)}});
 }
 
-static Task<Result<>> remove(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+static Task<Result<>> handle_remove_container(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   // With ?link, the name is that of a legacy link such as "web/db", and only the link is removed.
-  if (call.request().flag("link")) co_return co_await api.deps().containers.updates().remove_link(call.arg());
-  co_return co_await api.deps().containers.lifecycle().remove(live, call.request().flag("force"),
-                                                              call.request().flag("v"));
+  if (call.request().flag("link")) co_return co_await deps.containers.updates().remove_link(call.arg());
+  co_return co_await deps.containers.lifecycle().remove(live, call.request().flag("force"),
+                                                        call.request().flag("v"));
 }
 
-static Task<Result<>> prune_containers(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> prune_containers(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
   std::vector<LivePtr> candidates;
   for (const auto& [id, live] : deps.containers.all()) {
     const Phase phase = live->record.state.phase;
     if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
-    // The daemon manages the container of the HTTP ingress proxy, so a prune leaves it alone.
     if (live->record.is_ingress_proxy || !filters.matches_prune_labels(live->record.config.labels)) continue;
     if (!until || live->record.created < *until) candidates.push_back(live);
   }
@@ -325,44 +315,33 @@ static Task<Result<>> prune_containers(Api& api, Call& call) {
     reclaimed += size + logs;
   }
   deps.events.publish("container", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
-  co_await call.http.reply(
-      200, dump(JsonObject{{"ContainersDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)},
-                           {"SpaceReclaimed", reclaimed}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(
+      200, JsonObject{{"ContainersDeleted", null_if_empty(deleted)}, {"SpaceReclaimed", reclaimed}});
 }
 
-static Task<Result<>> resize(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+static Task<Result<>> handle_resize(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(const auto size, terminal_size(call.request()));
-  co_await wait_for_transition(api.deps().loop, live);
-  CO_TRYV(api.deps().containers.streams().resize(live, size.rows, size.columns));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_await wait_for_transition(deps.loop, live);
+  CO_TRYV(deps.containers.streams().resize(live, size.rows, size.columns));
+  co_return co_await call.reply(200);
 }
 
 void add_container_routes(Api& api) {
   // Inspect and remove use "{*}", because the name of a legacy link contains a slash.
-  api.route("GET", "/containers/json", [&api](Call& c) { return list(api, c); });
-  api.route("POST", "/containers/prune", [&api](Call& c) { return prune_containers(api, c); });
-  api.route(
-      "GET", "/containers/{*}/json", [&api](Call& c) { return inspect(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/start", [&api](Call& c) { return start(api, c); }, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/stop", [&api](Call& c) { return stop(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/restart", [&api](Call& c) { return restart(api, c); }, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/kill", [&api](Call& c) { return kill(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/pause", [&api](Call& c) { return pause(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/unpause", [&api](Call& c) { return unpause(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/update", [&api](Call& c) { return update(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/rename", [&api](Call& c) { return rename(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/resize", [&api](Call& c) { return resize(api, c); }, RouteScope::kSwarmTasks);
-  api.route("DELETE", "/containers/{*}", [&api](Call& c) { return remove(api, c); }, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/json", handle_list_containers);
+  api.route("POST", "/containers/prune", prune_containers);
+  api.route("GET", "/containers/{*}/json", handle_inspect_container, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/start", handle_start, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/stop", handle_stop, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/restart", handle_restart, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/kill", handle_kill, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/pause", handle_pause, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/unpause", handle_unpause, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/update", handle_update_container, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/rename", handle_rename, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/resize", handle_resize, RouteScope::kSwarmTasks);
+  api.route("DELETE", "/containers/{*}", handle_remove_container, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

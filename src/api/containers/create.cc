@@ -156,8 +156,7 @@ static void accept_strings_as_lists(Json& object, std::initializer_list<const ch
     }
 }
 
-static Task<Result<>> create(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
   const int minor = api_minor_version(call.request());
   // API 1.41 added the parameter.
   const std::string platform = minor < 41 ? "" : call.request().param("platform");
@@ -204,8 +203,8 @@ static Task<Result<>> create(Api& api, Call& call) {
     warnings.push_back("Published ports are discarded when using host network mode");
   // A container's labels can define routes of the HTTP ingress, which are validated before it is created.
   CO_TRY(const auto route_warnings,
-         deps.swarm->executor().ingress->routes().check(call.request().param("name"), request.config,
-                                                        request.host, endpoints));
+         deps.swarm.executor().ingress->routes().check(call.request().param("name"), request.config,
+                                                       request.host, endpoints));
   warnings.insert(warnings.end(), route_warnings.begin(), route_warnings.end());
   // A start usually follows, so the runtime begins its slow kernel operations now.
   deps.containers.runtime().prepare_for_start();
@@ -218,12 +217,11 @@ static Task<Result<>> create(Api& api, Call& call) {
     warnings.push_back(
         "The container-wide MacAddress field is now deprecated. It should be specified in EndpointsConfig "
         "instead.");
-  co_await call.http.reply(201, dump(JsonObject{{"Id", created.id}, {"Warnings", to_json(warnings)}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(201, JsonObject{{"Id", created.id}, {"Warnings", to_json(warnings)}});
 }
 
 void add_container_create_route(Api& api) {
-  api.route("POST", "/containers/create", [&api](Call& c) { return create(api, c); });
+  api.route("POST", "/containers/create", handle_create_container);
 }
 
 }  // namespace panal

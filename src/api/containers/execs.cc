@@ -42,26 +42,23 @@ void fields(A& a, ExecStartBody& b) {
   a("ConsoleSize", b.console);
 }
 
-static Task<Result<>> create(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+// ConsoleSize is [height, width].
+static void set_console_size(ExecSession& exec, const std::vector<int>& size) {
+  if (size.size() != 2) return;
+  exec.rows = size[0];
+  exec.columns = size[1];
+}
+
+static Task<Result<>> handle_create_exec(ApiDeps& deps, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(auto body, from_json<ExecBody>(json));
-  std::string key_error;
-  // This call only validates the keys. They are stored as text and parsed again at the start.
-  (void)parse_detach_keys(body.keys, key_error);
-  if (!key_error.empty())
-    co_return fail(Code::kInvalid, "Invalid detach keys (" + body.keys + ") provided: " + key_error);
+  CO_TRYV(decode_detach_keys(body.keys));  // The keys are stored as text, and decoded again at the start.
   const Execs::Attach attach{body.attach_stdin, body.attach_stdout, body.attach_stderr};
   CO_TRY(const ExecPtr exec, co_await deps.containers.execs().create(live, std::move(body.config), attach));
-  // ConsoleSize is [height, width].
-  if (body.console.size() == 2) {
-    exec->rows = body.console[0];
-    exec->columns = body.console[1];
-  }
+  set_console_size(*exec, body.console);
   exec->detach_keys = body.keys;
-  co_await call.http.reply(201, dump(JsonObject{{"Id", qualified_exec_id(call, exec->id)}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(201, JsonObject{{"Id", qualified_exec_id(call, exec->id)}});
 }
 
 // How the streams of an exec are connected to its client.
@@ -106,22 +103,16 @@ static Task<void> stream_exec(ApiDeps& deps, LivePtr live, std::shared_ptr<ExecS
   co_await watch.join();
 }
 
-static Task<Result<>> start(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_start_exec(ApiDeps& deps, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
   CO_TRY(const auto body, from_json<ExecStartBody>(json));
-  // ConsoleSize is [height, width].
-  if (body.console.size() == 2) {
-    exec->rows = body.console[0];
-    exec->columns = body.console[1];
-  }
+  set_console_size(*exec, body.console);
   CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
   co_await wait_for_transition(deps.loop, live);
   if (body.detach) {
     CO_TRYV(co_await deps.containers.execs().start(exec, /*detach=*/true));
-    co_await call.http.reply(200, "");
-    co_return Result<>{};
+    co_return co_await call.reply(200);
   }
   CO_TRYV(check_can_exec(live->record));
   // The client's setting decides the framing, even if the process has a different one.
@@ -150,15 +141,13 @@ static Task<Result<>> start(Api& api, Call& call) {
   const auto& running = *started;
   AttachStream* process = running ? running->attachment() : nullptr;
   if (!process) co_return Result<>{};
-  std::string ignored;
   // Detach keys apply only to a terminal. They were validated when the exec was created.
-  const std::string keys = exec->config.tty ? parse_detach_keys(exec->detach_keys, ignored) : "";
+  const std::string keys = exec->config.tty ? decode_detach_keys(exec->detach_keys).value_or("") : "";
   co_await stream_exec(deps, live, exec, *client, *process, {raw, keys});
   co_return Result<>{};
 }
 
 // A WebSocket message with which a browser resizes its terminal.
-
 struct ScreenSize {
   int rows = 0, columns = 0;
 };
@@ -178,8 +167,7 @@ static void apply_resize_message(ExecSession& exec, std::string_view text) {
 
 // Runs an exec for a browser. Binary frames carry input and output, and text frames carry the terminal size:
 // {"rows": 24, "cols": 80}. Closing the socket hangs up the terminal.
-static Task<Result<>> start_over_websocket(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> start_over_websocket(ApiDeps& deps, Call& call) {
   CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
   CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
   co_await wait_for_transition(deps.loop, live);
@@ -195,18 +183,15 @@ static Task<Result<>> start_over_websocket(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-static Task<Result<>> inspect(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_inspect_exec(ApiDeps& deps, Call& call) {
   CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
-  JsonArray args;
-  for (size_t i = 1; i < exec->config.cmd.size(); ++i) args.push_back(Json(exec->config.cmd[i]));
   JsonObject process{{"tty", exec->config.tty},
                      {"entrypoint", exec->config.cmd[0]},
-                     {"arguments", args},
+                     {"arguments", JsonArray(exec->config.cmd.begin() + 1, exec->config.cmd.end())},
                      {"privileged", exec->config.privileged}};
   if (!exec->config.user.empty()) process["user"] = exec->config.user;
-  std::string no_error;  // the keys were validated when the exec was created
-  const std::string keys = exec->detach_keys.empty() ? "" : parse_detach_keys(exec->detach_keys, no_error);
+  const std::string keys =
+      exec->detach_keys.empty() ? "" : decode_detach_keys(exec->detach_keys).value_or("");
   // Clients read a missing exit code as 0, so an exec counts as running while its process is being started.
   JsonObject out{{"ID", exec->id},
                  {"Running", exec->started && !exec->exit_code},
@@ -219,30 +204,25 @@ static Task<Result<>> inspect(Api& api, Call& call) {
                  {"ContainerID", exec->container_id},
                  {"DetachKeys", base64_encode(keys)},
                  {"Pid", exec->pid}};
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> resize(Api& api, Call& call) {
+static Task<Result<>> handle_resize_exec(ApiDeps& deps, Call& call) {
   CO_TRY(const auto size, terminal_size(call.request()));
-  CO_TRY(auto exec, api.deps().containers.execs().find(call.arg()));
+  CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
   if (!exec->running && exec->exit_code) co_return fail(Code::kConflict, "exec process is not running");
   exec->rows = size.rows;  // applied at the start if it is not running yet
   exec->columns = size.columns;
   if (exec->running) exec->process->resize(size.rows, size.columns);
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
 void add_exec_routes(Api& api) {
-  api.route(
-      "POST", "/containers/{}/exec", [&api](Call& c) { return create(api, c); }, RouteScope::kSwarmTasks);
-  api.route("POST", "/exec/{}/start", [&api](Call& c) { return start(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "GET", "/exec/{}/ws", [&api](Call& c) { return start_over_websocket(api, c); },
-      RouteScope::kSwarmTasks);
-  api.route("GET", "/exec/{}/json", [&api](Call& c) { return inspect(api, c); }, RouteScope::kSwarmTasks);
-  api.route("POST", "/exec/{}/resize", [&api](Call& c) { return resize(api, c); }, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/exec", handle_create_exec, RouteScope::kSwarmTasks);
+  api.route("POST", "/exec/{}/start", handle_start_exec, RouteScope::kSwarmTasks);
+  api.route("GET", "/exec/{}/ws", start_over_websocket, RouteScope::kSwarmTasks);
+  api.route("GET", "/exec/{}/json", handle_inspect_exec, RouteScope::kSwarmTasks);
+  api.route("POST", "/exec/{}/resize", handle_resize_exec, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

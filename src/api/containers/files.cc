@@ -22,77 +22,67 @@ static Error describe_missing_file(Error error, const Call& call) {
 }
 
 // Handles HEAD /containers/{id}/archive, which returns the path's metadata in a header.
-static Task<Result<>> stat(Api& api, Call& call) {
+static Task<Result<>> handle_stat_archive(ApiDeps& deps, Call& call) {
   CO_TRY(const std::string path, path_param(call));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  auto found = co_await api.deps().containers.files().stat(live, path);
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  auto found = co_await deps.containers.files().stat(live, path);
   if (!found) co_return fail(describe_missing_file(found.error(), call));
   call.http.add_header(kStatHeader, base64_encode(*found));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
 // Handles GET /containers/{id}/archive, which returns the path as a tar. The response starts only once
 // `begin` has the path's metadata for the header.
-static Task<Result<>> get(Api& api, Call& call) {
+static Task<Result<>> handle_get_archive(ApiDeps& deps, Call& call) {
   CO_TRY(const std::string path, path_param(call));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const auto begin = [&call](std::string stat) {
     call.http.add_header(kStatHeader, base64_encode(stat));
     return call.http.begin_chunked(200, "application/x-tar");
   };
   const Sink sink = [&call](std::string_view data) { return call.http.write(data); };
-  auto sent = co_await api.deps().containers.files().read_archive(live, path, begin, sink);
+  auto sent = co_await deps.containers.files().read_archive(live, path, begin, sink);
   if (!sent) co_return fail(describe_missing_file(sent.error(), call));
   co_return co_await call.http.end_chunked();
 }
 
 // Handles PUT /containers/{id}/archive, which extracts the tar in the request body into the path.
-static Task<Result<>> put(Api& api, Call& call) {
+static Task<Result<>> handle_put_archive(ApiDeps& deps, Call& call) {
   CO_TRY(const std::string path, path_param(call));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const auto owner = call.request().flag("copyUIDGID") ? ContainerFiles::Owner::kContainerUser
                                                        : ContainerFiles::Owner::kFromArchive;
-  const Source source = [&call] { return call.http.read_body(); };
-  auto result = co_await api.deps().containers.files().extract_archive(
-      live, path, call.request().flag("noOverwriteDirNonDir"), owner, source);
+  auto result = co_await deps.containers.files().extract_archive(
+      live, path, call.request().flag("noOverwriteDirNonDir"), owner, call.body_source());
   if (!result) co_return fail(describe_missing_file(result.error(), call));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> export_root(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+static Task<Result<>> handle_export(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const Sink sink = response_sink(call.http, "application/octet-stream");
   // A conflict means that the container is dead or being removed, and its message already names the
   // container.
-  if (auto sent = co_await api.deps().containers.files().export_rootfs(live, sink); !sent)
+  if (auto sent = co_await deps.containers.files().export_rootfs(live, sink); !sent)
     co_return sent.error().code == Code::kConflict
         ? sent
         : fail(wrap("Error exporting container " + call.arg(), sent.error()));
   co_return co_await call.http.end_chunked();
 }
 
-static Task<Result<>> changes(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+static Task<Result<>> handle_diff(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const Sink sink = response_sink(call.http, "application/json");
-  CO_TRYV(co_await api.deps().containers.files().list_changes(live, sink));
+  CO_TRYV(co_await deps.containers.files().list_changes(live, sink));
   co_return co_await call.http.end_chunked();
 }
 
-// Adds the routes of `cp`, `export` and `diff`. kSwarmTasks lets them reach tasks on other nodes too.
 void add_file_routes(Api& api) {
-  api.route(
-      "HEAD", "/containers/{}/archive", [&api](Call& c) { return stat(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "GET", "/containers/{}/archive", [&api](Call& c) { return get(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "PUT", "/containers/{}/archive", [&api](Call& c) { return put(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "GET", "/containers/{}/export", [&api](Call& c) { return export_root(api, c); },
-      RouteScope::kSwarmTasks);
-  api.route(
-      "GET", "/containers/{}/changes", [&api](Call& c) { return changes(api, c); }, RouteScope::kSwarmTasks);
+  api.route("HEAD", "/containers/{}/archive", handle_stat_archive, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/archive", handle_get_archive, RouteScope::kSwarmTasks);
+  api.route("PUT", "/containers/{}/archive", handle_put_archive, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/export", handle_export, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/changes", handle_diff, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

@@ -15,8 +15,7 @@ Result<> check_log_readable(const Container& c) {
 
 static constexpr size_t kMaxBatchBytes = 32 << 10;
 
-static Task<Result<>> logs(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_logs(ApiDeps& deps, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(const LogQuery query, parse_log_query(call.request(), deps.loop.wall_now()));
   if (live->record.state.phase == Phase::kRemoving || live->record.state.phase == Phase::kDead)
@@ -63,8 +62,7 @@ class LogStreamer {
         path_(json_ ? json_->path() : deps_.containers.logs().path(live_->record)),
         reader_(json_ ? LogReader(path_, [log = json_] { return log->segments(); }) : LogReader(path_)),
         details_(query_.details ? format_log_details(log_attributes(live_->record)) + " " : "") {
-    // `json_` is set for the json-file driver, whose files the daemon converts from conmon's raw log. It does
-    // so more often while the log has followers.
+    // The daemon converts the raw log more often while it has followers.
     if (json_ && query_.follow) ++json_->followers;
   }
   LogStreamer(const LogStreamer&) = delete;
@@ -200,7 +198,7 @@ Task<Result<>> follow_log(ApiDeps& deps, LivePtr live, LogQuery query, std::func
 }
 
 void add_container_log_routes(Api& api) {
-  api.route("GET", "/containers/{}/logs", [&api](Call& c) { return logs(api, c); }, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/logs", handle_logs, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

@@ -12,11 +12,7 @@ static JsonObject cpu_json(const CgroupStats& u) {
   JsonObject usage{{"total_usage", u.cpu_total_ns},
                    {"usage_in_kernelmode", u.cpu_system_ns},
                    {"usage_in_usermode", u.cpu_user_ns}};
-  if (!u.per_cpu_ns.empty()) {
-    JsonArray per_cpu;
-    for (const uint64_t ns : u.per_cpu_ns) per_cpu.push_back(Json(ns));
-    usage["percpu_usage"] = per_cpu;
-  }
+  if (!u.per_cpu_ns.empty()) usage["percpu_usage"] = json_array(u.per_cpu_ns);
   JsonObject out{{"cpu_usage", usage}};
   // An empty sample has no host CPU time, and omits the host's fields.
   if (u.host_cpu_ns) {
@@ -129,8 +125,7 @@ static Json stats_json(ApiDeps& deps, const Container& c, const Sample& current,
   return out;
 }
 
-static Task<Result<>> stats(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_stats(ApiDeps& deps, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const bool stream = call.request().flag("stream", /*fallback=*/true);
   // API 1.41 added "one-shot", which responds without a second sample, and API 1.52 added "os_type".
@@ -150,27 +145,22 @@ static Task<Result<>> stats(Api& api, Call& call) {
       previous = take_sample(deps, live->record);
       co_await deps.loop.sleep(1s);
     }
-    co_await call.http.reply(200, encode_sample(take_sample(deps, live->record)));
-    co_return Result<>{};
+    co_return co_await call.reply(200, encode_sample(take_sample(deps, live->record)));
   }
   // A disconnect wakes the wait between two samples.
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
-  while (!call.http.is_closed() && !live->removed) {
+  const auto is_over = [&] { return call.http.is_closed() || live->removed; };
+  while (!is_over()) {
     const Sample current = take_sample(deps, live->record);
     CO_TRYV(co_await call.http.write(encode_sample(current) + "\n"));
     previous = current;
-    // The next sample follows after a second. Only a disconnect or the container's removal ends the wait
-    // early.
-    const MonoTime due = deps.loop.now() + 1s;
-    while (!call.http.is_closed() && !live->removed && deps.loop.now() < due)
-      (void)co_await live->changed.wait(deps.loop, due - deps.loop.now());
+    (void)co_await live->changed.wait_until(deps.loop, is_over, 1s);
   }
   co_return co_await call.http.end_chunked();
 }
 
-static Task<Result<>> top(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_top(ApiDeps& deps, Call& call) {
   CO_TRY(auto args, parse_ps_args(call.request().param("ps_args")));
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   co_await wait_for_transition(deps.loop, live);
@@ -188,22 +178,20 @@ static Task<Result<>> top(Api& api, Call& call) {
     output = co_await deps.containers.runtime().ps(std::move(args));  // some options of ps conflict with -q
   if (!output) co_return std::unexpected(output.error());
   CO_TRY(const ProcessTable table, parse_ps(*output, pids));
-  JsonArray titles, processes;
-  for (const auto& title : table.titles) titles.push_back(Json(title));
+  JsonArray processes;
   for (const auto& row : table.rows) {
     JsonArray columns;
     for (const auto& column : row) columns.push_back(Json(to_utf8(column)));
     processes.push_back(std::move(columns));
   }
   deps.containers.events().emit(live->record, "top");
-  co_await call.http.reply(200, dump(JsonObject{{"Titles", titles}, {"Processes", processes}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(
+      200, JsonObject{{"Titles", json_array(table.titles)}, {"Processes", processes}});
 }
 
 void add_container_stats_routes(Api& api) {
-  api.route(
-      "GET", "/containers/{}/stats", [&api](Call& c) { return stats(api, c); }, RouteScope::kSwarmTasks);
-  api.route("GET", "/containers/{}/top", [&api](Call& c) { return top(api, c); }, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/stats", handle_stats, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/top", handle_top, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

@@ -38,8 +38,8 @@ Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_
           break;
         }
     }
-    (void)co_await process.write(
-        data);  // If the process has exited, the remaining input is read and discarded.
+    // If the process has exited, the remaining input is read and discarded.
+    (void)co_await process.write(data);
   }
   process.close_stdin();
 }
@@ -98,23 +98,14 @@ static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transp
 // conmon closes the streams before that, but right after the end of the output, a client must be able to read
 // the exit code and to remove the container's networks.
 static Task<void> wait_for_teardown(ApiDeps& deps, LivePtr live, uint64_t run, const bool& client_gone) {
-  const MonoTime deadline = deps.loop.now() + 30s;
   const ContainerState& state = live->record.state;
   // A start time that differs from the recorded one means that the process is gone.
   const auto is_exiting = [&] {
     return live->state() == lifecycle::State::kExiting ||
            (is_up(state.phase) && deps.containers.runtime().process_start_time(state.pid) != state.pid_start);
   };
-  while (!client_gone && live->exit_count == run && deps.loop.now() < deadline && is_exiting())
-    (void)co_await live->changed.wait(deps.loop, deadline - deps.loop.now());
-}
-
-static Result<std::string> detach_keys_param(const HttpRequest& request) {
-  const std::string text = request.param("detachKeys");
-  std::string error;
-  std::string keys = parse_detach_keys(text, error);
-  if (!error.empty()) return fail(Code::kInvalid, "Invalid detach keys (" + text + ") provided: " + error);
-  return keys;
+  const auto is_over = [&] { return client_gone || live->exit_count != run || !is_exiting(); };
+  (void)co_await live->changed.wait_until(deps.loop, is_over, 30s);
 }
 
 // Only a restart is waited for. Any other start connects the client before the process runs, so that it
@@ -136,11 +127,10 @@ static Task<Result<>> replay_log(ApiDeps& deps, LivePtr live, LogQuery query, St
 
 // Serves an attach request. It replays the stored log if `logs` is set. If `stream` is set, it then relays
 // the container's input and output until the output ends or the client detaches or disconnects.
-static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> attach(ApiDeps& deps, Call& call, AttachProtocol transport) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const HttpRequest& request = call.request();
-  CO_TRY(const std::string keys, detach_keys_param(request));
+  CO_TRY(const std::string keys, decode_detach_keys(request.param("detachKeys")));
   CO_TRYV(co_await wait_until_attachable(deps.loop, live));
   const bool tty = live->record.config.tty, stream = request.flag("stream"), logs = request.flag("logs");
   // Before API 1.42, a WebSocket client cannot select streams.
@@ -213,17 +203,15 @@ static Result<WaitUntil> wait_condition_param(const HttpRequest& request) {
   return fail(Code::kInvalid, "invalid condition: \"" + text + "\"");
 }
 
-static Task<Result<>> wait(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_wait(ApiDeps& deps, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(const WaitUntil condition, wait_condition_param(call.request()));
   // The headers are sent immediately, because the CLI starts the container only after it has received them.
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
-  auto code =
-      co_await deps.containers.lifecycle().wait(live, condition, [&call] { return call.http.is_closed(); });
-  if (!code) co_return std::unexpected(code.error());
-  JsonObject out{{"StatusCode", *code}};
+  const auto is_cancelled = [&call] { return call.http.is_closed(); };
+  CO_TRY(const auto code, co_await deps.containers.lifecycle().wait(live, condition, is_cancelled));
+  JsonObject out{{"StatusCode", code}};
   // A container that is still in this phase and has an error has failed to start.
   if (!live->record.state.error.empty() && live->record.state.phase == Phase::kCreated)
     out["Error"] = JsonObject{{"Message", live->record.state.error}};
@@ -233,12 +221,14 @@ static Task<Result<>> wait(Api& api, Call& call) {
 
 void add_container_stream_routes(Api& api) {
   api.route(
-      "POST", "/containers/{}/attach", [&api](Call& c) { return attach(api, c, AttachProtocol::kStream); },
+      "POST", "/containers/{}/attach",
+      [](ApiDeps& deps, Call& call) { return attach(deps, call, AttachProtocol::kStream); },
       RouteScope::kSwarmTasks);
   api.route(
       "GET", "/containers/{}/attach/ws",
-      [&api](Call& c) { return attach(api, c, AttachProtocol::kWebSocket); }, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/wait", [&api](Call& c) { return wait(api, c); }, RouteScope::kSwarmTasks);
+      [](ApiDeps& deps, Call& call) { return attach(deps, call, AttachProtocol::kWebSocket); },
+      RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/wait", handle_wait, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

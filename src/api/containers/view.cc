@@ -9,7 +9,8 @@
 
 namespace panal {
 
-std::string status_text(const Container& c, WallTime now) {
+// Returns a text such as "Up 3 minutes (healthy)" or "Exited (0) 2 hours ago".
+static std::string status_text(const Container& c, WallTime now) {
   const ContainerState& state = c.state;
   const std::string ago = human_duration(now - state.finished_at) + " ago";
   switch (state.phase) {
@@ -34,7 +35,7 @@ std::string status_text(const Container& c, WallTime now) {
   return "";
 }
 
-Json mount_json(const MountPoint& m) {
+static Json mount_json(const MountPoint& m) {
   JsonObject out{{"Type", m.type}};
   if (!m.name.empty()) out["Name"] = m.name;
   out["Source"] = m.source;
@@ -51,6 +52,13 @@ static bool is_listed_mount(const Container& c, const MountPoint& m) {
   return m.type != "tmpfs" || std::ranges::none_of(c.host.tmpfs, [&](const auto& requested) {
            return requested.first == m.destination || requested.first == m.destination + "/";
          });
+}
+
+static JsonArray mounts_json(const Container& c) {
+  JsonArray out;
+  for (const auto& m : c.mounts)
+    if (is_listed_mount(c, m)) out.push_back(mount_json(m));
+  return out;
 }
 
 // Returns NetworkSettings.Ports. An exposed port that is not published is null. A routed port is reached
@@ -170,18 +178,15 @@ static Json graph_driver_json(ApiDeps& deps, const Container& c) {
 Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   const Container& c = live.record;
   const std::string dir = deps.containers.dir(c);
-  JsonArray mounts, execs, args;
-  for (const auto& m : c.mounts)
-    if (is_listed_mount(c, m)) mounts.push_back(mount_json(m));
+  JsonArray execs;
   for (const auto& [id, exec] : live.execs)
     // ExecIDs omits the execs that have finished.
     if (!exec->exit_code) execs.push_back(Json(id));
-  for (const auto& a : c.args) args.push_back(Json(a));
   JsonObject out;
   out["Id"] = c.id;
   out["Created"] = rfc3339(c.created);
   out["Path"] = c.path;
-  out["Args"] = args;
+  out["Args"] = json_array(c.args);
   out["State"] = state_json(c);
   out["Image"] = shown_image_id(c);
   for (const auto& [key, file] :
@@ -197,10 +202,10 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   out["MountLabel"] = "";
   out["ProcessLabel"] = "";
   out["AppArmorProfile"] = deps.containers.apparmor_profile_name(c);
-  out["ExecIDs"] = execs.empty() ? Json(nullptr) : Json(execs);
+  out["ExecIDs"] = null_if_empty(execs);
   out["HostConfig"] = host_json(c.host, deps.system_info);
   out["GraphDriver"] = graph_driver_json(deps, c);
-  out["Mounts"] = mounts;
+  out["Mounts"] = mounts_json(c);
   Json config = to_json(c.config);
   config.get_object()["Hostname"] = c.hostname;
   if (c.config.volumes.empty()) config.get_object()["Volumes"] = nullptr;
@@ -240,7 +245,7 @@ int exposed_port_number(std::string_view key) {
 }
 
 Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links) {
-  JsonArray ports, mounts;
+  JsonArray ports;
   const bool up = is_up(c.state.phase);
   std::set<std::string> published;
   for (const auto& port : c.ports) {
@@ -260,8 +265,6 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
       ports.push_back(JsonObject{{"PrivatePort", exposed_port_number(port)},
                                  {"Type", slash == std::string::npos ? "tcp" : port.substr(slash + 1)}});
   }
-  for (const auto& m : c.mounts)
-    if (is_listed_mount(c, m)) mounts.push_back(mount_json(m));
   std::string command = c.path;
   for (const auto& a : c.args) command += a.find(' ') == std::string::npos ? " " + a : " '" + a + "'";
   std::vector<std::string> names = {"/" + c.name};
@@ -271,20 +274,32 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
   const bool name_is_current = by_name && is_created_from(c, *by_name);
   JsonObject host{{"NetworkMode", c.host.network_mode}};
   if (!c.host.annotations.empty()) host["Annotations"] = to_json(c.host.annotations);
-  JsonObject out{{"Id", c.id},
-                 {"Names", to_json(names)},
-                 {"Image", name_is_current ? c.image_ref : shown_image_id(c)},
-                 {"ImageID", shown_image_id(c)},
-                 {"Command", command},
-                 {"Created", c.created.time_since_epoch() / 1s},
-                 {"Ports", ports},
-                 {"Labels", to_json(c.config.labels)},
-                 {"State", name_of(c.state.phase)},
-                 {"Status", status_text(c, deps.loop.wall_now())},
-                 {"HostConfig", host},
-                 {"NetworkSettings", JsonObject{{"Networks", networks_json(deps, c)}}},
-                 {"Mounts", mounts}};
-  return out;
+  return JsonObject{{"Id", c.id},
+                    {"Names", to_json(names)},
+                    {"Image", name_is_current ? c.image_ref : shown_image_id(c)},
+                    {"ImageID", shown_image_id(c)},
+                    {"Command", command},
+                    {"Created", c.created.time_since_epoch() / 1s},
+                    {"Ports", ports},
+                    {"Labels", to_json(c.config.labels)},
+                    {"State", name_of(c.state.phase)},
+                    {"Status", status_text(c, deps.loop.wall_now())},
+                    {"HostConfig", host},
+                    {"NetworkSettings", JsonObject{{"Networks", networks_json(deps, c)}}},
+                    {"Mounts", mounts_json(c)}};
+}
+
+ContainerCounts count_container_states(const Containers& containers) {
+  ContainerCounts counts;
+  for (const auto& [id, live] : containers.all()) {
+    if (live->record.is_ingress_proxy) continue;
+    const Phase phase = live->record.state.phase;
+    if (phase == Phase::kRunning || phase == Phase::kRestarting)
+      ++counts.running;
+    else
+      ++(phase == Phase::kPaused ? counts.paused : counts.stopped);
+  }
+  return counts;
 }
 
 Task<void> add_sizes(ApiDeps& deps, LivePtr live, Json& view) {

@@ -14,10 +14,13 @@ void adapt_container_inspect(const Container& container, int minor, Json& view);
 
 // Adds SizeRw and SizeRootFs, which requires measuring the writable layer.
 Task<void> add_sizes(ApiDeps& deps, LivePtr live, Json& view);
-// Returns a text such as "Up 3 minutes (healthy)" or "Exited (0) 2 hours ago".
-std::string status_text(const Container& c, WallTime now);
-Json mount_json(const MountPoint& m);
 // Returns the first port of an ExposedPorts key such as "80/tcp" or "80-90/tcp", or 0 if it is invalid.
 int exposed_port_number(std::string_view key);
+
+struct ContainerCounts {
+  int running = 0, paused = 0, stopped = 0;
+};
+// Counts the containers that a list shows.
+ContainerCounts count_container_states(const Containers& containers);
 
 }  // namespace panal

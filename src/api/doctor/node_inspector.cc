@@ -64,7 +64,7 @@ NodeInspector::NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probe
     CO_TRY(const DiagnoseResponse response, co_await run_step(std::move(request)));
     co_return encode_json(response);
   };
-  deps_.swarm->transport().serve(kDiagnoseMethod, {"manager"}, respond);
+  deps_.swarm.transport().serve(kDiagnoseMethod, {"manager"}, respond);
 }
 
 // ---- This host
@@ -108,7 +108,7 @@ static std::string connection_error(const SwarmNode& swarm) {
 }
 
 MembershipFacts NodeInspector::membership() const {
-  const SwarmNode& swarm = *deps_.swarm;
+  const SwarmNode& swarm = deps_.swarm;
   if (!swarm.is_member()) return {.join_error = swarm.state().join_error};
   const bool uses_tunnel = swarm.transport_settings().uses_tunnel();
   const bool is_alone = swarm.manager() && swarm.manager()->store().nodes.size() == 1;
@@ -141,7 +141,7 @@ Task<std::vector<Problem>> NodeInspector::check_this_host() {
 
 Task<std::vector<Problem>> NodeInspector::check_this_node() {
   std::vector<Problem> problems = co_await check_this_host();
-  const SwarmNode& swarm = *deps_.swarm;
+  const SwarmNode& swarm = deps_.swarm;
   std::vector<std::string> managers;
   // The tunnel needs no TCP port, and a manager behind NAT advertises an address that only its own site
   // reaches.
@@ -184,7 +184,7 @@ Task<std::vector<std::string>> NodeInspector::probe_tcp(std::vector<std::string>
 DiagnoseResponse NodeInspector::listen(const DiagnoseRequest& request) {
   DiagnoseResponse response{.time_ns = deps_.loop.wall_now().time_since_epoch().count()};
   if (listeners_.size() >= kMaxListeners) return response;
-  auto listener = probes_.listen({request.data_address, deps_.swarm->membership().data_port});
+  auto listener = probes_.listen({request.data_address, deps_.swarm.membership().data_port});
   if (!listener) {
     log::warn("failed to listen for probes", {{"error", listener.error().message}});
     return response;
@@ -203,8 +203,8 @@ Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
     for (const auto& target : request.udp_targets)
       for (const ProbeSize size : {ProbeSize::kSmall, ProbeSize::kFullMtu})
         // A probe that cannot be sent is reported as lost by its receiver.
-        (void)probes_.send(request.data_address, {target, deps_.swarm->membership().data_port},
-                           probe_tag(request.run_id, deps_.swarm->node_id(), size), size);
+        (void)probes_.send(request.data_address, {target, deps_.swarm.membership().data_port},
+                           probe_tag(request.run_id, deps_.swarm.node_id(), size), size);
     co_await deps_.loop.sleep(50ms);
   }
   response.closed_tcp_targets = co_await probe_tcp(request.tcp_targets);
@@ -247,8 +247,8 @@ Task<Result<DiagnoseResponse>> NodeInspector::request(std::string address, Diagn
   // "listen" responds at once. The later steps wait for connections and datagrams.
   const Duration timeout = request.step == "listen" ? 5s : 30s;
   CO_TRY(const std::string response,
-         co_await deps_.swarm->transport().call(HostPort{address, kPeerPort}.text(), kDiagnoseMethod,
-                                                encode_json(request), timeout));
+         co_await deps_.swarm.transport().call(HostPort{address, kPeerPort}.text(), kDiagnoseMethod,
+                                               encode_json(request), timeout));
   co_return decode_json<DiagnoseResponse>(response);
 }
 

@@ -23,17 +23,16 @@ static constexpr size_t kMinObjectsToCacheList = 1000;
 ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto,
                                SummarizeVolumes summarize_volumes)
     : deps_(deps), inspector_(inspector), crypto_(crypto), summarize_volumes_(std::move(summarize_volumes)) {
-  SwarmNode& swarm = *deps_.swarm;
-  swarm.hooks().store_applied.subscribe_permanently([this](const Store&) { follow_leader(); });
+  deps_.swarm.hooks().store_applied.subscribe_permanently([this](const Store&) { follow_leader(); });
 }
 
 bool ProblemMonitor::is_follower() const {
-  const ManagerPtr manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm.manager();
   return manager && !manager->is_leader();
 }
 
 ProblemMonitor::Membership ProblemMonitor::membership() const {
-  const SwarmNode& swarm = *deps_.swarm;
+  const SwarmNode& swarm = deps_.swarm;
   return {.node_id = swarm.node_id(),
           .is_manager = swarm.manager() != nullptr,
           .is_connected = swarm.is_connected(),
@@ -42,12 +41,12 @@ ProblemMonitor::Membership ProblemMonitor::membership() const {
 }
 
 Duration ProblemMonitor::scaled(Duration minimum, Duration per_node) const {
-  const ManagerPtr manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm.manager();
   return std::max(minimum, per_node * static_cast<int64_t>(manager ? manager->store().nodes.size() : 0));
 }
 
 MonoTime ProblemMonitor::cache_expiry(const Reports& reports) const {
-  const ManagerPtr manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm.manager();
   const size_t objects =
       reports.size() + (manager ? manager->store().nodes.size() + manager->store().tasks.size() : 0);
   if (objects < kMinObjectsToCacheList) return {};
@@ -63,7 +62,7 @@ Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
   reports.volumes = co_await summarize_volumes_();
   reports.ingress = co_await collect_ingress_report(deps_);
   // A leader before release 0.9.0 fails the request, and knows of no shortages.
-  if (const ManagerPtr manager = deps_.swarm->manager())
+  if (const ManagerPtr manager = deps_.swarm.manager())
     if (auto shortages = co_await manager->image_shortages().list()) reports.images = std::move(*shortages);
   co_return reports;
 }
@@ -85,10 +84,11 @@ void ProblemMonitor::follow_leader() {
 Task<void> ProblemMonitor::poll_reports() {
   // The caller may be in the middle of applying a command.
   co_await deps_.loop.sleep(0s);
-  while (is_follower() && !stopping_) {
+  while (is_follower() && !stop_.is_cancelled()) {
     co_await refresh_reports();
     const Duration for_reports = kReportIntervalPerObject * static_cast<int64_t>(leader_reports_.size());
-    co_await deps_.loop.sleep(std::max(for_reports, scaled(kReportInterval, kReportIntervalPerObject)));
+    (void)co_await sleep_unless_cancelled(
+        deps_.loop, std::max(for_reports, scaled(kReportInterval, kReportIntervalPerObject)), stop_);
   }
   leader_reports_ = {};
   is_polling_ = false;
@@ -98,7 +98,7 @@ Task<void> ProblemMonitor::poll_reports() {
 
 Task<ProblemMonitor::Probes> ProblemMonitor::probe() {
   Probes probes{.membership = membership()};
-  if (const ManagerPtr manager = deps_.swarm->manager())
+  if (const ManagerPtr manager = deps_.swarm.manager())
     probes.nodes = co_await survey_nodes(deps_, inspector_, manager->store());
   // A worker may not send diagnostic requests to other nodes. A manager that restarts without a quorum may
   // have no nodes in its store yet.
@@ -138,7 +138,7 @@ void ProblemMonitor::drop_outdated_probes() {
   if (probes_->membership != membership() || deps_.loop.now() - probes_->finished_at > max_age) {
     probes_.reset();
     next_probe_at_ = {};
-  } else if (const ManagerPtr manager = deps_.swarm->manager()) {
+  } else if (const ManagerPtr manager = deps_.swarm.manager()) {
     std::erase_if(probes_->nodes, [&](const auto& entry) {
       const Node* node = manager->store().node(entry.first);
       return !node || node->state != entry.second.node_state;
@@ -149,7 +149,7 @@ void ProblemMonitor::drop_outdated_probes() {
 // ---- The list
 
 SwarmFacts ProblemMonitor::swarm_facts(const Manager& manager, const Probes& probes, bool has_leader) const {
-  const SwarmNode& swarm = *deps_.swarm;
+  const SwarmNode& swarm = deps_.swarm;
   const Store& store = manager.store();
   SwarmFacts facts{.now = deps_.loop.wall_now(),
                    .self_id = swarm.node_id(),
@@ -175,17 +175,17 @@ SwarmFacts ProblemMonitor::swarm_facts(const Manager& manager, const Probes& pro
 DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& probes,
                                       std::optional<bool> has_leader) const {
   DoctorReport report;
-  const ManagerPtr manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm.manager();
   if (manager) {
     const bool knows_leader = manager->replica().leader_id() != 0;
     report = check_swarm(manager->store(), swarm_facts(*manager, probes, has_leader.value_or(knows_leader)));
-  } else if (deps_.swarm->is_member() && !deps_.swarm->is_locked()) {
+  } else if (deps_.swarm.is_member() && !deps_.swarm.is_locked()) {
     report.notes.emplace_back(
         "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
   }
   report.problems.insert(report.problems.begin(), probes.own_problems.begin(), probes.own_problems.end());
   // A worker without a connection does not know which of its peers are merely down, so its probes say more.
-  if (manager || deps_.swarm->is_connected() || probes.own_problems.empty())
+  if (manager || deps_.swarm.is_connected() || probes.own_problems.empty())
     check_paths(reports.paths, probes.nodes, report);
   if (manager)
     check_volumes(manager->store(), reports.volumes, report);
@@ -198,7 +198,7 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
 
 Task<DoctorReport> ProblemMonitor::diagnose() {
   bool has_leader = true;
-  if (const ManagerPtr manager = deps_.swarm->manager())
+  if (const ManagerPtr manager = deps_.swarm.manager())
     has_leader = (co_await manager->catch_up()).has_value();
   Probes probes = co_await probe();
   const Reports reports = co_await fetch_reports();
@@ -229,23 +229,21 @@ Task<std::vector<std::string>> ProblemMonitor::warnings() {
 
 // ---- Routes
 
-static Task<Result<>> handle_doctor(Api& api, Call& call) {
-  const DoctorReport report = co_await api.deps().problems->diagnose();
-  co_await call.http.reply(200, encode_json(report));
-  co_return Result<>{};
+static Task<Result<>> handle_doctor(ApiDeps& deps, Call& call) {
+  const DoctorReport report = co_await deps.problems->diagnose();
+  co_return co_await call.reply(200, encode_json(report));
 }
 
-static Task<Result<>> handle_problems(Api& api, Call& call) {
-  if (call.request().flag("probe")) api.deps().problems->probe_if_due();
-  co_await api.deps().problems->refresh_reports();
-  const DoctorReport report = co_await api.deps().problems->list();
-  co_await call.http.reply(200, encode_json(report));
-  co_return Result<>{};
+static Task<Result<>> handle_problems(ApiDeps& deps, Call& call) {
+  if (call.request().flag("probe")) deps.problems->probe_if_due();
+  co_await deps.problems->refresh_reports();
+  const DoctorReport report = co_await deps.problems->list();
+  co_return co_await call.reply(200, encode_json(report));
 }
 
 void add_doctor_routes(Api& api) {
-  api.route("GET", "/panal/doctor", [&api](Call& call) { return handle_doctor(api, call); });
-  api.route("GET", "/panal/problems", [&api](Call& call) { return handle_problems(api, call); });
+  api.route("GET", "/panal/doctor", handle_doctor);
+  api.route("GET", "/panal/problems", handle_problems);
 }
 
 }  // namespace panal

@@ -4,11 +4,9 @@
 // The list has three sources, which differ in cost:
 // - The store and this node's own state are read whenever the list is computed.
 // - Only the leader has the nodes' reports on paths, volumes, proxies and images. The other managers fetch
-// them in the
-//   background, so that no reader has to wait for the leader.
+//   them in the background, so that no reader has to wait for the leader.
 // - Probes make every node check its host and its ports. They run for `panal doctor`, and otherwise only
-// while
-//   something watches the list.
+//   while something watches the list.
 #pragma once
 #include "api/doctor/node_inspector.h"
 #include "doctor/image_checks.h"
@@ -26,7 +24,7 @@ class ProblemMonitor {
  public:
   using SummarizeVolumes = std::function<Task<std::vector<VolumeSummary>>()>;
 
-  // Must be created after the Api, whose store observer it chains to, and before the swarm resumes.
+  // Must be created before the swarm resumes.
   ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto, SummarizeVolumes summarize_volumes);
 
   // Returns the list from new probes and reports. It takes seconds if a node or the leader does not respond.
@@ -41,7 +39,7 @@ class ProblemMonitor {
   void probe_if_due();
   // Makes a manager fetch the leader's reports now, instead of within the next few seconds.
   Task<void> refresh_reports();
-  void stop() { stopping_ = true; }
+  void stop() { stop_.cancel(); }
 
  private:
   struct Reports {
@@ -98,7 +96,8 @@ class ProblemMonitor {
   MonoTime next_probe_at_;
   Cached<DoctorReport> list_;
   Cached<std::vector<std::string>> warnings_;
-  bool is_polling_ = false, is_probing_ = false, stopping_ = false;
+  bool is_polling_ = false, is_probing_ = false;
+  CancelToken stop_;
   Scope scope_;
 };
 

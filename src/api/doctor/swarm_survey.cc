@@ -33,10 +33,10 @@ class Survey {
         run_id_(deps.entropy.swarm_id()),
         uses_tunnel_(store.cluster.transport.uses_tunnel()) {
     for (const auto& [id, node] : store.nodes)
-      if (!node.address.empty() || id == deps.swarm->node_id())
+      if (!node.address.empty() || id == deps.swarm.node_id())
         // Only a manager has a Raft ID. The other members get no manager address.
         members_.push_back({id, rpc_host(store.cluster.transport, node), data_address(node),
-                            node.raft_id ? node.manager_address : "", id == deps.swarm->node_id(),
+                            node.raft_id ? node.manager_address : "", id == deps.swarm.node_id(),
                             node.state});
   }
 

@@ -40,7 +40,7 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
     const bool is_local = ingress.routes().is_local(route);
     const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
     const bool has_problem = problem != status.problems.end();
-    if (has_problem && (is_local || !deps.swarm->manager()))
+    if (has_problem && (is_local || !deps.swarm.manager()))
       report.rejected_routes.push_back({node, problem->route, problem->error});
     if (!is_local) {
       has_service_routes = true;
@@ -57,15 +57,15 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
     add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), deps.loop.wall_now(),
                       report);
   }
-  if (has_service_routes && !deps.swarm->manager())
+  if (has_service_routes && !deps.swarm.manager())
     report.notes.emplace_back(
         "This node also serves the routes of services. Run `panal ingress ls` on a manager to list them.");
 }
 
 Task<IngressReport> collect_ingress_report(ApiDeps& deps) {
   IngressReport report;
-  if (const ManagerPtr manager = deps.swarm->manager()) report = co_await report_swarm_routes(deps, manager);
-  if (NodeIngress* ingress = deps.swarm->executor().ingress) add_local_routes(deps, *ingress, report);
+  if (const ManagerPtr manager = deps.swarm.manager()) report = co_await report_swarm_routes(deps, manager);
+  if (NodeIngress* ingress = deps.swarm.executor().ingress) add_local_routes(deps, *ingress, report);
   std::ranges::sort(report.routes, {},
                     [](const RouteReport& r) { return std::tie(r.host, r.path, r.label, r.service); });
   co_return report;
@@ -73,32 +73,28 @@ Task<IngressReport> collect_ingress_report(ApiDeps& deps) {
 
 static Task<Result<>> handle_ingress_report(ApiDeps& deps, Call& call) {
   // A manager without a leader still reports the routes that it knows.
-  if (const ManagerPtr manager = deps.swarm->manager()) (void)co_await manager->catch_up();
+  if (const ManagerPtr manager = deps.swarm.manager()) (void)co_await manager->catch_up();
   const IngressReport report = co_await collect_ingress_report(deps);
-  co_await call.http.reply(200, encode_json(report));
-  co_return Result<>{};
+  co_return co_await call.reply(200, encode_json(report));
 }
 
 // Reports the routes that other settings would yield, and changes nothing.
 static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
-  CO_TRY(const Json body, co_await read_json_body(call));
-  CO_TRY(const IngressSettings settings, from_json<IngressSettings>(body));
+  CO_TRY(const IngressSettings settings, co_await read_body_as<IngressSettings>(call));
   std::vector<RouteSource> sources;
-  if (const ManagerPtr manager = deps.swarm->manager()) {
+  if (const ManagerPtr manager = deps.swarm.manager()) {
     CO_TRYV(co_await manager->catch_up());
     CO_TRYV(check_traefik_routes_fit(manager->store(), settings));
     sources = route_sources(manager->store(), settings);
   }
   ContainerRoutes local = collect_container_routes(deps.containers, deps.networks, settings);
   std::ranges::move(local.sources, std::back_inserter(sources));
-  co_await call.http.reply(200, encode_json(preview_routes(resolve_routes(sources, settings))));
-  co_return Result<>{};
+  co_return co_await call.reply(200, encode_json(preview_routes(resolve_routes(sources, settings))));
 }
 
 void add_ingress_report_routes(Api& api) {
-  api.route("GET", "/panal/ingress", [&api](Call& call) { return handle_ingress_report(api.deps(), call); });
-  api.route("POST", "/panal/ingress/preview",
-            [&api](Call& call) { return handle_ingress_preview(api.deps(), call); });
+  api.route("GET", "/panal/ingress", handle_ingress_report);
+  api.route("POST", "/panal/ingress/preview", handle_ingress_preview);
 }
 
 }  // namespace panal

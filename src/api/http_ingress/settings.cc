@@ -7,13 +7,11 @@ namespace panal {
 
 static Task<Result<>> handle_get_ingress_settings(IngressCertificates& certificates, Call& call) {
   CO_TRY(const IngressSettings settings, co_await certificates.settings());
-  co_await call.http.reply(200, encode_json(settings));
-  co_return Result<>{};
+  co_return co_await call.reply(200, encode_json(settings));
 }
 
 static Task<Result<>> handle_update_ingress_settings(IngressCertificates& certificates, Call& call) {
-  CO_TRY(const Json body, co_await read_json_body(call));
-  CO_TRY(IngressSettingsUpdate update, from_json<IngressSettingsUpdate>(body));
+  CO_TRY(IngressSettingsUpdate update, co_await read_body_as<IngressSettingsUpdate>(call));
   CO_TRYV(co_await certificates.update_settings(std::move(update)));
   co_return co_await handle_get_ingress_settings(certificates, call);
 }
@@ -21,29 +19,26 @@ static Task<Result<>> handle_update_ingress_settings(IngressCertificates& certif
 static Task<Result<>> handle_ingress_ca(IngressCertificates& certificates, Call& call) {
   JsonObject response;
   CO_TRY(response["Certificates"], co_await certificates.internal_roots());
-  co_await call.http.reply(200, dump(response));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, response);
 }
 
 static Task<Result<>> handle_renew_certificate(IngressCertificates& certificates, Call& call) {
   CO_TRY(const CertificateSource source, co_await certificates.renew(call.request().param("host")));
   JsonObject response;
   response["Source"] = name_of(source);
-  co_await call.http.reply(200, dump(response));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, response);
 }
 
 static Task<Result<>> handle_import_certificates(IngressCertificates& certificates, Call& call) {
-  CO_TRY(const Json body, co_await read_json_body(call));
-  CO_TRY(CertificateImport request, from_json<CertificateImport>(body));
+  CO_TRY(CertificateImport request, co_await read_body_as<CertificateImport>(call));
   CO_TRY(const CertificateImportResult result, co_await certificates.import_certificates(std::move(request)));
-  co_await call.http.reply(200, encode_json(result));
-  co_return Result<>{};
+  co_return co_await call.reply(200, encode_json(result));
 }
 
 void add_ingress_settings_routes(Api& api, IngressCertificates& certificates) {
   const auto route = [&](const char* method, const char* path, auto handle) {
-    api.route(method, path, [&certificates, handle](Call& call) { return handle(certificates, call); });
+    api.route(method, path,
+              [&certificates, handle](ApiDeps&, Call& call) { return handle(certificates, call); });
   };
   route("GET", "/panal/ingress/settings", handle_get_ingress_settings);
   route("POST", "/panal/ingress/settings", handle_update_ingress_settings);

@@ -83,13 +83,13 @@ Result<> read_run_options(const HttpRequest& request, HostConfig& host) {
   host.cgroup_parent = request.param("cgroupparent");
   TRY(host.ulimits, read_json_param<std::vector<Ulimit>>(request, "ulimits"));
   TRY(host.security_opt, read_json_param<std::vector<std::string>>(request, "securityopt"));
-  for (auto [it, end] = request.query.equal_range("extrahosts"); it != end; ++it) {
-    if (it->second.empty()) continue;
+  for (const std::string& value : query_values(request, "extrahosts")) {
+    if (value.empty()) continue;
     // Each value is either one "HOST:IP" entry or a JSON array of them.
-    if (!it->second.starts_with('['))
-      host.extra_hosts.push_back(it->second);
+    if (!value.starts_with('['))
+      host.extra_hosts.push_back(value);
     else {
-      TRY(const auto list, decode_json<std::vector<std::string>>(it->second));
+      TRY(const auto list, decode_json<std::vector<std::string>>(value));
       host.extra_hosts.insert(host.extra_hosts.end(), list.begin(), list.end());
     }
   }
@@ -110,8 +110,8 @@ Result<BuildRequest> parse_build_request(const HttpRequest& request) {
   if (!request.param("dockerfile").empty()) build_request.dockerfile = request.param("dockerfile");
   build_request.remote = request.param("remote");
   build_request.target = request.param("target");
-  for (auto [it, end] = request.query.equal_range("t"); it != end; ++it)
-    if (!it->second.empty()) build_request.tags.push_back(it->second);
+  build_request.tags = query_values(request, "t");
+  std::erase(build_request.tags, "");
   TRY(build_request.cache_from, read_json_param<std::vector<std::string>>(request, "cachefrom"));
   TRY(build_request.args, parse_build_args(request));
   TRY(build_request.labels, (read_json_param<std::map<std::string, std::string>>(request, "labels")));
@@ -131,8 +131,7 @@ Result<BuildRequest> parse_build_request(const HttpRequest& request) {
 }
 
 // Runs the build and streams its progress to the client. The build is cancelled when the client disconnects.
-Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool quiet, bool squash) {
-  ApiDeps& deps = api.deps();
+Task<Result<>> stream_classic_build(ApiDeps& deps, Call& call, Build& build, bool quiet, bool squash) {
   ClassicProgress progress(deps.loop, build.file().stages.size(), quiet);
   Result<std::string> image_id;
   call.http.on_close([&build] { build.cancel(); });
@@ -178,15 +177,15 @@ Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool qui
 
 // Handles POST /build: runs the whole build, with BuildKit for version=2 and otherwise with the classic
 // builder.
-Task<Result<>> handle_build(Api& api, BuildKitBuilds& buildkit, Call& call) {
+Task<Result<>> handle_build(ApiDeps& deps, Call& call, BuildKitBuilds& buildkit) {
   CO_TRY(BuildRequest build_request, parse_build_request(call.request()));
   if (call.request().param("version") == "2")
     co_return co_await buildkit.build(call, std::move(build_request));
   const bool quiet = build_request.quiet;
   const bool squash = build_request.squash;
-  const auto build = api.deps().builder.create_build(std::move(build_request));
-  auto result = co_await build->open_with_context([&call] { return call.http.read_body(); });
-  if (result) result = co_await stream_classic_build(api, call, *build, quiet, squash);
+  const auto build = deps.builder.create_build(std::move(build_request));
+  auto result = co_await build->open_with_context(call.body_source());
+  if (result) result = co_await stream_classic_build(deps, call, *build, quiet, squash);
   co_await build->close();
   co_return result;
 }
@@ -195,8 +194,7 @@ Task<Result<>> cancel_build(BuildKitBuilds& buildkit, Call& call) {
   const std::string id = call.request().param("id");
   if (id.empty()) co_return fail(Code::kInvalid, "build ID not provided");
   buildkit.cancel(id);
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
 // Applies one value of the "id" filter. The cache shows only a prefix of an image ID, but users may also
@@ -209,8 +207,7 @@ bool matches_id_prefix(const CacheUsage& usage, const std::string& prefix) {
 
 constexpr std::array kCacheFilters = {"parent", "type", "description", "inuse", "shared", "private"};
 
-Task<Result<>> prune_build_cache(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+Task<Result<>> prune_build_cache(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   CO_TRY(const Filters filters, Filters::parse(request, {"until", "id", "label", "label!", "parent", "type",
                                                          "description", "inuse", "shared", "private"}));
@@ -230,8 +227,7 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
       });
     };
     return (!until || (usage.last_used && *usage.last_used < *until)) &&
-           filters.matches_prune_labels(usage.labels) &&
-           (!filters.has("id") || filters.matches_any("id", matches_id)) &&
+           filters.matches_prune_labels(usage.labels) && filters.matches_any("id", matches_id) &&
            std::ranges::all_of(kCacheFilters, matches_field);
   };
   if (!request.param("filters").empty() && request.param("filters") != "{}") options.filter = matches_filters;
@@ -239,10 +235,8 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
   JsonArray ids;
   for (const auto& [id, usage] : pruned.entries) ids.push_back(Json(id));
   deps.events.publish("builder", "prune", "", {{"reclaimed", std::to_string(pruned.bytes)}});
-  co_await call.http.reply(
-      200, dump(JsonObject{{"CachesDeleted", ids.empty() ? Json(nullptr) : Json(std::move(ids))},
-                           {"SpaceReclaimed", pruned.bytes}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(
+      200, JsonObject{{"CachesDeleted", null_if_empty(ids)}, {"SpaceReclaimed", pruned.bytes}});
 }
 
 // POST /grpc and POST /session upgrade the connection to HTTP/2, and pass it to BuildKitServer.
@@ -254,18 +248,18 @@ Task<Result<Stream*>> upgrade_to_http2(Call& call) {
   co_return co_await call.http.upgrade("h2c");
 }
 
-Task<Result<>> serve_buildkit_grpc(Api& api, Call& call) {
+Task<Result<>> serve_buildkit_grpc(ApiDeps& deps, Call& call) {
   CO_TRY(Stream* const stream, co_await upgrade_to_http2(call));
-  co_await api.deps().buildkit.serve(*stream);
+  co_await deps.buildkit.serve(*stream);
   co_return Result<>{};
 }
 
-Task<Result<>> attach_buildkit_session(Api& api, Call& call) {
+Task<Result<>> attach_buildkit_session(ApiDeps& deps, Call& call) {
   const std::string id = call.request().header("x-docker-expose-session-uuid");
   if (id.empty()) co_return fail(Code::kInvalid, "invalid build session: the session ID is missing");
   CO_TRY(Stream* const stream, co_await upgrade_to_http2(call));
-  co_await api.deps().buildkit.attach_session(*stream, id,
-                                              call.request().header("x-docker-expose-session-sharedkey"));
+  co_await deps.buildkit.attach_session(*stream, id,
+                                        call.request().header("x-docker-expose-session-sharedkey"));
   co_return Result<>{};
 }
 
@@ -273,14 +267,16 @@ Task<Result<>> attach_buildkit_session(Api& api, Call& call) {
 
 void add_build_routes(Api& api) {
   api.deps().buildkit.cache().find_service_images = [&deps = api.deps()] {
-    return find_service_images(*deps.swarm, deps.images, deps.layers);
+    return find_service_images(deps.swarm, deps.images, deps.layers);
   };
   const auto buildkit = std::make_shared<BuildKitBuilds>(api.deps());
-  api.route("POST", "/build", [&api, buildkit](Call& c) { return handle_build(api, *buildkit, c); });
-  api.route("POST", "/build/cancel", [buildkit](Call& c) { return cancel_build(*buildkit, c); });
-  api.route("POST", "/build/prune", [&api](Call& c) { return prune_build_cache(api, c); });
-  api.route("POST", "/grpc", [&api](Call& c) { return serve_buildkit_grpc(api, c); });
-  api.route("POST", "/session", [&api](Call& c) { return attach_buildkit_session(api, c); });
+  api.route("POST", "/build",
+            [buildkit](ApiDeps& deps, Call& call) { return handle_build(deps, call, *buildkit); });
+  api.route("POST", "/build/cancel",
+            [buildkit](ApiDeps&, Call& call) { return cancel_build(*buildkit, call); });
+  api.route("POST", "/build/prune", prune_build_cache);
+  api.route("POST", "/grpc", serve_buildkit_grpc);
+  api.route("POST", "/session", attach_buildkit_session);
 }
 
 }  // namespace panal

@@ -86,7 +86,7 @@ void BuildKitBuilds::cancel(const std::string& id) {
 Task<Result<>> BuildKitBuilds::offer_upload(Call& call, std::string id) {
   const auto job = find_or_create_job(id);
   if (job->upload) co_return fail(Code::kConflict, "the context of this build is already being uploaded");
-  job->upload = [&call] { return call.http.read_body(); };
+  job->upload = call.body_source();
   job->changed.notify(deps_.loop);
   if (!job->upload_taken) (void)co_await job->changed.wait(deps_.loop, kUploadTimeout);
   if (!job->upload_taken) {
@@ -95,8 +95,7 @@ Task<Result<>> BuildKitBuilds::offer_upload(Call& call, std::string id) {
   }
   // The build reads this request's body through `job->upload`, so the request must stay open until then.
   while (!job->upload_done) (void)co_await job->changed.wait(deps_.loop);
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
 Task<Result<Source>> BuildKitBuilds::wait_for_upload(Job& job) {
@@ -124,7 +123,7 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
   job->solve = solve;
 
   if (request.remote.empty()) {
-    solve->body = [&call] { return call.http.read_body(); };
+    solve->body = call.body_source();
   } else if (request.remote == "upload-request") {
     // The first read waits for the separate request that uploads the context.
     solve->body = [this, job = job.get(),

@@ -22,8 +22,6 @@
 
 namespace panal {
 
-static Json string_array_json(const std::vector<std::string>& values) { return to_json(values); }
-
 // Returns the RepoDigests field: the digests in the repositories of `tags`, and any other digest that
 // `include` accepts. A repository that was never pushed or pulled gets the local manifest digest, by which
 // the swarm knows the image.
@@ -40,9 +38,7 @@ static Json repo_digests_json(const NamedImage& image, const std::vector<std::st
                              [&](const std::string& digest) { return digest.starts_with(name); }))
       out.insert(name + image.local_digest());
   }
-  JsonArray digests;
-  for (const auto& digest : out) digests.push_back(Json(digest));
-  return digests;
+  return json_array(out);
 }
 
 // Returns whether a name such as "alpine:3" or "alpine@sha256:..." passes the `reference` filter. A pattern
@@ -86,7 +82,7 @@ static JsonObject image_summary(ApiDeps& deps, const HttpRequest& request, const
   // Containers is computed from API 1.51 on.
   JsonObject row{{"Id", named.id()},
                  {"ParentId", named.multi ? "" : image.parent},
-                 {"RepoTags", string_array_json(sort_by_full_name(tags))},
+                 {"RepoTags", to_json(sort_by_full_name(tags))},
                  {"RepoDigests", repo_digests_json(named, tags, passes_filter)},
                  {"Created", image.created_at.time_since_epoch() / 1s},
                  {"Size", size},
@@ -100,8 +96,7 @@ static JsonObject image_summary(ApiDeps& deps, const HttpRequest& request, const
     row["RepoTags"] = JsonArray{"<none>:<none>"};
     row["RepoDigests"] = JsonArray{"<none>@<none>"};
   }
-  // `multi` is set for a multi-platform image. API 1.47 added Manifests, 1.48 Descriptor and 1.54 the
-  // identities.
+  // API 1.47 added Manifests, 1.48 Descriptor and 1.54 the identities.
   if (named.multi && minor >= 48) row["Descriptor"] = index_descriptor_json(named);
   if (named.multi && minor >= 47 && request.flag("manifests")) {
     JsonArray manifests = manifests_json(deps, named);
@@ -111,8 +106,7 @@ static JsonObject image_summary(ApiDeps& deps, const HttpRequest& request, const
   return row;
 }
 
-static Task<Result<>> handle_list_images(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_list_images(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"before", "dangling", "label", "reference", "since", "until"}));
   // API 1.54 added "identity", whose result is part of each entry in Manifests.
@@ -152,8 +146,7 @@ static Task<Result<>> handle_list_images(Api& api, Call& call) {
                            [](const NamedImage& named) { return named.image->created_at; });
   JsonArray out;
   for (const NamedImage& named : found) out.push_back(image_summary(deps, call.request(), filters, named));
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Returns the GraphDriver data: the directories of the unpacked layers, topmost first.
@@ -199,20 +192,18 @@ static void omit_empty_fields(JsonObject& image) {
   image["Config"] = std::move(config);
 }
 
-static Task<Result<>> inspect_image(Api& api, Call& call) {
+static Task<Result<>> inspect_image(ApiDeps& deps, Call& call) {
   const int minor = api_minor_version(call.request());
   // API 1.49 added the parameter.
   CO_TRY(const auto platform, read_platform_param(call.request(), 49));
   if (platform && call.request().flag("manifests"))
     co_return fail(Code::kInvalid, "conflicting options: manifests and platform options cannot both be set");
-  CO_TRY(const NamedImage named, described_variant(api.deps().images.catalog(), call.arg(), platform));
+  CO_TRY(const NamedImage named, described_variant(deps.images.catalog(), call.arg(), platform));
   const Image* image = named.image;
-  JsonArray layers;
-  for (const auto& d : image->diff_ids) layers.push_back(Json(d));
   // A multi-platform image (`multi`) has the ID of its index, unless the request selects one platform.
   JsonObject out{
       {"Id", platform ? image->id : named.id()},
-      {"RepoTags", string_array_json(sort_by_full_name(named.tags()))},
+      {"RepoTags", to_json(sort_by_full_name(named.tags()))},
       {"RepoDigests", repo_digests_json(named, named.tags(), [](const std::string&) { return true; })},
       {"Parent", named.multi ? "" : image->parent},
       {"Comment", image->comment},
@@ -223,8 +214,8 @@ static Task<Result<>> inspect_image(Api& api, Call& call) {
       {"Architecture", image->architecture},
       {"Os", image->os},
       {"Size", image->size_bytes},
-      {"GraphDriver", JsonObject{{"Name", "overlay2"}, {"Data", graph_driver_data(api.deps(), *image)}}},
-      {"RootFS", JsonObject{{"Type", "layers"}, {"Layers", layers}}},
+      {"GraphDriver", JsonObject{{"Name", "overlay2"}, {"Data", graph_driver_data(deps, *image)}}},
+      {"RootFS", JsonObject{{"Type", "layers"}, {"Layers", json_array(image->diff_ids)}}},
       {"Metadata", JsonObject{{"LastTagTime", rfc3339(named.tagged_at())}}}};
   // to_json() omits an empty OnBuild, which Docker reports as null.
   if (image->config.on_build.empty()) out["Config"].get_object()["OnBuild"] = nullptr;
@@ -233,7 +224,7 @@ static Task<Result<>> inspect_image(Api& api, Call& call) {
   if (minor < 44) out["VirtualSize"] = image->size_bytes;
   if (named.multi && minor >= 48) {  // API 1.48 added these fields.
     out["Descriptor"] = platform ? variant_descriptor_json(named) : index_descriptor_json(named);
-    if (call.request().flag("manifests")) out["Manifests"] = manifests_json(api.deps(), named);
+    if (call.request().flag("manifests")) out["Manifests"] = manifests_json(deps, named);
   }
   // API 1.45 removed this field, but docker-compose 1.29 requests the newest version and reads volumes from
   // it.
@@ -241,12 +232,10 @@ static Task<Result<>> inspect_image(Api& api, Call& call) {
   // API 1.52 omits empty fields, and API 1.53 added Identity.
   if (minor >= 52) omit_empty_fields(out);
   if (minor >= 53) add_identity(named, out);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> get_image_history(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> get_image_history(ApiDeps& deps, Call& call) {
   // API 1.48 added the parameter.
   CO_TRY(const auto platform, read_platform_param(call.request(), 48));
   CO_TRY(const NamedImage named, described_variant(deps.images.catalog(), call.arg(), platform));
@@ -272,20 +261,14 @@ static Task<Result<>> get_image_history(Api& api, Call& call) {
   std::ranges::reverse(out);
   if (!out.empty()) {
     out[0].get_object()["Id"] = named.id();
-    out[0].get_object()["Tags"] = string_array_json(named.tags());
+    out[0].get_object()["Tags"] = to_json(named.tags());
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Source body_source(Call& call) {
-  return [&call] { return call.http.read_body(); };
-}
-
-static Task<Result<>> load_images(Api& api, Call& call) {
+static Task<Result<>> load_images(ApiDeps& deps, Call& call) {
   CO_TRY(const auto platforms, read_archive_platforms(call.request()));
-  const auto lines =
-      co_await load_image_archive(api.deps().images, api.deps().layers, body_source(call), platforms);
+  const auto lines = co_await load_image_archive(deps.images, deps.layers, call.body_source(), platforms);
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   // As in Docker, a failed load has status 200, and the error is a message in the stream.
   if (!lines) {
@@ -297,40 +280,40 @@ static Task<Result<>> load_images(Api& api, Call& call) {
   co_return co_await call.http.end_chunked();
 }
 
-static Task<Result<>> save_images(Api& api, Call& call, std::vector<std::string> names) {
+static Task<Result<>> save_images(ApiDeps& deps, Call& call, std::vector<std::string> names) {
   CO_TRY(const auto platforms, read_archive_platforms(call.request()));
-  names = api.deps().images.catalog().expand_repositories(names);
+  names = deps.images.catalog().expand_repositories(names);
   if (names.empty()) co_return fail(Code::kInvalid, "no image specified: give at least one image name");
-  CO_TRY(auto entries, archive_entries_for(api.deps().images, api.deps().layers, names, platforms));
+  CO_TRY(auto entries, archive_entries_for(deps.images, deps.layers, names, platforms));
   CO_TRYV(co_await call.http.begin_chunked(200, "application/x-tar"));
   const Sink sink = [&call](std::string_view data) { return call.http.write(data); };
-  CO_TRYV(co_await save_image_archive(api.deps().images, api.deps().layers, std::move(entries), sink));
+  CO_TRYV(co_await save_image_archive(deps.images, deps.layers, std::move(entries), sink));
   co_return co_await call.http.end_chunked();
 }
 
-static Task<Result<>> save_images_by_query(Api& api, Call& call) {
+static Task<Result<>> save_images_by_query(ApiDeps& deps, Call& call) {
   std::vector<std::string> names;
-  for (auto [it, end] = call.request().query.equal_range("names"); it != end; ++it)
-    for (const auto& name : split(it->second, ',')) names.push_back(name);
-  co_return co_await save_images(api, call, names);
+  for (const std::string& value : query_values(call.request(), "names"))
+    for (const auto& name : split(value, ',')) names.push_back(name);
+  co_return co_await save_images(deps, call, names);
 }
 
-static Task<Result<>> save_image(Api& api, Call& call) {
-  std::vector<std::string> names = {call.arg()};
-  co_return co_await save_images(api, call, names);
-}
+static Task<Result<>> save_image(ApiDeps& deps, Call& call) { return save_images(deps, call, {call.arg()}); }
 
-static Task<Result<>> tag_image(Api& api, Call& call) {
+static Task<Result<>> tag_image(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   const std::string target =
       request.param("repo") + (request.param("tag").empty() ? "" : ":" + request.param("tag"));
-  CO_TRYV(api.deps().images.tag(call.arg(), target));
-  co_await call.http.reply(201, "");
-  co_return Result<>{};
+  CO_TRYV(deps.images.tag(call.arg(), target));
+  co_return co_await call.reply(201);
 }
 
-static Task<Result<>> remove_image(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static void append_removal(const ImageRemoval& removal, JsonArray& out) {
+  for (const auto& name : removal.untagged) out.push_back(JsonObject{{"Untagged", name}});
+  for (const auto& id : removal.deleted) out.push_back(JsonObject{{"Deleted", id}});
+}
+
+static Task<Result<>> remove_image(ApiDeps& deps, Call& call) {
   if (trim(call.arg()).empty()) co_return fail(Code::kInvalid, "image name cannot be blank");
   // API 1.50 added the parameter.
   CO_TRY(const auto platforms, read_platform_params(call.request(), 50, "platforms"));
@@ -345,10 +328,8 @@ static Task<Result<>> remove_image(Api& api, Call& call) {
                                    : store.remove_platforms(call.arg(), platforms, options);
   CO_TRY(const ImageRemoval removed, co_await std::move(removal));
   JsonArray out;
-  for (const auto& t : removed.untagged) out.push_back(JsonObject{{"Untagged", t}});
-  for (const auto& d : removed.deleted) out.push_back(JsonObject{{"Deleted", d}});
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  append_removal(removed, out);
+  co_return co_await call.reply_json(200, out);
 }
 
 // Returns the tags that `image prune -a` removes from an image in use. Tags that containers refer to are
@@ -375,14 +356,13 @@ static std::map<std::string, int64_t> layer_sizes(ApiDeps& deps) {
   return sizes;
 }
 
-static Task<Result<>> prune_images(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> prune_images(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "label", "label!", "until"}));
   CO_TRY(const auto dangling_filter, filters.get_bool("dangling"));
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
   const bool dangling = dangling_filter.value_or(true);
   const std::set<std::string> service_images =
-      co_await find_service_images(*deps.swarm, deps.images, deps.layers);
+      co_await find_service_images(deps.swarm, deps.images, deps.layers);
   // Each candidate is the ID of an unused image, or a tag of an image that a container uses.
   std::vector<std::string> candidates;
   for (const NamedImage& named : deps.images.catalog().list()) {
@@ -392,8 +372,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
     // A hidden image is the result of a build step, and belongs to the build cache.
     if (named.is_hidden() || (dangling && !named.tags().empty()) || service_images.contains(id)) continue;
     if (!filters.matches_labels("label", image.config.labels) ||
-        (filters.has("label!") && filters.matches_any_label("label!", image.config.labels)) ||
-        (until && image.created_at > *until))
+        filters.matches_any_label("label!", image.config.labels) || (until && image.created_at > *until))
       continue;
     if (deps.containers.records().container_using_image(id, running).empty())
       candidates.push_back(id);
@@ -414,31 +393,27 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
     const bool by_id = name.starts_with("sha256:");
     auto removed = co_await deps.images.remove(name, by_id, Images::Parents::kRemove, in_use);
     // An image that cannot be removed, for example because a container now uses it, does not fail the prune.
-    if (!removed) continue;
-    for (const auto& t : removed->untagged) deleted.push_back(JsonObject{{"Untagged", t}});
-    for (const auto& d : removed->deleted) deleted.push_back(JsonObject{{"Deleted", d}});
+    if (removed) append_removal(*removed, deleted);
   }
   int64_t reclaimed = 0;
   for (const auto& [chain_id, size] : sizes)
     if (!deps.images.layer(chain_id)) reclaimed += size;
   deps.events.publish("image", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
-  co_await call.http.reply(200,
-                           dump(JsonObject{{"ImagesDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)},
-                                           {"SpaceReclaimed", reclaimed}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(
+      200, JsonObject{{"ImagesDeleted", null_if_empty(deleted)}, {"SpaceReclaimed", reclaimed}});
 }
 
 void add_image_routes(Api& api) {
-  api.route("GET", "/images/json", [&api](Call& c) { return handle_list_images(api, c); });
-  api.route("POST", "/images/load", [&api](Call& c) { return load_images(api, c); });
-  api.route("POST", "/images/prune", [&api](Call& c) { return prune_images(api, c); });
-  api.route("GET", "/images/get", [&api](Call& c) { return save_images_by_query(api, c); });
-  api.route("GET", "/images/{*}/get", [&api](Call& c) { return save_image(api, c); });
-  api.route("GET", "/images/{*}/json", [&api](Call& c) { return inspect_image(api, c); });
-  api.route("GET", "/images/{*}/history", [&api](Call& c) { return get_image_history(api, c); });
-  api.route("GET", "/images/{*}/attestations", [&api](Call& c) { return list_attestations(api, c); });
-  api.route("POST", "/images/{*}/tag", [&api](Call& c) { return tag_image(api, c); });
-  api.route("DELETE", "/images/{*}", [&api](Call& c) { return remove_image(api, c); });
+  api.route("GET", "/images/json", handle_list_images);
+  api.route("POST", "/images/load", load_images);
+  api.route("POST", "/images/prune", prune_images);
+  api.route("GET", "/images/get", save_images_by_query);
+  api.route("GET", "/images/{*}/get", save_image);
+  api.route("GET", "/images/{*}/json", inspect_image);
+  api.route("GET", "/images/{*}/history", get_image_history);
+  api.route("GET", "/images/{*}/attestations", list_attestations);
+  api.route("POST", "/images/{*}/tag", tag_image);
+  api.route("DELETE", "/images/{*}", remove_image);
 }
 
 }  // namespace panal

@@ -33,10 +33,10 @@ Result<std::vector<ImagePlatform>> read_platform_params(const HttpRequest& reque
   static constexpr size_t kMaxPlatforms = 64;
   std::vector<ImagePlatform> out;
   if (api_minor_version(request) < min_api_minor) return out;
-  for (auto [it, end] = request.query.equal_range(key); it != end; ++it) {
-    if (it->second.empty()) continue;
+  for (const std::string& value : query_values(request, key)) {
+    if (value.empty()) continue;
     if (out.size() == kMaxPlatforms) return fail(Code::kInvalid, "too many platforms in one request");
-    TRY(out.emplace_back(), decode_platform(it->second));
+    TRY(out.emplace_back(), decode_platform(value));
   }
   return out;
 }

@@ -77,15 +77,14 @@ static Result<> read_statements(const LayerStore& layers, JsonArray& statements)
   return {};
 }
 
-Task<Result<>> list_attestations(Api& api, Call& call) {
+Task<Result<>> list_attestations(ApiDeps& deps, Call& call) {
   constexpr int kFirstMinorVersion = 55;
-  ApiDeps& deps = api.deps();
   const HttpRequest& request = call.request();
   if (api_minor_version(request) < kFirstMinorVersion) co_return fail(Code::kNotFound, "page not found");
   CO_TRY(const auto platform, read_platform_param(request, kFirstMinorVersion));
   std::set<std::string> types;
-  for (auto [it, end] = request.query.equal_range("type"); it != end; ++it)
-    if (!trim(it->second).empty()) types.emplace(trim(it->second));
+  for (const std::string& type : query_values(request, "type"))
+    if (!trim(type).empty()) types.emplace(trim(type));
 
   CO_TRY(const NamedImage named, deps.images.resolve(call.arg()));
   const auto selected = platform ? deps.images.catalog().select_platform(named, *platform) : named;
@@ -95,8 +94,7 @@ Task<Result<>> list_attestations(Api& api, Call& call) {
     const auto read = [&] { return read_statements(deps.layers, statements); };
     CO_TRYV(co_await blocking(deps.loop, read, Lane::kLong));
   }
-  co_await call.http.reply(200, dump(statements));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, statements);
 }
 
 }  // namespace panal

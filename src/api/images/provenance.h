@@ -1,8 +1,7 @@
 // Reports where an image came from: its Identity (API 1.53 and 1.54) and its attestations (API 1.55). Panal
 // does not verify signatures, so an identity never has any.
 //
-// A variant is the image for one platform of a multi-platform image. An attestation is a manifest about one
-// variant, whose layers are in-toto statements such as an SBOM.
+// An attestation is a manifest about one variant, whose layers are in-toto statements such as an SBOM.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
@@ -15,6 +14,6 @@ void add_identity(const NamedImage& image, JsonObject& object);
 void add_manifest_identities(ApiDeps& deps, const NamedImage& image, JsonArray& manifests);
 
 // Handles GET /images/{name}/attestations.
-Task<Result<>> list_attestations(Api& api, Call& call);
+Task<Result<>> list_attestations(ApiDeps& deps, Call& call);
 
 }  // namespace panal

@@ -93,8 +93,7 @@ class ProgressStream {
   Result<> result_;
 };
 
-Task<Result<>> pull_image(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+Task<Result<>> pull_image(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   const std::string tag = request.param("tag");
   CO_TRY(ImageRef ref, parse_reference(request.param("fromImage") +
@@ -107,21 +106,23 @@ Task<Result<>> pull_image(Api& api, Call& call) {
   ProgressStream progress(deps.loop, call, options.cancel);
   const auto work = [&](ProgressCallback report) -> Task<Result<>> {
     if (all_tags) co_return co_await deps.image_pull.pull_all(ref, options, report);
-    auto id = co_await deps.image_pull.pull(ref, options, report);
-    if (!id) co_return std::unexpected(id.error());
+    CO_TRYV(co_await deps.image_pull.pull(ref, options, report));
     co_return Result<>{};
   };
   co_return co_await progress.run(work);
 }
 
+// Returns the name that ?repo= and ?tag= give a new image, or "" for none.
+std::string target_reference(const HttpRequest& request) {
+  const std::string repository = request.param("repo"), tag = request.param("tag");
+  return repository.empty() || tag.empty() ? repository : repository + ":" + tag;
+}
+
 // `from` is the URL of the archive, or "-" for the request body. It appears in the default message.
 Result<ImageImportOptions> parse_import_options(const HttpRequest& request, const std::string& from) {
   ImageImportOptions options;
-  options.reference = request.param("repo");
-  if (!options.reference.empty() && !request.param("tag").empty())
-    options.reference += ":" + request.param("tag");
-  for (auto [it, end] = request.query.equal_range("changes"); it != end; ++it)
-    options.changes.push_back(it->second);
+  options.reference = target_reference(request);
+  options.changes = query_values(request, "changes");
   options.message = request.param("message").empty() ? "Imported from " + from : request.param("message");
   TRY(options.platform, parse_platform(request.param("platform")));
   if (options.platform.os != "linux")
@@ -156,8 +157,7 @@ Result<std::string> parse_import_url(const std::string& source) {
 
 // Downloads an archive to a temporary directory, imports it as an image, and streams the progress. The last
 // line is the image's ID.
-Task<Result<>> import_from_url(Api& api, Call& call, std::string source) {
-  ApiDeps& deps = api.deps();
+Task<Result<>> import_from_url(ApiDeps& deps, Call& call, std::string source) {
   CO_TRY(const std::string url, parse_import_url(source));
   CO_TRY(const ImageImportOptions options, parse_import_options(call.request(), url));
   const auto cancel = std::make_shared<CancelToken>();
@@ -196,34 +196,30 @@ Task<Result<>> import_from_url(Api& api, Call& call, std::string source) {
   co_return co_await progress.run(work);
 }
 
-Task<Result<>> import_image(Api& api, Call& call) {
+Task<Result<>> import_image(ApiDeps& deps, Call& call) {
   const std::string from = call.request().param("fromSrc");
   // "-" means that the request body is the archive.
-  if (from != "-") co_return co_await import_from_url(api, call, from);
+  if (from != "-") co_return co_await import_from_url(deps, call, from);
   CO_TRY(ImageImportOptions options, parse_import_options(call.request(), from));
-  const Source source = [&call] { return call.http.read_body(); };
-  ImageCommitter committer(api.deps().loop, api.deps().images, api.deps().layers);
-  CO_TRY(const std::string id, co_await committer.import(source, std::move(options)));
+  ImageCommitter committer(deps.loop, deps.images, deps.layers);
+  CO_TRY(const std::string id, co_await committer.import(call.body_source(), std::move(options)));
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   CO_TRYV(co_await call.http.write(progress_json({.status = id})));
   co_return co_await call.http.end_chunked();
 }
 
-Task<Result<>> commit_container(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+Task<Result<>> commit_container(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   CO_TRY(const Json body, co_await read_json_body(call));
   CO_TRY(const LivePtr container, deps.containers.find(request.param("container")));
   ImageCommitOptions options;
-  options.reference = request.param("repo");
-  if (!options.reference.empty() && !request.param("tag").empty())
-    options.reference += ":" + request.param("tag");
+  options.reference = target_reference(request);
   options.author = request.param("author");
   options.comment = request.param("comment");
   options.parent = container->record.image_id;
   options.chain_ids = container->record.layers;
-  for (auto [it, end] = request.query.equal_range("changes"); it != end; ++it)
-    for (const auto& line : split(it->second, '\n'))
+  for (const std::string& change : query_values(request, "changes"))
+    for (const auto& line : split(change, '\n'))
       if (!trim(line).empty()) options.changes.push_back(line);
   CO_TRY(options.config, from_json<ContainerConfig>(body));
   // The request inherits unset fields from the container, as a new container does from its image.
@@ -245,18 +241,15 @@ Task<Result<>> commit_container(Api& api, Call& call) {
                        {"imageRef", reference},
                        {"image", container->record.image_ref},
                        {"name", container->record.name}});
-  co_await call.http.reply(201, dump(JsonObject{{"Id", id}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(201, JsonObject{{"Id", id}});
 }
 
 // Handles POST /images/create, which is an import with ?fromSrc= and otherwise a pull.
-Task<Result<>> create_image(Api& api, Call& call) {
-  if (call.request().param("fromSrc").empty()) co_return co_await pull_image(api, call);
-  co_return co_await import_image(api, call);
+Task<Result<>> create_image(ApiDeps& deps, Call& call) {
+  return call.request().param("fromSrc").empty() ? pull_image(deps, call) : import_image(deps, call);
 }
 
-Task<Result<>> push_image(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+Task<Result<>> push_image(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   const std::string tag = request.param("tag");
   CO_TRY(const ImageRef ref, parse_reference(call.arg() + (tag.empty() ? "" : ":" + tag)));
@@ -277,15 +270,13 @@ Task<Result<>> push_image(Api& api, Call& call) {
   co_return co_await progress.run(work);
 }
 
-Task<Result<>> login_to_registry(Api& api, Call& call) {
+Task<Result<>> login_to_registry(ApiDeps& deps, Call& call) {
   CO_TRY(const std::string body, co_await call.http.body(kMaxJsonBody));
   CO_TRY(const RegistryAuth auth, auth_from_json(body));
-  const auto cancel = std::make_shared<CancelToken>();
-  call.http.on_close([cancel] { cancel->cancel(); });
-  CO_TRY(const RegistryLogin login, co_await api.deps().registry.login(auth, cancel));
-  co_await call.http.reply(
-      200, dump(JsonObject{{"Status", login.status}, {"IdentityToken", login.identity_token}}));
-  co_return Result<>{};
+  const auto cancel = call.cancel_on_disconnect();
+  CO_TRY(const RegistryLogin login, co_await deps.registry.login(auth, cancel));
+  co_return co_await call.reply_json(
+      200, JsonObject{{"Status", login.status}, {"IdentityToken", login.identity_token}});
 }
 
 Json descriptor_json_with_platforms(const DistributionInfo& descriptor) {
@@ -308,7 +299,7 @@ DistributionInfo describe_cluster_image(ApiDeps& deps, const ImagePeers::Locatio
 // the swarm is not looked up in a registry, where the same name may belong to another owner.
 Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, RegistryAuth auth,
                                               std::shared_ptr<CancelToken> cancel) {
-  ImagePeers& peers = deps.swarm->images();
+  ImagePeers& peers = deps.swarm.images();
   auto on_node = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kManagers);
   if (on_node && !on_node->from_registry) co_return describe_cluster_image(deps, *on_node);
   auto descriptor = co_await deps.image_pull.describe(ref, auth, cancel);
@@ -321,18 +312,16 @@ Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, Regis
 
 // Handles GET /distribution/{name}/json. The docker CLI calls it to get the digest that it pins in a service
 // spec.
-Task<Result<>> inspect_distribution(Api& api, Call& call) {
+Task<Result<>> inspect_distribution(ApiDeps& deps, Call& call) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(call.arg()));
   CO_TRY(const RegistryAuth auth, parse_registry_auth(call.request().header("x-registry-auth")));
   // The body is not used, but on_close() requires that it has been read.
   CO_TRYV(co_await call.http.body(kMaxJsonBody));
-  const auto cancel = std::make_shared<CancelToken>();
-  call.http.on_close([cancel] { cancel->cancel(); });
-  CO_TRY(const DistributionInfo descriptor, co_await describe_image(api.deps(), ref, auth, cancel));
+  const auto cancel = call.cancel_on_disconnect();
+  CO_TRY(const DistributionInfo descriptor, co_await describe_image(deps, ref, auth, cancel));
   // The client's list of platforms has no variants, so the daemon keeps its own for the service that follows.
-  api.deps().swarm->images().resolved_platforms().put(descriptor.digest, descriptor.platforms);
-  co_await call.http.reply(200, dump(descriptor_json_with_platforms(descriptor)));
-  co_return Result<>{};
+  deps.swarm.images().resolved_platforms().put(descriptor.digest, descriptor.platforms);
+  co_return co_await call.reply_json(200, descriptor_json_with_platforms(descriptor));
 }
 
 }  // namespace
@@ -344,7 +333,7 @@ Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_
   if (!ref || !auth || !ref->digest.empty()) co_return "";
   auto descriptor = co_await describe_image(deps, *ref, *auth, std::make_shared<CancelToken>());
   if (!descriptor) co_return "unable to pin image " + image + " to digest: " + descriptor.error().message;
-  deps.swarm->images().resolved_platforms().put(descriptor->digest, descriptor->platforms);
+  deps.swarm.images().resolved_platforms().put(descriptor->digest, descriptor->platforms);
   ref->digest = descriptor->digest;
   image = ref->familiar();
   co_return "";
@@ -362,7 +351,7 @@ static Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::st
                                                           std::shared_ptr<CancelToken> cancel) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(image));
   CO_TRY(const RegistryAuth auth, parse_registry_auth(auth_header));
-  ImagePeers& peers = deps.swarm->images();
+  ImagePeers& peers = deps.swarm.images();
   const auto on_manager = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kManagers);
   if (on_manager && !on_manager->from_registry)
     co_return resolved_image(describe_cluster_image(deps, *on_manager));
@@ -381,16 +370,15 @@ static Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::st
 
 void add_image_transfer_routes(Api& api) {
   // The leader uses this callback to resolve the images of services that follow a tag.
-  if (SwarmNode* swarm = api.deps().swarm)
-    swarm->hooks().resolve_digest = [&api](std::string image, std::string auth,
-                                           std::shared_ptr<CancelToken> cancel) {
-      return resolve_tracked_digest(api.deps(), std::move(image), std::move(auth), std::move(cancel));
-    };
-  api.route("POST", "/images/create", [&api](Call& c) { return create_image(api, c); });
-  api.route("POST", "/commit", [&api](Call& c) { return commit_container(api, c); });
-  api.route("POST", "/images/{*}/push", [&api](Call& c) { return push_image(api, c); });
-  api.route("POST", "/auth", [&api](Call& c) { return login_to_registry(api, c); });
-  api.route("GET", "/distribution/{*}/json", [&api](Call& c) { return inspect_distribution(api, c); });
+  api.deps().swarm.hooks().resolve_digest = [&api](std::string image, std::string auth,
+                                                   std::shared_ptr<CancelToken> cancel) {
+    return resolve_tracked_digest(api.deps(), std::move(image), std::move(auth), std::move(cancel));
+  };
+  api.route("POST", "/images/create", create_image);
+  api.route("POST", "/commit", commit_container);
+  api.route("POST", "/images/{*}/push", push_image);
+  api.route("POST", "/auth", login_to_registry);
+  api.route("GET", "/distribution/{*}/json", inspect_distribution);
 }
 
 }  // namespace panal

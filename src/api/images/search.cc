@@ -20,7 +20,7 @@ static Result<int64_t> min_stars(const Filters& filters) {
   return out;
 }
 
-static Task<Result<>> search_images(Api& api, Call& call) {
+static Task<Result<>> search_images(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   CO_TRY(const Filters filters, Filters::parse(request, {"is-automated", "is-official", "stars"}));
   CO_TRY(const auto automated, filters.get_bool("is-automated"));
@@ -31,10 +31,9 @@ static Task<Result<>> search_images(Api& api, Call& call) {
   JsonArray out;
   if (!automated.value_or(false)) {  // Docker Hub no longer has automated builds
     const auto auth = parse_registry_auth(request.header("x-registry-auth"));
-    const auto cancel = std::make_shared<CancelToken>();
-    call.http.on_close([cancel] { cancel->cancel(); });
+    const auto cancel = call.cancel_on_disconnect();
     CO_TRY(const auto hits,
-           co_await api.deps().registry.search(term, limit, auth.value_or(RegistryAuth{}), cancel));
+           co_await deps.registry.search(term, limit, auth.value_or(RegistryAuth{}), cancel));
     for (const auto& hit : hits)
       if (hit.official == official.value_or(hit.official) && hit.stars >= stars)
         out.push_back(JsonObject{{"star_count", hit.stars},
@@ -43,12 +42,9 @@ static Task<Result<>> search_images(Api& api, Call& call) {
                                  {"is_automated", false},
                                  {"description", to_utf8(hit.description)}});
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-void add_search_routes(Api& api) {
-  api.route("GET", "/images/search", [&api](Call& c) { return search_images(api, c); });
-}
+void add_search_routes(Api& api) { api.route("GET", "/images/search", search_images); }
 
 }  // namespace panal

@@ -1,6 +1,7 @@
 #include "api/metrics/metrics_endpoint.h"
 
 #include "agent/http_ingress/node_ingress.h"
+#include "api/containers/view.h"
 #include "api/doctor/problem_monitor.h"
 #include "api/metrics/cluster_metrics.h"
 #include "api/metrics/feature_metrics.h"
@@ -12,12 +13,7 @@ namespace panal {
 
 MetricsEndpoint::MetricsEndpoint(ApiDeps& deps, Crypto& crypto)
     : deps_(deps), crypto_(crypto), counters_(deps.loop.wall_now()), sampler_(deps, crypto, counters_) {
-  observe_store();
-}
-
-// Feeds the commands that the store applies to `counters_`. The observers that are already set keep running.
-void MetricsEndpoint::observe_store() {
-  SwarmNode& swarm = *deps_.swarm;
+  SwarmNode& swarm = deps_.swarm;
   swarm.hooks().command_committed.subscribe_permanently([this](const Store& store, const Command* command) {
     counters_.prepare(store, command);
     if (command) record_latency(*command);
@@ -28,7 +24,7 @@ void MetricsEndpoint::observe_store() {
 // On the leader, records the time from the creation of a command until it is applied. A leader that is ready
 // applies only commands that carry its own clock's time.
 void MetricsEndpoint::record_latency(const Command& command) {
-  const ManagerPtr manager = deps_.swarm->manager();
+  const ManagerPtr manager = deps_.swarm.manager();
   if (!manager || !manager->is_leader()) return;
   const Duration latency = deps_.loop.wall_now() - command.time;
   // The range excludes steps of the clock, and commands that reuse an earlier time.
@@ -39,9 +35,7 @@ void MetricsEndpoint::record_latency(const Command& command) {
 void MetricsEndpoint::write_engine(Exposition& out) const {
   const SystemInfo& facts = deps_.system_info;
   out.gauge("engine_daemon_engine_info", "1, with information about the engine and its host.", 1,
-            {{"architecture", facts.architecture == "amd64"   ? "x86_64"
-                              : facts.architecture == "arm64" ? "aarch64"
-                                                              : facts.architecture.c_str()},
+            {{"architecture", uname_architecture(facts.architecture)},
              {"commit", ""},
              {"daemon_id", facts.id},
              {"graphdriver", "overlay2"},
@@ -54,19 +48,14 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
   out.gauge("engine_daemon_engine_memory_bytes", "Memory of the host.",
             static_cast<double>(facts.memory_bytes));
 
-  std::map<std::string_view, int> containers = {{"paused", 0}, {"running", 0}, {"stopped", 0}};
-  for (const auto& [id, live] : deps_.containers.all()) {
-    // As in the container list, the daemon's own proxy container is left out.
-    if (live->record.is_ingress_proxy) continue;
-    const Phase phase = live->record.state.phase;
-    const bool is_running = phase == Phase::kRunning || phase == Phase::kRestarting;
-    ++containers[is_running ? "running" : phase == Phase::kPaused ? "paused" : "stopped"];
-  }
+  const ContainerCounts containers = count_container_states(deps_.containers);
   out.metric("engine_daemon_container_states_containers", MetricType::kGauge,
              "Number of containers on this node by state.");
-  for (const auto& [state, count] : containers) out.sample(count, {{"state", state}});
+  out.sample(containers.paused, {{"state", "paused"}});
+  out.sample(containers.running, {{"state", "running"}});
+  out.sample(containers.stopped, {{"state", "stopped"}});
 
-  const SwarmNode& swarm = *deps_.swarm;
+  const SwarmNode& swarm = deps_.swarm;
   out.gauge("swarm_node_manager", "Whether this node is a manager.", swarm.manager() != nullptr);
   if (swarm.is_member())
     out.gauge("swarm_node_info", "1, with the IDs of this node and its swarm.", 1,
@@ -115,24 +104,24 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   }
   const NodeSamples samples = co_await sampler_.collect();
   const std::vector<VolumeSummary> volumes = co_await summarize_volumes(deps_);
-  const auto routes = co_await deps_.swarm->executor().ingress->metrics();
+  const auto routes = co_await deps_.swarm.executor().ingress->metrics();
   deps_.problems->probe_if_due();
   const DoctorReport problems = co_await deps_.problems->list();
 
   Exposition out;
   write_engine(out);
-  if (const ManagerPtr manager = deps_.swarm->manager()) {
+  if (const ManagerPtr manager = deps_.swarm.manager()) {
     write_swarm(out, *manager, samples);
   } else {
     // A worker or a standalone daemon reports only its own sample: its disk usage and certificate expiry.
-    const std::string& id = deps_.swarm->node_id();
+    const std::string& id = deps_.swarm.node_id();
     const auto sample = samples.find(id);
     write_node_samples(out, {{node_labels(deps_.system_info.node_name, id),
                               sample == samples.end() ? nullptr : &sample->second}});
   }
-  if (deps_.swarm->is_member()) write_path_metrics(out, known_paths(*deps_.swarm));
+  if (deps_.swarm.is_member()) write_path_metrics(out, known_paths(deps_.swarm));
   write_route_metrics(out, routes);
-  write_certificate_metrics(out, known_certificates(*deps_.swarm));
+  write_certificate_metrics(out, known_certificates(deps_.swarm));
   write_volume_metrics(out, volumes);
   write_problem_metrics(out, problems);
   co_await http.reply(200, out.take(), kExpositionContentType);

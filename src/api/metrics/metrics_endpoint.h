@@ -12,13 +12,12 @@ class Manager;
 
 class MetricsEndpoint {
  public:
-  // Must be created after the Api, whose store observers it chains to, and before the swarm resumes.
+  // Must be created before the swarm resumes.
   MetricsEndpoint(ApiDeps& deps, Crypto& crypto);
 
   Task<void> handle(HttpExchange& http);
 
  private:
-  void observe_store();
   void record_latency(const Command& command);
   void write_engine(Exposition& out) const;
   void write_swarm(Exposition& out, Manager& manager, const NodeSamples& samples);

@@ -63,7 +63,7 @@ NodeSampler::NodeSampler(ApiDeps& deps, Crypto& crypto, const ClusterCounters& c
     CO_TRY(const NodeSample sample, co_await sample_this_node());
     co_return encode_json(sample);
   };
-  deps_.swarm->transport().serve(kMetricsMethod, {"manager"}, respond);
+  deps_.swarm.transport().serve(kMetricsMethod, {"manager"}, respond);
 }
 
 Task<Result<NodeSample>> NodeSampler::sample_this_node() {
@@ -80,13 +80,13 @@ Task<Result<NodeSample>> NodeSampler::sample_this_node() {
 
   if (const auto certificate = read_node_certificate(crypto_, data_root))
     sample.certificate_expiry = certificate->expires.time_since_epoch() / 1s;
-  if (deps_.swarm->manager()) sample.commit_latency = counters_.commit_latency();
+  if (deps_.swarm.manager()) sample.commit_latency = counters_.commit_latency();
   co_return sample;
 }
 
 Task<Result<NodeSample>> NodeSampler::request_sample(std::string address) {
   CO_TRY(const std::string response,
-         co_await deps_.swarm->transport().call(address, kMetricsMethod, "{}", kRequestTimeout));
+         co_await deps_.swarm.transport().call(address, kMetricsMethod, "{}", kRequestTimeout));
   co_return decode_json<NodeSample>(response);
 }
 
@@ -108,11 +108,11 @@ Task<void> NodeSampler::refresh(std::shared_ptr<Target> target, std::optional<st
 Task<NodeSamples> NodeSampler::collect() {
   Loop& loop = deps_.loop;
   std::map<std::string, std::optional<std::string>> addresses;  // none for this node
-  if (const ManagerPtr manager = deps_.swarm->manager())
+  if (const ManagerPtr manager = deps_.swarm.manager())
     for (const auto& [id, node] : manager->store().nodes)
       if (node.state != NodeState::kDown && !node.address.empty())
         addresses[id] = peer_address(manager->store().cluster.transport, node);
-  addresses[deps_.swarm->node_id()] = std::nullopt;
+  addresses[deps_.swarm.node_id()] = std::nullopt;
   std::erase_if(targets_, [&](const auto& entry) { return !addresses.contains(entry.first); });
 
   const MonoTime started = loop.now();
@@ -126,8 +126,7 @@ Task<NodeSamples> NodeSampler::collect() {
     if (!target->in_flight) scope_.spawn(refresh(target, address));
   }
   for (const auto& [target, deadline] : awaited)
-    while (target->in_flight && loop.now() < deadline)
-      (void)co_await refreshed_.wait(loop, deadline - loop.now());  // the condition covers a timeout
+    (void)co_await refreshed_.wait_until(loop, [&] { return !target->in_flight; }, deadline - loop.now());
 
   NodeSamples samples;
   for (const auto& [id, target] : targets_)

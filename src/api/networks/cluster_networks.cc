@@ -12,17 +12,14 @@ namespace panal {
 // A request may lose its subnet once to each concurrent request, so it needs more retries than other writes.
 static constexpr int kMaxNetworkCreateRetries = 256;
 
-static ManagerPtr local_manager(ApiDeps& deps) { return deps.swarm ? deps.swarm->manager() : nullptr; }
-
 std::vector<Network> cluster_networks(ApiDeps& deps) {
   std::vector<Network> out;
-  if (const ManagerPtr manager = local_manager(deps))
+  if (const ManagerPtr manager = deps.swarm.manager())
     for (const auto& [id, network] : manager->store().networks) {
       Network view = network.network;
       view.pools = all_pools(network);
       view.id = id;
       view.scope = "swarm";
-      // Only an overlay network has a VXLAN ID. wire_vni() removes the bit that marks an encrypted network.
       if (spans_nodes(network))
         view.options["com.docker.network.driver.overlay.vxlanid_list"] =
             std::to_string(wire_vni(network.vni));
@@ -32,7 +29,7 @@ std::vector<Network> cluster_networks(ApiDeps& deps) {
 }
 
 std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::string& name) {
-  if (!deps.swarm || !deps.swarm->manager()) return std::nullopt;
+  if (!deps.swarm.manager()) return std::nullopt;
   const auto local = deps.networks.find(name);
   if (!local || !is_predefined_network((*local)->name)) return std::nullopt;
   Network view = **local;
@@ -44,11 +41,10 @@ std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::s
 }
 
 Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options) {
-  const ManagerPtr manager = local_manager(deps);
   // A node that is in no swarm gets another status than a worker or a locked manager.
-  if (!deps.swarm->is_member())  // Docker responds with 403 on this route
-    co_return fail(Code::kForbidden, deps.swarm->not_manager_error().message);
-  if (!manager) co_return std::unexpected(deps.swarm->not_manager_error());
+  if (!deps.swarm.is_member())  // Docker responds with 403 on this route
+    co_return fail(Code::kForbidden, deps.swarm.not_manager_error().message);
+  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
 
   CO_TRY(const ClusterNetwork network,
          control::new_network(control_context(deps, *manager), std::move(options.network)));
@@ -66,24 +62,21 @@ Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOpt
 }
 
 bool is_cluster_network_name(ApiDeps& deps, const std::string& name) {
-  const ManagerPtr manager = local_manager(deps);
+  const ManagerPtr manager = deps.swarm.manager();
   return manager && !manager->store().indexes.networks_by_name(name).empty();
 }
 
 Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout) {
-  const ManagerPtr manager = local_manager(deps);
-  if (!manager) co_return std::unexpected(deps.swarm->not_manager_error());
-  // An agent reports the removal of an attached container with a short delay. The loop therefore waits while
-  // the network is used by an attachment, which is the placeholder task of a standalone container.
-  const auto is_detaching = [&] {
+  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
+  // An agent reports the removal of an attached container with a short delay.
+  const auto has_no_attachment = [&] {
     const ClusterNetwork* network = manager->store().network(id);
     const ClusterTask* task = network && !find_service_using(manager->store(), *network)
                                   ? find_task_using(manager->store(), *network)
                                   : nullptr;
-    return task && is_attachment(*task);
+    return !task || !is_attachment(*task);
   };
-  for (const MonoTime deadline = deps.loop.now() + timeout; is_detaching() && deps.loop.now() < deadline;)
-    (void)co_await manager->changed().wait(deps.loop, std::min<Duration>(deadline - deps.loop.now(), 200ms));
+  (void)co_await manager->changed().wait_until(deps.loop, has_no_attachment, timeout);
   const auto build = [&](const control::Context& context) { return control::remove_network(context, id); };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
   deps.networks.retire_cluster_network(id);  // frees the name immediately

@@ -58,7 +58,6 @@ JsonObject network_services(const Store& store, const std::string& network_id) {
   for (const auto& [id, task] : store.tasks) {
     const std::string address = task_address_on(task, network_id);
     if (address.empty()) continue;
-    // An attachment is the placeholder task of a standalone container.
     const bool is_standalone = is_attachment(task);
     const std::string service = is_standalone ? "" : task.service_name;
     if (!out.contains(service)) out[service] = empty_service(store, task.service_id, network_id);

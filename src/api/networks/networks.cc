@@ -57,8 +57,8 @@ static Json ipam_options_json(const Network& network) {
   return to_json(options);
 }
 
-// Returns the container if it is the ingress proxy, or else null. The daemon runs that container for the HTTP
-// ingress, and connects it to the networks of routed containers.
+// Returns the container if it is the ingress proxy, which joins the networks of routed containers, or else
+// null.
 static LivePtr find_ingress_proxy(ApiDeps& deps, const std::string& container_id) {
   const LivePtr live = deps.containers.records().get(container_id);
   return live && live->record.is_ingress_proxy ? live : nullptr;
@@ -107,7 +107,7 @@ static bool is_predefined(const Network& network) {
 // needs them even while no container is connected. Removing the egress bridge would also lose the subnet that
 // the operator chose.
 static bool is_needed_by_swarm(ApiDeps& deps, const Network& network) {
-  return network.ingress || (network.name == kEgressBridge && deps.swarm && deps.swarm->is_member());
+  return network.ingress || (network.name == kEgressBridge && deps.swarm.is_member());
 }
 
 // Returns the networks that this node lists. A worker knows only the swarm networks that its containers use.
@@ -123,8 +123,7 @@ static std::vector<Network> visible_networks(ApiDeps& deps) {
   return out;
 }
 
-static Task<Result<>> list_networks(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> list_networks(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"dangling", "driver", "id", "label", "name", "scope", "type"}));
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
@@ -148,21 +147,18 @@ static Task<Result<>> list_networks(Api& api, Call& call) {
     // A list never had entries in this field, and API 1.52 removed it.
     if (api_minor_version(call.request()) >= 52) out.back().get_object().erase("Containers");
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Looks for a full ID, then a name, then a unique ID prefix. An empty `scope` matches all scopes.
 static Result<Network> find_network(ApiDeps& deps, const std::string& name, const std::string& scope) {
-  const auto networks = visible_networks(deps);
-  for (const auto& network : networks)
-    if (network.id == name && (scope.empty() || network.scope == scope)) return network;
-  for (const auto& network : networks)
-    if (network.name == name && (scope.empty() || network.scope == scope)) return network;
+  auto networks = visible_networks(deps);
+  std::erase_if(networks, [&](const Network& network) { return !scope.empty() && network.scope != scope; });
+  for (const auto field : {&Network::id, &Network::name})
+    if (const auto found = std::ranges::find(networks, name, field); found != networks.end()) return *found;
   std::vector<const Network*> by_prefix;
   for (const auto& network : networks)
-    if (network.id.starts_with(name) && (scope.empty() || network.scope == scope))
-      by_prefix.push_back(&network);
+    if (network.id.starts_with(name)) by_prefix.push_back(&network);
   if (by_prefix.size() == 1) return *by_prefix[0];
   // Predefined networks such as "host" are local, but services may use them, and the docker CLI looks up each
   // network of a service with the scope "swarm".
@@ -186,11 +182,10 @@ static void add_status(ApiDeps& deps, const Network& network, const Manager* man
   out["Status"] = network_status(network, addresses);
 }
 
-static Task<Result<>> inspect_network(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> inspect_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Network network, find_network(deps, call.arg(), call.request().param("scope")));
   Json response = network_json(deps, network, /*detailed=*/true);
-  const ManagerPtr manager = deps.swarm && network.scope == "swarm" ? deps.swarm->manager() : nullptr;
+  const ManagerPtr manager = network.scope == "swarm" ? deps.swarm.manager() : nullptr;
   if (manager && network.driver == "overlay") {
     JsonObject& out = response.get_object();
     if (JsonArray peers = network_peers(manager->store(), network.id); !peers.empty()) out["Peers"] = peers;
@@ -199,8 +194,7 @@ static Task<Result<>> inspect_network(Api& api, Call& call) {
   // API 1.52 added Status.
   if (api_minor_version(call.request()) >= 52)
     add_status(deps, network, manager.get(), response.get_object());
-  co_await call.http.reply(200, dump(response));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, response);
 }
 
 // Returns whether an IP family is enabled. The request's field takes precedence and removes the equivalent
@@ -239,8 +233,7 @@ static Result<> validate_config_network(const NetworkCreateOptions& request) {
   return {};
 }
 
-static Task<Result<>> create_network(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(auto request, from_json<NetworkCreateOptions>(json));
   if (api_minor_version(call.request()) < 48)
@@ -273,12 +266,10 @@ static Task<Result<>> create_network(Api& api, Call& call) {
       co_return fail(Code::kConflict, "network with name " + request.network.name + " already exists");
     CO_TRY(id, co_await deps.networks.create(std::move(request.network)));
   }
-  co_await call.http.reply(201, dump(JsonObject{{"Id", id}, {"Warning", ""}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(201, JsonObject{{"Id", id}, {"Warning", ""}});
 }
 
-static Task<Result<>> remove_network(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> remove_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Network network, find_network(deps, call.arg(), /*scope=*/""));
   if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, /*timeout=*/2s);
   // If only the ingress proxy is left, it is disconnected here. It would leave by itself, but its last routed
@@ -303,10 +294,8 @@ void fields(A& a, NetworkConnectRequest& body) {
   a("Force", body.force);
 }
 
-static Task<Result<>> connect_container(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto body, from_json<NetworkConnectRequest>(json));
-  ApiDeps& deps = api.deps();
+static Task<Result<>> connect_container(ApiDeps& deps, Call& call) {
+  CO_TRY(const auto body, co_await read_body_as<NetworkConnectRequest>(call));
   CO_TRY(const LivePtr container, deps.containers.find(body.container));
   std::string name = call.arg();
   // A manager knows every swarm network, so it can reject an unknown name. A worker learns of a network only
@@ -315,21 +304,17 @@ static Task<Result<>> connect_container(Api& api, Call& call) {
   if (!found && !cluster_networks(deps).empty()) co_return std::unexpected(found.error());
   if (found && found->scope == "swarm") name = found->name;
   CO_TRYV(co_await deps.containers.networking().connect(container, name, body.endpoint.value_or(Endpoint{})));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> disconnect_container(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const auto body, from_json<NetworkConnectRequest>(json));
-  CO_TRY(const LivePtr container, api.deps().containers.find(body.container));
-  CO_TRYV(co_await api.deps().containers.networking().disconnect(container, call.arg(), body.force));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+static Task<Result<>> disconnect_container(ApiDeps& deps, Call& call) {
+  CO_TRY(const auto body, co_await read_body_as<NetworkConnectRequest>(call));
+  CO_TRY(const LivePtr container, deps.containers.find(body.container));
+  CO_TRYV(co_await deps.containers.networking().disconnect(container, call.arg(), body.force));
+  co_return co_await call.reply(200);
 }
 
-static Task<Result<>> prune_networks(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> prune_networks(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
   const auto is_referenced = [&deps](const Network& network) {  // A stopped container keeps its network.
@@ -351,21 +336,17 @@ static Task<Result<>> prune_networks(Api& api, Call& call) {
     if (removed) deleted.push_back(Json(network.name));
   }
   deps.events.publish("network", "prune", "", {{"reclaimed", "0"}});
-  co_await call.http.reply(
-      200, dump(JsonObject{{"NetworksDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, JsonObject{{"NetworksDeleted", null_if_empty(deleted)}});
 }
 
 void add_network_routes(Api& api) {
-  for (const char* path : {"/networks", "/networks/"})
-    api.route("GET", path, [&api](Call& call) { return list_networks(api, call); });
-  api.route("POST", "/networks/create", [&api](Call& call) { return create_network(api, call); });
-  api.route("POST", "/networks/prune", [&api](Call& call) { return prune_networks(api, call); });
-  api.route("POST", "/networks/{}/connect", [&api](Call& call) { return connect_container(api, call); });
-  api.route("POST", "/networks/{}/disconnect",
-            [&api](Call& call) { return disconnect_container(api, call); });
-  api.route("GET", "/networks/{}", [&api](Call& call) { return inspect_network(api, call); });
-  api.route("DELETE", "/networks/{}", [&api](Call& call) { return remove_network(api, call); });
+  for (const char* path : {"/networks", "/networks/"}) api.route("GET", path, list_networks);
+  api.route("POST", "/networks/create", create_network);
+  api.route("POST", "/networks/prune", prune_networks);
+  api.route("POST", "/networks/{}/connect", connect_container);
+  api.route("POST", "/networks/{}/disconnect", disconnect_container);
+  api.route("GET", "/networks/{}", inspect_network);
+  api.route("DELETE", "/networks/{}", remove_network);
 }
 
 }  // namespace panal

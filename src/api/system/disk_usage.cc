@@ -58,7 +58,7 @@ static Json image_usage(ApiDeps& deps, const NamedImage& named, const LayerUsage
                     {"Created", image.created_at.time_since_epoch() / 1s},
                     {"Size", size},
                     {"SharedSize", shared_size},
-                    {"Labels", image.config.labels.empty() ? Json(nullptr) : to_json(image.config.labels)},
+                    {"Labels", null_if_empty(image.config.labels)},
                     {"Containers", count_containers(deps, named)}};
 }
 
@@ -87,7 +87,6 @@ static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) 
 static Task<Json> container_usages(ApiDeps& deps, int minor) {
   std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
   for (const auto& [id, container] : deps.containers.all())
-    // As in the container list, the daemon's own proxy container is left out.
     if (!container->record.is_ingress_proxy) snapshot.push_back(container);
   JsonArray out;
   const LinkNames links = deps.containers.links().names();
@@ -117,9 +116,9 @@ static Task<Json> volume_usages(ApiDeps& deps) {
         {"Name", volume.name},
         {"Driver", volume.driver},
         {"Mountpoint", volume.mountpoint},
-        {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
+        {"Labels", null_if_empty(volume.labels)},
         {"Scope", "local"},
-        {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
+        {"Options", null_if_empty(volume.options)},
         {"CreatedAt", rfc3339(volume.created)},
         {"UsageData",
          JsonObject{{"Size", size},
@@ -233,19 +232,16 @@ static JsonObject add_usage_summaries(JsonObject lists, DiskUsageItems placement
   return out;
 }
 
-static Task<Result<>> disk_usage(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  const auto [first, last] = call.request().query.equal_range("type");
-  std::set<std::string> types;
+static Task<Result<>> handle_disk_usage(ApiDeps& deps, Call& call) {
   const int minor = api_minor_version(call.request());
   // API 1.42 added the parameter.
-  for (auto it = first; minor >= 42 && it != last; ++it) {
-    if (it->second != "container" && it->second != "image" && it->second != "volume" &&
-        it->second != "build-cache")
-      co_return fail(Code::kInvalid, "unknown object type: " + it->second);
-    types.insert(it->second);
-  }
-  const auto is_requested = [&](const char* type) { return types.empty() || types.contains(type); };
+  const auto types = minor < 42 ? std::vector<std::string>() : query_values(call.request(), "type");
+  for (const std::string& type : types)
+    if (type != "container" && type != "image" && type != "volume" && type != "build-cache")
+      co_return fail(Code::kInvalid, "unknown object type: " + type);
+  const auto is_requested = [&](const char* type) {
+    return types.empty() || std::ranges::count(types, type) > 0;
+  };
   JsonObject out{{"LayersSize", 0},
                  {"Images", nullptr},
                  {"Containers", nullptr},
@@ -269,12 +265,9 @@ static Task<Result<>> disk_usage(Api& api, Call& call) {
                                    : minor == 52                  ? DiskUsageItems::kAtTopLevel
                                                                   : DiskUsageItems::kOmitted;
   if (minor >= 52) out = add_usage_summaries(std::move(out), placement);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-void add_disk_usage_routes(Api& api) {
-  api.route("GET", "/system/df", [&api](Call& call) { return disk_usage(api, call); });
-}
+void add_disk_usage_routes(Api& api) { api.route("GET", "/system/df", handle_disk_usage); }
 
 }  // namespace panal

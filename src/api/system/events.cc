@@ -106,8 +106,7 @@ static bool matches_filters(const Filters& filters, const EngineEvent& event) {
          });
 }
 
-static Task<Result<>> events(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_events(ApiDeps& deps, Call& call) {
   // Docker ignores unknown filters on this route, and tools rely on that.
   CO_TRY(const Filters filters, Filters::parse(call.request(), {}));
   const int minor = api_minor_version(call.request());
@@ -128,7 +127,7 @@ static Task<Result<>> events(Api& api, Call& call) {
                                        ")");
   // A manager that has just started is still applying its Raft log. Wait for it, so that old changes are not
   // streamed as new events. If the wait fails, the stream starts anyway.
-  if (const ManagerPtr manager = deps.swarm->manager()) (void)co_await manager->catch_up();
+  if (const ManagerPtr manager = deps.swarm.manager()) (void)co_await manager->catch_up();
   Events::Reader reader(deps.events,
                         since || until ? Events::StartAt::kOldestBuffered : Events::StartAt::kNow);
   // A disconnect wakes the wait below, so that the loop ends without another event.
@@ -158,11 +157,11 @@ static Task<Result<>> events(Api& api, Call& call) {
 
 // Also publishes the swarm's changes as events.
 void add_event_routes(Api& api) {
-  api.deps().swarm->hooks().store_applied.subscribe_permanently(
+  api.deps().swarm.hooks().store_applied.subscribe_permanently(
       [&events = api.deps().events](const Store& store) {
         for (auto& event : cluster_events(store)) events.publish(std::move(event));
       });
-  api.route("GET", "/events", [&api](Call& call) { return events(api, call); });
+  api.route("GET", "/events", handle_events);
 }
 
 }  // namespace panal

@@ -2,6 +2,7 @@
 #include <filesystem>
 
 #include "api/api.h"
+#include "api/containers/view.h"
 #include "api/doctor/problem_monitor.h"
 #include "api/plugins.h"
 #include "base/fd.h"
@@ -18,16 +19,15 @@
 
 namespace panal {
 
-static Task<Result<>> ping(Api& api, Call& call) {
+static Task<Result<>> handle_ping(ApiDeps& deps, Call& call) {
   // Every docker command starts with a ping, so a container start or an exec may follow.
-  api.deps().containers.runtime().prepare_for_start();
+  deps.containers.runtime().prepare_for_start();
   // Clients use BuildKit if the daemon reports builder version 2.
-  call.http.add_header("Builder-Version", api.deps().system_info.recommends_buildkit ? "2" : "1");
+  call.http.add_header("Builder-Version", deps.system_info.recommends_buildkit ? "2" : "1");
   call.http.add_header("Cache-Control", "no-cache, no-store, must-revalidate");
   call.http.add_header("Pragma", "no-cache");
-  call.http.add_header("Swarm", swarm_state(api.deps().swarm));
-  co_await call.http.reply(200, "OK", "text/plain; charset=utf-8");
-  co_return Result<>{};
+  call.http.add_header("Swarm", swarm_state(deps.swarm));
+  co_return co_await call.reply(200, "OK", "text/plain; charset=utf-8");
 }
 
 static Json component_json(const Component& component) {
@@ -48,9 +48,9 @@ static const char* reported_api_version(const HttpRequest& request) {
   return is_uncapped && request.api_version.empty() ? kDefaultApiVersion : kMaxApiVersion;
 }
 
-static Task<Result<>> version(Api& api, Call& call) {
-  const SystemInfo& system = api.deps().system_info;
-  const auto external = co_await api.deps().components();
+static Task<Result<>> handle_version(ApiDeps& deps, Call& call) {
+  const SystemInfo& system = deps.system_info;
+  const auto external = co_await deps.components();
   JsonArray components;
   components.push_back(
       JsonObject{{"Name", "Engine"},
@@ -79,8 +79,7 @@ static Task<Result<>> version(Api& api, Call& call) {
   out["GitCommit"] = "";
   out["GoVersion"] = "";
   out["BuildTime"] = "";
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 static Json registry_config(const RegistryOptions& options) {
@@ -98,9 +97,8 @@ static Json registry_config(const RegistryOptions& options) {
     mirrors.push_back(Json(mirror + (mirror.ends_with('/') ? "" : "/")));
   indexes["docker.io"] =
       JsonObject{{"Name", "docker.io"}, {"Mirrors", mirrors}, {"Secure", true}, {"Official", true}};
-  return JsonObject{{"InsecureRegistryCIDRs", networks},
-                    {"IndexConfigs", indexes},
-                    {"Mirrors", mirrors.empty() ? Json(nullptr) : Json(mirrors)}};
+  return JsonObject{
+      {"InsecureRegistryCIDRs", networks}, {"IndexConfigs", indexes}, {"Mirrors", null_if_empty(mirrors)}};
 }
 
 // Returns a proxy variable with its user name and password masked, as Docker does.
@@ -144,14 +142,14 @@ static Json warnings_json(const SystemInfo& system, bool forwarding,
                                                        {forwarding, "IPv4 forwarding is disabled"}};
   for (const auto& [is_supported, text] : capabilities)
     if (!is_supported) warnings.push_back(std::string("WARNING: ") + text);
-  return warnings.empty() ? Json(nullptr) : to_json(warnings);
+  return null_if_empty(warnings);
 }
 
-static void add_swarm_fields(const SwarmNode* swarm, JsonObject& out) {
+static void add_swarm_fields(const SwarmNode& swarm, JsonObject& out) {
   out["Swarm"] = swarm_info(swarm);
   // The WireGuard transport is shown in SystemStatus, because Docker's client prints only the fields that it
   // knows, and that one takes free text.
-  if (swarm && swarm->transport_settings().uses_tunnel())
+  if (swarm.transport_settings().uses_tunnel())
     out["SystemStatus"] = JsonArray{Json(JsonArray{"Swarm Transport", name_of(TransportKind::kWireGuard)})};
 }
 
@@ -162,8 +160,7 @@ static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
   for (const auto& warning : swarm_warnings(deps.swarm)) warnings.push_back(warning);
   const std::vector<std::string> problems = co_await deps.problems->warnings();
   warnings.insert(warnings.end(), problems.begin(), problems.end());
-  if (deps.disk)
-    if (auto warning = co_await deps.disk->warning()) warnings.push_back(std::move(*warning));
+  if (auto warning = co_await deps.disk.warning()) warnings.push_back(std::move(*warning));
   co_return warnings;
 }
 
@@ -182,18 +179,7 @@ static void add_cdi_devices(const CdiDevices& cdi, int minor, JsonObject& out) {
 }
 
 static void add_container_counts(ApiDeps& deps, JsonObject& out) {
-  int running = 0, paused = 0, stopped = 0;
-  for (const auto& [id, container] : deps.containers.all()) {
-    // As in the container list, the daemon's own proxy container is left out.
-    if (container->record.is_ingress_proxy) continue;
-    const Phase phase = container->record.state.phase;
-    if (phase == Phase::kRunning || phase == Phase::kRestarting)
-      ++running;
-    else if (phase == Phase::kPaused)
-      ++paused;
-    else
-      ++stopped;
-  }
+  const auto [running, paused, stopped] = count_container_states(deps.containers);
   out["Containers"] = running + paused + stopped;
   out["ContainersRunning"] = running;
   out["ContainersPaused"] = paused;
@@ -215,10 +201,7 @@ static void add_host_fields(const SystemInfo& system, JsonObject& out) {
   out["OperatingSystem"] = system.operating_system;
   out["OSVersion"] = system.os_version;
   out["OSType"] = "linux";
-  // Here, Docker reports the names of uname instead of Go's.
-  out["Architecture"] = system.architecture == "amd64"   ? "x86_64"
-                        : system.architecture == "arm64" ? "aarch64"
-                                                         : system.architecture;
+  out["Architecture"] = uname_architecture(system.architecture);
   out["NCPU"] = system.cpus;
   out["MemTotal"] = system.memory_bytes;
 }
@@ -262,8 +245,7 @@ static void adapt_to_api_version(int minor, JsonObject& info) {
   }
 }
 
-static Task<Result<>> info(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_info(ApiDeps& deps, Call& call) {
   const auto external = co_await deps.components();
   const auto warnings = co_await current_warnings(deps);
   const auto volume_plugins = co_await deps.volumes.plugins->refresh();
@@ -299,7 +281,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["Isolation"] = "";
   out["SecurityOptions"] = to_json(system.security_options);
   out["Warnings"] = warnings_json(system, forwarding, warnings);
-  auto read = [&files = api.deps().containers.host_files(), dirs = system.cdi_spec_dirs] {
+  auto read = [&files = deps.containers.host_files(), dirs = system.cdi_spec_dirs] {
     return read_cdi_devices(files, dirs);
   };
   const CdiDevices cdi = co_await blocking(deps.loop, read);
@@ -308,8 +290,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["NFd"] = count_open_files();
   // The daemon is not a Go program, so this is a placeholder.
   out["NGoroutines"] = 1;
-  out["GenericResources"] =
-      system.generic_resources.empty() ? Json(nullptr) : to_json(system.generic_resources);
+  out["GenericResources"] = null_if_empty(system.generic_resources);
   add_proxies(out);
   out["RegistryConfig"] = registry_config(deps.registry.options());
   out["FirewallBackend"] = JsonObject{{"Driver", "nftables"}};
@@ -324,16 +305,16 @@ static Task<Result<>> info(Api& api, Call& call) {
   adapt_to_api_version(api_minor_version(call.request()), out);
   add_address_pools(system, out);
   add_swarm_fields(deps.swarm, out);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 void add_system_routes(Api& api) {
-  api.route("GET", "/_ping", [&api](Call& call) { return ping(api, call); });
-  api.route("GET", "/version", [&api](Call& call) { return version(api, call); });
-  api.route("GET", "/info", [&api](Call& call) { return info(api, call); });
+  api.route("GET", "/_ping", handle_ping);
+  api.route("GET", "/version", handle_version);
+  api.route("GET", "/info", handle_info);
   // Clients of 0.5.0 load the web UI from here.
-  api.route("GET", "/panal/page/{*}", [](Call& call) { return send_ui_file(call.http, call.arg()); });
+  api.route("GET", "/panal/page/{*}",
+            [](ApiDeps&, Call& call) { return send_ui_file(call.http, call.arg()); });
 }
 
 }  // namespace panal

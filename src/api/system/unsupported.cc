@@ -10,16 +10,12 @@ static constexpr const char* kNoManagedPlugins =
 
 static Task<Result<>> reject_unsupported(const char* message) { co_return fail(Code::kUnsupported, message); }
 
-static Task<Result<>> list_plugins(Call& call) {
-  co_await call.http.reply(200, "[]");
-  co_return Result<>{};
-}
-
 void add_unsupported_routes(Api& api) {
   for (const auto& [method, path] : {std::pair{"GET", "/containers/{}/checkpoints"},
                                      {"POST", "/containers/{}/checkpoints"},
                                      {"DELETE", "/containers/{}/checkpoints/{}"}})
-    api.route(method, path, [](Call&) { return reject_unsupported("checkpoint is not supported yet"); });
+    api.route(method, path,
+              [](ApiDeps&, Call&) { return reject_unsupported("checkpoint is not supported yet"); });
   for (const auto& [method, path] : {std::pair{"GET", "/plugins/privileges"},
                                      {"POST", "/plugins/pull"},
                                      {"POST", "/plugins/create"},
@@ -30,8 +26,8 @@ void add_unsupported_routes(Api& api) {
                                      {"POST", "/plugins/{*}/upgrade"},
                                      {"POST", "/plugins/{*}/push"},
                                      {"POST", "/plugins/{*}/set"}})
-    api.route(method, path, [](Call&) { return reject_unsupported(kNoManagedPlugins); });
-  api.route("GET", "/plugins", list_plugins);
+    api.route(method, path, [](ApiDeps&, Call&) { return reject_unsupported(kNoManagedPlugins); });
+  api.route("GET", "/plugins", [](ApiDeps&, Call& call) { return call.reply(200, "[]"); });
 }
 
 }  // namespace panal

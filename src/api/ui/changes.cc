@@ -103,7 +103,7 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   CO_TRYV(co_await stream.send(snapshot));
   PolledFeed paths = PolledFeed::paths(deps, stream);
   PolledFeed problems = PolledFeed::problems(deps, stream);
-  while (!stream.is_disconnected() && deps.swarm->manager() == manager) {
+  while (!stream.is_disconnected() && deps.swarm.manager() == manager) {
     if (paths.time_until_poll() == 0s) {
       CO_TRYV(co_await paths.poll());
       continue;
@@ -133,12 +133,12 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
 // Streams the state of a worker or a standalone engine, until the client disconnects or the node's role
 // changes.
 static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
-  const bool in_swarm = deps.swarm->is_member();
+  const bool in_swarm = deps.swarm.is_member();
   EngineFeed feed(deps);
   const std::string snapshot = feed.snapshot();
   CO_TRYV(co_await stream.send(snapshot));
   PolledFeed problems = PolledFeed::problems(deps, stream);
-  while (!stream.is_disconnected() && !deps.swarm->manager() && deps.swarm->is_member() == in_swarm) {
+  while (!stream.is_disconnected() && !deps.swarm.manager() && deps.swarm.is_member() == in_swarm) {
     if (problems.time_until_poll() == 0s) {
       CO_TRYV(co_await problems.poll());
       continue;
@@ -158,10 +158,9 @@ static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
   co_return Result<>{};
 }
 
-static Task<Result<>> handle_changes(Api& api, ClusterFeed& feed, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_changes(ApiDeps& deps, Call& call, ClusterFeed& feed) {
   CO_TRY(Stream * client, co_await call.http.hijack("application/x-ndjson"));
-  const ManagerPtr manager = deps.swarm->manager();
+  const ManagerPtr manager = deps.swarm.manager();
   // A disconnect wakes the loop in stream_cluster() or stream_engine().
   LineStream stream(deps.loop, *client, [&deps, manager] {
     Event& changed = manager ? manager->changed() : deps.events.changed();
@@ -169,21 +168,16 @@ static Task<Result<>> handle_changes(Api& api, ClusterFeed& feed, Call& call) {
   });
   const auto result =
       manager ? co_await stream_cluster(deps, feed, manager, stream) : co_await stream_engine(deps, stream);
-  const bool is_disconnected = stream.is_disconnected();
-  co_await stream.close();
-  // A disconnect is the normal end of the stream, so a write that failed because of it is not an error.
-  if (is_disconnected) co_return Result<>{};
-  co_return result;
+  co_return co_await stream.close(result);
 }
 
 void add_change_routes(Api& api) {
   ApiDeps& deps = api.deps();
-  const auto feed = std::make_shared<ClusterFeed>(deps.loop, *deps.swarm);
-  deps.swarm->hooks().command_committed.subscribe_permanently(
-      std::bind_front(&ClusterFeed::on_command, feed));
-  deps.swarm->membership_changed().subscribe_permanently(
-      [&deps] { deps.events.changed().notify(deps.loop); });
-  api.route("GET", "/panal/changes", [&api, feed](Call& c) { return handle_changes(api, *feed, c); });
+  const auto feed = std::make_shared<ClusterFeed>(deps.loop, deps.swarm);
+  deps.swarm.hooks().command_committed.subscribe_permanently(std::bind_front(&ClusterFeed::on_command, feed));
+  deps.swarm.membership_changed().subscribe_permanently([&deps] { deps.events.changed().notify(deps.loop); });
+  api.route("GET", "/panal/changes",
+            [feed](ApiDeps& deps, Call& call) { return handle_changes(deps, call, *feed); });
 }
 
 }  // namespace panal

@@ -61,7 +61,6 @@ void ClusterFeed::on_command(const Store& store, const Command* command) {
 // task or to a node's state also marks the affected services.
 void ClusterFeed::record_change(const Store& store, const Change& change) {
   changed_[change.kind].insert(change.id);
-  // An attachment is the placeholder task of a standalone container, and has no service.
   if (change.kind == Kind::kTask) {
     const ClusterTask* before = store.task(change.id);
     const ClusterTask* after = change.object ? std::get_if<ClusterTask>(&*change.object) : nullptr;

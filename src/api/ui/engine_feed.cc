@@ -10,7 +10,7 @@
 namespace panal {
 
 static std::string local_node_id(const ApiDeps& deps) {
-  return deps.swarm->is_member() ? deps.swarm->node_id() : deps.system_info.id;
+  return deps.swarm.is_member() ? deps.swarm.node_id() : deps.system_info.id;
 }
 
 static Json local_node_row(const ApiDeps& deps) {
@@ -18,10 +18,10 @@ static Json local_node_row(const ApiDeps& deps) {
   return Row()
       .with("id", local_node_id(deps))
       .with("name", facts.node_name)
-      .with("role", deps.swarm->is_member() ? "worker" : "")
+      .with("role", deps.swarm.is_member() ? "worker" : "")
       .with("state", "ready")
       .with("availability", "active")
-      .with("address", deps.swarm->membership().address)
+      .with("address", deps.swarm.membership().address)
       .with("cpus", facts.cpus)
       .with("memory", facts.memory_bytes)
       .with("os", "linux")
@@ -174,10 +174,10 @@ std::map<std::string, EngineFeed::Rows> EngineFeed::read_tables() const {
 
 std::string EngineFeed::snapshot() {
   JsonArray managers;
-  for (const auto& [id, address] : deps_.swarm->membership().managers) managers.push_back(Json(address));
+  for (const auto& [id, address] : deps_.swarm.membership().managers) managers.push_back(Json(address));
   // "all" marks the line as a complete state instead of a change, and "me" is the ID of this node.
   JsonObject line{{"all", true}, {"now", Row::seconds(deps_.loop.wall_now())}, {"me", local_node_id(deps_)}};
-  line["swarm"] = deps_.swarm->is_member() ? "worker" : "none";
+  line["swarm"] = deps_.swarm.is_member() ? "worker" : "none";
   if (!managers.empty()) line["managers"] = std::move(managers);
   sent_ = read_tables();
   for (const auto& [table, rows] : sent_) {

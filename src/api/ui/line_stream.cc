@@ -35,10 +35,12 @@ Duration LineStream::time_until_heartbeat() const {
   return std::max(Duration{}, last_sent_ + kStreamHeartbeatInterval - loop_.now());
 }
 
-Task<void> LineStream::close() {
+Task<Result<>> LineStream::close(Result<> result) {
+  if (disconnected_) result = {};
   client_.close_write();
   client_.close();
   co_await watch_.join();
+  co_return result;
 }
 
 }  // namespace panal

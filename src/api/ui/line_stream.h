@@ -16,7 +16,8 @@ class LineStream {
   // The time until an idle stream must send "{}" to show that the connection is alive.
   Duration time_until_heartbeat() const;
   Task<Result<>> send_heartbeat() { return send("{}\n"); }
-  Task<void> close();
+  // Returns `result`, or success after a disconnect, which is the normal end of a stream.
+  Task<Result<>> close(Result<> result);
 
  private:
   Task<void> watch(std::function<void()> on_disconnect);

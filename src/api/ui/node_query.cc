@@ -66,11 +66,11 @@ static std::vector<TaskStats> collect_task_stats(ApiDeps& deps, const NodeQuery&
   for (const auto& id : query.usage) {
     const auto live = deps.containers.find(id);
     if (!live || !(*live)->record.managed_by_swarm) continue;
-    const auto usage = deps.swarm->executor().usage(id);
+    const auto usage = deps.swarm.executor().usage(id);
     if (!usage) continue;
     out.push_back({id, usage->cpu_ns, usage->memory_bytes, usage->connections});
     if (std::ranges::find(query.counted, id) != query.counted.end())
-      out.back().requests = deps.swarm->executor().request_count(id);
+      out.back().requests = deps.swarm.executor().request_count(id);
   }
   return out;
 }
@@ -119,64 +119,42 @@ void serve_node_queries(ApiDeps& deps) {
     CO_TRY(const auto query, decode_json<NodeQuery>(text));
     co_return encode_json(co_await query_local_node(deps, query));
   };
-  deps.swarm->transport().serve(kQueryMethod, {"manager"}, handler);
+  deps.swarm.transport().serve(kQueryMethod, {"manager"}, handler);
 }
 
 // ---- Sending queries
 
-namespace {
-
-// Sends one query to each node, at most kMaxConcurrentQueries at a time, and collects the responses.
-class QueryRound {
- public:
-  QueryRound(ApiDeps& deps, std::map<std::string, NodeQuery> queries)
-      : deps_(deps), queries_(std::move(queries)) {}
-
-  Task<std::map<std::string, NodeQueryResponse>> run() {
-    Scope scope;
-    next_ = queries_.begin();
-    for (size_t i = 0; i < std::min(kMaxConcurrentQueries, queries_.size()); ++i) scope.spawn(run_worker());
-    co_await scope.join();
-    co_return std::move(responses_);
-  }
-
- private:
-  Task<void> run_worker() {
-    while (next_ != queries_.end()) {
-      const auto& [node_id, query] = *next_++;
-      auto response = co_await query_node(node_id, query);
-      if (response) responses_[node_id] = std::move(*response);
-    }
-  }
-
-  Task<Result<NodeQueryResponse>> query_node(const std::string& node_id, const NodeQuery& query) {
-    if (node_id == deps_.swarm->node_id()) co_return co_await query_local_node(deps_, query);
-    const ManagerPtr manager = deps_.swarm->manager();
-    const Node* node = manager ? manager->store().node(node_id) : nullptr;
-    if (!node) co_return fail(Code::kNotFound, "no such node");
-    const std::string address = peer_address(manager->store().cluster.transport, *node);
-    CO_TRY(const std::string response,
-           co_await deps_.swarm->transport().call(address, kQueryMethod, encode_json(query), kQueryTimeout));
-    co_return decode_json<NodeQueryResponse>(response);
-  }
-
-  ApiDeps& deps_;
-  const std::map<std::string, NodeQuery> queries_;
-  std::map<std::string, NodeQuery>::const_iterator next_;
-  std::map<std::string, NodeQueryResponse> responses_;
-};
-
-}  // namespace
+static Task<Result<NodeQueryResponse>> query_node(ApiDeps& deps, std::string node_id, NodeQuery query) {
+  if (node_id == deps.swarm.node_id()) co_return co_await query_local_node(deps, std::move(query));
+  const ManagerPtr manager = deps.swarm.manager();
+  const Node* node = manager ? manager->store().node(node_id) : nullptr;
+  if (!node) co_return fail(Code::kNotFound, "no such node");
+  const std::string address = peer_address(manager->store().cluster.transport, *node);
+  CO_TRY(const std::string response,
+         co_await deps.swarm.transport().call(address, kQueryMethod, encode_json(query), kQueryTimeout));
+  co_return decode_json<NodeQueryResponse>(response);
+}
 
 Task<std::map<std::string, NodeQueryResponse>> query_nodes(ApiDeps& deps,
                                                            std::map<std::string, NodeQuery> queries) {
-  QueryRound round(deps, std::move(queries));
-  co_return co_await round.run();
+  std::map<std::string, NodeQueryResponse> responses;
+  auto next = queries.begin();
+  const auto run_worker = [&]() -> Task<void> {
+    while (next != queries.end()) {
+      const auto& [node_id, query] = *next++;
+      auto response = co_await query_node(deps, node_id, query);
+      if (response) responses[node_id] = std::move(*response);
+    }
+  };
+  Scope workers;
+  for (size_t i = 0; i < std::min(kMaxConcurrentQueries, queries.size()); ++i) workers.spawn(run_worker());
+  co_await workers.join();
+  co_return responses;
 }
 
 std::map<std::string, NodeQuery> query_for_all_nodes(ApiDeps& deps, const NodeQuery& query) {
-  std::map<std::string, NodeQuery> out = {{deps.swarm->node_id(), query}};
-  if (const ManagerPtr manager = deps.swarm->manager())
+  std::map<std::string, NodeQuery> out = {{deps.swarm.node_id(), query}};
+  if (const ManagerPtr manager = deps.swarm.manager())
     for (const auto& [id, node] : manager->store().nodes)
       if (node.state == NodeState::kReady) out[id] = query;
   return out;

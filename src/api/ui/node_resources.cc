@@ -8,16 +8,10 @@
 
 namespace panal {
 
-static JsonArray string_array(const std::set<std::string>& strings) {
-  JsonArray out;
-  for (const auto& text : strings) out.push_back(Json(text));
-  return out;
-}
-
 // Indexes the service IDs by image name, and by the digest that the name is pinned to.
 static std::multimap<std::string, std::string> services_by_image(ApiDeps& deps) {
   std::multimap<std::string, std::string> out;
-  const ManagerPtr manager = deps.swarm->manager();
+  const ManagerPtr manager = deps.swarm.manager();
   if (!manager) return out;
   for (const auto& [id, service] : manager->store().services) {
     const std::string& image = service.spec.task.container.image;
@@ -30,14 +24,14 @@ static std::multimap<std::string, std::string> services_by_image(ApiDeps& deps) 
 
 // Responds with one row for each image ID, which lists its tags, the nodes that have it and the services that
 // use it. An image has the same ID on every node, but its tags may differ.
-static Task<Result<>> handle_images(Api& api, Call& call) {
-  const auto responses = co_await query_nodes(api.deps(), query_for_all_nodes(api.deps(), {.images = true}));
+static Task<Result<>> handle_images(ApiDeps& deps, Call& call) {
+  const auto responses = co_await query_nodes(deps, query_for_all_nodes(deps, {.images = true}));
   struct ImageRow {
     NodeImage image;
     std::set<std::string> names, nodes, services;
   };
   std::map<std::string, ImageRow> by_id;
-  const auto services = services_by_image(api.deps());
+  const auto services = services_by_image(deps);
   for (const auto& [node_id, response] : responses)
     for (const NodeImage& image : response.images) {
       ImageRow& row = by_id[image.id];
@@ -54,29 +48,27 @@ static Task<Result<>> handle_images(Api& api, Call& call) {
   JsonArray rows;
   for (const auto& [id, row] : by_id)
     rows.push_back(JsonObject{{"id", id},
-                              {"tags", string_array(row.names)},
+                              {"tags", json_array(row.names)},
                               {"size", row.image.size_bytes},
                               {"created", row.image.created},
-                              {"nodes", string_array(row.nodes)},
-                              {"services", string_array(row.services)}});
-  co_await call.http.reply(200, dump(rows));
-  co_return Result<>{};
+                              {"nodes", json_array(row.nodes)},
+                              {"services", json_array(row.services)}});
+  co_return co_await call.reply_json(200, rows);
 }
 
-static Task<Result<>> handle_volumes(Api& api, Call& call) {
-  const auto responses = co_await query_nodes(api.deps(), query_for_all_nodes(api.deps(), {.volumes = true}));
+static Task<Result<>> handle_volumes(ApiDeps& deps, Call& call) {
+  const auto responses = co_await query_nodes(deps, query_for_all_nodes(deps, {.volumes = true}));
   JsonArray rows;
   for (const auto& [node_id, response] : responses)
     for (const NodeVolume& volume : response.volumes)
       rows.push_back(JsonObject{{"name", volume.name}, {"driver", volume.driver}, {"node", node_id}});
-  co_await call.http.reply(200, dump(rows));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, rows);
 }
 
 void add_node_resource_routes(Api& api) {
   serve_node_queries(api.deps());
-  api.route("GET", "/panal/images", [&api](Call& c) { return handle_images(api, c); });
-  api.route("GET", "/panal/volumes", [&api](Call& c) { return handle_volumes(api, c); });
+  api.route("GET", "/panal/images", handle_images);
+  api.route("GET", "/panal/volumes", handle_volumes);
 }
 
 }  // namespace panal

@@ -48,13 +48,11 @@ class TaskStatsSampler {
   std::map<std::string, NodeQuery> build_requests() {
     std::map<std::string, NodeQuery> out;
     tasks_.clear();
-    const ManagerPtr manager = deps_.swarm->manager();
+    const ManagerPtr manager = deps_.swarm.manager();
     if (!manager) return out;
     for (const auto& id : select_tasks_(manager->store())) {
       const ClusterTask& task = *manager->store().task(id);
-      // An attachment is the placeholder task of a standalone container on an overlay network.
       if (task.status.state != TaskState::kRunning || is_attachment(task)) continue;
-      // `usage` lists the containers to sample, and `counted` those whose requests are also counted.
       out[task.node_id].usage.push_back(task.status.container_id);
       if (task.reports_requests) out[task.node_id].counted.push_back(task.status.container_id);
       tasks_[task.status.container_id] = id;
@@ -103,7 +101,7 @@ static Result<TaskSelector> task_selector(const Manager& manager, const HttpRequ
 
 static Task<Result<>> stream_stats(ApiDeps& deps, TaskStatsSampler& sampler, LineStream& stream,
                                    Event& wake) {
-  while (!stream.is_disconnected() && deps.swarm->manager()) {
+  while (!stream.is_disconnected() && deps.swarm.manager()) {
     const std::string line = co_await sampler.next_line();
     CO_TRYV(co_await stream.send(line));
     if (!stream.is_disconnected()) (void)co_await wake.wait(deps.loop, kSampleInterval);
@@ -111,24 +109,17 @@ static Task<Result<>> stream_stats(ApiDeps& deps, TaskStatsSampler& sampler, Lin
   co_return Result<>{};
 }
 
-static Task<Result<>> handle_task_stats(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_task_stats(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(auto tasks, task_selector(*manager, call.request()));
   CO_TRY(Stream * client, co_await call.http.hijack("application/x-ndjson"));
   TaskStatsSampler sampler(deps, std::move(tasks));
   Event wake;
   LineStream stream(deps.loop, *client, [&] { wake.notify(deps.loop); });
   const auto result = co_await stream_stats(deps, sampler, stream, wake);
-  const bool is_disconnected = stream.is_disconnected();
-  co_await stream.close();
-  // A client normally ends the stream by disconnecting, so a send that failed for that reason is no error.
-  if (is_disconnected) co_return Result<>{};
-  co_return result;
+  co_return co_await stream.close(result);
 }
 
-void add_task_stats_routes(Api& api) {
-  api.route("GET", "/panal/figures", [&api](Call& c) { return handle_task_stats(api, c); });
-}
+void add_task_stats_routes(Api& api) { api.route("GET", "/panal/figures", handle_task_stats); }
 
 }  // namespace panal

@@ -24,17 +24,16 @@ static constexpr Duration kCreationTimeout = 1min;
 // Gives this node's agent time to act on a change of the store. A timeout is no error, because the change has
 // been committed.
 static Task<void> wait_for_agent(Loop& loop, std::function<bool()> is_done) {
-  const MonoTime deadline = loop.now() + kAgentTimeout;
-  while (!is_done() && loop.now() < deadline) co_await loop.sleep(kAgentPollInterval);
+  (void)co_await poll_until(loop, kAgentPollInterval, std::move(is_done), kAgentTimeout);
 }
 
 Task<void> wait_until_mountable(ApiDeps& deps, std::string name) {
   const auto is_done = [&] {
     const ClusterVolume* volume = find_cluster_volume(deps, name);
-    if (!volume || volume->primary != deps.swarm->node_id()) return true;
+    if (!volume || volume->primary != deps.swarm.node_id()) return true;
     // The agent must have the data for the current epoch, which increases with each new primary, and the
     // engine must list the volume.
-    const auto status = deps.volume_operations->local_status(name);
+    const auto status = deps.volume_operations.local_status(name);
     const auto record = deps.volumes.find(name);
     return status && status->volume.has_data && status->volume.epoch >= volume->epoch && record &&
            (*record)->driver == kClusterVolumeDriver;
@@ -70,15 +69,14 @@ static Task<Result<>> wait_for_creation(ApiDeps& deps, Manager& manager, std::st
   co_return Result<>{};
 }
 
-Task<Result<Volume>> create_cluster_volume(Api& api, control::VolumeRequest request) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, control::VolumeRequest request) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const auto local = deps.volumes.find(request.name);
   if (local && (*local)->driver != kClusterVolumeDriver && !manager->store().volume_by_name(request.name))
     co_return fail(Code::kConflict, "volume " + request.name + " already exists with the driver " +
                                         (*local)->driver + ": `panal volume adopt` converts a local volume");
   if (request.name.empty()) request.name = deps.entropy.hex_id();
-  request.preferred_node_id = deps.swarm->node_id();
+  request.preferred_node_id = deps.swarm.node_id();
   uint64_t operation_id = 0;
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(Command command, control::create_volume(context, request));
@@ -86,7 +84,6 @@ Task<Result<Volume>> create_cluster_volume(Api& api, control::VolumeRequest requ
     return command;
   };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
-  // An ID of 0 means that the command has started no operation.
   if (operation_id != 0) CO_TRYV(co_await wait_for_creation(deps, *manager, request.name, operation_id));
   CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), request.name));
   co_return as_engine_volume(deps, *volume);
@@ -110,10 +107,9 @@ static Task<Result<>> check_no_standalone_container(ApiDeps& deps, const Store& 
   co_return Result<>{};
 }
 
-Task<Result<>> remove_cluster_volume(Api& api, std::string name, UnreachablePrimary unreachable,
+Task<Result<>> remove_cluster_volume(ApiDeps& deps, std::string name, UnreachablePrimary unreachable,
                                      control::Deletion deletion) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   if (control::check_is_not_removed(manager->store(), name)) {
     CO_TRYV(control::check_volume_is_unused(manager->store(), name, deps.loop.wall_now()));
     CO_TRYV(co_await check_no_standalone_container(deps, manager->store(), name, unreachable));
@@ -134,16 +130,15 @@ Task<Result<>> remove_cluster_volume(Api& api, std::string name, UnreachablePrim
 
 // ---- Operations
 
-Task<Result<>> reply_with_cluster_volume(Api& api, Call& call) {
-  const auto summaries = co_await summarize_volumes(api.deps(), call.arg());
+Task<Result<>> reply_with_cluster_volume(ApiDeps& deps, Call& call) {
+  const auto summaries = co_await summarize_volumes(deps, call.arg());
   if (summaries.empty()) co_return fail(Code::kNotFound, "volume " + call.arg() + " was removed");
-  co_await call.http.reply(200, dump(volume_json(api.deps(), summaries.front())));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, volume_json(deps, summaries.front()));
 }
 
 // Proposes an operation, waits until it has ended unless the request sets `detach`, and responds with the
 // volume. The operation continues if the client disconnects.
-static Task<Result<>> run_operation(Api& api, Call& call, ManagerPtr manager, CommandBuilder start) {
+static Task<Result<>> run_operation(ApiDeps& deps, Call& call, ManagerPtr manager, CommandBuilder start) {
   uint64_t operation_id = 0;
   std::string volume_id;  // A failed adoption frees the name, so only the ID leads to its error.
   const auto build = [&](const control::Context& context) -> Result<Command> {
@@ -152,42 +147,40 @@ static Task<Result<>> run_operation(Api& api, Call& call, ManagerPtr manager, Co
     operation_id = control::started_operation(command, call.arg());
     return command;
   };
-  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
-  // An ID of 0 means that the command has started no operation.
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
   if (operation_id == 0 || call.request().flag("detach"))
-    co_return co_await reply_with_cluster_volume(api, call);
+    co_return co_await reply_with_cluster_volume(deps, call);
 
   call.http.on_close([] {});  // This makes the server watch the connection for is_closed().
-  while (!call.http.is_closed() && api.deps().swarm->manager() == manager) {
+  while (!call.http.is_closed() && deps.swarm.manager() == manager) {
     const auto result =
         co_await manager->volumes().wait_for_operation(volume_id, operation_id, kPollInterval);
     if (!result && result.error().code == Code::kTimeout) continue;
     CO_TRYV(result);
-    co_await wait_until_mountable(api.deps(), call.arg());
-    co_return co_await reply_with_cluster_volume(api, call);
+    co_await wait_until_mountable(deps, call.arg());
+    co_return co_await reply_with_cluster_volume(deps, call);
   }
   co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the operation continues");
 }
 
-static Task<Result<>> handle_move(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  const std::string node = resolve_self(api.deps(), call.request().param("node"));
+static Task<Result<>> handle_move(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const std::string node = resolve_self(deps, call.request().param("node"));
   // A move to the primary has nothing to do, so that a script can repeat it.
   const ClusterVolume* volume = manager->store().volume_by_name(call.arg());
   if (volume && !volume->operation && !node.empty())
     if (const auto target = control::find_node(manager->store(), node);
         target && (*target)->meta.id == volume->primary)
-      co_return co_await reply_with_cluster_volume(api, call);
+      co_return co_await reply_with_cluster_volume(deps, call);
   const auto start = [&](const control::Context& context) {
     return control::move_volume(context, call.arg(), node);
   };
-  co_return co_await run_operation(api, call, manager, start);
+  co_return co_await run_operation(deps, call, manager, start);
 }
 
 // Describes what handle_failover() would do to each volume of the group, or fails as it would.
-static Task<Result<>> handle_failover_preview(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_failover_preview(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses("");
   const std::string node = resolve_self(deps, call.request().param("node"));
   CO_TRY(const Command command,
@@ -200,14 +193,12 @@ static Task<Result<>> handle_failover_preview(Api& api, Call& call) {
         out.push_back(failover_json(manager->store(), status.volume.name, target,
                                     failover_loses_since(status, target)));
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Requests the promotion of a replica, and waits until the leader has carried it out or given up.
-static Task<Result<>> handle_failover(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_failover(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const std::string node = resolve_self(deps, call.request().param("node"));
   // The volumes that share a service with this one fail over with it, so all statuses are needed.
   const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses("");
@@ -220,10 +211,10 @@ static Task<Result<>> handle_failover(Api& api, Call& call) {
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
 
   call.http.on_close([] {});  // This makes the server watch the connection for is_closed().
-  while (!call.http.is_closed() && deps.swarm->manager() == manager) {
+  while (!call.http.is_closed() && deps.swarm.manager() == manager) {
     CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), call.arg()));
     // The epoch increases with each new primary. Until then, `failover_target` holds the pending request.
-    if (volume->epoch > old_epoch) co_return co_await reply_with_cluster_volume(api, call);
+    if (volume->epoch > old_epoch) co_return co_await reply_with_cluster_volume(deps, call);
     if (volume->failover_target.empty())
       co_return fail(Code::kConflict, "the failover of volume " + call.arg() +
                                           " was canceled: the replica is down or not complete");
@@ -241,29 +232,27 @@ static Labels labels_to_adopt(Labels labels) {
 }
 
 // Converts a local volume, with its data, to a volume of the `panal` driver.
-static Task<Result<>> handle_adopt(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_adopt(ApiDeps& deps, Call& call) {
   CO_TRY(const Json body, co_await read_json_body(call));
   control::VolumeRequest request{.name = call.arg(), .options = string_map_at(body, {"DriverOpts"})};
   std::string node = call.request().param("node");
   // Outside a swarm, there is no store, so this node converts the volume by itself.
-  if (!is_in_swarm(deps) && node.empty()) {
+  if (!deps.swarm.is_member() && node.empty()) {
     CO_TRY(const Volume* source, deps.volumes.find(request.name));
-    CO_TRYV(co_await deps.volume_operations->adopt(request.name, labels_to_adopt(source->labels),
-                                                   request.options));
+    CO_TRYV(co_await deps.volume_operations.adopt(request.name, labels_to_adopt(source->labels),
+                                                  request.options));
     CO_TRY(const Volume* volume, deps.volumes.find(request.name));
-    co_await call.http.reply(200, dump(volume_json(deps, *volume)));
-    co_return Result<>{};
+    co_return co_await call.reply_json(200, volume_json(deps, *volume));
   }
 
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const Store& store = manager->store();
   const bool is_node_named = !node.empty();
   // Without ?node=, the source is the node on which a service last used the volume, or else this node.
   if (const Node* used = node.empty() ? control::find_adoption_node(store, request.name) : nullptr)
     node = used->meta.id;
   CO_TRY(const Node* source_node,
-         control::find_node(store, node.empty() ? deps.swarm->node_id() : resolve_self(deps, node)));
+         control::find_node(store, node.empty() ? deps.swarm.node_id() : resolve_self(deps, node)));
   node = source_node->meta.id;
   // These checks come first, because an adoption stops the volume's tasks.
   CO_TRYV(control::check_can_adopt(store, request.name, node));
@@ -276,41 +265,37 @@ static Task<Result<>> handle_adopt(Api& api, Call& call) {
   const auto start = [&](const control::Context& context) {
     return control::adopt_volume(context, request, node);
   };
-  co_return co_await run_operation(api, call, manager, start);
+  co_return co_await run_operation(deps, call, manager, start);
 }
 
 // Lists the cluster volumes with their status. It reads this manager's store, so it also works without a
 // quorum. Outside a swarm, it lists this node's volumes of the driver.
-static Task<Result<>> handle_list(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  if (!deps.swarm->manager() && is_in_swarm(deps)) co_return fail(deps.swarm->not_manager_error());
+static Task<Result<>> handle_list(ApiDeps& deps, Call& call) {
+  if (!deps.swarm.manager() && deps.swarm.is_member()) co_return fail(deps.swarm.not_manager_error());
   const auto summaries = co_await summarize_volumes(deps);
   JsonArray out;
   for (const VolumeSummary& summary : summaries) out.push_back(volume_json(deps, summary));
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Responds with the part of the doctor's report that is about volumes.
-static Task<Result<>> handle_list_problems(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  const ManagerPtr manager = deps.swarm->manager();
-  if (!manager && is_in_swarm(deps)) co_return fail(deps.swarm->not_manager_error());
+static Task<Result<>> handle_list_problems(ApiDeps& deps, Call& call) {
+  const ManagerPtr manager = deps.swarm.manager();
+  if (!manager && deps.swarm.is_member()) co_return fail(deps.swarm.not_manager_error());
   const auto summaries = co_await summarize_volumes(deps);
   DoctorReport report;
   const Store no_swarm;
   check_volumes(manager ? manager->store() : no_swarm, summaries, report);
-  co_await call.http.reply(200, encode_json(report));
-  co_return Result<>{};
+  co_return co_await call.reply(200, encode_json(report));
 }
 
 void add_cluster_volume_routes(Api& api) {
-  api.route("GET", "/panal/volume-problems", [&api](Call& call) { return handle_list_problems(api, call); });
-  api.route("GET", "/volumes/{}/failover", [&api](Call& call) { return handle_failover_preview(api, call); });
-  api.route("GET", "/panal/cluster-volumes", [&api](Call& call) { return handle_list(api, call); });
-  api.route("POST", "/volumes/{}/move", [&api](Call& call) { return handle_move(api, call); });
-  api.route("POST", "/volumes/{}/failover", [&api](Call& call) { return handle_failover(api, call); });
-  api.route("POST", "/volumes/{}/adopt", [&api](Call& call) { return handle_adopt(api, call); });
+  api.route("GET", "/panal/volume-problems", handle_list_problems);
+  api.route("GET", "/volumes/{}/failover", handle_failover_preview);
+  api.route("GET", "/panal/cluster-volumes", handle_list);
+  api.route("POST", "/volumes/{}/move", handle_move);
+  api.route("POST", "/volumes/{}/failover", handle_failover);
+  api.route("POST", "/volumes/{}/adopt", handle_adopt);
 }
 
 }  // namespace panal

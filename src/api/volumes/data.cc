@@ -16,66 +16,59 @@ using VolumeCommandKind = VolumeCommand::Kind;
 // Returns whether this manager knows that the volume's primary is down.
 static bool is_primary_down(const ApiDeps& deps, const std::string& name) {
   const ClusterVolume* volume = find_cluster_volume(deps, name);
-  if (!volume || volume->primary.empty() || volume->primary == deps.swarm->node_id()) return false;
-  const Node* node = deps.swarm->manager()->store().node(volume->primary);
+  if (!volume || volume->primary.empty() || volume->primary == deps.swarm.node_id()) return false;
+  const Node* node = deps.swarm.manager()->store().node(volume->primary);
   return !node || node->state == NodeState::kDown;
 }
 
 // Runs the command for the volume in the request's path. If the primary is down, a replica serves what it
 // can, and the rest fails at once instead of after a timeout.
-static Task<Result<CommandOutput>> run_command(Api& api, Call& call, VolumeCommand command,
+static Task<Result<CommandOutput>> run_command(ApiDeps& deps, Call& call, VolumeCommand command,
                                                Source input = nullptr, Sink output = nullptr) {
-  ApiDeps& deps = api.deps();
   command.volume = call.arg();
   command.skips_hooks = call.request().flag("skip-hooks");
   command.is_for_replica = is_primary_down(deps, command.volume);
   if (command.is_for_replica && !replica_can_run(command.kind)) {
-    const Store& store = deps.swarm->manager()->store();
+    const Store& store = deps.swarm.manager()->store();
     const ClusterVolume& volume = *find_cluster_volume(deps, command.volume);
     co_return fail(Code::kConflict, "volume " + volume.name + " is on " + node_name(store, volume.primary) +
                                         ", which is down: " + describe_recovery(store, volume));
   }
-  co_return co_await deps.volume_operations->run(std::move(command), std::move(input), std::move(output));
-}
-
-static JsonArray companions_json(const CommandOutput& output) {
-  return JsonArray(output.companions.begin(), output.companions.end());
+  co_return co_await deps.volume_operations.run(std::move(command), std::move(input), std::move(output));
 }
 
 static JsonObject snapshot_json(const NamedSnapshot& snapshot) {
   return {{"Name", snapshot.name}, {"CreatedAt", rfc3339(snapshot.time)}};
 }
 
-static Task<Result<>> handle_create_snapshot(Api& api, Call& call, VolumeCommandKind kind) {
+static Task<Result<>> handle_create_snapshot(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
   CO_TRY(const CommandOutput output,
-         co_await run_command(api, call, {.kind = kind, .name = call.request().param("name")}));
+         co_await run_command(deps, call, {.kind = kind, .name = call.request().param("name")}));
   if (output.snapshots.empty()) co_return fail(Code::kInternal, "the primary did not name the snapshot");
   JsonObject out = snapshot_json(output.snapshots.front());
-  out["Group"] = companions_json(output);
-  co_await call.http.reply(201, dump(out));
-  co_return Result<>{};
+  out["Group"] = json_array(output.companions);
+  co_return co_await call.reply_json(201, out);
 }
 
-static Task<Result<>> handle_list_snapshots(Api& api, Call& call, VolumeCommandKind kind) {
-  CO_TRY(const CommandOutput output, co_await run_command(api, call, {.kind = kind}));
+static Task<Result<>> handle_list_snapshots(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
+  CO_TRY(const CommandOutput output, co_await run_command(deps, call, {.kind = kind}));
   JsonArray out;
   for (const NamedSnapshot& snapshot : output.snapshots) {
     JsonObject item = snapshot_json(snapshot);
     item["SizeBytes"] = snapshot.size_bytes;
     out.push_back(std::move(item));
   }
-  co_await call.http.reply(200, dump(out));
+  co_return co_await call.reply_json(200, out);
+}
+
+static Task<Result<>> handle_remove_snapshot(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
+  CO_TRYV(co_await run_command(deps, call, {.kind = kind, .name = call.arg(1)}));
   co_return Result<>{};
 }
 
-static Task<Result<>> handle_remove_snapshot(Api& api, Call& call, VolumeCommandKind kind) {
-  CO_TRYV(co_await run_command(api, call, {.kind = kind, .name = call.arg(1)}));
-  co_return Result<>{};
-}
-
-static Task<Result<>> handle_backup(Api& api, Call& call, VolumeCommandKind kind) {
+static Task<Result<>> handle_volume_backup(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
   const Sink sink = response_sink(call.http, "application/zstd");
-  CO_TRYV(co_await run_command(api, call, {.kind = kind, .name = call.request().param("snapshot")},
+  CO_TRYV(co_await run_command(deps, call, {.kind = kind, .name = call.request().param("snapshot")},
                                /*input=*/nullptr, sink));
   co_return co_await call.http.end_chunked();
 }
@@ -87,8 +80,8 @@ static JsonObject identity_json(const BackupInfo& backup) {
           {"CreatedAt", backup.volume_id.empty() ? "" : rfc3339(backup.time)}};
 }
 
-static Task<Result<>> handle_list_backups(Api& api, Call& call, VolumeCommandKind kind) {
-  CO_TRY(const CommandOutput output, co_await run_command(api, call, {.kind = kind}));
+static Task<Result<>> handle_list_backups(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
+  CO_TRY(const CommandOutput output, co_await run_command(deps, call, {.kind = kind}));
   JsonArray out;
   for (const BackupInfo& backup : output.backups) {
     JsonObject item = identity_json(backup);
@@ -96,24 +89,22 @@ static Task<Result<>> handle_list_backups(Api& api, Call& call, VolumeCommandKin
     item["Own"] = backup.is_own;
     out.push_back(std::move(item));
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Returns the ID of the node that has the local volume `source`, or an empty string for the primary. The
 // parameter `node` decides if it is set. Otherwise, it is the node on which a failover has left writes in a
 // volume of that name (a diverged volume), or else this node if it has the volume.
 static Result<std::string> find_source_node(ApiDeps& deps, const Call& call, const std::string& source) {
-  if (!deps.swarm) return "";
   if (const std::string name = resolve_self(deps, call.request().param("node")); !name.empty()) {
-    if (!deps.swarm->manager()) return fail(deps.swarm->not_manager_error());
-    TRY(const Node* node, control::find_node(deps.swarm->manager()->store(), name));
+    TRY(const ManagerPtr manager, deps.swarm.require_manager());
+    TRY(const Node* node, control::find_node(manager->store(), name));
     return node->meta.id;
   }
   if (const ClusterVolume* volume = find_cluster_volume(deps, call.arg()))
     for (const DivergedVolume& diverged : volume->diverged)
       if (diverged.name == source) return diverged.node_id;
-  return deps.volumes.find(source) ? deps.swarm->node_id() : "";
+  return deps.volumes.find(source) ? deps.swarm.node_id() : "";
 }
 
 // Returns the request body as the source of a backup. It fails if the body is empty, so that a redirection
@@ -129,23 +120,20 @@ static Task<Result<Source>> open_backup(HttpExchange& http) {
       [&http, first, ready] { return first->empty() ? http.read_body() : ready(std::exchange(*first, {})); });
 }
 
-static Task<Result<>> handle_check_backup(Api& api, Call& call) {
-  const Source archive = [&call] { return call.http.read_body(); };
-  CO_TRY(const BackupInfo backup, co_await api.deps().volume_operations->check_backup(archive));
+static Task<Result<>> handle_check_backup(ApiDeps& deps, Call& call) {
+  CO_TRY(const BackupInfo backup, co_await deps.volume_operations.check_backup(call.body_source()));
   JsonObject out = identity_json(backup);
   out["HasChecksums"] = backup.has_checksums;
   out["Files"] = backup.file_count;
   out["SizeBytes"] = backup.size_bytes;
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> remove_empty_volume(Api& api, std::string name) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> remove_empty_volume(ApiDeps& deps, std::string name) {
   if (!deps.containers.records().containers_using_volume(name).empty())
     co_return fail(Code::kConflict, "a container uses it");
-  if (!is_in_swarm(deps)) co_return co_await deps.volumes.remove(name, /*force=*/false);
-  co_return co_await remove_cluster_volume(api, name, UnreachablePrimary::kRefuse,
+  if (!deps.swarm.is_member()) co_return co_await deps.volumes.remove(name, /*force=*/false);
+  co_return co_await remove_cluster_volume(deps, name, UnreachablePrimary::kRefuse,
                                            control::Deletion::kImmediate);
 }
 
@@ -158,7 +146,7 @@ static JsonArray restore_warnings(const CommandOutput& output) {
 }
 
 // A parameter names the source. Without one, the request body is the source, as `kind` says.
-static Task<Result<>> handle_restore(Api& api, Call& call, VolumeCommandKind kind) {
+static Task<Result<>> handle_volume_restore(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
   static constexpr std::pair<const char*, VolumeCommandKind> kSources[] = {
       {"snapshot", VolumeCommandKind::kRestoreSnapshot},
       {"group-snapshot", VolumeCommandKind::kRestoreGroup},
@@ -175,27 +163,27 @@ static Task<Result<>> handle_restore(Api& api, Call& call, VolumeCommandKind kin
   }
   Source archive;
   if (command.kind == VolumeCommandKind::kRestoreLocal) {
-    CO_TRY(command.node_id, find_source_node(api.deps(), call, command.name));
+    CO_TRY(command.node_id, find_source_node(deps, call, command.name));
   } else if (command.kind == kind) {
     CO_TRY(archive, co_await open_backup(call.http));
   }
-  const auto output = co_await run_command(api, call, std::move(command), std::move(archive));
-  if (!output && output.error().is(kRestoreLeftEmptyVolume) && !co_await remove_empty_volume(api, call.arg()))
+  const auto output = co_await run_command(deps, call, std::move(command), std::move(archive));
+  if (!output && output.error().is(kRestoreLeftEmptyVolume) &&
+      !co_await remove_empty_volume(deps, call.arg()))
     co_return fail(wrap("volume " + call.arg() + " was created, but is empty", output.error()));
   CO_TRYV(output);
   const JsonObject out{{"Previous", output->saved_as},
                        {"Created", output->is_created},
-                       {"Group", companions_json(*output)},
+                       {"Group", json_array(output->companions)},
                        {"Warnings", restore_warnings(*output)}};
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> handle_verify(Api& api, Call& call, VolumeCommandKind kind) {
+static Task<Result<>> handle_verify(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
   CO_TRY(const CommandOutput output,
-         co_await run_command(api, call,
+         co_await run_command(deps, call,
                               {.kind = kind, .trusts_primary = call.request().flag("trust-primary")}));
-  const ManagerPtr manager = api.deps().swarm ? api.deps().swarm->manager() : nullptr;
+  const ManagerPtr manager = deps.swarm.manager();
   JsonArray out;
   for (const ReplicaCheck& check : output.checks) {
     const Node* node = manager ? manager->store().node(check.node_id) : nullptr;
@@ -205,25 +193,24 @@ static Task<Result<>> handle_verify(Api& api, Call& call, VolumeCommandKind kind
                              {"RepairedPrimaryFiles", check.repaired_primary_files},
                              {"Error", check.error}});
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 void add_volume_data_routes(Api& api) {
   using enum VolumeCommand::Kind;
-  const auto bind = [&api](auto handler, VolumeCommandKind kind) {
-    return [&api, handler, kind](Call& call) { return handler(api, call, kind); };
+  const auto bind = [](auto handler, VolumeCommandKind kind) {
+    return [handler, kind](ApiDeps& deps, Call& call) { return handler(deps, call, kind); };
   };
   api.route("GET", "/volumes/{}/snapshots", bind(handle_list_snapshots, kListSnapshots));
   api.route("POST", "/volumes/{}/snapshots", bind(handle_create_snapshot, kSnapshot));
   api.route("DELETE", "/volumes/{}/snapshots/{}", bind(handle_remove_snapshot, kRemoveSnapshot));
   api.route("POST", "/volumes/{}/group-snapshots", bind(handle_create_snapshot, kSnapshotGroup));
   api.route("DELETE", "/volumes/{}/group-snapshots/{}", bind(handle_remove_snapshot, kRemoveGroupSnapshot));
-  api.route_backup("/volumes/{}/backup", bind(handle_backup, kBackup));
+  api.route_backup("/volumes/{}/backup", bind(handle_volume_backup, kBackup));
   api.route("GET", "/volumes/{}/backups", bind(handle_list_backups, kListBackups));
-  api.route("POST", "/volumes/{}/restore", bind(handle_restore, kRestoreBackup));
+  api.route("POST", "/volumes/{}/restore", bind(handle_volume_restore, kRestoreBackup));
   api.route("POST", "/volumes/{}/verify", bind(handle_verify, kVerify));
-  api.route("POST", "/panal/backup-check", [&api](Call& call) { return handle_check_backup(api, call); });
+  api.route("POST", "/panal/backup-check", handle_check_backup);
 }
 
 }  // namespace panal

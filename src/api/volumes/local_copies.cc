@@ -91,9 +91,8 @@ Task<void> forget_removed_local_volumes(ApiDeps& deps, ManagerPtr manager) {
   }
 }
 
-static Task<Result<>> handle_dismiss(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_dismiss(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const std::string name = resolve_self(deps, call.request().param("node"));
   const auto build = [&](const control::Context& context) -> Result<Command> {
     if (name.empty()) return control::dismiss_left_data(context, call.arg(), /*node_id=*/"");
@@ -101,12 +100,9 @@ static Task<Result<>> handle_dismiss(Api& api, Call& call) {
     return control::dismiss_left_data(context, call.arg(), node->meta.id);
   };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
-  co_await call.http.reply(200, "{}");
-  co_return Result<>{};
+  co_return co_await call.reply(200, "{}");
 }
 
-void add_local_copy_routes(Api& api) {
-  api.route("POST", "/volumes/{}/dismiss", [&api](Call& call) { return handle_dismiss(api, call); });
-}
+void add_local_copy_routes(Api& api) { api.route("POST", "/volumes/{}/dismiss", handle_dismiss); }
 
 }  // namespace panal

@@ -11,7 +11,7 @@
 namespace panal {
 
 bool names_removed_volume(const ApiDeps& deps, const std::string& name) {
-  const ManagerPtr manager = deps.swarm ? deps.swarm->manager() : nullptr;
+  const ManagerPtr manager = deps.swarm.manager();
   return manager && !control::find_removed_volumes(manager->store(), name).empty();
 }
 
@@ -21,9 +21,8 @@ static bool has_other_drivers_volume(const ApiDeps& deps, const std::string& nam
   return volume && (*volume)->driver != kClusterVolumeDriver;
 }
 
-Task<Result<>> purge_removed_volume(Api& api, std::string name) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+Task<Result<>> purge_removed_volume(ApiDeps& deps, std::string name) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const auto build = [&](const control::Context& context) -> Result<Command> {
     if (control::find_volume(context.store, name) || has_other_drivers_volume(deps, name))
       return fail(Code::kConflict,
@@ -50,20 +49,17 @@ static JsonObject removed_volume_json(const Store& store, const VolumeStatus& st
           {"SizeBytes", size_bytes}};
 }
 
-static Task<Result<>> handle_list_removed(Api& api, Call& call) {
-  const ManagerPtr manager = api.deps().swarm->manager();
-  if (!manager) co_return fail(api.deps().swarm->not_manager_error());
+static Task<Result<>> handle_list_removed(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
   const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses("");
   JsonArray out;
   for (const VolumeStatus& status : statuses)
     if (status.volume.removal) out.push_back(removed_volume_json(manager->store(), status));
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> handle_undelete(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+static Task<Result<>> handle_undelete(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   ClusterVolume volume;
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(Command command, control::undelete_volume(context, call.arg(), call.request().param("name")));
@@ -75,13 +71,12 @@ static Task<Result<>> handle_undelete(Api& api, Call& call) {
   };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
   co_await wait_until_mountable(deps, volume.name);
-  co_await call.http.reply(200, dump(volume_json(deps, as_engine_volume(deps, volume))));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, volume_json(deps, as_engine_volume(deps, volume)));
 }
 
 void add_removed_volume_routes(Api& api) {
-  api.route("GET", "/panal/removed-volumes", [&api](Call& call) { return handle_list_removed(api, call); });
-  api.route("POST", "/volumes/{}/undelete", [&api](Call& call) { return handle_undelete(api, call); });
+  api.route("GET", "/panal/removed-volumes", handle_list_removed);
+  api.route("POST", "/volumes/{}/undelete", handle_undelete);
 }
 
 }  // namespace panal

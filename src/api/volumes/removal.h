@@ -7,7 +7,7 @@ namespace panal {
 // Whether a removed volume has or had this name. It is false unless this node is a manager.
 bool names_removed_volume(const ApiDeps& deps, const std::string& name);
 // Makes the nodes delete their copies now. Fails if another volume has the name, which the user might mean.
-Task<Result<>> purge_removed_volume(Api& api, std::string name);
+Task<Result<>> purge_removed_volume(ApiDeps& deps, std::string name);
 
 // Adds the routes that list and undelete removed volumes.
 void add_removed_volume_routes(Api& api);

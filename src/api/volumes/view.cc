@@ -8,10 +8,8 @@
 
 namespace panal {
 
-bool is_in_swarm(const ApiDeps& deps) { return deps.swarm && deps.swarm->is_member(); }
-
 const ClusterVolume* find_cluster_volume(const ApiDeps& deps, const std::string& name) {
-  return deps.swarm && deps.swarm->manager() ? deps.swarm->manager()->store().volume_by_name(name) : nullptr;
+  return deps.swarm.manager() ? deps.swarm.manager()->store().volume_by_name(name) : nullptr;
 }
 
 // Summarizes a volume outside a swarm like the only copy in a swarm of one node. That node has no name.
@@ -32,14 +30,14 @@ static VolumeSummary summarize_standalone(VolumeStatus status, WallTime now) {
 
 Task<std::vector<VolumeSummary>> summarize_volumes(ApiDeps& deps, std::string name) {
   std::vector<VolumeSummary> summaries;
-  if (name.empty() && !is_in_swarm(deps))
+  if (name.empty() && !deps.swarm.is_member())
     for (const auto& [local_name, volume] : deps.volumes.all())
       if (auto status = volume.driver == kClusterVolumeDriver
-                            ? deps.volume_operations->local_status(local_name)
+                            ? deps.volume_operations.local_status(local_name)
                             : std::nullopt;
           status && status->reports.contains(""))
         summaries.push_back(summarize_standalone(std::move(*status), deps.loop.wall_now()));
-  const ManagerPtr manager = deps.swarm ? deps.swarm->manager() : nullptr;
+  const ManagerPtr manager = deps.swarm.manager();
   if (manager && name.empty()) co_await forget_removed_local_volumes(deps, manager);
   if (!manager || manager->store().volumes.empty()) co_return summaries;
   if (!name.empty() && !find_cluster_volume(deps, name)) co_return summaries;
@@ -55,21 +53,21 @@ Volume as_engine_volume(const ApiDeps& deps, const ClusterVolume& volume) {
   out.labels = volume.labels;
   out.options = volume.driver_options;
   const auto local = deps.volumes.find(volume.name);
-  if (local && (*local)->driver == kClusterVolumeDriver && volume.primary == deps.swarm->node_id())
+  if (local && (*local)->driver == kClusterVolumeDriver && volume.primary == deps.swarm.node_id())
     out.mountpoint = (*local)->mountpoint;
   return out;
 }
 
 JsonObject volume_json(const ApiDeps& deps, const Volume& volume) {
   const bool is_global = volume.driver == kClusterVolumeDriver
-                             ? is_in_swarm(deps)
+                             ? deps.swarm.is_member()
                              : deps.volumes.plugins->scope(volume.driver) == "global";
   return {{"CreatedAt", rfc3339(volume.created)},
           {"Driver", volume.driver},
-          {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
+          {"Labels", null_if_empty(volume.labels)},
           {"Mountpoint", volume.mountpoint},
           {"Name", volume.name},
-          {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
+          {"Options", null_if_empty(volume.options)},
           {"Scope", is_global ? "global" : "local"}};
 }
 
@@ -101,7 +99,7 @@ static JsonObject report_json(const ClusterVolume& volume, const VolumeReport& r
 }
 
 std::optional<JsonObject> local_status_json(const ApiDeps& deps, const std::string& name) {
-  const auto status = deps.volume_operations->local_status(name);
+  const auto status = deps.volume_operations.local_status(name);
   if (!status || status->reports.empty()) return std::nullopt;
   // A local status has only this node's report.
   VolumeReport report = status->reports.begin()->second;
@@ -139,7 +137,7 @@ static JsonObject status_json(const ApiDeps& deps, const VolumeSummary& summary)
   out["Replicas"] = std::move(replicas);
   out["Diverged"] = std::move(diverged);
   out["Services"] = to_json(summary.services);
-  if (const ManagerPtr manager = deps.swarm->manager(); manager && !summary.failover_node_id.empty())
+  if (const ManagerPtr manager = deps.swarm.manager(); manager && !summary.failover_node_id.empty())
     out["NextFailover"] = failover_json(manager->store(), summary.volume.name, summary.failover_node_id,
                                         summary.failover_loses_since);
   return out;

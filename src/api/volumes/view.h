@@ -1,14 +1,11 @@
 // Renders volumes as the API returns them. docs/reference/api.md describes the Status of a cluster volume.
+// In a swarm, the volumes of the `panal` driver belong to the swarm instead of the engine.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
 #include "swarm/volumes/summary.h"
 
 namespace panal {
-
-// Returns true if this node is in a swarm. Its `panal` volumes then belong to the swarm instead of the
-// engine.
-bool is_in_swarm(const ApiDeps& deps);
 
 // Returns the summary of the named cluster volume, or of all if `name` is empty. It returns none unless this
 // node is a manager, and contacts the leader only if there is such a volume. A summary of all volumes also

@@ -43,15 +43,14 @@ static bool refers_to_cluster_volume(const ApiDeps& deps, const std::string& nam
 // cleanup scripts remove such volumes, and it has the data of a stack that may be deployed again. Neither
 // is diverged data, which exists nowhere else.
 static bool is_dangling(ApiDeps& deps, const Volume& volume) {
-  if (volume.driver == kClusterVolumeDriver && is_in_swarm(deps)) return false;
+  if (volume.driver == kClusterVolumeDriver && deps.swarm.is_member()) return false;
   return !volume.labels.contains(kDivergedFromLabel) &&
          deps.containers.records().containers_using_volume(volume.name).empty();
 }
 
 // Lists the volumes of the engine, the swarm and the plugins. A manager reads the cluster volumes from its
 // own store, so the list does not depend on a quorum.
-static Task<Result<>> list_volumes(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> list_volumes(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "driver", "label", "name"}));
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
   const VolumePlugins::Listing of_plugins = co_await deps.volumes.plugins->list_volumes();
@@ -64,39 +63,35 @@ static Task<Result<>> list_volumes(Api& api, Call& call) {
   for (const auto& [name, volume] : deps.volumes.all())
     // This skips the engine's copies of cluster volumes, which the next loop lists from the store.
     if (find_engine_volume(deps, name)) add_if_matching(volume);
-  if (deps.swarm && deps.swarm->manager())
-    for (const auto& [id, volume] : deps.swarm->manager()->store().volumes)
+  if (deps.swarm.manager())
+    for (const auto& [id, volume] : deps.swarm.manager()->store().volumes)
       if (!volume.is_removed && !volume.removal) add_if_matching(as_engine_volume(deps, volume));
   for (const Volume& volume : of_plugins.volumes)
     if (!deps.volumes.all().contains(volume.name)) add_if_matching(volume);
-  const Json warnings = of_plugins.warnings.empty() ? Json(nullptr) : to_json(of_plugins.warnings);
-  co_await call.http.reply(200, dump(JsonObject{{"Volumes", out}, {"Warnings", warnings}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(
+      200, JsonObject{{"Volumes", out}, {"Warnings", null_if_empty(of_plugins.warnings)}});
 }
 
-static Task<Result<>> create_volume(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(auto request, from_json<VolumeCreateRequest>(json));
-  const bool exists_in_swarm = refers_to_cluster_volume(api.deps(), request.name);
+static Task<Result<>> create_volume(ApiDeps& deps, Call& call) {
+  CO_TRY(auto request, co_await read_body_as<VolumeCreateRequest>(call));
+  const bool exists_in_swarm = refers_to_cluster_volume(deps, request.name);
   if (exists_in_swarm && !request.driver.empty() && request.driver != kClusterVolumeDriver)
     co_return fail(Code::kConflict, "volume " + request.name + " already exists with the driver panal");
   // Outside a swarm, the engine creates a volume with the driver "panal" like any other volume.
-  if (exists_in_swarm || (request.driver == kClusterVolumeDriver && is_in_swarm(api.deps()))) {
+  if (exists_in_swarm || (request.driver == kClusterVolumeDriver && deps.swarm.is_member())) {
     const control::VolumeRequest cluster_request{request.name, request.labels, request.options};
-    CO_TRY(const Volume volume, co_await create_cluster_volume(api, cluster_request));
-    co_await call.http.reply(201, dump(volume_json(api.deps(), volume)));
-    co_return Result<>{};
+    CO_TRY(const Volume volume, co_await create_cluster_volume(deps, cluster_request));
+    co_return co_await call.reply_json(201, volume_json(deps, volume));
   }
 
   bool created = false;
-  CO_TRY(const Volume* volume, co_await api.deps().volumes.ensure(request.name, request.driver,
-                                                                  request.labels, request.options, created));
-  const Json response = volume_json(api.deps(), *volume);
+  CO_TRY(const Volume* volume, co_await deps.volumes.ensure(request.name, request.driver, request.labels,
+                                                            request.options, created));
+  const Json response = volume_json(deps, *volume);
   // The volume must survive a power loss once the client has the response. The response is built first,
   // because the volume may be removed during this wait.
-  CO_TRYV(co_await api.deps().volumes.sync());
-  co_await call.http.reply(201, dump(response));
-  co_return Result<>{};
+  CO_TRYV(co_await deps.volumes.sync());
+  co_return co_await call.reply_json(201, response);
 }
 
 // Updates the inspect response `out` with what the plugin reports. If the request fails, `out` is unchanged.
@@ -109,10 +104,8 @@ static Task<void> add_plugin_status(std::shared_ptr<PluginDriver> plugin, std::s
   if (!found->status.empty()) out["Status"] = found->status;
 }
 
-static Task<Result<>> inspect_volume(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  if (refers_to_cluster_volume(deps, call.arg())) co_return co_await reply_with_cluster_volume(api, call);
-  // A plugin may have a volume that another node has created. discover() adds a record for it.
+static Task<Result<>> inspect_volume(ApiDeps& deps, Call& call) {
+  if (refers_to_cluster_volume(deps, call.arg())) co_return co_await reply_with_cluster_volume(deps, call);
   CO_TRYV(co_await deps.volumes.discover(call.arg()));
   CO_TRY(const Volume* volume, deps.volumes.find(call.arg()));
   JsonObject out = volume_json(deps, *volume);
@@ -120,14 +113,12 @@ static Task<Result<>> inspect_volume(Api& api, Call& call) {
     if (auto status = local_status_json(deps, volume->name)) out["Status"] = std::move(*status);
   if (deps.volumes.is_plugin(volume->driver))
     co_await add_plugin_status(deps.volumes.plugins->driver(volume->driver), volume->name, out);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Only CSI volumes can be updated, and Panal has none. The errors are Docker's.
-static Task<Result<>> update_volume(Api& api, Call& call) {
-  const SwarmNode* swarm = api.deps().swarm;
-  if (!swarm || !swarm->manager())
+static Task<Result<>> update_volume(ApiDeps& deps, Call& call) {
+  if (!deps.swarm.manager())
     co_return fail(Code::kUnavailable,
                    "volume update only valid for cluster volumes, but swarm is unavailable");
   const std::string version = call.request().param("version");
@@ -136,33 +127,28 @@ static Task<Result<>> update_volume(Api& api, Call& call) {
   co_return fail(Code::kNotFound, "volume " + call.arg() + " not found");
 }
 
-static Task<Result<>> remove_volume(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> remove_volume(ApiDeps& deps, Call& call) {
   const auto unreachable =
       call.request().flag("force") ? UnreachablePrimary::kIgnore : UnreachablePrimary::kRefuse;
   const auto deletion =
       call.request().flag("purge") ? control::Deletion::kImmediate : control::Deletion::kDelayed;
   if (deletion == control::Deletion::kImmediate && names_removed_volume(deps, call.arg()))
-    co_return co_await purge_removed_volume(api, call.arg());
+    co_return co_await purge_removed_volume(deps, call.arg());
   // This parameter reaches a cluster volume that a local volume hides.
   if (call.request().param("scope") == "global" && !refers_to_cluster_volume(deps, call.arg()))
-    co_return co_await remove_cluster_volume(api, call.arg(), unreachable, deletion);
-  // A plugin may have a volume that another node has created. discover() adds a record for it.
+    co_return co_await remove_cluster_volume(deps, call.arg(), unreachable, deletion);
   if (!refers_to_cluster_volume(deps, call.arg())) CO_TRYV(co_await deps.volumes.discover(call.arg()));
   const auto users = deps.containers.records().containers_using_volume(call.arg());
-  if (!users.empty()) {
-    std::string user_list;
-    for (const auto& id : users) user_list += (user_list.empty() ? "" : ", ") + id;
-    co_return fail(Code::kConflict, "remove " + call.arg() + ": volume is in use - [" + user_list + "]");
-  }
+  if (!users.empty())
+    co_return fail(Code::kConflict,
+                   "remove " + call.arg() + ": volume is in use - [" + join(users, ", ") + "]");
   if (refers_to_cluster_volume(deps, call.arg()))
-    co_return co_await remove_cluster_volume(api, call.arg(), unreachable, deletion);
+    co_return co_await remove_cluster_volume(deps, call.arg(), unreachable, deletion);
   co_return co_await deps.volumes.remove(call.arg(), call.request().flag("force"));
 }
 
 // Removes the unused local volumes that match the filters, and skips those that it cannot remove.
-static Task<Result<>> prune_volumes(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> prune_volumes(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"all", "label", "label!"}));
   CO_TRY(const auto all_filter, filters.get_bool("all"));
   // Before API 1.42, there was no "all" filter and a prune also removed named volumes.
@@ -190,17 +176,17 @@ static Task<Result<>> prune_volumes(Api& api, Call& call) {
     }
   }
   deps.events.publish("volume", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
-  co_await call.http.reply(200, dump(JsonObject{{"VolumesDeleted", deleted}, {"SpaceReclaimed", reclaimed}}));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200,
+                                     JsonObject{{"VolumesDeleted", deleted}, {"SpaceReclaimed", reclaimed}});
 }
 
 void add_volume_routes(Api& api) {
-  api.route("GET", "/volumes", [&api](Call& call) { return list_volumes(api, call); });
-  api.route("POST", "/volumes/create", [&api](Call& call) { return create_volume(api, call); });
-  api.route("POST", "/volumes/prune", [&api](Call& call) { return prune_volumes(api, call); });
-  api.route("GET", "/volumes/{}", [&api](Call& call) { return inspect_volume(api, call); });
-  api.route("PUT", "/volumes/{}", [&api](Call& call) { return update_volume(api, call); });
-  api.route("DELETE", "/volumes/{}", [&api](Call& call) { return remove_volume(api, call); });
+  api.route("GET", "/volumes", list_volumes);
+  api.route("POST", "/volumes/create", create_volume);
+  api.route("POST", "/volumes/prune", prune_volumes);
+  api.route("GET", "/volumes/{}", inspect_volume);
+  api.route("PUT", "/volumes/{}", update_volume);
+  api.route("DELETE", "/volumes/{}", remove_volume);
   add_cluster_volume_routes(api);
   add_removed_volume_routes(api);
   add_local_copy_routes(api);
