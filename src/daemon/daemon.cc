@@ -11,6 +11,7 @@
 #include "daemon/config/reload.h"
 #include "daemon/system_info.h"
 #include "sys/network/dns_servers.h"
+#include "sys/tls/openssl_web_crypto.h"
 
 namespace panal {
 
@@ -33,11 +34,32 @@ static Fd open_signal_fd() {
   return Fd(::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 
+// Returns the functions through which the ACME client sends DNS queries and finds the host's resolvers.
+static acme::NameServers::Deps host_dns(ApiDeps& deps) {
+  const auto exchange = [&deps](std::string query, const std::vector<std::string>& addresses) {
+    std::vector<KernelNetwork::DnsUpstream> servers;
+    servers.reserve(addresses.size());
+    for (const std::string& address : addresses) servers.push_back({.address = address});
+    return deps.networks.kernel().forward_dns(std::move(query), std::move(servers),
+                                              KernelNetwork::DnsTransport::kUdp);
+  };
+  return {deps.entropy, exchange, [] { return host_resolver().servers; }};
+}
+
+static IngressCertificates::Deps certificate_deps(ApiDeps& deps, WebCrypto& crypto) {
+  LocalCertificateStore& local = deps.swarm.executor().ingress->local_certificates();
+  return {deps.loop,       deps.entropy, crypto, deps.http,     deps.events,
+          deps.containers, deps.swarm,   local,  host_dns(deps)};
+}
+
 Daemon::Daemon(DaemonDeps deps)
     : deps_(std::move(deps)),
       signals_(deps_.loop, open_signal_fd()),
-      monitoring_(deps_.loop, deps_.options, deps_.api),
-      certificate_issuers_(deps_.api) {}
+      monitoring_(deps_.loop, deps_.options, deps_.api.deps()),
+      web_crypto_(make_openssl_web_crypto()),
+      certificates_(certificate_deps(deps_.api.deps(), *web_crypto_)) {
+  add_ingress_settings_routes(deps_.api, certificates_);
+}
 
 Result<> Daemon::run() {
   scope_.spawn(run_watchdog());
@@ -114,7 +136,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
   monitoring_.stop();
-  certificate_issuers_.stop();
+  certificates_.stop();
   deps_.swarm.executor().ingress->stop();
   // A build cannot outlive the daemon, so its containers are killed even with live-restore.
   co_await deps_.containers.lifecycle().kill_build_containers();

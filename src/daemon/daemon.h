@@ -3,9 +3,9 @@
 // systemd.
 #pragma once
 #include "api/api.h"
-#include "daemon/certificate_issuers.h"
 #include "daemon/listeners.h"
 #include "daemon/monitoring.h"
+#include "node/http_ingress/certificates.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -51,7 +51,8 @@ class Daemon {
   DaemonDeps deps_;
   AsyncFd signals_;
   Monitoring monitoring_;
-  CertificateIssuers certificate_issuers_;
+  const std::unique_ptr<WebCrypto> web_crypto_;
+  IngressCertificates certificates_;
   Scope scope_;
   ApiListeners listeners_;
   std::optional<Error> start_error_;

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "base/json.h"
+#include "base/json_path.h"
 #include "daemon/cgroup_view.h"
 #include "daemon/docker_paths.h"
 #include "daemon/security_profiles.h"
@@ -198,16 +199,10 @@ Task<InputFilters> collect_input_filters(AsioLoop& loop) {
   filters.legacy_iptables = read_trimmed("/proc/self/net/ip_tables_names").contains("filter");
   const auto listed = co_await run_program(loop, {"nft", "--json", "list", "chains"}, {}, 5s);
   const auto json = parse_json(listed ? listed->out : "");
-  const Json* items = json && json->is_object() ? find_field(json->get_object(), "nftables") : nullptr;
-  if (!items || !items->is_array()) co_return filters;
+  if (!json) co_return filters;
 
-  for (const Json& item : items->get_array()) {
-    const Json* chain = item.is_object() ? find_field(item.get_object(), "chain") : nullptr;
-    if (!chain || !chain->is_object()) continue;
-    const auto text = [chain](std::string_view name) {
-      const Json* value = find_field(chain->get_object(), name);
-      return value ? str(*value) : std::string();
-    };
+  for (const Json& item : array_at(*json, {"nftables"})) {
+    const auto text = [&item](std::string_view name) { return string_at(item, {"chain", name}); };
     const std::string table = text("table");
     // The tables "engine" and "mesh" are Panal's, too.
     const bool is_panal_table = table == "engine" || table == "mesh" || table.starts_with("panal");

@@ -10,10 +10,10 @@ namespace panal {
 
 static constexpr Duration kListenRetryInterval = 5s;
 
-Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
+Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, ApiDeps& deps)
     : loop_(loop),
       options_(options),
-      deps_(api.deps()),
+      deps_(deps),
       crypto_(make_openssl_crypto()),
       probes_(make_socket_probes(loop)),
       metrics_(deps_, *crypto_),
@@ -53,7 +53,7 @@ Task<Result<>> Monitoring::listen() {
   // A host without IPv6 cannot bind "::", so the second attempt uses "0.0.0.0".
   if (!listener && address->host.empty()) listener = listen_tcp(hosts.back(), address->port);
   if (!listener) co_return fail(listener.error());
-  if (stopping_) co_return Result<>{};
+  if (stop_.is_cancelled()) co_return Result<>{};
   metrics_server_.listen(std::move(*listener), HttpServer::Origin::kRemote);
   log::info("serving metrics", {{"address", options_.metrics_addr}});
   co_return Result<>{};
@@ -71,13 +71,12 @@ void Monitoring::set_metrics_error(std::string error) {
 }
 
 Task<void> Monitoring::listen_until_success() {
-  while (!stopping_) {
+  do {
     const auto listening = co_await listen();
     set_metrics_error(listening ? "" : listening.error().message);
     // A retry cannot correct a malformed address.
     if (listening || listening.error().code == Code::kInvalid) co_return;
-    co_await loop_.sleep(kListenRetryInterval);
-  }
+  } while (co_await sleep_unless_cancelled(loop_, kListenRetryInterval, stop_));
 }
 
 void Monitoring::start() {
@@ -85,7 +84,7 @@ void Monitoring::start() {
 }
 
 void Monitoring::stop() {
-  stopping_ = true;
+  stop_.cancel();
   metrics_server_.stop();
   problems_.stop();
 }

@@ -10,7 +10,7 @@ namespace panal {
 // Must be created before the swarm resumes, and must live until the process exits.
 class Monitoring {
  public:
-  Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api);
+  Monitoring(AsioLoop& loop, const DaemonOptions& options, ApiDeps& deps);
 
   // Listens on `metrics-addr`, if it is set. A failure does not stop the daemon: it warns and retries, since
   // the address may belong to an interface that does not exist yet.
@@ -33,7 +33,7 @@ class Monitoring {
   NodeInspector inspector_;
   ProblemMonitor problems_;
   std::string metrics_error_;
-  bool stopping_ = false;
+  CancelToken stop_;
   Scope scope_;
 };
 

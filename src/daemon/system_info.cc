@@ -5,6 +5,8 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "base/fd.h"
 #include "base/text.h"
 #include "daemon/cgroup_view.h"
@@ -184,6 +186,19 @@ static Task<std::vector<Component>> query_components(AsioLoop& loop,
 std::function<Task<std::vector<Component>>()> make_component_lookup(AsioLoop& loop) {
   return
       [&loop, cache = std::make_shared<std::vector<Component>>()] { return query_components(loop, cache); };
+}
+
+static constexpr const char* kPowerSupplies = "/sys/class/power_supply/";
+
+static bool has_attribute(const std::string& supply, const std::string& name, std::string_view value) {
+  const std::string text = read_file(kPowerSupplies + supply + "/" + name).value_or("");
+  return trim(text) == value;
+}
+
+bool has_battery() {
+  return std::ranges::any_of(list_dir(kPowerSupplies), [](const std::string& supply) {
+    return has_attribute(supply, "type", "Battery") && !has_attribute(supply, "scope", "Device");
+  });
 }
 
 }  // namespace panal

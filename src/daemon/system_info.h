@@ -28,5 +28,8 @@ std::string kernel_architecture();
 // Returns the best platform variant that the CPU runs, such as "v3" on amd64, for NodeDescription::variant.
 // It may be empty.
 std::string cpu_variant(const SystemInfo& info);
+// Returns true if the host runs on a battery of its own, as a laptop does. The batteries of devices such as a
+// wireless mouse do not count, and neither does a UPS.
+bool has_battery();
 
 }  // namespace panal

@@ -146,13 +146,20 @@ Result<bool> parse_bool_flag(const std::string& text, const Setting& setting) {
   return bad_argument(text, setting, "strconv.ParseBool: parsing \"" + text + "\": invalid syntax");
 }
 
+// Each returns the value of `key`, which starts empty.
+JsonObject& object_for(JsonObject& values, std::string_view key) {
+  return values.emplace(key, JsonObject{}).first->value().get_object();
+}
+JsonArray& array_for(JsonObject& values, std::string_view key) {
+  return values.emplace(key, JsonArray{}).first->value().get_array();
+}
+
 // Adds a value of the form "NAME" or "NAME=false".
 Result<> add_named_bool(JsonObject& values, const Setting& setting, const std::string& text) {
   const size_t equals = text.find('=');
   TRY(const bool enabled,
       parse_bool_flag(equals == std::string::npos ? "true" : text.substr(equals + 1), setting));
-  if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
-  values[setting.key].get_object()[text.substr(0, equals)] = enabled;
+  object_for(values, setting.key)[text.substr(0, equals)] = enabled;
   return {};
 }
 
@@ -176,22 +183,17 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
       values[setting.key] = text;
       return {};
     case SettingKind::kList:
-      if (!values.contains(setting.key)) values[setting.key] = JsonArray{};
-      values[setting.key].get_array().push_back(Json(text));
+      array_for(values, setting.key).push_back(Json(text));
       return {};
     case SettingKind::kMap: {
       TRY(auto pair, split_key_value(text, setting));
-      if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
-      values[setting.key].get_object()[pair.first] = pair.second;
+      object_for(values, setting.key)[pair.first] = pair.second;
       return {};
     }
     case SettingKind::kDriverOptions: {  // DRIVER=KEY=VALUE
       TRY(const auto driver, split_key_value(text, setting));
       TRY(const auto option, split_key_value(driver.second, setting));
-      if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
-      JsonObject& drivers = values[setting.key].get_object();
-      if (!drivers.contains(driver.first)) drivers[driver.first] = JsonObject{};
-      drivers[driver.first].get_object()[option.first] = option.second;
+      object_for(object_for(values, setting.key), driver.first)[option.first] = option.second;
       return {};
     }
     case SettingKind::kPools: {  // base=CIDR,size=BITS
@@ -206,8 +208,7 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
         else
           return bad_argument(text, setting, "unexpected key '" + pair.first + "' in '" + part + "'");
       }
-      if (!values.contains(setting.key)) values[setting.key] = JsonArray{};
-      values[setting.key].get_array().push_back(pool);
+      array_for(values, setting.key).push_back(pool);
       return {};
     }
     case SettingKind::kUlimits: {  // NAME=SOFT[:HARD]
@@ -216,8 +217,7 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
       const auto soft = parse_go_decimal(numbers[0]), hard = parse_go_decimal(numbers.back());
       if (!soft || !hard || numbers.size() > 2)
         return bad_argument(text, setting, "invalid ulimit argument: " + text);
-      if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
-      values[setting.key].get_object()[pair.first] =
+      object_for(values, setting.key)[pair.first] =
           JsonObject{{"Name", pair.first}, {"Soft", *soft}, {"Hard", *hard}};
       return {};
     }
@@ -356,12 +356,11 @@ void expand_runtime_paths(JsonObject& values) {
 // Builds validated options from `flags` and the configuration file. `invocation` provides the path of the
 // file and the flags that are not settings, such as --validate.
 Result<DaemonOptions> merge_with_config_file(const DaemonOptions& invocation, JsonObject flags) {
-  JsonObject values;
   auto file = read_config(invocation, flags);
   if (!file)
     return fail(
         wrap("unable to configure the Panal daemon with file " + invocation.config_file, file.error()));
-  values = std::move(*file);
+  JsonObject values = std::move(*file);
   for (const auto& [key, value] : flags) values[key] = value;
   TRY(std::vector<std::string> warnings, filter_unsupported_settings(values));
   expand_runtime_paths(values);

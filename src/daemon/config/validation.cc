@@ -229,15 +229,10 @@ Result<> normalize_options(DaemonOptions& options) {
     return fail(Code::kInvalid, "invalid logging level: " + options.log_level);
   if (!is_one_of(options.log_format, {"text", "json"}))
     return fail(Code::kInvalid, "invalid log format: " + options.log_format);
-  if (options.max_concurrent_downloads < 0)
-    return fail(Code::kInvalid,
-                "invalid max concurrent downloads: " + std::to_string(options.max_concurrent_downloads));
-  if (options.max_concurrent_uploads < 0)
-    return fail(Code::kInvalid,
-                "invalid max concurrent uploads: " + std::to_string(options.max_concurrent_uploads));
-  if (options.max_download_attempts < 0)
-    return fail(Code::kInvalid,
-                "invalid max download attempts: " + std::to_string(options.max_download_attempts));
+  for (const auto& [name, limit] : {std::pair{"concurrent downloads", options.max_concurrent_downloads},
+                                    {"concurrent uploads", options.max_concurrent_uploads},
+                                    {"download attempts", options.max_download_attempts}})
+    if (limit < 0) return fail(Code::kInvalid, fmt::format("invalid max {}: {}", name, limit));
   // With -1, only each container's own stop timeout applies.
   if (options.shutdown_timeout_seconds < -1)
     return fail(Code::kInvalid,

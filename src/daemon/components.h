@@ -1,0 +1,92 @@
+// The groups of components that main.cc constructs together.
+#pragma once
+#include "agent/engine_volumes.h"
+#include "agent/executor.h"
+#include "agent/http_ingress/node_ingress.h"
+#include "agent/task_secrets.h"
+#include "agent/volumes/node_volumes.h"
+#include "daemon/config/options.h"
+#include "engine/volumes/plugins.h"
+#include "engine/volumes/volumes.h"
+#include "sys/crun/crun_runtime.h"
+#include "sys/disk/directory_quota.h"
+#include "sys/disk/directory_wait.h"
+#include "sys/disk/posix_files.h"
+#include "sys/http/plugin_socket.h"
+#include "sys/network/linux_proxy_host.h"
+#include "sys/volumes/confined_streams.h"
+#include "sys/volumes/linux_volume_pool.h"
+
+namespace panal {
+
+// The node's volumes, with the pool, the lease watchdog and the plugins. None of those three creates a file
+// or starts a process before its first use.
+struct VolumeStorage {
+  VolumeStorage(AsioLoop& loop, Entropy& entropy, Database& db, Events& events, LayerStore& layers,
+                HostFiles& files, CrunRuntime& runtime, const DaemonOptions& options, const IdMap& ids)
+      : deadlines(options.exec_root + "/watchdog"),
+        watchdog(deadlines),
+        snapshotter(loop, runtime.freezer_gate(), deadlines),
+        pool(loop, snapshotter, options.data_root, ids),
+        plugins({loop, entropy, db, files, make_plugin_caller(loop)},
+                std::bind_front(wait_for_directory_entry, std::ref(loop))),
+        volumes(loop, entropy, db, events, layers, files, options.data_root + "/volumes", ids,
+                set_directory_quota) {
+    volumes.plugins = &plugins;
+    runtime.fenced_cgroups = [this] { return deadlines.fenced_cgroups(boot_time()); };
+  }
+
+  // Loads the volumes, and thaws the containers that an earlier daemon froze for a snapshot. Call it before
+  // the containers are adopted, so that those are not taken for paused ones.
+  Result<> load() {
+    watchdog.recover();
+    TRYV(plugins.load());
+    return volumes.load();
+  }
+
+  Deadlines deadlines;
+  ProcessLeaseWatchdog watchdog;
+  Snapshotter snapshotter;
+  LinuxVolumePool pool;
+  VolumePlugins plugins;
+  Volumes volumes;
+};
+
+// The `panal` volume driver, which registers itself with the engine. It starts nothing until the node has
+// such a volume.
+struct ClusterVolumes {
+  ClusterVolumes(AsioLoop& loop, Entropy& entropy, Transport& transport, Events& events,
+                 Containers& containers, VolumeStorage& storage, const DaemonOptions& options,
+                 const std::string& unpack_path, const IdMap& ids)
+      : streams(loop, unpack_path, storage.pool, ids),
+        engine({loop, events, storage.volumes, containers, storage.pool}),
+        node({loop, entropy, transport, storage.pool, streams, storage.watchdog, engine, make_posix_files(),
+              options.data_root + "/volume-records"}) {
+    engine.connect(node.access());
+    set_options(options);
+  }
+
+  void set_options(const DaemonOptions& options) { node.set_rate(options.volume_rate); }
+
+  ConfinedVolumeStreams streams;
+  EngineVolumes engine;
+  NodeVolumes node;
+};
+
+// The node's HTTP ingress. It creates no file and starts no process before the first route.
+struct HttpIngressServices {
+  // `secrets_dir` is on a memory-backed file system.
+  HttpIngressServices(AsioLoop& loop, Database& db, ContainerRules& rules, Containers& containers,
+                      Networks& networks, Executor& executor, const std::string& secrets_dir)
+      : host(loop, rules),
+        certificates(db),
+        node({loop, containers, networks, host, certificates, secrets_dir + "/" + kProxyDirectory}) {
+    executor.ingress = &node;
+  }
+
+  LinuxProxyHost host;
+  LocalCertificateStore certificates;
+  NodeIngress node;
+};
+
+}  // namespace panal
