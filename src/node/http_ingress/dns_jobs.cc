@@ -39,8 +39,8 @@ static ServiceSpec one_time_copy(const ServiceSpec& original, acme::DnsStep step
 }
 
 Result<> ServiceDnsJob::check_exists(const std::string& name) const {
-  if (!swarm_.manager()) return fail(swarm_.not_manager_error());
-  TRYV(find_dns_job(swarm_.manager()->store(), name));
+  TRY(const ManagerPtr manager, swarm_.require_manager());
+  TRYV(find_dns_job(manager->store(), name));
   return {};
 }
 

@@ -17,10 +17,10 @@ const Store& SwarmCertificateStore::store() const {
 
 // The store stays inactive until it has inherited, because its issuers would otherwise create a new CA.
 bool SwarmCertificateStore::is_active() const {
-  return !stopping_ && swarm_.manager() && swarm_.manager()->is_leader() && !can_inherit();
+  return !stop_.is_cancelled() && swarm_.manager() && swarm_.manager()->is_leader() && !can_inherit();
 }
 
-// ---- Following the store
+// ---- Watching the store
 
 // Returns true if the change may alter which certificates the swarm needs. That depends on the labels of
 // services. In a stack, the secret that a label names also depends on which secrets exist.
@@ -52,24 +52,24 @@ void SwarmCertificateStore::on_applied(const Store& store) {
   has_changed_ |= may_change_requests;
 
   const ManagerPtr manager = swarm_.manager();
-  // Start one follow() for each manager instance, once the swarm has any use for certificates.
-  if (stopping_ || !manager || followed_ == manager.get()) return;
-  if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(follow(manager));
+  // Start one watch() for each manager instance, once the swarm has any use for certificates.
+  if (stop_.is_cancelled() || !manager || watched_ == manager.get()) return;
+  if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(watch(manager));
 }
 
 // Runs until this node stops being a manager. On the leader, it copies this node's standalone ingress state
 // to the swarm (see make_inheritance_command()), and calls `on_changed` after an election and after each
 // relevant change.
-Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
-  followed_ = manager.get();
+Task<void> SwarmCertificateStore::watch(ManagerPtr manager) {
+  watched_ = manager.get();
   manager->ingress_statuses().on_proxy_started = [this] { loop_.post([this] { on_proxy_started(); }); };
   co_await loop_.yield();  // The manager is in the middle of applying a command.
-  for (bool was_active = false; !stopping_ && swarm_.manager() == manager;) {
+  for (bool was_active = false; !stop_.is_cancelled() && swarm_.manager() == manager;) {
     if (manager->is_leader() && can_inherit()) {
       if (const auto inherited = co_await propose(make_inheritance_command()); !inherited) {
         log::warn("failed to copy this node's ingress settings to the swarm",
                   {{"error", inherited.error().message}});
-        co_await loop_.sleep(kInheritanceRetryDelay);
+        (void)co_await sleep_unless_cancelled(loop_, kInheritanceRetryDelay, stop_);
       }
       continue;
     }
@@ -79,9 +79,10 @@ Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
     if (is_active() && (std::exchange(has_changed_, false) || is_elected))
       on_changed();
     else
-      (void)co_await manager->changed().wait(loop_);  // A manager that stops notifies, too.
+      (void)co_await manager->changed().wait(loop_, std::nullopt,
+                                             &stop_);  // A manager that stops notifies, too.
   }
-  if (followed_ == manager.get()) followed_ = nullptr;
+  if (watched_ == manager.get()) watched_ = nullptr;
 }
 
 // ---- Inheriting from the node
@@ -195,8 +196,7 @@ Task<Result<>> SwarmCertificateStore::commit(CertificateChanges changes) {
 
 // Commits the command. Fails if a manager runs a release that could not apply it.
 Task<Result<>> SwarmCertificateStore::propose(Command command) {
-  const ManagerPtr manager = swarm_.manager();
-  if (!manager) co_return fail(swarm_.not_manager_error());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   CO_TRYV(check_managers_support(manager->store(), kHttpIngressFeature, kRelease8));
   command.time = loop_.wall_now();
   co_return co_await manager->propose(std::move(command));

@@ -1,9 +1,6 @@
 // The certificates of the swarm's services, in the replicated store. It is active while this node is the
-// leader. It follows the store only once the swarm has a route or a certificate, so that other swarms pay
+// leader. It watches the store only once the swarm has a route or a certificate, so that other swarms pay
 // nothing for it.
-//
-// A request names a host that needs a certificate. To follow the store is to watch it for changes that
-// concern certificates.
 #pragma once
 #include "ca/http_ingress/local_store.h"
 #include "node/swarm_node.h"
@@ -20,7 +17,7 @@ class SwarmCertificateStore final : public CertificateStore {
 
   // Call this after each command that the manager has applied.
   void on_applied(const Store& store);
-  void stop() { stopping_ = true; }
+  void stop() { stop_.cancel(); }
   // Called on the leader after the requests, the settings or a stored object may have changed. It wakes the
   // certificate issuers.
   std::function<void()> on_changed = [] {};
@@ -41,7 +38,7 @@ class SwarmCertificateStore final : public CertificateStore {
  private:
   // Returns an empty store unless this node is a manager.
   const Store& store() const;
-  Task<void> follow(ManagerPtr manager);
+  Task<void> watch(ManagerPtr manager);
   bool can_inherit() const;
   std::vector<const HostCertificate*> missing_imports() const;
   Command make_inheritance_command() const;
@@ -50,12 +47,12 @@ class SwarmCertificateStore final : public CertificateStore {
   Loop& loop_;
   SwarmNode& swarm_;
   const LocalCertificateStore& local_;
-  const Manager* followed_ = nullptr;
+  const Manager* watched_ = nullptr;
   uint64_t settings_version_ = 0;
   bool has_changed_ = false;
   // The requests without the contents of secrets. Deriving them parses the labels of all routes.
   mutable std::optional<std::vector<CertificateRequest>> requests_;
-  bool stopping_ = false;
+  CancelToken stop_;
   Scope scope_;
 };
 

@@ -97,8 +97,7 @@ static std::vector<Node> nodes_to_query(const Store& store, const std::string& c
 
 // Serves a CensusRequest on a manager. `caller` is the ID of the node that wants to remove the images.
 Task<Result<std::string>> ImageCensus::on_census(std::string caller, std::string text) {
-  const ManagerPtr manager = swarm_.manager();
-  if (!manager) co_return std::unexpected(swarm_.not_manager_error());
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   CO_TRY(const auto request, decode_json<CensusRequest>(text));
   if (request.images.size() > kMaxImages) co_return fail(Code::kTooLarge, "too many images in one request");
   // A store that lags behind the leader could miss a service that uses an image.

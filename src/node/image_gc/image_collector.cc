@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "engine/containers/containers.h"
 #include "engine/disk/disk_space.h"
 #include "engine/images/pull.h"
 #include "image/reference.h"
-#include "node/image_gc/image_keeper.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -20,12 +20,9 @@ static constexpr int kHysteresisPercent = 5;
 ImageCollector::ImageCollector(Dependencies dependencies)
     : deps_(std::move(dependencies)),
       census_(deps_.swarm, deps_.images),
-      keeper_(
-          std::make_unique<ImageKeeper>(deps_.loop, deps_.swarm, deps_.images, deps_.pull, deps_.data_root)) {
+      keeper_(deps_.loop, deps_.swarm, deps_.images, deps_.pull, deps_.data_root) {
   scope_.spawn(run());
 }
-
-ImageCollector::~ImageCollector() = default;
 
 // Returns true if the data root's file system is at least this full. It is always false while the removal is
 // turned off.
@@ -39,7 +36,7 @@ bool ImageCollector::disk_reaches(int percent) const {
 // this node has a new candidate.
 Task<void> ImageCollector::run() {
   std::set<std::string> examined;
-  Duration retry_interval = kCheckInterval;
+  Backoff backoff(kCheckInterval, kMaxRetryInterval);
   MonoTime retry_at;
   for (;;) {
     co_await deps_.loop.sleep(kCheckInterval);
@@ -54,8 +51,8 @@ Task<void> ImageCollector::run() {
     if (const auto done = co_await collect(ids); !done)
       log::warn("the disk is above the watermark, but unused images were not removed",
                 {{"error", done.error().message}});
-    retry_interval = has_new ? kCheckInterval : std::min(retry_interval * 2, kMaxRetryInterval);
-    retry_at = deps_.loop.now() + retry_interval;
+    if (has_new) backoff.reset();
+    retry_at = deps_.loop.now() + backoff.next_delay();
   }
 }
 

@@ -8,16 +8,14 @@
 //
 // Owned by the composition root and runs on the loop's thread until the process exits.
 //
-// A census is the query in which a manager reports which images no service uses, and which of those another
-// node keeps. A candidate is an image that passes the checks on this node.
+// A candidate is an image that passes the checks on this node.
 #pragma once
 #include "node/image_gc/image_census.h"
+#include "node/image_gc/image_keeper.h"
 
 namespace panal {
 
 class Containers;
-class ImageKeeper;
-class ImagePuller;
 
 class ImageCollector {
  public:
@@ -32,7 +30,6 @@ class ImageCollector {
     const int& watermark_percent;  // a reload changes it; 100 turns the removal off
   };
   explicit ImageCollector(Dependencies dependencies);
-  ~ImageCollector();
 
  private:
   Task<void> run();
@@ -46,7 +43,7 @@ class ImageCollector {
 
   Dependencies deps_;
   ImageCensus census_;
-  std::unique_ptr<ImageKeeper> keeper_;  // maintains the copies of the images that services still use
+  ImageKeeper keeper_;  // maintains the copies of the images that services still use
   Scope scope_;
 };
 

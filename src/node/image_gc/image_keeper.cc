@@ -6,6 +6,7 @@
 #include "engine/images/pull.h"
 #include "image/reference.h"
 #include "image/registry_message.h"
+#include "io/timer.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -187,10 +188,10 @@ Task<void> ImageKeeper::ask_registry(std::string reference, std::string registry
   const auto ref = parse_tagged_reference(reference);
   if (!ref) co_return;
   const auto cancel = std::make_shared<CancelToken>();
-  const TimerId timer = loop_.call_after(kRegistryLookupTimeout, [cancel] { cancel->cancel(); });
+  Timer timeout(loop_, *cancel);
+  timeout.start(kRegistryLookupTimeout, [cancel] { cancel->cancel(); });
   const RegistryAuth auth = parse_registry_auth(registry_auth).value_or(RegistryAuth{});
   const auto found = co_await pull_.describe(*ref, auth, cancel);
-  if (!cancel->is_cancelled()) loop_.cancel(timer);
   watch->retry_at = found ? MonoTime::max() : loop_.now() + kRegistryRetryInterval;
   const std::string error = found ? "" : cancel->is_cancelled() ? "no response" : found.error().message;
   watch->error = found ? "" : printable_message("its registry did not supply it: " + error);
