@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "ca/cfssl.h"
+#include "io/timer.h"
 
 namespace panal {
 
@@ -53,15 +54,10 @@ Task<Result<HttpResponse>> ExternalCaClient::send(HttpClientRequest request) {
   request.key = credentials_.key;
   request.cancel = cancel;
 
-  const auto timed_out = std::make_shared<bool>(false);
-  const TimerId timer = loop_.call_after(kExternalCaTimeout, [timed_out, cancel] {
-    *timed_out = true;
-    cancel->cancel();
-  });
+  Timer timeout(loop_, *cancel);
+  timeout.start(kExternalCaTimeout, [cancel] { cancel->cancel(); });
   auto response = co_await http_.round_trip(std::move(request));
-  if (*timed_out) co_return fail(Code::kTimeout, "the external CA " + url + " is not responding");
-  loop_.cancel(timer);
-
+  if (!timeout.is_pending()) co_return fail(Code::kTimeout, "the external CA " + url + " is not responding");
   if (!response)
     co_return fail(Code::kTimeout,
                    "the external CA " + url + " is not responding: " + response.error().message);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/host_port.h"
+#include "io/timer.h"
 
 namespace panal::acme {
 
@@ -25,7 +26,8 @@ Task<ProbeOutcome> probe_proxies(Loop& loop, HttpClient& http, ChallengeProbe pr
   ProbeOutcome worst = addresses.size() > kMaxProbedProxies ? ProbeOutcome::kUnknown : ProbeOutcome::kCorrect;
   addresses.resize(std::min(addresses.size(), kMaxProbedProxies));
   const auto cancel = std::make_shared<CancelToken>();
-  const TimerId timer = loop.call_after(kChallengeProbeTimeout, [cancel] { cancel->cancel(); });
+  Timer timeout(loop, *cancel);
+  timeout.start(kChallengeProbeTimeout, [cancel] { cancel->cancel(); });
 
   Scope scope;
   for (const std::string& address : addresses) {
@@ -39,7 +41,6 @@ Task<ProbeOutcome> probe_proxies(Loop& loop, HttpClient& http, ChallengeProbe pr
     scope.spawn(probe_proxy(http, std::move(request), probe.token + "." + probe.thumbprint, worst));
   }
   co_await scope.join();
-  if (!cancel->is_cancelled()) loop.cancel(timer);
   co_return worst;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "ca/acme/rate_limits.h"
 
@@ -20,36 +21,27 @@ void Issuer::wake() {
   if (scope_.size() == 0 && !cancel_->is_cancelled()) scope_.spawn(run());
 }
 
-void Issuer::stop() {
-  cancel_->cancel();
-  if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
-}
-
 // Works until nothing is due, and then sets the timer for the earliest wake_at(). The last do_next() has not
 // suspended, so no change of the store is missed.
 Task<void> Issuer::run() {
-  if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
-  for (Duration delay = kInterruptedDelay; deps_.store.is_active();) {
+  timer_.cancel();
+  Backoff backoff(kInterruptedDelay, kMaxInterruptedDelay);
+  const auto is_inactive = [this] { return !deps_.store.is_active(); };
+  while (!is_inactive()) {
     wake_at_.reset();
     const auto has_worked = co_await do_next();
     // The result is false if there was nothing to do, true after a step, and an error after an interruption.
     if (has_worked == false) break;
     if (has_worked) {
-      delay = kInterruptedDelay;
+      backoff.reset();
       continue;
     }
     // If the store accepts no writes, this delay is all that limits the requests to the CA.
     log::debug("an ACME step was interrupted", {{"error", has_worked.error().message}});
-    // The delay is slept in steps, so that it ends soon after the store becomes inactive.
-    for (Duration waited{}; waited < delay && deps_.store.is_active(); waited += 1s)
-      co_await deps_.loop.sleep(1s);
-    delay = std::min(delay * 2, kMaxInterruptedDelay);
+    (void)co_await poll_until(deps_.loop, 1s, is_inactive, backoff.next_delay());
   }
-  if (!wake_at_ || !deps_.store.is_active()) co_return;
-  timer_ = deps_.loop.call_after(std::min(*wake_at_ - deps_.loop.wall_now(), kMaxIssuerSleep), [this] {
-    timer_.reset();
-    wake();
-  });
+  if (!wake_at_ || is_inactive()) co_return;
+  timer_.start(std::min(*wake_at_ - deps_.loop.wall_now(), kMaxIssuerSleep), [this] { wake(); });
 }
 
 // Asks run() to start again at `time` at the latest. It does not set the timer itself.

@@ -4,6 +4,7 @@
 #pragma once
 #include "ca/acme/order_runner.h"
 #include "ca/acme/schedule.h"
+#include "io/timer.h"
 
 namespace panal::acme {
 
@@ -14,7 +15,7 @@ class Issuer {
   // Call this after the store has changed or has become active, and after a proxy has started.
   void wake();
   // Aborts the request in progress. The store must be inactive from now on.
-  void stop();
+  void stop() { cancel_->cancel(); }
 
  private:
   Task<void> run();
@@ -37,7 +38,7 @@ class Issuer {
   std::map<std::string, WallTime> renewal_checks_;
   WallTime no_renewal_checks_before_;
   std::optional<WallTime> wake_at_;
-  std::optional<TimerId> timer_;
+  Timer timer_{deps_.loop, *cancel_};
   Scope scope_;
 };
 

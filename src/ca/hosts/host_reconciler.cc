@@ -62,14 +62,10 @@ void HostReconciler::wake() {
   if (scope_.size() == 0 && store_.is_active()) scope_.spawn(run());
 }
 
-void HostReconciler::stop() {
-  if (timer_) loop_.cancel(*std::exchange(timer_, std::nullopt));
-}
-
 // Plans and commits until a pass finds nothing to change. That pass does not suspend, so no change of the
 // store is missed.
 Task<void> HostReconciler::run() {
-  if (timer_) loop_.cancel(*std::exchange(timer_, std::nullopt));
+  timer_.cancel();
   std::optional<WallTime> deadline;
   while (store_.is_active()) {
     auto plan = reconcile(loop_.wall_now());
@@ -91,10 +87,7 @@ Task<void> HostReconciler::run() {
     co_await loop_.yield();
   }
   if (!deadline || !store_.is_active()) co_return;
-  timer_ = loop_.call_after(std::min(*deadline - loop_.wall_now(), kMaxReconcilerSleep), [this] {
-    timer_.reset();
-    wake();
-  });
+  timer_.start(std::min(*deadline - loop_.wall_now(), kMaxReconcilerSleep), [this] { wake(); });
 }
 
 // ---- Planning

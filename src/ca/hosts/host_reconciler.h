@@ -4,7 +4,7 @@
 #pragma once
 #include "ca/hosts/imports.h"
 #include "ca/http_ingress/certificate_store.h"
-#include "io/loop.h"
+#include "io/timer.h"
 #include "io/web_crypto.h"
 
 namespace panal {
@@ -23,7 +23,7 @@ class HostReconciler {
   // Call this after the store has changed or has become active.
   void wake();
   // The store must be inactive from now on.
-  void stop();
+  void stop() { stop_.cancel(); }
 
  private:
   struct Plan {
@@ -57,7 +57,8 @@ class HostReconciler {
   CertificateStore& store_;
   WebCrypto& crypto_;
   std::map<std::string, ParsedSecret> secrets_;  // by host
-  std::optional<TimerId> timer_;
+  CancelToken stop_;
+  Timer timer_{loop_, stop_};
   Scope scope_;
 };
 
