@@ -36,22 +36,18 @@ Task<HostFacts> Monitoring::collect_facts() {
 // Makes one attempt to serve the metrics on `metrics-addr`. As in Docker, an empty host means all addresses,
 // and a name means its first address, preferably IPv4.
 Task<Result<>> Monitoring::listen() {
-  const auto address = parse_host_port(options_.metrics_addr, /*default_port=*/0);
-  if (!address || address->port == 0)
-    co_return fail(Code::kInvalid,
-                   "metrics-addr \"" + options_.metrics_addr + "\" is not in the form IP:PORT");
-  std::vector<std::string> hosts = {address->host};
-  if (address->host.empty()) {
+  CO_TRY(const HostPort address, parse_metrics_address(options_.metrics_addr));
+  std::vector<std::string> hosts = {address.host};
+  if (address.host.empty()) {
     hosts = {"::", "0.0.0.0"};
-  } else if (!is_ip(address->host)) {
-    CO_TRY(hosts,
-           co_await blocking(loop_, [&address] { return resolve_host(address->host); }, Lane::kRemote));
+  } else if (!is_ip(address.host)) {
+    CO_TRY(hosts, co_await blocking(loop_, [&address] { return resolve_host(address.host); }, Lane::kRemote));
     std::ranges::stable_partition(hosts, [](const std::string& host) { return !host.contains(':'); });
   }
 
-  auto listener = listen_tcp(hosts.front(), address->port);
+  auto listener = listen_tcp(hosts.front(), address.port);
   // A host without IPv6 cannot bind "::", so the second attempt uses "0.0.0.0".
-  if (!listener && address->host.empty()) listener = listen_tcp(hosts.back(), address->port);
+  if (!listener && address.host.empty()) listener = listen_tcp(hosts.back(), address.port);
   if (!listener) co_return fail(listener.error());
   if (stop_.is_cancelled()) co_return Result<>{};
   metrics_server_.listen(std::move(*listener), HttpServer::Origin::kRemote);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/host_port.h"
 #include "base/log.h"
 #include "base/result.h"
 #include "daemon/config/runtimes.h"
@@ -91,5 +92,7 @@ Result<DaemonOptions> parse_options(const std::vector<std::string>& args);
 Result<DaemonOptions> reread_options(const DaemonOptions& current);
 // Validates the options and fills in derived defaults. It is defined in validation.cc.
 Result<> normalize_options(DaemonOptions& options);
+// Parses the value of metrics-addr, whose host may be an IP address, a name or empty.
+Result<HostPort> parse_metrics_address(const std::string& text);
 
 }  // namespace panal

@@ -41,6 +41,17 @@ TEST_CASE("an action flag can be set to false") {
         "the value of --validate must be true or false");
 }
 
+TEST_CASE("--validate rejects a malformed metrics-addr, which does not prevent a start") {
+  for (const std::string address : {"9323", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:65536", "[::1", "::1"}) {
+    const std::string config = R"({"metrics-addr": ")" + address + R"("})";
+    CHECK(error_of(parse_with_config(config, {"--validate"})) ==
+          "metrics-addr \"" + address + "\" is not in the form IP:PORT");
+    CHECK(parse_with_config(config));
+  }
+  for (const char* address : {"", "127.0.0.1:9323", "[::1]:9323", ":9323", "localhost:9323"})
+    CHECK(parse_with_config("{}", {"--validate", "--metrics-addr", address}));
+}
+
 TEST_CASE("a host without a scheme gets one") {
   const auto options = parse_with_config(R"({"hosts": ["/run/a.sock", "fd"]})");
   REQUIRE_MESSAGE(options, error_of(options));

@@ -203,6 +203,13 @@ Result<> check_service_offers(const DaemonOptions& options) {
 
 }  // namespace
 
+Result<HostPort> parse_metrics_address(const std::string& text) {
+  const auto address = parse_host_port(text, /*default_port=*/0);
+  if (!address || address->port == 0)
+    return fail(Code::kInvalid, "metrics-addr \"" + text + "\" is not in the form IP:PORT");
+  return *address;
+}
+
 Result<> normalize_options(DaemonOptions& options) {
   TRYV(normalize_hosts(options));
   TRYV(normalize_tls(options));
@@ -246,6 +253,8 @@ Result<> normalize_options(DaemonOptions& options) {
   if (!is_one_of(options.swarm_transport, {"plain", "wireguard"}))
     return fail(Code::kInvalid,
                 "invalid swarm-transport \"" + options.swarm_transport + "\": it must be plain or wireguard");
+  // A daemon with a malformed address still starts and reloads, and warns that it serves no metrics.
+  if (options.validate && !options.metrics_addr.empty()) TRYV(parse_metrics_address(options.metrics_addr));
   TRYV(check_registry_options(
       {.registry_mirrors = options.registry_mirrors, .insecure_registries = options.insecure_registries}));
   for (auto& mirror : options.registry_mirrors)
