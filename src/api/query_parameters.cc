@@ -1,11 +1,9 @@
-// Parses query parameters: timestamps, filters, log options and detach keys. These functions do not depend on
-// the engine, so unit tests and fuzzers can link them without the rest of the API.
+#include "api/query_parameters.h"
+
 #include <re2/re2.h>
 
 #include <algorithm>
 
-#include "api/api.h"
-#include "api/query_parameters.h"
 #include "base/json.h"
 #include "base/text.h"
 

@@ -1,5 +1,5 @@
 // Fuzzes API request targets: the path, the version, filters and log options.
-#include "api/containers/streams.h"
+#include "api/query_parameters.h"
 #include "fuzz.h"
 #include "sys/http/server.h"
 

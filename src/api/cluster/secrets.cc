@@ -110,14 +110,13 @@ void add_secret_routes(Api& api) {
   for (const Kind kind : {Kind::kSecret, Kind::kConfig}) {
     const std::string base = kind == Kind::kSecret ? "/secrets" : "/configs";
     const auto removed = std::make_shared<RemovedVersions>();
-    api.route("GET", base,
-              [kind](ApiDeps& deps, Call& call) { return handle_list_secrets(deps, call, kind); });
-    api.route("POST", base + "/create",
-              [kind](ApiDeps& deps, Call& call) { return handle_create_secret(deps, call, kind); });
-    api.route("GET", base + "/{}",
-              [kind](ApiDeps& deps, Call& call) { return handle_inspect_secret(deps, call, kind); });
-    api.route("POST", base + "/{}/update",
-              [kind](ApiDeps& deps, Call& call) { return handle_update_secret(deps, call, kind); });
+    const auto bind = [kind](auto handler) {
+      return [kind, handler](ApiDeps& deps, Call& call) { return handler(deps, call, kind); };
+    };
+    api.route("GET", base, bind(handle_list_secrets));
+    api.route("POST", base + "/create", bind(handle_create_secret));
+    api.route("GET", base + "/{}", bind(handle_inspect_secret));
+    api.route("POST", base + "/{}/update", bind(handle_update_secret));
     api.route("DELETE", base + "/{}", [kind, removed](ApiDeps& deps, Call& call) {
       return handle_remove_secret(deps, call, kind, *removed);
     });

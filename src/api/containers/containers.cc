@@ -82,37 +82,26 @@ static bool matches_filters(ApiDeps& deps, const Filters& filters, const Contain
       if (image->multi ? image->multi->has_image(it->first) : it->first == image->id()) return true;
     return image->id() == c.image_id;
   };
+  const auto is_on_network = [&](const std::string& value) {
+    // A container has no endpoint record on these two networks, so its network mode decides.
+    if (value == "none" ? is_on_none_network(c) : value == "host" && c.host.network_mode == value)
+      return true;
+    return std::ranges::any_of(c.networks, [&](const auto& n) {
+      return n.first == value || n.second.network_id.starts_with(value);
+    });
+  };
+  const auto has_mount = [&](const std::string& value) {
+    return std::ranges::any_of(c.mounts, [&](const auto& m) {
+      return m.name == value || m.destination == value || (m.type == "bind" && m.source == value);
+    });
+  };
   return filters.matches_regex("id", c.id) &&
          (filters.matches_regex("name", c.name) || filters.matches_regex("name", "/" + c.name)) &&
-         filters.matches_any("status",
-                             [&](const std::string& value) { return name_of(c.state.phase) == value; }) &&
-         filters.matches_any("exited",
-                             [&](const std::string& value) {
-                               return c.state.phase == Phase::kExited &&
-                                      std::to_string(c.state.exit_code) == value;
-                             }) &&
-         filters.matches_any("health",
-                             [&](const std::string& value) {
-                               return (c.state.health.empty() ? "none" : c.state.health) == value;
-                             }) &&
-         filters.matches_any(
-             "network",
-             [&](const std::string& value) {
-               // A container has no endpoint record on these two networks, so its network mode decides.
-               if (value == "none" ? is_on_none_network(c) : value == "host" && c.host.network_mode == value)
-                 return true;
-               return std::ranges::any_of(c.networks, [&](const auto& n) {
-                 return n.first == value || n.second.network_id == value ||
-                        n.second.network_id.starts_with(value);
-               });
-             }) &&
-         filters.matches_any("volume",
-                             [&](const std::string& value) {
-                               return std::ranges::any_of(c.mounts, [&](const auto& m) {
-                                 return m.name == value || m.destination == value ||
-                                        (m.type == "bind" && m.source == value);
-                               });
-                             }) &&
+         filters.matches_exactly("status", std::string(name_of(c.state.phase))) &&
+         (!filters.has("exited") || c.state.phase == Phase::kExited) &&
+         filters.matches_exactly("exited", std::to_string(c.state.exit_code)) &&
+         filters.matches_exactly("health", c.state.health.empty() ? "none" : c.state.health) &&
+         filters.matches_any("network", is_on_network) && filters.matches_any("volume", has_mount) &&
          filters.matches_any("ancestor", ancestor) && filters.matches_labels("label", c.config.labels) &&
          matches_port_filters(filters, c);
 }

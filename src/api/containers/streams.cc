@@ -220,14 +220,12 @@ static Task<Result<>> handle_wait(ApiDeps& deps, Call& call) {
 }
 
 void add_container_stream_routes(Api& api) {
-  api.route(
-      "POST", "/containers/{}/attach",
-      [](ApiDeps& deps, Call& call) { return attach(deps, call, AttachProtocol::kStream); },
-      RouteScope::kSwarmTasks);
-  api.route(
-      "GET", "/containers/{}/attach/ws",
-      [](ApiDeps& deps, Call& call) { return attach(deps, call, AttachProtocol::kWebSocket); },
-      RouteScope::kSwarmTasks);
+  const auto attach_with = [](AttachProtocol protocol) {
+    return [protocol](ApiDeps& deps, Call& call) { return attach(deps, call, protocol); };
+  };
+  api.route("POST", "/containers/{}/attach", attach_with(AttachProtocol::kStream), RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/attach/ws", attach_with(AttachProtocol::kWebSocket),
+            RouteScope::kSwarmTasks);
   api.route("POST", "/containers/{}/wait", handle_wait, RouteScope::kSwarmTasks);
 }
 

@@ -2,7 +2,6 @@
 // share these functions.
 #pragma once
 #include "api/api.h"
-#include "api/query_parameters.h"
 #include "engine/logs/log_reader.h"
 
 namespace panal {

@@ -8,14 +8,15 @@ static constexpr const char* kNoManagedPlugins =
     "managed plugins are not supported: run a volume plugin as a service that listens on "
     "/run/docker/plugins/NAME.sock";
 
-static Task<Result<>> reject_unsupported(const char* message) { co_return fail(Code::kUnsupported, message); }
+static Api::Handler unsupported_handler(const char* message) {
+  return [message](ApiDeps&, Call&) -> Task<Result<>> { co_return fail(Code::kUnsupported, message); };
+}
 
 void add_unsupported_routes(Api& api) {
   for (const auto& [method, path] : {std::pair{"GET", "/containers/{}/checkpoints"},
                                      {"POST", "/containers/{}/checkpoints"},
                                      {"DELETE", "/containers/{}/checkpoints/{}"}})
-    api.route(method, path,
-              [](ApiDeps&, Call&) { return reject_unsupported("checkpoint is not supported yet"); });
+    api.route(method, path, unsupported_handler("checkpoint is not supported yet"));
   for (const auto& [method, path] : {std::pair{"GET", "/plugins/privileges"},
                                      {"POST", "/plugins/pull"},
                                      {"POST", "/plugins/create"},
@@ -26,7 +27,7 @@ void add_unsupported_routes(Api& api) {
                                      {"POST", "/plugins/{*}/upgrade"},
                                      {"POST", "/plugins/{*}/push"},
                                      {"POST", "/plugins/{*}/set"}})
-    api.route(method, path, [](ApiDeps&, Call&) { return reject_unsupported(kNoManagedPlugins); });
+    api.route(method, path, unsupported_handler(kNoManagedPlugins));
   api.route("GET", "/plugins", [](ApiDeps&, Call& call) { return call.reply(200, "[]"); });
 }
 
