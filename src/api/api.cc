@@ -45,6 +45,9 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_search_routes(*this);
   add_network_routes(*this);
   add_volume_routes(*this);
+  add_cluster_volume_routes(*this);
+  add_removed_volume_routes(*this);
+  add_local_copy_routes(*this);
   add_volume_data_routes(*this);
   add_swarm_routes(*this);
   add_backup_routes(*this);

@@ -153,8 +153,8 @@ class ProxyPipe {
   ProxyPipe(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
 
   // Sends `head`, the request line and headers, and then copies both directions. Calls `on_failure` if the
-  // node sends no response at all, and succeeds in that case, too.
-  Task<Result<>> run(std::string head) {
+  // node sends no response at all.
+  Task<void> run(std::string head, std::function<Task<void>(Error)> on_failure) {
     Scope pumps;
     pumps.spawn(pump_request(std::move(head)));
     pumps.spawn(watch_client());
@@ -162,16 +162,14 @@ class ProxyPipe {
     if (responded) {
       client_.close_write();
       co_await call_.wait_closed();
-    } else if (on_failure) {
+    } else {
       co_await on_failure(responded.error());
     }
     client_.close();
     call_.cancel();
     co_await pumps.join();
     co_await node_.join();
-    co_return Result<>{};
   }
-  std::function<Task<void>(Error)> on_failure;
 
  private:
   Task<void> pump_request(std::string head) {
@@ -226,12 +224,13 @@ static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation lo
   auto opened =
       co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
   if (!opened) co_return fail(node_error(location, opened.error()));
-  ProxyPipe tunnel(*call.http.take_connection(), **opened);
-  tunnel.on_failure = [&](const Error& cause) -> Task<void> {
+  ProxyPipe pipe(*call.http.take_connection(), **opened);
+  const auto send_failure = [&](const Error& cause) -> Task<void> {
     const Error error = node_error(location, cause);
     co_await call.http.reply(http_status(error.code), error_json(error.message));
   };
-  co_return co_await tunnel.run(std::move(head));
+  co_await pipe.run(std::move(head), send_failure);
+  co_return Result<>{};
 }
 
 Task<Result<bool>> forward_to_task(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern) {

@@ -1,8 +1,5 @@
 // The format of certificate.pem: the node's certificate, followed by its private key, which the vault
 // encrypts.
-//
-// A seal is the object with which the vault encrypts one file. The file stores the seal's name, by which the
-// vault finds it again.
 #pragma once
 #include "io/crypto.h"
 #include "io/vault.h"

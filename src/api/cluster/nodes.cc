@@ -50,12 +50,11 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
                             {"Labels", to_json(description.engine_labels)},
                             {"Plugins", sorted_plugins(description)}}},
       {"TLSInfo", tls}};
+  JsonObject& details = object["Description"].get_object();
   if (!description.generic_resources.empty())
-    object["Description"].get_object()["Resources"].get_object()["GenericResources"] =
-        to_json(description.generic_resources);
-  if (description.device_offer != DeviceOffer{})
-    object["Description"].get_object()["DeviceOffer"] = to_json(description.device_offer);
-  if (description.has_battery) object["Description"].get_object()["HasBattery"] = true;
+    details["Resources"].get_object()["GenericResources"] = to_json(description.generic_resources);
+  if (description.device_offer != DeviceOffer{}) details["DeviceOffer"] = to_json(description.device_offer);
+  if (description.has_battery) details["HasBattery"] = true;
   object["Status"] = JsonObject{{"State", name_of(node.state)}, {"Addr", node.address}};
   if (!node.message.empty()) object["Status"].get_object()["Message"] = node.message;
   // Only managers have a Raft ID.

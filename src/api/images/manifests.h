@@ -1,7 +1,5 @@
 // Renders the parts of a response that describe a multi-platform image. As in Docker's classic image store, a
 // single-platform image has neither a descriptor nor manifests.
-//
-// The index lists one manifest for each platform. A variant is this node's image for one of those platforms.
 #pragma once
 #include "api/api.h"
 

@@ -57,8 +57,7 @@ static Json ipam_options_json(const Network& network) {
   return to_json(options);
 }
 
-// Returns the container if it is the ingress proxy, which joins the networks of routed containers, or else
-// null.
+// Returns null unless the container is the ingress proxy, which joins the networks of routed containers.
 static LivePtr find_ingress_proxy(ApiDeps& deps, const std::string& container_id) {
   const LivePtr live = deps.containers.records().get(container_id);
   return live && live->record.is_ingress_proxy ? live : nullptr;

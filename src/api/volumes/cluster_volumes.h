@@ -20,7 +20,4 @@ Task<void> wait_until_mountable(ApiDeps& deps, std::string name);
 // Responds with the cluster volume that the path names, including its Status.
 Task<Result<>> reply_with_cluster_volume(ApiDeps& deps, Call& call);
 
-// Adds the routes for the status, and for move, failover and adopt.
-void add_cluster_volume_routes(Api& api);
-
 }  // namespace panal

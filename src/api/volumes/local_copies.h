@@ -11,7 +11,4 @@ Task<Result<>> check_is_only_copy(ApiDeps& deps, ManagerPtr manager, std::string
 // records.
 Task<void> forget_removed_local_volumes(ApiDeps& deps, ManagerPtr manager);
 
-// Adds the route that dismisses left data.
-void add_local_copy_routes(Api& api);
-
 }  // namespace panal

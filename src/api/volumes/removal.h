@@ -9,7 +9,4 @@ bool names_removed_volume(const ApiDeps& deps, const std::string& name);
 // Makes the nodes delete their copies now. Fails if another volume has the name, which the user might mean.
 Task<Result<>> purge_removed_volume(ApiDeps& deps, std::string name);
 
-// Adds the routes that list and undelete removed volumes.
-void add_removed_volume_routes(Api& api);
-
 }  // namespace panal

@@ -3,7 +3,6 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/volumes/cluster_volumes.h"
-#include "api/volumes/local_copies.h"
 #include "api/volumes/removal.h"
 #include "api/volumes/view.h"
 #include "base/text.h"
@@ -187,9 +186,6 @@ void add_volume_routes(Api& api) {
   api.route("GET", "/volumes/{}", inspect_volume);
   api.route("PUT", "/volumes/{}", update_volume);
   api.route("DELETE", "/volumes/{}", remove_volume);
-  add_cluster_volume_routes(api);
-  add_removed_volume_routes(api);
-  add_local_copy_routes(api);
 }
 
 }  // namespace panal
