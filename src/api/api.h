@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "api/query_parameters.h"
+#include "base/json.h"
 #include "builder/builder.h"
 #include "engine/containers/containers.h"
 #include "engine/images/push.h"
@@ -16,14 +18,11 @@
 #include "model/named_runtime.h"
 #include "model/task_options.h"
 
-namespace re2 {
-class RE2;
-}
-
 namespace panal {
 
 class DiskUsage;
 class BuildKitServer;
+class IngressCertificates;
 class ProblemMonitor;
 class SwarmNode;
 class VolumeOperations;
@@ -72,11 +71,11 @@ struct ApiDeps {
   ImagePusher& image_push;
   Builder& builder;
   BuildKitServer& buildkit;
-  SwarmNode* swarm = nullptr;
+  SwarmNode& swarm;
   std::function<Task<std::vector<Component>>()> components;
   ServeHttp serve_http;  // only for the task requests that managers forward over RPC
-  DiskUsage* disk = nullptr;
-  VolumeOperations* volume_operations = nullptr;
+  DiskUsage& disk;
+  VolumeOperations& volume_operations;
   ProblemMonitor* problems = nullptr;  // set by the daemon before it serves requests
 };
 
@@ -85,13 +84,22 @@ int api_minor_version(const HttpRequest& request);
 constexpr const char* kMinApiVersion = "1.24";
 constexpr size_t kMaxJsonBody = 4 << 20;
 
-// The argument of a handler: the HTTP exchange and the path segments that the route's placeholders matched.
+// One request: the HTTP exchange and the path segments that the route's placeholders matched.
 struct Call {
   HttpExchange& http;
   std::vector<std::string> args;
   std::string node_id = {};  // this node's ID if a manager forwarded the request
   const HttpRequest& request() const { return http.request(); }
   const std::string& arg(size_t i = 0) const { return args.at(i); }
+
+  // Sends a whole response, and returns success for the handler to return.
+  Task<Result<>> reply(int status, std::string body = "", std::string content_type = "application/json");
+  Task<Result<>> reply_json(int status, const Json& body) { return reply(status, dump(body)); }
+  Source body_source() {
+    return [this] { return http.read_body(); };
+  }
+  // Returns a token that a disconnect of the client cancels. See HttpExchange::on_close().
+  std::shared_ptr<CancelToken> cancel_on_disconnect();
 };
 
 // Defines where to look for the container or exec that a route's first placeholder names: only on this node,
@@ -100,7 +108,8 @@ enum class RouteScope { kLocal, kSwarmTasks };
 
 class Api {
  public:
-  using Handler = std::function<Task<Result<>>(Call&)>;
+  using Handler = std::function<Task<Result<>>(ApiDeps&, Call&)>;
+  // Registers the routes of all resources.
   explicit Api(ApiDeps deps);
 
   enum class Origin { kClient, kManager };  // kManager: a manager forwarded a client's request
@@ -124,17 +133,18 @@ class Api {
   };
   Task<Result<>> route_request(HttpExchange& http, Origin origin);
   Task<Result<>> dispatch(const Route& route, Call& call, Origin origin);
-  const Route* match_route(const std::string& method, const std::string& path,
-                           std::vector<std::string>& args) const;
 
   ApiDeps deps_;
   std::vector<Route> routes_;
   uint64_t request_count_ = 0;  // numbers the requests in the debug log
 };
 
+// Each is defined at the end of its resource's file.
 void add_system_routes(Api&);
+void add_unsupported_routes(Api&);
 void add_event_routes(Api&);
 void add_disk_usage_routes(Api&);
+void add_container_create_route(Api&);
 void add_container_routes(Api&);
 void add_container_stream_routes(Api&);
 void add_container_log_routes(Api&);
@@ -146,54 +156,37 @@ void add_image_transfer_routes(Api&);
 void add_search_routes(Api&);
 void add_network_routes(Api&);
 void add_volume_routes(Api&);
+void add_cluster_volume_routes(Api&);
+void add_removed_volume_routes(Api&);
+void add_local_copy_routes(Api&);
+void add_volume_data_routes(Api&);
+void add_swarm_routes(Api&);
+void add_backup_routes(Api&);
+void add_node_routes(Api&);
+void add_path_routes(Api&);
+void add_ingress_report_routes(Api&);
+void add_service_routes(Api&);
+void add_service_log_routes(Api&);
+void add_task_routes(Api&);
+void add_secret_routes(Api&);
+void add_change_routes(Api&);
+void add_task_stats_routes(Api&);
+void add_node_resource_routes(Api&);
 void add_build_routes(Api&);
-void add_buildkit_routes(Api&);
-void add_unsupported_routes(Api&);
-// Serves the RPC through which managers forward task requests to this node. It adds no HTTP route.
-void serve_forwarded_task_requests(Api&);
+void add_doctor_routes(Api&);
+// The daemon calls this one, because it creates `certificates` after the Api.
+void add_ingress_settings_routes(Api&, IngressCertificates& certificates);
 
 // Returns the body of an error response.
 std::string error_json(std::string_view message);
-// Parses a client's timestamp (see parse_timestamp), and fails with Docker's error message.
-Result<WallTime> parse_time_parameter(const std::string& text, WallTime now);
-
-// The "filters" query parameter in either of Docker's forms: {"label":["a=b"]} or {"label":{"a=b":true}}. A
-// key that the client did not set matches everything, except in matches_any_label().
-class Filters {
- public:
-  // Rejects keys other than `known_keys`. An empty list accepts all keys.
-  static Result<Filters> parse(const HttpRequest& request,
-                               std::initializer_list<std::string_view> known_keys);
-  bool has(const std::string& key) const { return values_.contains(key); }
-  const std::vector<std::string>& get(const std::string& key) const;
-  // Returns the value of a boolean filter ("true" or "1", "false" or "0"), or nullopt if it is not set. Fails
-  // if the filter has neither value or both.
-  Result<std::optional<bool>> get_bool(const std::string& key) const;
-  // Returns true if one of the filter's values equals `value`.
-  bool matches_exactly(const std::string& key, const std::string& value) const;
-  // Converts the filter's values to lower case, and fails if one of them is not in `allowed`.
-  Result<> restrict_to(const std::string& key, std::initializer_list<std::string_view> allowed);
-  // Returns true if one of the filter's values, read as an RE2 regular expression, matches part of `value`.
-  // An invalid expression matches nothing.
-  bool matches_regex(const std::string& key, const std::string& value) const;
-  bool matches_any(const std::string& key, const std::function<bool(const std::string&)>& predicate) const;
-  // Returns true if the labels satisfy every "KEY" and "KEY=VALUE" selector of the filter.
-  bool matches_labels(const std::string& key, const std::map<std::string, std::string>& actual_labels) const;
-  // Returns true if the labels satisfy at least one selector of the filter.
-  bool matches_any_label(const std::string& key,
-                         const std::map<std::string, std::string>& actual_labels) const;
-  // Applies the "label" and "label!" filters of a prune request.
-  bool matches_prune_labels(const std::map<std::string, std::string>& actual_labels) const {
-    return matches_labels("label", actual_labels) &&
-           !(has("label!") && matches_labels("label!", actual_labels));
-  }
-  // Returns the time of the "until" filter, or nullopt if it is not set. Several values or an invalid time
-  // are an error, because ignoring the filter would select every object.
-  Result<std::optional<WallTime>> until(WallTime now) const;
-
- private:
-  std::map<std::string, std::vector<std::string>> values_;
-  mutable std::map<std::string, std::shared_ptr<re2::RE2>> patterns_;  // cache of matches_regex()
-};
+// Docker's responses have null in place of many empty lists and maps.
+template <class T>
+Json null_if_empty(const T& values) {
+  return values.empty() ? Json(nullptr) : to_json(values);
+}
+inline Json null_if_empty(const JsonArray& values) { return values.empty() ? Json(nullptr) : Json(values); }
+JsonArray json_array(const auto& values) { return JsonArray(values.begin(), values.end()); }
+// Converts Go's name of an architecture to that of uname, which Docker reports in some fields.
+std::string uname_architecture(const std::string& architecture);
 
 }  // namespace panal

@@ -1,15 +1,19 @@
-// Parses query parameters: timestamps, filters, log options and detach keys. These functions do not depend on
-// the engine, so unit tests and fuzzers can link them without the rest of the API.
+#include "api/query_parameters.h"
+
 #include <re2/re2.h>
 
 #include <algorithm>
 
-#include "api/api.h"
-#include "api/query_parameters.h"
 #include "base/json.h"
 #include "base/text.h"
 
 namespace panal {
+
+std::vector<std::string> query_values(const HttpRequest& request, const std::string& name) {
+  std::vector<std::string> values;
+  for (auto [it, end] = request.query.equal_range(name); it != end; ++it) values.push_back(it->second);
+  return values;
+}
 
 Result<WallTime> parse_time_parameter(const std::string& text, WallTime now) {
   const auto time = parse_timestamp(text, now);
@@ -50,6 +54,9 @@ const std::vector<std::string>& Filters::get(const std::string& key) const {
 }
 bool Filters::matches_exactly(const std::string& key, const std::string& value) const {
   return !has(key) || std::ranges::find(get(key), value) != get(key).end();
+}
+bool Filters::matches_prefix(const std::string& key, const std::string& value) const {
+  return matches_any(key, [&value](const std::string& prefix) { return value.starts_with(prefix); });
 }
 Result<> Filters::restrict_to(const std::string& key, std::initializer_list<std::string_view> allowed) {
   if (!has(key)) return {};
@@ -128,8 +135,9 @@ Result<LogQuery> parse_log_query(const HttpRequest& request, WallTime now) {
   return query;
 }
 
-std::string parse_detach_keys(const std::string& spec, std::string& error) {
+Result<std::string> decode_detach_keys(const std::string& spec) {
   std::string out;
+  std::optional<std::string> unknown;  // The error names the last one.
   for (const auto& key : split(spec.empty() ? "ctrl-p,ctrl-q" : spec, ',')) {
     if (key.size() == 1)
       out += key;
@@ -140,8 +148,11 @@ std::string parse_detach_keys(const std::string& spec, std::string& error) {
       // A control character is the low five bits of its key's ASCII code.
       out += static_cast<char>(key[5] & 0x1f);
     else
-      error = "Unknown character: '" + key + "'";
+      unknown = key;
   }
+  if (unknown)
+    return fail(Code::kInvalid,
+                "Invalid detach keys (" + spec + ") provided: Unknown character: '" + *unknown + "'");
   return out;
 }
 

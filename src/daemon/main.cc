@@ -10,28 +10,22 @@
 #include <filesystem>
 
 #include "agent/task_executor.h"
-#include "api/server/routes.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "builder/buildkit/server.h"
-#include "daemon/battery.h"
 #include "daemon/cgroup_view.h"
-#include "daemon/cluster_volumes.h"
+#include "daemon/components.h"
 #include "daemon/config/service_devices.h"
 #include "daemon/config/setting_table.h"
 #include "daemon/daemon.h"
 #include "daemon/docker_paths.h"
 #include "daemon/host_facts.h"
-#include "daemon/http_ingress.h"
 #include "daemon/idle_memory.h"
-#include "daemon/instance_locks.h"
 #include "daemon/root_directories.h"
-#include "daemon/secrets_tmpfs.h"
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
 #include "daemon/userns_remap.h"
-#include "daemon/volume_storage.h"
 #include "engine/disk/disk_usage.h"
 #include "node/image_gc/image_collector.h"
 #include "node/swarm_node.h"
@@ -438,12 +432,11 @@ Result<> run(DaemonOptions options) {
            registry.push,
            build_services.builder,
            build_services.buildkit,
-           &swarm,
+           swarm,
            make_component_lookup(loop),
            make_http_handler(loop),
-           &disk,
-           &cluster_volumes.node.operations()});
-  add_all_routes(api);
+           disk,
+           cluster_volumes.node.operations()});
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
   IdleMemory idle_memory(loop, events);

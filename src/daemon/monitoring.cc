@@ -1,6 +1,5 @@
 #include "daemon/monitoring.h"
 
-#include "api/doctor/doctor.h"
 #include "api/volumes/view.h"
 #include "base/log.h"
 #include "daemon/host_facts.h"
@@ -11,10 +10,10 @@ namespace panal {
 
 static constexpr Duration kListenRetryInterval = 5s;
 
-Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
+Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, ApiDeps& deps)
     : loop_(loop),
       options_(options),
-      deps_(api.deps()),
+      deps_(deps),
       crypto_(make_openssl_crypto()),
       probes_(make_socket_probes(loop)),
       metrics_(deps_, *crypto_),
@@ -23,7 +22,6 @@ Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
                  {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}),
       problems_(deps_, inspector_, *crypto_, [this] { return summarize_volumes(deps_); }) {
   deps_.problems = &problems_;
-  add_doctor_routes(api, problems_);
 }
 
 Task<HostFacts> Monitoring::collect_facts() {
@@ -38,24 +36,20 @@ Task<HostFacts> Monitoring::collect_facts() {
 // Makes one attempt to serve the metrics on `metrics-addr`. As in Docker, an empty host means all addresses,
 // and a name means its first address, preferably IPv4.
 Task<Result<>> Monitoring::listen() {
-  const auto address = parse_host_port(options_.metrics_addr, /*default_port=*/0);
-  if (!address || address->port == 0)
-    co_return fail(Code::kInvalid,
-                   "metrics-addr \"" + options_.metrics_addr + "\" is not in the form IP:PORT");
-  std::vector<std::string> hosts = {address->host};
-  if (address->host.empty()) {
+  CO_TRY(const HostPort address, parse_metrics_address(options_.metrics_addr));
+  std::vector<std::string> hosts = {address.host};
+  if (address.host.empty()) {
     hosts = {"::", "0.0.0.0"};
-  } else if (!is_ip(address->host)) {
-    CO_TRY(hosts,
-           co_await blocking(loop_, [&address] { return resolve_host(address->host); }, Lane::kRemote));
+  } else if (!is_ip(address.host)) {
+    CO_TRY(hosts, co_await blocking(loop_, [&address] { return resolve_host(address.host); }, Lane::kRemote));
     std::ranges::stable_partition(hosts, [](const std::string& host) { return !host.contains(':'); });
   }
 
-  auto listener = listen_tcp(hosts.front(), address->port);
+  auto listener = listen_tcp(hosts.front(), address.port);
   // A host without IPv6 cannot bind "::", so the second attempt uses "0.0.0.0".
-  if (!listener && address->host.empty()) listener = listen_tcp(hosts.back(), address->port);
+  if (!listener && address.host.empty()) listener = listen_tcp(hosts.back(), address.port);
   if (!listener) co_return fail(listener.error());
-  if (stopping_) co_return Result<>{};
+  if (stop_.is_cancelled()) co_return Result<>{};
   metrics_server_.listen(std::move(*listener), HttpServer::Origin::kRemote);
   log::info("serving metrics", {{"address", options_.metrics_addr}});
   co_return Result<>{};
@@ -73,13 +67,12 @@ void Monitoring::set_metrics_error(std::string error) {
 }
 
 Task<void> Monitoring::listen_until_success() {
-  while (!stopping_) {
+  do {
     const auto listening = co_await listen();
     set_metrics_error(listening ? "" : listening.error().message);
     // A retry cannot correct a malformed address.
     if (listening || listening.error().code == Code::kInvalid) co_return;
-    co_await loop_.sleep(kListenRetryInterval);
-  }
+  } while (co_await sleep_unless_cancelled(loop_, kListenRetryInterval, stop_));
 }
 
 void Monitoring::start() {
@@ -87,7 +80,7 @@ void Monitoring::start() {
 }
 
 void Monitoring::stop() {
-  stopping_ = true;
+  stop_.cancel();
   metrics_server_.stop();
   problems_.stop();
 }

@@ -1,97 +1,16 @@
-// The container endpoints that create, list, inspect, update and remove containers or change their state.
+// The container endpoints that list, inspect, update, remove and prune containers or change their state.
 #include <algorithm>
 
-#include "agent/http_ingress/node_ingress.h"
 #include "api/api.h"
 #include "api/body.h"
-#include "api/containers/create_body_json.h"
-#include "api/containers/prune.h"
-#include "api/containers/versioned_view.h"
 #include "api/containers/view.h"
 #include "base/port_range.h"
 #include "base/text.h"
 #include "engine/containers/transitions.h"
-#include "image/index.h"
+#include "engine/disk/disk_usage.h"
 #include "model/container_json.h"
-#include "node/swarm_node.h"
 
 namespace panal {
-
-// Docker accepts a single string for some lists, as in {"Cmd": "ls"}.
-static void accept_strings_as_lists(Json& object, std::initializer_list<const char*> keys) {
-  if (!object.is_object()) return;
-  for (const char* key : keys)
-    if (auto* value = const_cast<Json*>(find_field(object.get_object(), key)); value && value->is_string()) {
-      Json single = *value;
-      *value = JsonArray{single};
-    }
-}
-
-static Task<Result<>> create(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  const int minor = api_minor_version(call.request());
-  // API 1.41 added the parameter.
-  const std::string platform = minor < 41 ? "" : call.request().param("platform");
-  CO_TRY(Json body, co_await read_json_body(call));
-  accept_strings_as_lists(body, {"Cmd", "Entrypoint", "Shell"});
-  if (Json* host = body.get_object().if_contains("HostConfig"))
-    accept_strings_as_lists(*host, {"CapAdd", "CapDrop"});
-  CO_TRYV(check_mount_options(body, minor));
-  std::vector<std::string> warnings = discard_unused_limits(body, minor);
-  CO_TRY(auto request, from_json<CreateBody>(body));
-  CO_TRYV(apply_api_version(request, minor, deps.system_info.cgroup_v2));
-  // API 1.52 deprecated empty lists of port bindings.
-  if (minor >= 52) warn_about_empty_port_bindings(request, warnings);
-  // The fields of the container's config are at the top level of the body, next to these two sections.
-  if (std::ranges::all_of(body.get_object(), [](const auto& field) {
-        return field.key() == "HostConfig" || field.key() == "NetworkingConfig";
-      }))
-    co_return fail(Code::kInvalid, "config cannot be empty in order to create a container");
-  std::optional<ImagePlatform> requested;
-  if (!platform.empty()) {
-    CO_TRY(requested, parse_platform(platform));
-    if (const auto image = deps.images.resolve(request.config.image);
-        image && !deps.images.catalog().select_platform(*image, *requested))
-      co_return fail(Code::kNotFound, "image with reference " + request.config.image +
-                                          " was found but does not provide the specified platform (" +
-                                          platform + ")");
-  }
-  std::map<std::string, Endpoint> endpoints;
-  for (auto& [name, e] : request.networking.endpoints) endpoints[name] = e.value_or(Endpoint{});
-  // The endpoint settings under "default" belong to the network that NetworkMode names.
-  if (endpoints.contains("default") && request.host.network_mode != "default" &&
-      request.host.network_mode != "") {
-    endpoints[request.host.network_mode] = endpoints["default"];
-    endpoints.erase("default");
-  }
-  // API 1.44 added support for several networks at creation.
-  if (minor < 44 && endpoints.size() > 1) {
-    std::string names;
-    for (const auto& [name, e] : endpoints) names += (names.empty() ? "" : ", ") + name;
-    co_return fail(Code::kInvalid, "Container cannot be created with multiple network endpoints: " + names);
-  }
-  CO_TRYV(migrate_mac_address(request, minor, endpoints));
-  if (request.host.network_mode == "host" && !request.host.port_bindings.empty())
-    warnings.push_back("Published ports are discarded when using host network mode");
-  // A container's labels can define routes of the HTTP ingress, which are validated before it is created.
-  CO_TRY(const auto route_warnings,
-         deps.swarm->executor().ingress->routes().check(call.request().param("name"), request.config,
-                                                        request.host, endpoints));
-  warnings.insert(warnings.end(), route_warnings.begin(), route_warnings.end());
-  // A start usually follows, so the runtime begins its slow kernel operations now.
-  deps.containers.runtime().prepare_for_start();
-  CO_TRY(const auto created,
-         co_await deps.containers.create(call.request().param("name"), std::move(request.config),
-                                         std::move(request.host), std::move(endpoints),
-                                         ContainerOrigin::kUser, requested));
-  warnings.insert(warnings.begin(), created.warnings.begin(), created.warnings.end());
-  if (!request.mac_address.empty() && minor >= 44)
-    warnings.push_back(
-        "The container-wide MacAddress field is now deprecated. It should be specified in EndpointsConfig "
-        "instead.");
-  co_await call.http.reply(201, dump(JsonObject{{"Id", created.id}, {"Warnings", to_json(warnings)}}));
-  co_return Result<>{};
-}
 
 // The value of a port filter: "80", "80/udp" or "8000-8010/tcp".
 struct PortFilter {
@@ -151,7 +70,7 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
   });
 }
 
-// Leaves "is-task", "before" and "since" to list(). The "isolation" filter has no effect.
+// Leaves "is-task", "before" and "since" to handle_list_containers(). The "isolation" filter has no effect.
 static bool matches_filters(ApiDeps& deps, const Filters& filters, const Container& c) {
   // Matches the container's image and the images that it was built on. A name that no longer resolves matches
   // the reference with which the container was created.
@@ -163,37 +82,26 @@ static bool matches_filters(ApiDeps& deps, const Filters& filters, const Contain
       if (image->multi ? image->multi->has_image(it->first) : it->first == image->id()) return true;
     return image->id() == c.image_id;
   };
+  const auto is_on_network = [&](const std::string& value) {
+    // A container has no endpoint record on these two networks, so its network mode decides.
+    if (value == "none" ? is_on_none_network(c) : value == "host" && c.host.network_mode == value)
+      return true;
+    return std::ranges::any_of(c.networks, [&](const auto& n) {
+      return n.first == value || n.second.network_id.starts_with(value);
+    });
+  };
+  const auto has_mount = [&](const std::string& value) {
+    return std::ranges::any_of(c.mounts, [&](const auto& m) {
+      return m.name == value || m.destination == value || (m.type == "bind" && m.source == value);
+    });
+  };
   return filters.matches_regex("id", c.id) &&
          (filters.matches_regex("name", c.name) || filters.matches_regex("name", "/" + c.name)) &&
-         filters.matches_any("status",
-                             [&](const std::string& value) { return name_of(c.state.phase) == value; }) &&
-         filters.matches_any("exited",
-                             [&](const std::string& value) {
-                               return c.state.phase == Phase::kExited &&
-                                      std::to_string(c.state.exit_code) == value;
-                             }) &&
-         filters.matches_any("health",
-                             [&](const std::string& value) {
-                               return (c.state.health.empty() ? "none" : c.state.health) == value;
-                             }) &&
-         filters.matches_any(
-             "network",
-             [&](const std::string& value) {
-               // A container has no endpoint record on these two networks, so its network mode decides.
-               if (value == "none" ? is_on_none_network(c) : value == "host" && c.host.network_mode == value)
-                 return true;
-               return std::ranges::any_of(c.networks, [&](const auto& n) {
-                 return n.first == value || n.second.network_id == value ||
-                        n.second.network_id.starts_with(value);
-               });
-             }) &&
-         filters.matches_any("volume",
-                             [&](const std::string& value) {
-                               return std::ranges::any_of(c.mounts, [&](const auto& m) {
-                                 return m.name == value || m.destination == value ||
-                                        (m.type == "bind" && m.source == value);
-                               });
-                             }) &&
+         filters.matches_exactly("status", std::string(name_of(c.state.phase))) &&
+         (!filters.has("exited") || c.state.phase == Phase::kExited) &&
+         filters.matches_exactly("exited", std::to_string(c.state.exit_code)) &&
+         filters.matches_exactly("health", c.state.health.empty() ? "none" : c.state.health) &&
+         filters.matches_any("network", is_on_network) && filters.matches_any("volume", has_mount) &&
          filters.matches_any("ancestor", ancestor) && filters.matches_labels("label", c.config.labels) &&
          matches_port_filters(filters, c);
 }
@@ -207,8 +115,7 @@ static const Container& listed_record(const LiveContainer& live, std::optional<C
   return running;
 }
 
-static Task<Result<>> list(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters,
          Filters::parse(call.request(),
                         {"id", "name", "label", "status", "exited", "health", "network", "volume", "ancestor",
@@ -221,7 +128,6 @@ static Task<Result<>> list(Api& api, Call& call) {
   std::optional<Container> copy;
   for (const auto& [id, live] : deps.containers.all()) {
     const Container& c = listed_record(*live, copy);
-    // The daemon manages the container of the HTTP ingress proxy, and hides it from lists.
     if (c.is_ingress_proxy || (!all && !is_running(c.state.phase))) continue;
     if (filters.has("is-task") &&
         (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") != c.managed_by_swarm)
@@ -248,19 +154,16 @@ static Task<Result<>> list(Api& api, Call& call) {
     if (call.request().flag("size")) co_await add_sizes(deps, live, summary);
     out.push_back(std::move(summary));
   }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> inspect(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
+static Task<Result<>> handle_inspect_container(ApiDeps& deps, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   co_await wait_for_transition(deps.loop, live);
   Json out = container_inspect(deps, *live);
   adapt_container_inspect(live->record, api_minor_version(call.request()), out);
   if (call.request().flag("size")) co_await add_sizes(deps, live, out);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
 // Parses ?t=, the seconds to wait before the container is killed. Returns nullopt if it is absent, and -1,
@@ -278,7 +181,7 @@ static std::string stop_signal_param(const HttpRequest& request) {
   return api_minor_version(request) < 42 ? "" : request.param("signal");
 }
 
-static Task<Result<>> start(Api& api, Call& call) {
+static Task<Result<>> handle_start(ApiDeps& deps, Call& call) {
   constexpr int64_t kMaxEmptyBody = 7;  // "{}" or "null", with white space
   if (parse_int(call.request().header("content-length")).value_or(0) > kMaxEmptyBody)
     co_return fail(
@@ -286,35 +189,34 @@ static Task<Result<>> start(Api& api, Call& call) {
         "starting container with non-empty request body was deprecated since API v1.22 and removed in v1.24");
   if (!call.request().param("checkpoint").empty())
     co_return fail(Code::kInvalid, "starting a container from a checkpoint is not supported");
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().start(live);
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().start(live);
 }
-static Task<Result<>> stop(Api& api, Call& call) {
+static Task<Result<>> handle_stop(ApiDeps& deps, Call& call) {
   CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().stop(live, timeout, stop_signal_param(call.request()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().stop(live, timeout, stop_signal_param(call.request()));
 }
-static Task<Result<>> restart(Api& api, Call& call) {
+static Task<Result<>> handle_restart(ApiDeps& deps, Call& call) {
   CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().restart(live, timeout,
-                                                               stop_signal_param(call.request()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().restart(live, timeout, stop_signal_param(call.request()));
 }
-static Task<Result<>> kill(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().kill(live, call.request().param("signal"));
+static Task<Result<>> handle_kill(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().kill(live, call.request().param("signal"));
 }
-static Task<Result<>> pause(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().pause(live);
+static Task<Result<>> handle_pause(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().pause(live);
 }
-static Task<Result<>> unpause(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.lifecycle().unpause(live);
+static Task<Result<>> handle_unpause(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.lifecycle().unpause(live);
 }
-static Task<Result<>> rename(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.updates().rename(live, call.request().param("name"));
+static Task<Result<>> handle_rename(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.updates().rename(live, call.request().param("name"));
 }
 static constexpr const char* kImmutableFields[] = {
     "CgroupParent",      "Devices",          "DeviceCgroupRules", "DeviceRequests",
@@ -359,61 +261,76 @@ static void drop_unchanged_fields(Json& body, const HostConfig& current) {
   }
 }
 
-static Task<Result<>> update(Api& api, Call& call) {
+static Task<Result<>> handle_update_container(ApiDeps& deps, Call& call) {
   CO_TRY(Json body, co_await read_json_body(call));
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   drop_unchanged_fields(body, live->record.host);
   if (api_minor_version(call.request()) >= 52)
     body.get_object().erase("KernelMemoryTCP");  // removed in API 1.52
   CO_TRY(auto request, from_json<UpdateRequest>(body));
   if (api_minor_version(call.request()) < 40) request.limits.pids_limit.reset();  // added in API 1.40
-  CO_TRY(auto warnings, co_await api.deps().containers.updates().update(live, std::move(request)));
-  co_await call.http.reply(
-      200, dump(JsonObject{{"Warnings", warnings.empty() ? Json(nullptr) : to_json(warnings)}}));
-  co_return Result<>{};
+  CO_TRY(auto warnings, co_await deps.containers.updates().update(live, std::move(request)));
+  co_return co_await call.reply_json(200, JsonObject{{"Warnings", null_if_empty(warnings)}});
 }
 
-static Task<Result<>> remove(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+static Task<Result<>> handle_remove_container(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   // With ?link, the name is that of a legacy link such as "web/db", and only the link is removed.
-  if (call.request().flag("link")) co_return co_await api.deps().containers.updates().remove_link(call.arg());
-  co_return co_await api.deps().containers.lifecycle().remove(live, call.request().flag("force"),
-                                                              call.request().flag("v"));
+  if (call.request().flag("link")) co_return co_await deps.containers.updates().remove_link(call.arg());
+  co_return co_await deps.containers.lifecycle().remove(live, call.request().flag("force"),
+                                                        call.request().flag("v"));
 }
 
-static Task<Result<>> resize(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+static Task<Result<>> prune_containers(ApiDeps& deps, Call& call) {
+  CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
+  CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
+  std::vector<LivePtr> candidates;
+  for (const auto& [id, live] : deps.containers.all()) {
+    const Phase phase = live->record.state.phase;
+    if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
+    if (live->record.is_ingress_proxy || !filters.matches_prune_labels(live->record.config.labels)) continue;
+    if (!until || live->record.created < *until) candidates.push_back(live);
+  }
+  JsonArray deleted;
+  int64_t reclaimed = 0;
+  for (const auto& live : candidates) {
+    // "diff" is the container's writable layer.
+    const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
+    const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
+    // A container that cannot be removed, for example because it has been started meanwhile, is skipped.
+    auto result = co_await deps.containers.lifecycle().remove(live, /*force=*/false, /*volumes=*/false);
+    if (!result) continue;
+    deleted.push_back(Json(live->record.id));
+    reclaimed += size + logs;
+  }
+  deps.events.publish("container", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
+  co_return co_await call.reply_json(
+      200, JsonObject{{"ContainersDeleted", null_if_empty(deleted)}, {"SpaceReclaimed", reclaimed}});
+}
+
+static Task<Result<>> handle_resize(ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(const auto size, terminal_size(call.request()));
-  co_await wait_for_transition(api.deps().loop, live);
-  CO_TRYV(api.deps().containers.streams().resize(live, size.rows, size.columns));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
+  co_await wait_for_transition(deps.loop, live);
+  CO_TRYV(deps.containers.streams().resize(live, size.rows, size.columns));
+  co_return co_await call.reply(200);
 }
 
 void add_container_routes(Api& api) {
   // Inspect and remove use "{*}", because the name of a legacy link contains a slash.
-  api.route("POST", "/containers/create", [&api](Call& c) { return create(api, c); });
-  api.route("GET", "/containers/json", [&api](Call& c) { return list(api, c); });
-  api.route("POST", "/containers/prune", [&api](Call& c) { return prune_containers(api, c); });
-  api.route(
-      "GET", "/containers/{*}/json", [&api](Call& c) { return inspect(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/start", [&api](Call& c) { return start(api, c); }, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/stop", [&api](Call& c) { return stop(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/restart", [&api](Call& c) { return restart(api, c); }, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/kill", [&api](Call& c) { return kill(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/pause", [&api](Call& c) { return pause(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/unpause", [&api](Call& c) { return unpause(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/update", [&api](Call& c) { return update(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/rename", [&api](Call& c) { return rename(api, c); }, RouteScope::kSwarmTasks);
-  api.route(
-      "POST", "/containers/{}/resize", [&api](Call& c) { return resize(api, c); }, RouteScope::kSwarmTasks);
-  api.route("DELETE", "/containers/{*}", [&api](Call& c) { return remove(api, c); }, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/json", handle_list_containers);
+  api.route("POST", "/containers/prune", prune_containers);
+  api.route("GET", "/containers/{*}/json", handle_inspect_container, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/start", handle_start, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/stop", handle_stop, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/restart", handle_restart, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/kill", handle_kill, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/pause", handle_pause, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/unpause", handle_unpause, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/update", handle_update_container, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/rename", handle_rename, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/resize", handle_resize, RouteScope::kSwarmTasks);
+  api.route("DELETE", "/containers/{*}", handle_remove_container, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

@@ -2,11 +2,10 @@
 #include <algorithm>
 
 #include "api/api.h"
-#include "api/containers/versioned_view.h"
 #include "api/containers/view.h"
 #include "api/images/manifests.h"
-#include "api/system/disk_usage_summary.h"
 #include "base/json.h"
+#include "base/json_path.h"
 #include "builder/buildkit/server.h"
 #include "engine/disk/disk_usage.h"
 
@@ -59,7 +58,7 @@ static Json image_usage(ApiDeps& deps, const NamedImage& named, const LayerUsage
                     {"Created", image.created_at.time_since_epoch() / 1s},
                     {"Size", size},
                     {"SharedSize", shared_size},
-                    {"Labels", image.config.labels.empty() ? Json(nullptr) : to_json(image.config.labels)},
+                    {"Labels", null_if_empty(image.config.labels)},
                     {"Containers", count_containers(deps, named)}};
 }
 
@@ -88,7 +87,6 @@ static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) 
 static Task<Json> container_usages(ApiDeps& deps, int minor) {
   std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
   for (const auto& [id, container] : deps.containers.all())
-    // As in the container list, the daemon's own proxy container is left out.
     if (!container->record.is_ingress_proxy) snapshot.push_back(container);
   JsonArray out;
   const LinkNames links = deps.containers.links().names();
@@ -118,9 +116,9 @@ static Task<Json> volume_usages(ApiDeps& deps) {
         {"Name", volume.name},
         {"Driver", volume.driver},
         {"Mountpoint", volume.mountpoint},
-        {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
+        {"Labels", null_if_empty(volume.labels)},
         {"Scope", "local"},
-        {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
+        {"Options", null_if_empty(volume.options)},
         {"CreatedAt", rfc3339(volume.created)},
         {"UsageData",
          JsonObject{{"Size", size},
@@ -149,19 +147,101 @@ static Task<Json> build_cache_usages(ApiDeps& deps) {
   co_return out;
 }
 
-static Task<Result<>> disk_usage(Api& api, Call& call) {
-  ApiDeps& deps = api.deps();
-  const auto [first, last] = call.request().query.equal_range("type");
-  std::set<std::string> types;
+// ---- The summaries that API 1.52 added
+
+namespace {
+
+// Where the response lists the objects themselves.
+enum class DiskUsageItems { kOmitted, kInSections, kAtTopLevel };
+
+struct ItemUsage {
+  bool is_active = false;
+  int64_t size_bytes = 0;
+  int64_t unshared_bytes = 0;  // what removing the item would free
+};
+
+ItemUsage image_item_usage(const Json& image) {
+  const int64_t size = int_at(image, {"Size"});
+  return {int_at(image, {"Containers"}) > 0, size, size - int_at(image, {"SharedSize"})};
+}
+
+ItemUsage container_item_usage(const Json& container) {
+  const std::string state = string_at(container, {"State"});
+  const int64_t size = int_at(container, {"SizeRw"});
+  return {state == "running" || state == "paused" || state == "restarting", size, size};
+}
+
+ItemUsage volume_item_usage(const Json& volume) {
+  const int64_t size = int_at(volume, {"UsageData", "Size"});
+  return {int_at(volume, {"UsageData", "RefCount"}) > 0, size, size};
+}
+
+// A build cache record with "Shared" set frees no space when it is removed.
+ItemUsage cache_item_usage(const Json& record) {
+  const int64_t size = int_at(record, {"Size"});
+  return {bool_at(record, {"InUse"}), size, bool_at(record, {"Shared"}) ? 0 : size};
+}
+
+struct UsageSection {
+  const char* list_key;
+  const char* key;
+  ItemUsage (*usage_of)(const Json& item);
+  const char* total_key = nullptr;  // holds the total size if items share data
+};
+constexpr UsageSection kUsageSections[] = {{"Images", "ImageUsage", image_item_usage, "LayersSize"},
+                                           {"Containers", "ContainerUsage", container_item_usage},
+                                           {"Volumes", "VolumeUsage", volume_item_usage},
+                                           {"BuildCache", "BuildCacheUsage", cache_item_usage}};
+
+// Returns the counts and sizes of one section. Only inactive items count as reclaimable.
+JsonObject summarize(const JsonArray& items, const UsageSection& section) {
+  int64_t active_count = 0, total_bytes = 0, reclaimable_bytes = 0;
+  for (const Json& item : items) {
+    const ItemUsage usage = section.usage_of(item);
+    active_count += usage.is_active ? 1 : 0;
+    total_bytes += usage.size_bytes;
+    reclaimable_bytes += usage.is_active ? 0 : usage.unshared_bytes;
+  }
+  return {{"ActiveCount", active_count},
+          {"TotalCount", items.size()},
+          {"Reclaimable", reclaimable_bytes},
+          {"TotalSize", total_bytes}};
+}
+
+}  // namespace
+
+// Returns the response with a summary section for each type. `lists` is the response of API 1.51, in which a
+// type that the client did not request is null.
+static JsonObject add_usage_summaries(JsonObject lists, DiskUsageItems placement) {
+  JsonObject out;
+  for (const UsageSection& section : kUsageSections) {
+    Json& items = lists.at(section.list_key);
+    if (items.is_null()) continue;
+    JsonObject summary = summarize(items.get_array(), section);
+    // Images share layers, so their total is not the sum of their sizes.
+    if (section.total_key) summary["TotalSize"] = lists.at(section.total_key);
+
+    if (placement == DiskUsageItems::kInSections) {
+      summary["Items"] = std::move(items);
+    } else if (placement == DiskUsageItems::kAtTopLevel) {
+      out[section.list_key] = std::move(items);
+      if (section.total_key) out[section.total_key] = lists.at(section.total_key);
+    }
+    out[section.key] = std::move(summary);
+  }
+  return out;
+}
+
+static Task<Result<>> handle_disk_usage(ApiDeps& deps, Call& call) {
   const int minor = api_minor_version(call.request());
   // API 1.42 added the parameter.
-  for (auto it = first; minor >= 42 && it != last; ++it) {
-    if (it->second != "container" && it->second != "image" && it->second != "volume" &&
-        it->second != "build-cache")
-      co_return fail(Code::kInvalid, "unknown object type: " + it->second);
-    types.insert(it->second);
-  }
-  const auto is_requested = [&](const char* type) { return types.empty() || types.contains(type); };
+  const auto types = minor < 42 ? std::vector<std::string>() : query_values(call.request(), "type");
+  for (const std::string& type : types)
+    if (type != "container" && type != "image" && type != "volume" && type != "build-cache")
+      co_return fail(Code::kInvalid, "unknown object type: " + type);
+  const auto is_requested = [&](const char* type) {
+    return types.empty() || std::ranges::count(types, type) > 0;
+  };
   JsonObject out{{"LayersSize", 0},
                  {"Images", nullptr},
                  {"Containers", nullptr},
@@ -185,12 +265,9 @@ static Task<Result<>> disk_usage(Api& api, Call& call) {
                                    : minor == 52                  ? DiskUsageItems::kAtTopLevel
                                                                   : DiskUsageItems::kOmitted;
   if (minor >= 52) out = add_usage_summaries(std::move(out), placement);
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
+  co_return co_await call.reply_json(200, out);
 }
 
-void add_disk_usage_routes(Api& api) {
-  api.route("GET", "/system/df", [&api](Call& call) { return disk_usage(api, call); });
-}
+void add_disk_usage_routes(Api& api) { api.route("GET", "/system/df", handle_disk_usage); }
 
 }  // namespace panal

@@ -203,6 +203,13 @@ Result<> check_service_offers(const DaemonOptions& options) {
 
 }  // namespace
 
+Result<HostPort> parse_metrics_address(const std::string& text) {
+  const auto address = parse_host_port(text, /*default_port=*/0);
+  if (!address || address->port == 0)
+    return fail(Code::kInvalid, "metrics-addr \"" + text + "\" is not in the form IP:PORT");
+  return *address;
+}
+
 Result<> normalize_options(DaemonOptions& options) {
   TRYV(normalize_hosts(options));
   TRYV(normalize_tls(options));
@@ -229,15 +236,10 @@ Result<> normalize_options(DaemonOptions& options) {
     return fail(Code::kInvalid, "invalid logging level: " + options.log_level);
   if (!is_one_of(options.log_format, {"text", "json"}))
     return fail(Code::kInvalid, "invalid log format: " + options.log_format);
-  if (options.max_concurrent_downloads < 0)
-    return fail(Code::kInvalid,
-                "invalid max concurrent downloads: " + std::to_string(options.max_concurrent_downloads));
-  if (options.max_concurrent_uploads < 0)
-    return fail(Code::kInvalid,
-                "invalid max concurrent uploads: " + std::to_string(options.max_concurrent_uploads));
-  if (options.max_download_attempts < 0)
-    return fail(Code::kInvalid,
-                "invalid max download attempts: " + std::to_string(options.max_download_attempts));
+  for (const auto& [name, limit] : {std::pair{"concurrent downloads", options.max_concurrent_downloads},
+                                    {"concurrent uploads", options.max_concurrent_uploads},
+                                    {"download attempts", options.max_download_attempts}})
+    if (limit < 0) return fail(Code::kInvalid, fmt::format("invalid max {}: {}", name, limit));
   // With -1, only each container's own stop timeout applies.
   if (options.shutdown_timeout_seconds < -1)
     return fail(Code::kInvalid,
@@ -251,6 +253,8 @@ Result<> normalize_options(DaemonOptions& options) {
   if (!is_one_of(options.swarm_transport, {"plain", "wireguard"}))
     return fail(Code::kInvalid,
                 "invalid swarm-transport \"" + options.swarm_transport + "\": it must be plain or wireguard");
+  // A daemon with a malformed address still starts and reloads, and warns that it serves no metrics.
+  if (options.validate && !options.metrics_addr.empty()) TRYV(parse_metrics_address(options.metrics_addr));
   TRYV(check_registry_options(
       {.registry_mirrors = options.registry_mirrors, .insecure_registries = options.insecure_registries}));
   for (auto& mirror : options.registry_mirrors)
