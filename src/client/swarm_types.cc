@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "model/service_request.h"
 
 namespace panal::client {
 
@@ -56,41 +57,22 @@ PublishedPort PublishedPort::decode(const Json& json) {
           .is_host_mode = string_at(json, {"PublishMode"}) == "host"};
 }
 
-static void decode_mode(const Json& json, ServiceInfo& service) {
-  const auto has_mode = [&](std::string_view name) {
-    return find_at(json, {"Spec", "Mode", name}) != nullptr;
-  };
-  if (has_mode("Global")) service.mode = ServiceInfo::Mode::kGlobal;
-  if (has_mode("GlobalJob")) service.mode = ServiceInfo::Mode::kGlobalJob;
-  if (has_mode("ReplicatedJob")) service.mode = ServiceInfo::Mode::kReplicatedJob;
-  if (const Json* replicas = find_at(json, {"Spec", "Mode", "Replicated", "Replicas"}))
-    service.replicas = int_at(*replicas, {});
-  service.total_completions = int_at(json, {"Spec", "Mode", "ReplicatedJob", "TotalCompletions"});
-  service.job_iteration = int_at(json, {"JobStatus", "JobIteration", "Index"});
+int64_t ServiceInfo::slot_count() const {
+  return is_global() ? 0
+                     : static_cast<int64_t>(is_job() ? typed_spec.total_completions : typed_spec.replicas);
 }
 
-static void decode_task_template(const Json& task, ServiceInfo& service) {
-  service.image = string_at(task, {"ContainerSpec", "Image"});
-  service.has_tty = bool_at(task, {"ContainerSpec", "TTY"});
-  if (const Json* period = find_at(task, {"ContainerSpec", "StopGracePeriod"}))
-    service.stop_grace_period = Duration(int_at(*period, {}));
-  service.max_replicas_per_node = int_at(task, {"Placement", "MaxReplicas"});
-
-  const std::string condition = string_at(task, {"RestartPolicy", "Condition"});
-  if (condition == "none") service.restart_condition = ServiceInfo::RestartCondition::kNone;
-  if (condition == "on-failure") service.restart_condition = ServiceInfo::RestartCondition::kOnFailure;
-  service.max_restart_attempts = int_at(task, {"RestartPolicy", "MaxAttempts"});
-  service.restart_window = Duration(int_at(task, {"RestartPolicy", "Window"}));
+Duration ServiceInfo::update_monitor() const {
+  const int64_t monitor = typed_spec.update ? typed_spec.update->monitor : 0;
+  return Duration(monitor != 0 ? monitor : UpdateConfig{}.monitor);
 }
 
 ServiceInfo ServiceInfo::decode(const Json& json) {
   ServiceInfo out{SwarmObject::decode(json)};
-  decode_mode(json, out);
-  if (const Json* task = find_at(json, {"Spec", "TaskTemplate"})) decode_task_template(*task, out);
+  Json spec = out.spec;
+  out.typed_spec = take_service_spec(spec);
   out.ports = decode_list<PublishedPort>(json, {"Endpoint", "Ports"});
-
-  out.update_monitor = Duration(int_at(json, {"Spec", "UpdateConfig", "Monitor"}));
-  if (out.update_monitor == Duration::zero()) out.update_monitor = 5s;
+  out.job_iteration = int_at(json, {"JobStatus", "JobIteration", "Index"});
   out.update_state = parse_update_state(string_at(json, {"UpdateStatus", "State"}));
   out.update_message = string_at(json, {"UpdateStatus", "Message"});
 

@@ -8,6 +8,7 @@
 
 #include "base/time.h"
 #include "client/decode.h"
+#include "model/cluster.h"
 
 namespace panal::client {
 
@@ -34,7 +35,6 @@ struct PublishedPort {
 };
 
 struct ServiceInfo : SwarmObject {
-  enum class Mode { kReplicated, kGlobal, kReplicatedJob, kGlobalJob };
   enum class UpdateState {
     kNone,
     kUpdating,
@@ -45,25 +45,11 @@ struct ServiceInfo : SwarmObject {
     kRollbackCompleted,
     kUnknown,
   };
-  enum class RestartCondition { kAny, kOnFailure, kNone };
   enum class RebalanceState { kIdle, kMoving, kFailed };
 
-  std::string image;
-  bool has_tty = false;
-  std::optional<Duration> stop_grace_period;
+  ServiceSpec typed_spec;  // the members of `spec` that the model knows
   std::vector<PublishedPort> ports;
-
-  Mode mode = Mode::kReplicated;
-  std::optional<int64_t> replicas;  // set for a replicated service
-  int64_t total_completions = 0;    // of a replicated job
-  int64_t max_replicas_per_node = 0;
   int64_t job_iteration = 0;  // identifies a job's latest execution; its tasks have the same value
-
-  RestartCondition restart_condition = RestartCondition::kAny;
-  int64_t max_restart_attempts = 0;  // 0 means unlimited.
-  Duration restart_window{};
-
-  Duration update_monitor{};  // defaults to 5 seconds, as in the daemon
   UpdateState update_state = UpdateState::kNone;
   std::string update_message;
 
@@ -78,8 +64,14 @@ struct ServiceInfo : SwarmObject {
   int64_t rebalanced_tasks = 0;
   std::string rebalance_message;
 
-  bool is_job() const { return mode == Mode::kReplicatedJob || mode == Mode::kGlobalJob; }
-  bool is_global() const { return mode == Mode::kGlobal || mode == Mode::kGlobalJob; }
+  const std::string& image() const { return typed_spec.task.container.image; }
+  bool is_job() const { return panal::is_job(typed_spec.mode); }
+  bool is_global() const {
+    return typed_spec.mode == ServiceMode::kGlobal || typed_spec.mode == ServiceMode::kGlobalJob;
+  }
+  // Returns the number of replicas or of a job's completions, or 0 for a global service.
+  int64_t slot_count() const;
+  Duration update_monitor() const;
   static ServiceInfo decode(const Json& json);
 };
 

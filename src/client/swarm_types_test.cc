@@ -13,9 +13,9 @@ TEST_CASE("swarm types: a service keeps the fields of its spec that the client d
   CHECK(service.version == "12");
   CHECK(service.name == "web");
   CHECK(service.spec.contains("Future"));
-  CHECK(service.replicas.value_or(-1) == 0);
+  CHECK(service.typed_spec.replicas == 0);
   CHECK(service.update_state == ServiceInfo::UpdateState::kRollbackPaused);
-  CHECK(service.update_monitor.count() == 5'000'000'000);
+  CHECK(service.update_monitor().count() == 5'000'000'000);
 }
 
 TEST_CASE("swarm types: states from a newer daemon decode as unknown") {

@@ -24,6 +24,7 @@
 #include "cli/options/resources.h"
 #include "client/credentials.h"
 #include "dockerfile/ignore.h"
+#include "model/container_json.h"
 
 namespace panal::cli {
 
@@ -89,8 +90,8 @@ Result<std::string> build_query(const Session& session, const std::string& docke
     query.add("cachefrom", dump(to_json_array(split(join(args.get_list("cache-from"), ","), ','))));
   JsonArray ulimits;
   for (const auto& text : args.get_list("ulimit")) {
-    TRY(Json ulimit, parse_ulimit(text));
-    ulimits.push_back(std::move(ulimit));
+    TRY(const Ulimit ulimit, parse_ulimit(text));
+    ulimits.push_back(to_json(ulimit));
   }
   if (!ulimits.empty()) query.add("ulimits", dump(ulimits));
   return query.target();

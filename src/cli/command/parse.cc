@@ -13,6 +13,14 @@ namespace panal::cli {
 
 namespace {
 
+template <class T>
+const Flag* find_flag_by(std::span<const Flags> flag_sets, T Flag::* member, T value) {
+  for (const Flags& flag_set : flag_sets)
+    if (const auto found = std::ranges::find(flag_set, value, member); found != flag_set.end())
+      return &*found;
+  return nullptr;
+}
+
 std::string double_quoted(std::string_view text) { return "\"" + std::string(text) + "\""; }
 
 // The check functions return an empty string for a valid value. Their messages, such as "strconv.ParseInt",
@@ -119,17 +127,11 @@ class ArgParser {
     return std::move(args_);
   }
 
-  const Flag* find_flag(const auto& matches) const {
-    for (const Flags& flag_set : flag_sets_)
-      if (const auto found = std::ranges::find_if(flag_set, matches); found != flag_set.end()) return &*found;
-    return nullptr;
-  }
-
   Result<> parse_long_flag(const std::string& arg) {
     const size_t equals = arg.find('=');
     const std::string name = arg.substr(2, equals == arg.npos ? equals : equals - 2);
     if (name.empty() || name[0] == '-') return fail(Code::kInvalid, "bad flag syntax: " + arg);
-    const Flag* flag = find_flag([&](const Flag& candidate) { return candidate.name == name; });
+    const Flag* flag = find_flag(flag_sets_, name);
     if (!flag) return unknown_flag_error(name);
     if (equals != arg.npos) return set_flag(*flag, arg.substr(equals + 1));
     if (flag->type == FlagType::kBool) return set_flag(*flag, "true");
@@ -153,7 +155,7 @@ class ArgParser {
   Result<> parse_shorthands(const std::string& arg) {
     for (size_t i = 1; i < arg.size(); ++i) {
       const char shorthand = arg[i];
-      const Flag* flag = find_flag([&](const Flag& candidate) { return candidate.shorthand == shorthand; });
+      const Flag* flag = find_flag_by(flag_sets_, &Flag::shorthand, shorthand);
       if (!flag)
         return fail(Code::kInvalid,
                     "unknown shorthand flag: '" + std::string(1, shorthand) + "' in -" + arg.substr(i));
@@ -188,8 +190,7 @@ class ArgParser {
     if (!flag.help.empty())  // An old name without help text is a silent alias.
       deprecation_notices_ += "Flag --" + std::string(flag.name) + " has been deprecated, use --" +
                               std::string(flag.replaced_by) + " instead\n";
-    const Flag* replacement =
-        find_flag([&](const Flag& candidate) { return candidate.name == flag.replaced_by; });
+    const Flag* replacement = find_flag(flag_sets_, flag.replaced_by);
     args_.add(replacement ? *replacement : flag, std::move(value));
     return {};
   }
@@ -214,6 +215,10 @@ const std::vector<std::string>& Args::get_list(std::string_view name) const {
   static const std::vector<std::string> kEmpty;
   const auto found = values_.find(name);
   return found == values_.end() ? kEmpty : found->second;
+}
+
+const Flag* find_flag(std::span<const Flags> flag_sets, std::string_view name) {
+  return find_flag_by(flag_sets, &Flag::name, name);
 }
 
 int64_t Args::get_int(std::string_view name) const { return parse_int(get(name)).value_or(0); }

@@ -12,6 +12,9 @@ Result<Args> parse_args(std::span<const std::string> argv, std::span<const Flags
                         bool stop_at_positional, std::string& deprecation_notices,
                         std::string_view command_name = {});
 
+// Returns the flag with this long name, or null.
+const Flag* find_flag(std::span<const Flags> flag_sets, std::string_view name);
+
 // Returns a message such as "requires at least 1 argument", or an empty string if the count is valid.
 std::string check_argument_count(const Command& command, size_t count);
 

@@ -15,6 +15,7 @@
 #include "cli/options/network.h"
 #include "cli/options/ports.h"
 #include "cli/options/resources.h"
+#include "model/container_json.h"
 
 namespace panal::cli {
 
@@ -96,16 +97,16 @@ Result<> add_process_config(const Session& session, JsonObject& body) {
   if (!full_env.empty()) body["Env"] = to_json_array(full_env);
   TRY(JsonObject labels, collect_key_values(args, "label", "label-file"));
   if (!labels.empty()) body["Labels"] = labels;
-  JsonObject health;
+  HealthConfig health;
   // For a container, a zero value is the same as an absent flag. With a nonzero health flag, --no-healthcheck
   // is left to apply_health_flags(), which reports the conflict.
   const bool disables_health_check = args.get_bool("no-healthcheck") && !has_nonzero_health_flag(args);
   if (disables_health_check)
-    health["Test"] = JsonArray{"NONE"};
+    health.test = {"NONE"};
   else
     TRYV(apply_health_flags(args, health));
   // Without the field, the image's health check applies.
-  if (!is_blank(health)) body["Healthcheck"] = health;
+  if (health != HealthConfig{}) body["Healthcheck"] = to_json(health);
   return {};
 }
 
@@ -149,7 +150,7 @@ Result<> add_mounts(const Session& session, JsonObject& body, JsonObject& host) 
   for (const auto& text : args.get_list("mount")) {
     auto mount = parse_mount(text);
     if (!mount) return invalid_flag_value("--mount", text, mount.error().message);
-    mounts.push_back(std::move(*mount));
+    mounts.push_back(to_json(*mount));
   }
   if (args.get_bool("use-api-socket"))
     mounts.push_back(JsonObject{{"Type", "bind"},
@@ -286,8 +287,8 @@ Result<> add_host_options(const Args& args, JsonObject& host) {
   JsonArray ulimits, hosts;
   std::map<std::string, Json> by_name;  // The last limit of a type wins.
   for (const auto& text : args.get_list("ulimit")) {
-    TRY(Json ulimit, parse_ulimit(text));
-    by_name[text.substr(0, text.find('='))] = std::move(ulimit);
+    TRY(const Ulimit ulimit, parse_ulimit(text));
+    by_name[ulimit.name] = to_json(ulimit);
   }
   for (const auto& [name, ulimit] : by_name) ulimits.push_back(ulimit);
   for (const std::string& text : args.get_list("add-host")) {

@@ -25,7 +25,7 @@ Result<> TraefikFinder::load() {
     TRY(const auto services, client_.services().list());
     for (const client::ServiceInfo& service : services)
       workloads_.push_back(
-          {service.name, service.image, service.labels, true,
+          {service.name, service.image(), service.labels, true,
            std::ranges::any_of(service.ports, is_web_port, &client::PublishedPort::published)});
   }
   TRY(const auto containers, client_.containers().list({.all = true}));
@@ -80,14 +80,14 @@ Result<TraefikDeployment> TraefikFinder::describe(const std::string& name) const
 
 Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
   TRY(const client::ServiceInfo service, client_.services().inspect(traefik.name));
-  const Json spec = service.spec;
-  traefik.command = strings_at(spec, {"TaskTemplate", "ContainerSpec", "Command"});
-  std::ranges::move(strings_at(spec, {"TaskTemplate", "ContainerSpec", "Args"}),
-                    std::back_inserter(traefik.command));
-  traefik.environment = strings_at(spec, {"TaskTemplate", "ContainerSpec", "Env"});
-  for (const Json& port : array_at(spec, {"EndpointSpec", "Ports"}))
-    if (string_at(port, {"Protocol"}) != "udp")
-      traefik.published.emplace(string_at(port, {"TargetPort"}), ":" + string_at(port, {"PublishedPort"}));
+  const ContainerSpec& container = service.typed_spec.task.container;
+  traefik.command = container.command;
+  std::ranges::copy(container.args, std::back_inserter(traefik.command));
+  traefik.environment = container.env;
+  for (const PortConfig& port : service.typed_spec.ports)
+    if (port.protocol != "udp")
+      traefik.published.emplace(std::to_string(port.target),
+                                port.published ? ":" + std::to_string(port.published) : ":");
   TRY(const auto tasks, client_.tasks().list({{"service", {service.id}}}));
   for (const client::TaskInfo& task : tasks)
     if (task.state == client::TaskInfo::State::kRunning && task.desired_state == task.state)

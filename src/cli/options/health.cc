@@ -4,38 +4,34 @@
 
 namespace panal::cli {
 
-Result<bool> apply_health_flags(const Args& args, JsonObject& health) {
-  constexpr std::pair<const char*, const char*> kDurationFlags[] = {
-      {"health-interval", "Interval"},
-      {"health-timeout", "Timeout"},
-      {"health-start-period", "StartPeriod"},
-      {"health-start-interval", "StartInterval"},
+Result<bool> apply_health_flags(const Args& args, HealthConfig& health) {
+  const std::pair<const char*, int64_t*> durations[] = {
+      {"health-interval", &health.interval},
+      {"health-timeout", &health.timeout},
+      {"health-start-period", &health.start_period},
+      {"health-start-interval", &health.start_interval},
   };
+  const std::vector<std::string> disabled = {"NONE"};
   bool has_health_flag = args.has("health-cmd") || args.has("health-retries");
-  for (const auto& [flag, key] : kDurationFlags) has_health_flag |= args.has(flag);
+  for (const auto& [flag, nanoseconds] : durations) has_health_flag |= args.has(flag);
   if (args.get_bool("no-healthcheck")) {
     if (has_health_flag) return fail(Code::kInvalid, "--no-healthcheck conflicts with --health-* options");
-    health = JsonObject{{"Test", JsonArray{"NONE"}}};
+    health = {.test = disabled};
     return true;
   }
-  // Any other option enables a check that was disabled.
-  if (const Json* test = health.if_contains("Test"); has_health_flag && test && *test == JsonArray{"NONE"})
-    health.erase("Test");
-  if (args.has("health-cmd")) {
-    const std::string command = args.get("health-cmd");
-    // Without a Test, the image's own health check applies.
-    if (command.empty())
-      health.erase("Test");
-    else
-      health["Test"] = JsonArray{"CMD-SHELL", Json(command)};
-  }
-  if (args.get_int("health-retries") < 0) return fail(Code::kInvalid, "--health-retries cannot be negative");
-  if (args.has("health-retries")) health["Retries"] = args.get_int("health-retries");
-  for (const auto& [flag, key] : kDurationFlags) {
+
+  // Any other option enables a check that was disabled. Without a test, the image's own applies.
+  if (args.has("health-cmd") || (has_health_flag && health.test == disabled)) health.test.clear();
+  if (const std::string command = args.get("health-cmd"); !command.empty())
+    health.test = {"CMD-SHELL", command};
+  const int64_t retries = args.get_int("health-retries");
+  if (retries < 0) return fail(Code::kInvalid, "--health-retries cannot be negative");
+  if (!std::in_range<int>(retries)) return fail(Code::kInvalid, "--health-retries is too large");
+  if (args.has("health-retries")) health.retries = static_cast<int>(retries);
+  for (const auto& [flag, nanoseconds] : durations) {
     if (!args.has(flag)) continue;
-    const int64_t nanoseconds = flag_nanoseconds(args.get(flag));
-    if (nanoseconds < 0) return fail(Code::kInvalid, "--" + std::string(flag) + " cannot be negative");
-    health[key] = nanoseconds;
+    *nanoseconds = flag_nanoseconds(args.get(flag));
+    if (*nanoseconds < 0) return fail(Code::kInvalid, "--" + std::string(flag) + " cannot be negative");
   }
   return has_health_flag;
 }

@@ -109,7 +109,12 @@ Json to_json_array(const std::vector<std::string>& values) {
   return out;
 }
 
-Result<Json> parse_ulimit(const std::string& text) {
+JsonObject& ensure_object(JsonObject& parent, std::string_view key) {
+  Json& member = parent[key];
+  return member.is_object() ? member.get_object() : member.emplace_object();
+}
+
+Result<Ulimit> parse_ulimit(const std::string& text) {
   const size_t equals = text.find('=');
   if (equals == text.npos || equals == 0) return fail(Code::kInvalid, "invalid ulimit argument: " + text);
   constexpr std::string_view kTypes[] = {"as",      "core",     "cpu",        "data",   "fsize", "locks",
@@ -126,7 +131,7 @@ Result<Json> parse_ulimit(const std::string& text) {
   if (*hard != -1 && (*soft == -1 || *soft > *hard))
     return fail(Code::kInvalid, "ulimit soft limit must be less than or equal to hard limit: " +
                                     std::to_string(*soft) + " > " + std::to_string(*hard));
-  return Json(JsonObject{{"Name", text.substr(0, equals)}, {"Hard", *hard}, {"Soft", *soft}});
+  return Ulimit{.name = text.substr(0, equals), .soft = *soft, .hard = *hard};
 }
 
 std::string normalize_capability(const std::string& text) {

@@ -2,6 +2,7 @@
 #pragma once
 #include "base/json.h"
 #include "cli/command/command.h"
+#include "model/limits.h"
 
 namespace panal::cli {
 
@@ -17,8 +18,10 @@ Result<std::vector<std::string>> split_csv_fields(const std::string& text);
 // Splits one such field at its first "=". The key is converted to lower case.
 Result<std::pair<std::string, std::string>> split_key_value_field(const std::string& field);
 Json to_json_array(const std::vector<std::string>& values);
+// Returns the member `key`, and creates it if necessary. Adding to `parent` invalidates the result.
+JsonObject& ensure_object(JsonObject& parent, std::string_view key);
 // Parses a value such as "nofile=1024:2048".
-Result<Json> parse_ulimit(const std::string& text);
+Result<Ulimit> parse_ulimit(const std::string& text);
 // Converts "NET_ADMIN" or "cap_net_admin" to "CAP_NET_ADMIN".
 // The keywords ALL and RESET get no prefix.
 std::string normalize_capability(const std::string& text);

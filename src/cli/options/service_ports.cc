@@ -10,19 +10,9 @@
 
 namespace panal::cli {
 
-// If `published` is 0, the field is omitted and a free port is assigned.
-static Json make_port_config(int64_t target, int64_t published, const std::string& protocol,
-                             const std::string& mode) {
-  JsonObject out{{"Protocol", protocol}, {"TargetPort", target}, {"PublishMode", mode}};
-  if (published) out["PublishedPort"] = published;
-  return out;
-}
-
-// Parses a value such as "published=80,target=80,mode=host". It allows no ranges, so the result has one
-// PortConfig.
-static Result<JsonArray> parse_long_syntax(const std::string& text) {
-  std::string protocol = "tcp", mode = "ingress";
-  PortRange target, published;
+// Parses a value such as "published=80,target=80,mode=host", which allows no ranges.
+static Result<PortConfig> parse_long_syntax(const std::string& text) {
+  PortConfig port;
   TRY(const auto fields, split_csv_fields(text));
   for (const auto& field : fields) {
     const size_t equals = field.find('=');
@@ -31,31 +21,34 @@ static Result<JsonArray> parse_long_syntax(const std::string& text) {
     if (key == "protocol") {
       if (value != "tcp" && value != "udp" && value != "sctp")
         return fail(Code::kInvalid, "invalid protocol value '" + value + "'");
-      protocol = value;
+      port.protocol = value;
     } else if (key == "mode") {
+      port.mode = OpenEnum<PublishMode>::parse(value);
       if (value != "ingress" && value != "host")
         return fail(Code::kInvalid,
                     "invalid publish mode value (" + value + "): must be either 'ingress' or 'host'");
-      mode = value;
     } else if (key == "target" || key == "published") {
       const auto range = PortRange::parse(value);
       if (!range || range->size() > 1)
         return fail(Code::kInvalid, "invalid " + key + " port (" + value + "): value must be an integer");
-      (key == "target" ? target : published) = *range;
+      (key == "target" ? port.target : port.published) = range->first;
     } else {
       return fail(Code::kInvalid, "invalid field key: " + key);
     }
   }
-  if (target.first == 0) return fail(Code::kInvalid, "missing mandatory field 'target'");
-  return JsonArray{make_port_config(target.first, published.first, protocol, mode)};
+  if (port.target == 0) return fail(Code::kInvalid, "missing mandatory field 'target'");
+  return port;
 }
 
-Result<JsonArray> parse_service_port(const std::string& text) {
-  if (text.contains('=')) return parse_long_syntax(text);
+Result<std::vector<PortConfig>> parse_service_port(const std::string& text) {
+  if (text.contains('=')) {
+    TRY(const PortConfig port, parse_long_syntax(text));
+    return std::vector{port};
+  }
   // The short syntax is that of containers. A range of host ports for one target publishes each of them.
   JsonObject bindings, exposed;
   TRYV(add_published_port(text, bindings, exposed));
-  JsonArray out;
+  std::vector<PortConfig> out;
   for (const auto& [key, port_bindings] : bindings)
     for (const auto& binding : port_bindings.get_array()) {
       const std::string port(key), host_port = string_at(binding, {"HostPort"});
@@ -64,24 +57,13 @@ Result<JsonArray> parse_service_port(const std::string& text) {
       const size_t slash = port.find('/');
       // Without a host port, the range contains only 0, and the swarm assigns a free port.
       const auto range = host_port.empty() ? std::optional(PortRange{}) : PortRange::parse(host_port);
-      for (int64_t published = range->first; published <= range->last; ++published)
-        out.push_back(make_port_config(*parse_int(port.substr(0, slash)), published, port.substr(slash + 1),
-                                       "ingress"));
+      const auto target = static_cast<uint32_t>(*parse_int(port.substr(0, slash)));
+      for (int published = range->first; published <= range->last; ++published)
+        out.push_back({.protocol = port.substr(slash + 1),
+                       .target = target,
+                       .published = static_cast<uint32_t>(published)});
     }
   return out;
-}
-
-Result<> remove_port(const std::string& text, JsonArray& ports) {
-  TRY(const JsonArray to_remove, parse_service_port(text));
-  const auto should_remove = [&](const Json& port) {
-    return std::ranges::any_of(to_remove, [&](const Json& candidate) {
-      return string_at(port, {"TargetPort"}) == string_at(candidate, {"TargetPort"}) &&
-             string_at(port, {"Protocol"}) == string_at(candidate, {"Protocol"}) &&
-             string_at(port, {"PublishMode"}) == string_at(candidate, {"PublishMode"});
-    });
-  };
-  ports.erase(std::remove_if(ports.begin(), ports.end(), should_remove), ports.end());
-  return {};
 }
 
 std::string format_service_ports(std::vector<client::PublishedPort> ports) {

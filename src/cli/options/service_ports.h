@@ -6,9 +6,7 @@
 namespace panal::cli {
 
 // Parses "8080:80", "7000-7001:70-71/udp" or "published=80,target=80,mode=host" into one PortConfig per port.
-Result<JsonArray> parse_service_port(const std::string& text);
-// Removes the ports with the target port, protocol and publish mode that `text` specifies.
-Result<> remove_port(const std::string& text, JsonArray& ports);
+Result<std::vector<PortConfig>> parse_service_port(const std::string& text);
 // Formats the ingress ports as in "*:8080->80/tcp", merging consecutive ports into ranges.
 std::string format_service_ports(std::vector<client::PublishedPort> ports);
 

@@ -1,8 +1,11 @@
 #include "cli/options/validation.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "base/host_port.h"
+#include "cli/command/parse.h"
 #include "cli/options/addresses.h"
 #include "cli/options/key_values.h"
 #include "cli/options/mount.h"
@@ -124,10 +127,8 @@ constexpr Rule kRules[] = {
 
 // Returns a flag's name as error messages show it, such as "-e, --env".
 std::string display_name(const Command& command, const std::string& name) {
-  for (const Flags& flag_set : command.flags)
-    for (const Flag& flag : flag_set)
-      if (flag.name == name && flag.shorthand) return "-" + std::string(1, flag.shorthand) + ", --" + name;
-  return "--" + name;
+  const char shorthand = find_flag(command.flags, name)->shorthand;
+  return shorthand ? fmt::format("-{}, --{}", shorthand, name) : "--" + name;
 }
 
 }  // namespace

@@ -8,7 +8,6 @@ namespace panal::cli {
 // lifecycle.cc
 Result<int> create_service(Session& session);
 Result<int> update_service(Session& session);
-Result<int> roll_back_service(Session& session);
 Result<int> scale_services(Session& session);
 Result<int> remove_services(Session& session);
 // list.cc

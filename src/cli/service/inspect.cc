@@ -3,8 +3,8 @@
 
 #include "cli/format/inspect.h"
 #include "cli/format/values.h"
+#include "cli/options/key_values.h"
 #include "cli/service/commands.h"
-#include "cli/service/spec_from_flags.h"
 #include "client/networks.h"
 
 namespace panal::cli {

@@ -3,10 +3,8 @@
 #include <cstdio>
 
 #include "cli/command/help.h"
-#include "cli/options/key_values.h"
 #include "cli/service/commands.h"
 #include "cli/service/progress.h"
-#include "cli/service/rebalance.h"
 #include "cli/service/spec_from_flags.h"
 #include "client/credentials.h"
 #include "client/image_reference.h"
@@ -17,27 +15,44 @@ namespace {
 
 // Returns the credentials header for the registry of the spec's image, or no header without
 // --with-registry-auth.
-client::Headers registry_auth(Session& session, const JsonObject& spec) {
+client::Headers registry_auth(Session& session, const ServiceSpec& spec) {
   if (!session.args.get_bool("with-registry-auth")) return client::Headers{};
-  const std::string image = string_at(spec, {"TaskTemplate", "ContainerSpec", "Image"});
-  return client::auth_header_for_image(session.config, client::split_reference(image).repository);
+  return client::auth_header_for_image(session.config,
+                                       client::split_reference(spec.task.container.image).repository);
 }
 
-// Applies --mode to a new spec. Replicated mode needs no entry, because it is the daemon's default.
-Result<> set_initial_mode(const Args& args, JsonObject& spec) {
-  const std::string mode = args.get("mode");
-  for (const auto& [name, key] :
-       {std::pair{"global", "Global"}, {"replicated-job", "ReplicatedJob"}, {"global-job", "GlobalJob"}})
-    if (mode == name) ensure_object(spec, "Mode")[key] = JsonObject{};
-  // By default, a job has one task, and all of its tasks may run at once.
-  if (mode == "replicated-job" && !args.has("replicas"))
-    ensure_object(ensure_object(spec, "Mode"), "ReplicatedJob")["TotalCompletions"] = 1;
-  if (mode == "replicated-job" && !args.has("max-concurrent"))
-    ensure_object(ensure_object(spec, "Mode"), "ReplicatedJob")["MaxConcurrent"] =
-        args.has("replicas") ? args.get_int("replicas") : 1;
-  // Every other valid mode has set "Mode" above.
-  if (mode == "replicated" || spec.contains("Mode")) return {};
+Result<ServiceMode> parse_mode(const std::string& mode) {
+  if (mode == "replicated") return ServiceMode::kReplicated;
+  if (mode == "global") return ServiceMode::kGlobal;
+  if (mode == "replicated-job") return ServiceMode::kReplicatedJob;
+  if (mode == "global-job") return ServiceMode::kGlobalJob;
   return fail(Code::kInvalid, "Unknown mode: " + mode + ", only replicated and global supported");
+}
+
+void set_image_from_flags(const Session& session, const std::string& image, ServiceSpec& spec) {
+  const ImageResolveOptions options{.client = session.client,
+                                    .config = session.config,
+                                    .query_registry = !session.args.get_bool("no-resolve-image"),
+                                    .send_credentials = session.args.get_bool("with-registry-auth")};
+  set_image(options, image, spec.task, print_error);
+}
+
+// Returns true if a flag is given that is not in `names`.
+bool has_other_flags(const Session& session, std::initializer_list<std::string_view> names) {
+  for (const Flags& table : session.command.flags)
+    for (const Flag& flag : table)
+      if (session.args.has(flag.name) && std::ranges::count(names, flag.name) == 0) return true;
+  return false;
+}
+
+// Returns a progress line, or an empty string if the rebalance has finished.
+Result<std::string> describe_rebalance(const client::ServiceInfo& service) {
+  using State = client::ServiceInfo::RebalanceState;
+  if (service.rebalance_state == State::kFailed)
+    return fail(Code::kInternal, "failed to rebalance the tasks: " + service.rebalance_message);
+  if (service.rebalance_state == State::kIdle) return "";
+  if (service.rebalanced_tasks == 0) return "rebalance: waiting for all tasks to run";
+  return "rebalance: moving task " + std::to_string(service.rebalanced_tasks);
 }
 
 // Switches the session to API version 1.52 if a swap flag is given. Docker drops the swap settings from a
@@ -68,13 +83,13 @@ Result<int> wait_unless_detached(Session& session, const std::string& id) {
 // a concurrent update is an error. For `service rollback` and --rollback, it requests a rollback, and the
 // daemon ignores the spec.
 Result<std::string> update_spec(Session& session, const std::string& name,
-                                const std::function<Result<>(JsonObject&)>& edit) {
+                                const std::function<Result<>(ServiceRequest&)>& edit) {
   TRY(const client::ServiceInfo service, session.client.services().inspect(name));
-  JsonObject spec = service.spec;
-  TRYV(edit(spec));
-  const client::ServiceUpdateOptions options{.auth = registry_auth(session, spec),
+  ServiceRequest request(service.spec);
+  if (!is_rollback(session)) TRYV(edit(request));
+  const client::ServiceUpdateOptions options{.auth = registry_auth(session, request.spec),
                                              .rollback = is_rollback(session)};
-  TRY(const client::WriteResult result, session.client.services().update(service, spec, options));
+  TRY(const client::WriteResult result, session.client.services().update(service, request.body(), options));
   for (const std::string& warning : result.warnings) print_error(warning);
   return service.id;
 }
@@ -84,69 +99,51 @@ Result<std::string> update_spec(Session& session, const std::string& name,
 Result<int> create_service(Session& session) {
   TRYV(raise_api_version_for_swap(session));
   const Args& args = session.args;
-  JsonObject spec{{"Name", args.get("name")}, {"Labels", JsonObject{}}};
-  ensure_object(spec, "EndpointSpec")["Mode"] = args.get("endpoint-mode");
-  TRYV(set_initial_mode(args, spec));
-  JsonObject& container = ensure_object(ensure_object(spec, "TaskTemplate"), "ContainerSpec");
-  if (args.positional.size() > 1)
-    container["Args"] = to_json_array({args.positional.begin() + 1, args.positional.end()});
-  TRYV(apply_scalar_flags(args, spec));
-  if (args.get("mode").ends_with("-job") &&
-      (spec.contains("UpdateConfig") || spec.contains("RollbackConfig")))
+  ServiceRequest request(JsonObject{{"Name", args.get("name")}, {"Labels", JsonObject{}}});
+  ServiceSpec& spec = request.spec;
+  request.spell_out("EndpointSpec.Mode");
+  TRY(spec.mode, parse_mode(args.get("mode")));
+  // By default, all tasks of a job may run at once.
+  if (args.has("replicas")) spec.max_concurrent = args.get_int("replicas");
+  spec.task.container.args.assign(args.positional.begin() + 1, args.positional.end());
+  TRYV(apply_scalar_flags(session, request));
+  if (is_job(spec.mode) && (spec.update || spec.rollback))
     return fail(Code::kInvalid, "update and rollback configuration is not supported for jobs");
   TRYV(apply_list_flags(session, spec));
-  TRYV(apply_reference_flags(session, spec));
-  TRYV(set_image(session, args.positional[0], spec));
+  set_image_from_flags(session, args.positional[0], spec);
 
   TRY(const client::WriteResult created,
-      session.client.services().create(spec, registry_auth(session, spec)));
+      session.client.services().create(request.body(), registry_auth(session, spec)));
   for (const std::string& warning : created.warnings) print_error(warning);
   std::puts(created.id.c_str());
   std::fflush(stdout);
   return wait_unless_detached(session, created.id);
 }
 
-// Rejects --rollback together with a flag that changes the spec. A rollback restores the previous spec, so
-// the change would be lost.
-static Result<> check_rollback_flags(const Session& session) {
-  constexpr std::string_view kAllowed[] = {"rollback",           "detach",           "quiet",    "wait",
-                                           "with-registry-auth", "no-resolve-image", "rebalance"};
-  for (const Flags& table : session.command.flags)
-    for (const Flag& flag : table)
-      if (session.args.has(flag.name) && std::ranges::find(kAllowed, flag.name) == std::end(kAllowed))
-        return fail(Code::kInvalid, "other flags may not be combined with --rollback");
-  return {};
-}
-
+// Also implements `service rollback`.
 Result<int> update_service(Session& session) {
-  if (session.args.get_bool("rollback")) TRYV(check_rollback_flags(session));
+  // A rollback restores the previous spec, so a change would be lost.
+  if (is_rollback(session) &&
+      has_other_flags(session, {"rollback", "detach", "quiet", "wait", "with-registry-auth",
+                                "no-resolve-image", "rebalance"}))
+    return fail(Code::kInvalid, "other flags may not be combined with --rollback");
   TRYV(raise_api_version_for_swap(session));
   const std::string name = session.args.positional[0];
-  const auto edit = [&](JsonObject& spec) -> Result<> {
-    // A rollback needs no edit, because the daemon restores the previous spec.
-    if (session.args.get_bool("rollback")) return {};
-    TRYV(apply_scalar_flags(session.args, spec));
-    TRYV(apply_list_flags(session, spec));
-    TRYV(apply_reference_flags(session, spec));
-    return session.args.has("image") ? set_image(session, session.args.get("image"), spec) : Result<>{};
+  const auto edit = [&](ServiceRequest& request) -> Result<> {
+    TRYV(apply_scalar_flags(session, request));
+    TRYV(apply_list_flags(session, request.spec));
+    if (session.args.has("image")) set_image_from_flags(session, session.args.get("image"), request.spec);
+    return {};
   };
   std::string id;
-  // --rebalance on its own leaves the spec unchanged.
-  if (!session.args.get_bool("rebalance") || has_spec_flags(session.args)) {
+  // --rebalance on its own sends no update.
+  if (!session.args.get_bool("rebalance") ||
+      has_other_flags(session, {"detach", "quiet", "rebalance", "wait"})) {
     TRY(id, update_spec(session, name, edit));
   }
   if (session.args.get_bool("rebalance")) {
     TRY(id, session.client.services().rebalance(name));
   }
-  std::puts(name.c_str());
-  std::fflush(stdout);
-  return wait_unless_detached(session, id);
-}
-
-Result<int> roll_back_service(Session& session) {
-  const std::string name = session.args.positional[0];
-  // The spec needs no edit, because update_spec() requests a rollback for this command.
-  TRY(const std::string id, update_spec(session, name, [](JsonObject&) { return Result<>{}; }));
   std::puts(name.c_str());
   std::fflush(stdout);
   return wait_unless_detached(session, id);
@@ -169,15 +166,9 @@ Result<int> scale_services(Session& session) {
                        "\": invalid syntax");
       continue;
     }
-    const auto edit = [&](JsonObject& spec) -> Result<> {
-      JsonObject& mode = ensure_object(spec, "Mode");
-      if (mode.contains("Global") || mode.contains("GlobalJob"))
-        return fail(Code::kInvalid, "scale can only be used with replicated or replicated-job mode");
-      if (mode.contains("ReplicatedJob"))
-        ensure_object(mode, "ReplicatedJob")["TotalCompletions"] = *count;
-      else
-        ensure_object(mode, "Replicated")["Replicas"] = *count;
-      return {};
+    const auto edit = [&](ServiceRequest& request) -> Result<> {
+      if (set_replicas(request, *count)) return {};
+      return fail(Code::kInvalid, "scale can only be used with replicated or replicated-job mode");
     };
     const auto id = update_spec(session, name, edit);
     if (!id) {

@@ -23,11 +23,12 @@ std::string format_replicas(const client::ServiceInfo& service) {
   if (service.is_job()) {
     // A global job has no fixed total, so the total is the sum of its remaining and completed tasks.
     const int64_t total =
-        service.is_global() ? service.desired_tasks + service.completed_tasks : service.total_completions;
+        service.is_global() ? service.desired_tasks + service.completed_tasks : service.slot_count();
     return fmt::format("{} ({}/{} completed)", counts, service.completed_tasks, total);
   }
-  if (service.max_replicas_per_node == 0) return counts;
-  return fmt::format("{} (max {} per node)", counts, service.max_replicas_per_node);
+  const uint64_t max_per_node = service.typed_spec.task.placement.max_replicas;
+  if (max_per_node == 0) return counts;
+  return fmt::format("{} (max {} per node)", counts, max_per_node);
 }
 
 }  // namespace
@@ -37,7 +38,7 @@ Result<int> print_services(Session& session, const std::vector<client::ServiceIn
   rows.reserve(services.size());
   for (const client::ServiceInfo& service : services)
     rows.push_back({{"ID", short_id(service.id)},
-                    {"Image", service.image.substr(0, service.image.find('@'))},
+                    {"Image", service.image().substr(0, service.image().find('@'))},
                     {"Mode", format_mode(service)},
                     {"Name", service.name},
                     {"Ports", format_service_ports(service.ports)},

@@ -128,8 +128,9 @@ struct LogSource {
 Result<LogSource> find_log_source(const client::Client& client, const std::string& name) {
   const auto service = client.services().inspect(name);
   if (service)
-    return LogSource{
-        .id = service->id, .has_tty = service->has_tty, .highest_slot = service->replicas.value_or(0)};
+    return LogSource{.id = service->id,
+                     .has_tty = service->typed_spec.task.container.tty,
+                     .highest_slot = service->is_job() ? 0 : service->slot_count()};
   if (const auto task = client.tasks().inspect(name))
     return LogSource{.id = name, .is_task = true, .has_tty = task->has_tty, .highest_slot = task->slot};
   if (service.error().code == Code::kNotFound)

@@ -29,9 +29,10 @@ std::map<std::string, Slot> group_by_slot(const client::ServiceInfo& service,
 // Whether the restart policy allows no further task in this slot. With a restart window, attempts expire, so
 // the limit on attempts is never final.
 bool is_final_attempt(const client::ServiceInfo& service, const Slot& slot) {
-  if (service.restart_condition == client::ServiceInfo::RestartCondition::kNone) return true;
-  return service.max_restart_attempts > 0 && slot.task_count > service.max_restart_attempts &&
-         service.restart_window == Duration::zero();
+  const TaskRestartPolicy& policy = service.typed_spec.task.restart;
+  if (policy.condition == RestartCondition::kNone) return true;
+  return policy.max_attempts > 0 && std::cmp_greater(slot.task_count, policy.max_attempts) &&
+         policy.window == 0;
 }
 
 }  // namespace
@@ -50,7 +51,7 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
   if (service.labels.contains("panal.schedule") && (slots.empty() || is_update_completed)) return Result<>();
 
   const bool restarts_after_success =
-      !service.is_job() && service.restart_condition == client::ServiceInfo::RestartCondition::kAny;
+      !service.is_job() && service.typed_spec.task.restart.condition == RestartCondition::kAny;
   int64_t completed = 0;
   const client::TaskInfo* failed = nullptr;
   // Each slot must have completed or failed with no restart to follow or, except in a job, be running. Any
@@ -70,8 +71,7 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
                 "task " + failed->id + " failed and will not be restarted: " + failed->error);
 
   // Without a completed task, the service simply runs. With too few slots, more tasks are still to come.
-  const int64_t desired = service.is_job() ? service.total_completions : service.replicas.value_or(0);
-  if (completed == 0 || std::cmp_less(slots.size(), desired)) return std::nullopt;
+  if (completed == 0 || std::cmp_less(slots.size(), service.slot_count())) return std::nullopt;
   return Result<>();
 }
 

@@ -85,7 +85,7 @@ ServiceProgress measure_job_progress(const ServiceInfo& service, const std::vect
   out.running = static_cast<size_t>(std::ranges::count_if(tasks, is_completed));
   out.desired =
       static_cast<size_t>(service.is_global() ? std::ranges::count_if(nodes, &client::NodeInfo::accepts_tasks)
-                                              : service.total_completions);
+                                              : service.slot_count());
   out.headline = fmt::format("job progress: {} out of {} complete", out.running, out.desired);
   return out;
 }
@@ -93,13 +93,14 @@ ServiceProgress measure_job_progress(const ServiceInfo& service, const std::vect
 ServiceProgress measure_service_progress(const ServiceInfo& service, const std::vector<TaskInfo>& tasks) {
   using State = TaskInfo::State;
   const std::vector<const TaskInfo*> newest = newest_task_per_slot(tasks);
-  if (!service.replicas && newest.empty())  // The orchestrator has not created tasks yet.
+  if (service.is_global() && newest.empty())  // The orchestrator has not created tasks yet.
     return {.headline = "overall progress: waiting for new tasks", .desired = 1, .has_no_tasks = true};
 
   // For a global service, the orchestrator determines the desired count by the tasks that it creates.
   const auto should_run = [](const TaskInfo* task) { return task->desired_state == State::kRunning; };
   ServiceProgress out;
-  out.desired = static_cast<size_t>(service.replicas.value_or(std::ranges::count_if(newest, should_run)));
+  out.desired = static_cast<size_t>(service.is_global() ? std::ranges::count_if(newest, should_run)
+                                                        : service.slot_count());
   const auto add_row = [&out](const std::string& text) {
     if (out.desired <= kMaxRows && out.rows.size() < kMaxRows)
       out.rows.push_back(fmt::format("{}/{}: {}", out.rows.size() + 1, out.desired, text));
@@ -271,7 +272,7 @@ class ServiceWaiter {
   // All tasks are running. The service has converged once they have kept running for its monitor period.
   Result<ExitCode> verify_stable(const ServiceInfo& service, std::vector<std::string> lines) {
     if (!complete_since_) complete_since_ = wall_time_now();
-    const Duration remaining = service.update_monitor - (wall_time_now() - *complete_since_);
+    const Duration remaining = service.update_monitor() - (wall_time_now() - *complete_since_);
     if (remaining > Duration::zero()) {
       const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(remaining).count() + 1;
       lines.push_back(fmt::format("verify: Waiting {} seconds to verify that tasks are stable...", seconds));

@@ -66,7 +66,7 @@ CommandTable service_commands() {
        "SERVICE",
        "Restore the configuration that a service had before its last update",
        {kWaitFlags},
-       roll_back_service},
+       update_service},
       {"service rm", "service remove", "SERVICE [SERVICE...]", "Remove services", {}, remove_services},
       {"service ps",
        "",

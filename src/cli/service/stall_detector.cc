@@ -44,7 +44,8 @@ TaskSummary summarize_tasks(const std::vector<client::TaskInfo>& tasks, bool is_
 // Returns how long a service may make no progress before the wait gives up. A replacement may wait for the
 // old task to stop and for the monitor period of the previous batch.
 Duration stall_timeout(const client::ServiceInfo& service) {
-  return service.update_monitor + service.stop_grace_period.value_or(kDefaultStopGracePeriod);
+  const std::optional<int64_t>& grace_period = service.typed_spec.task.container.stop_grace_period;
+  return service.update_monitor() + (grace_period ? Duration(*grace_period) : kDefaultStopGracePeriod);
 }
 
 }  // namespace

@@ -6,8 +6,7 @@ namespace panal::cli {
 
 TEST_CASE("stall detector: an unschedulable task ends the wait after the monitor and grace periods") {
   using State = client::TaskInfo::State;
-  client::ServiceInfo service;
-  service.update_monitor = 5s;
+  const client::ServiceInfo service;
   const std::vector<client::TaskInfo> tasks = {
       {.desired_state = State::kRunning,
        .state = State::kPending,
@@ -25,7 +24,7 @@ TEST_CASE("stall detector: a blocked update ends the wait although no task is pe
   service.update_message = "update in progress; waiting: no suitable node";
   StallDetector detector;
   CHECK(detector.observe(service, {}, true, WallTime(0s)).empty());
-  CHECK(detector.observe(service, {}, true, WallTime(10s)) == "no suitable node");
+  CHECK(detector.observe(service, {}, true, WallTime(15s)) == "no suitable node");
 }
 
 TEST_CASE("stall detector: only failures since the start of the wait count") {

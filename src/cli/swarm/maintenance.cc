@@ -13,7 +13,7 @@
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "cli/files/output_file.h"
-#include "cli/service/spec_from_flags.h"
+#include "cli/options/key_values.h"
 #include "cli/swarm/secrets_and_configs.h"
 #include "cli/terminal/stdio.h"
 #include "cli/terminal/terminal.h"

@@ -8,7 +8,6 @@
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
 #include "cli/options/key_values.h"
-#include "cli/service/spec_from_flags.h"
 #include "cli/service/tasks.h"
 #include "cli/swarm/paths.h"
 #include "cli/volume/failover_loss.h"

@@ -10,7 +10,6 @@
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
 #include "cli/options/resources.h"
-#include "cli/service/spec_from_flags.h"
 #include "cli/swarm/paths.h"
 #include "cli/terminal/terminal.h"
 #include "client/swarm.h"

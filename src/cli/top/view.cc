@@ -103,7 +103,7 @@ class SwarmViewBuilder {
     for (const ServiceInfo& service : swarm_.services)
       out.rows.push_back({service.name,
                           {fmt::format("{}/{}", service.running_tasks, service.desired_tasks),
-                           service.image.substr(0, service.image.find('@')),
+                           service.image().substr(0, service.image().find('@')),
                            std::string(client::update_state_name(service.update_state))},
                           by_service_[service.id].usage});
     return out;

@@ -7,6 +7,25 @@
 
 namespace panal::compose {
 
+const YamlNode& field_or_empty(const YamlNode& node, std::string_view name) {
+  static const YamlNode kEmpty;
+  const YamlNode* found = node.find(name);
+  return found ? *found : kEmpty;
+}
+
+std::vector<std::string> texts_of(const YamlNode* list) {
+  std::vector<std::string> texts;
+  if (list) std::ranges::transform(list->items, std::back_inserter(texts), &YamlNode::text);
+  return texts;
+}
+
+std::map<std::string, std::string> texts_by_key(const YamlNode* map) {
+  std::map<std::string, std::string> texts;
+  if (!map) return texts;
+  for (const YamlEntry& entry : map->entries) texts[entry.key] = entry.value.text;
+  return texts;
+}
+
 JsonArray to_string_array(const YamlNode* list) {
   JsonArray out;
   if (!list) return out;

@@ -5,166 +5,104 @@
 #include "base/json_path.h"
 #include "base/path.h"
 #include "compose/stack/privileges.h"
+#include "model/cluster_json.h"
 
 namespace panal::compose {
 namespace {
 
-// Returns the member, and first replaces it with an empty one if it is absent or has another type.
-JsonObject& ensure_object(JsonObject& parent, std::string_view key) {
-  Json& member = parent[key];
-  return member.is_object() ? member.get_object() : member.emplace_object();
+// Sorts a list whose order does not count.
+template <class T>
+void sort_items(std::vector<T>& list) {
+  std::ranges::sort(list, {}, encode_json<T>);
 }
 
-JsonArray& ensure_array(JsonObject& parent, std::string_view key) {
-  Json& member = parent[key];
-  return member.is_array() ? member.get_array() : member.emplace_array();
+void make_absolute(std::string& path, const std::string& directory) {
+  path = "/" + clean_path(path.starts_with('/') ? path : directory + "/" + path);
 }
 
-void drop_default(JsonObject& object, std::string_view key, const Json& value) {
-  if (const Json* member = object.if_contains(key); member && *member == value) object.erase(key);
+void normalize_references(std::vector<NamedReference>& references, const std::string& directory) {
+  for (NamedReference& reference : references) make_absolute(reference.file_name, directory);
+  std::ranges::sort(references, {}, [](const NamedReference& r) { return std::tie(r.file_name, r.name); });
 }
 
-// For these members, the daemon distinguishes zero from absent.
-bool keeps_zero(std::string_view parent, std::string_view key) {
-  return key == "StopGracePeriod" || key == "Init" || (parent == "RestartPolicy" && key == "Delay");
-}
-
-// Returns true for maps with user-defined keys, in which an empty value differs from an absent one.
-bool is_user_map(std::string_view key) {
-  return key == "Labels" || key == "Options" || key == "DriverOpts" || key == "Sysctls";
-}
-
-// Drops empty members and sorts the others by key, so that equal values have equal text. `name` is the key
-// under which `value` is stored, and decides which empty members count.
-Json prune_empty(const Json& value, std::string_view name) {
-  if (value.is_array()) {
-    JsonArray items;
-    for (const Json& item : value.get_array()) items.push_back(prune_empty(item, name));
-    return items;
-  }
-  if (!value.is_object()) return value;
-  std::map<std::string_view, Json> members;
-  for (const auto& entry : value.get_object()) {
-    const std::string_view key = entry.key();
-    Json member = prune_empty(entry.value(), key);
-    const bool is_empty = member.is_object() ? member.get_object().empty() : is_blank(member);
-    const bool is_meaningful = is_user_map(name) || (keeps_zero(name, key) && !member.is_null());
-    if (!is_empty || is_meaningful) members.emplace(key, std::move(member));
-  }
-  JsonObject out;
-  for (auto& [key, member] : members) out[key] = std::move(member);
-  return out;
-}
-
-// Sorts a list by the JSON text of its items, without their empty members, so that its order does not count.
-void sort_items(JsonArray& list) {
-  std::vector<std::pair<std::string, Json>> keyed;
-  for (Json& item : list) {
-    std::string key = dump(prune_empty(item, ""));
-    keyed.emplace_back(std::move(key), std::move(item));
-  }
-  std::ranges::sort(keyed, {}, &std::pair<std::string, Json>::first);
-  list.clear();
-  for (auto& [key, item] : keyed) list.push_back(std::move(item));
-}
-
-void make_absolute(Json& path, std::string_view directory) {
-  const std::string text = str(path);
-  path = "/" + clean_path(text.starts_with('/') ? text : std::string(directory) + "/" + text);
-}
-
-// Applies `transform` to each object, and then sorts the list, so that its order does not count.
-template <class Change>
-void canonicalize_objects(JsonArray& list, const Change& transform) {
-  for (Json& item : list) {
-    if (item.is_object()) transform(item.get_object());
-  }
-  sort_items(list);
-}
-
-// Rewrites a ContainerSpec in one notation: sorted lists, normalized capabilities, clean absolute paths, and
-// no default isolation.
-void normalize_container(JsonObject& container) {
-  drop_default(container, "Isolation", "default");
-  sort_items(ensure_array(container, "Env"));
-  const JsonArray added = ensure_array(container, "CapabilityAdd");
-  Capabilities capabilities = normalized_capabilities(added, ensure_array(container, "CapabilityDrop"));
-  container["CapabilityAdd"] = std::move(capabilities.added);
-  container["CapabilityDrop"] = std::move(capabilities.dropped);
+void normalize_container(ContainerSpec& container) {
+  if (container.isolation == "default") container.isolation.clear();
+  if (container.health == HealthConfig{}) container.health.reset();
+  std::ranges::sort(container.env);
+  normalize_capabilities(container);
   // An entry is "ADDRESS NAME". The sort is by name and stable, because the order of one name's addresses
   // matters.
-  std::ranges::stable_sort(ensure_array(container, "Hosts"), {}, [](const Json& line) {
-    const std::string text = str(line);
-    return text.substr(text.find(' ') + 1);
-  });
-  canonicalize_objects(ensure_array(container, "Secrets"), [](JsonObject& secret) {
-    make_absolute(ensure_object(secret, "File")["Name"], "/run/secrets");
-  });
-  canonicalize_objects(ensure_array(container, "Configs"),
-                       [](JsonObject& config) { make_absolute(ensure_object(config, "File")["Name"], "/"); });
-  canonicalize_objects(ensure_array(container, "Mounts"), [](JsonObject& mount) {
-    mount.erase("Consistency");  // it has no effect on Linux
-    if (str(mount["Target"]).starts_with('/')) make_absolute(mount["Target"], "/");
-    if (str(mount["Source"]).starts_with('/')) make_absolute(mount["Source"], "/");
-  });
+  std::ranges::stable_sort(container.hosts, {},
+                           [](const std::string& line) { return line.substr(line.find(' ') + 1); });
+  normalize_references(container.secrets, "/run/secrets");
+  normalize_references(container.configs, "/");
+
+  for (Mount& mount : container.mounts) {
+    mount.consistency.clear();  // It has no effect on Linux.
+    if (mount.target.starts_with('/')) make_absolute(mount.target, "/");
+    if (mount.source.starts_with('/')) make_absolute(mount.source, "/");
+  }
+  sort_items(container.mounts);
 }
 
-// Returns the parts of a canonical spec that decide whether tasks are replaced. The image and its platforms
-// are excluded, because the client resolves them later.
-Json task_definition(const Json& spec) {
-  JsonObject canonical = std::move(canonical_spec(spec).get_object());
-  JsonObject task = std::move(ensure_object(canonical, "TaskTemplate"));
-  // `Runtime` does not come from the Compose file, so it is not compared.
-  task.erase("Runtime");
-  ensure_object(task, "ContainerSpec").erase("Image");
-  ensure_object(task, "Placement").erase("Platforms");
-  return prune_empty(
-      JsonObject{{"TaskTemplate", std::move(task)}, {"EndpointSpec", canonical["EndpointSpec"]}}, "");
+// Docker's client writes an empty string or a zero for some members that have their default value.
+void fill_defaults(ServiceSpec& spec) {
+  if (!spec.endpoint_mode.is_set()) spec.endpoint_mode = EndpointMode::kVip;
+  if (!spec.task.restart.condition.is_set()) spec.task.restart.condition = RestartCondition::kAny;
+  for (PortConfig& port : spec.ports) {
+    if (port.protocol.empty()) port.protocol = "tcp";
+    if (!port.mode.is_set()) port.mode = PublishMode::kIngress;
+  }
+  for (std::optional<UpdateConfig>* config : {&spec.update, &spec.rollback}) {
+    if (!*config) continue;
+    if ((*config)->monitor == 0) (*config)->monitor = UpdateConfig{}.monitor;
+    if (!(*config)->failure_action.is_set()) (*config)->failure_action = FailureAction::kPause;
+    if (!(*config)->order.is_set()) (*config)->order = UpdateOrder::kStopFirst;
+  }
+}
+
+// Compares what decides whether the swarm replaces the tasks.
+bool has_same_tasks(const CanonicalSpec& a, const CanonicalSpec& b) {
+  return a.spec.task == b.spec.task && a.spec.endpoint_mode == b.spec.endpoint_mode &&
+         a.spec.ports == b.spec.ports &&
+         std::ranges::all_of(std::array{"TaskTemplate", "EndpointSpec"}, [&](const char* key) {
+           return object_at(a.unknown, {key}) == object_at(b.unknown, {key});
+         });
 }
 
 }  // namespace
 
-Json canonical_spec(Json spec) {
-  if (!spec.is_object()) return JsonObject();
-  JsonObject& endpoint = ensure_object(spec.get_object(), "EndpointSpec");
-  drop_default(endpoint, "Mode", "vip");
-  canonicalize_objects(ensure_array(endpoint, "Ports"), [](JsonObject& port) {
-    drop_default(port, "Protocol", "tcp");
-    drop_default(port, "PublishMode", "ingress");
-  });
-  JsonObject& task = ensure_object(spec.get_object(), "TaskTemplate");
-  normalize_container(ensure_object(task, "ContainerSpec"));
-  drop_default(ensure_object(task, "RestartPolicy"), "Condition", "any");
-  canonicalize_objects(ensure_array(task, "Networks"),
-                       [](JsonObject& network) { sort_items(ensure_array(network, "Aliases")); });
-  JsonObject out = std::move(prune_empty(spec, "").get_object());
-  if (const Json* mode = spec.get_object().if_contains("Mode"))
-    out["Mode"] = *mode;  // "Global" is an empty object
-  return out;
+CanonicalSpec canonical_spec(Json json) {
+  ServiceSpec spec = take_service_spec(json);
+  spec.task.runtime.clear();
+  spec.task.container.image.clear();
+  spec.task.placement.platforms.clear();
+
+  fill_defaults(spec);
+  normalize_container(spec.task.container);
+  if (spec.task.log_driver == LogDriver{}) spec.task.log_driver.reset();
+  for (NetworkAttachment& network : spec.task.networks) std::ranges::sort(network.aliases);
+  sort_items(spec.task.networks);
+  sort_items(spec.ports);
+  return {std::move(spec), std::move(json)};
 }
 
-void preserve_notation(const Json& current, JsonObject& request) {
-  if (!current.is_object() || task_definition(current) != task_definition(request)) return;
-  JsonObject kept = current.get_object();
-  JsonObject& kept_task = ensure_object(kept, "TaskTemplate");
-  JsonObject& requested_task = ensure_object(request, "TaskTemplate");
-  // The comparison excludes the image and its platforms, so those of the request are kept.
-  ensure_object(kept_task, "ContainerSpec")["Image"] =
-      ensure_object(requested_task, "ContainerSpec")["Image"];
-  ensure_object(kept_task, "Placement")["Platforms"] =
-      ensure_object(requested_task, "Placement")["Platforms"];
-  requested_task = std::move(kept_task);
-  if (const Json* endpoint = kept.if_contains("EndpointSpec")) request["EndpointSpec"] = *endpoint;
+void preserve_notation(const Json& current, ServiceRequest& request) {
+  JsonObject body = request.body();
+  if (!has_same_tasks(canonical_spec(current), canonical_spec(body))) return;
+  for (const char* key : {"TaskTemplate", "EndpointSpec"})
+    if (const Json* section = find_at(current, {key})) body[key] = *section;
+  ServiceRequest kept(std::move(body));
+  kept.spec.task.container.image = request.spec.task.container.image;
+  kept.spec.task.placement.platforms = request.spec.task.placement.platforms;
+  request = std::move(kept);
 }
 
 Json with_network_names(JsonObject spec, const std::map<std::string, std::string>& names) {
-  Json* networks = ensure_object(spec, "TaskTemplate").if_contains("Networks");
-  if (!networks || !networks->is_array()) return spec;
-  for (Json& network : networks->get_array()) {
-    const auto name = names.find(string_at(network, {"Target"}));
-    if (name != names.end()) network.get_object()["Target"] = name->second;
-  }
-  return spec;
+  ServiceRequest request(std::move(spec));
+  for (NetworkAttachment& network : request.spec.task.networks)
+    if (const auto name = names.find(network.target); name != names.end()) network.target = name->second;
+  return request.body();
 }
 
 }  // namespace panal::compose

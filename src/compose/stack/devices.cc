@@ -12,12 +12,6 @@
 namespace panal::compose {
 namespace {
 
-std::vector<std::string> texts_of(const YamlNode* list) {
-  std::vector<std::string> texts;
-  if (list) std::ranges::transform(list->items, std::back_inserter(texts), &YamlNode::text);
-  return texts;
-}
-
 // Writes each device in the syntax of the devices label, SOURCE[:TARGET][:PERMISSIONS], and parses that. A
 // CDI name has no permissions.
 Result<> read_devices(const YamlNode& list, TaskDevices& out) {

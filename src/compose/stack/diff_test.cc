@@ -33,6 +33,14 @@ TEST_CASE("spec diff: empty values, ForceUpdate and resolved digests are not cha
                     [{"File": {"UID": "0", "Name": "s"}, "SecretID": "1"}]}}})") == "");
 }
 
+TEST_CASE("spec diff: a member without an entry in the table gets its own name") {
+  CHECK(describe_diff(
+            "{}", R"({"UpdateConfig": {"Delay": 1}, "Labels": {"a.b": "c"}, "TaskTemplate": {"RestartPolicy":
+                    {"Condition": "none"}, "ContainerSpec": {"StopGracePeriod": 1, "TTY": true, "NewOption": 1}}})") ==
+        "deploy.labels(>) new_option(>) stop_grace_period(>) tty(>) deploy.restart_policy(>) "
+        "deploy.update_config(>) ");
+}
+
 TEST_CASE("spec diff: a removed field is a change") {
   CHECK(describe_diff(R"({"EndpointSpec": {"Ports": [{"TargetPort": 80}]}})", "{}") == "ports(>) ");
 }

@@ -60,7 +60,7 @@ void compare_services(const Project& stack, const Project& other, std::vector<st
                                               service_image(other, service.key), other_ids);
     if (!a || !b) continue;  // the deployment reports the error
     const std::string prefix = "services." + service.key + ".";
-    for (const FieldChange& difference : diff_service_specs(*a, *b)) {
+    for (const FieldChange& difference : diff_service_specs(a->body(), b->body())) {
       if (difference.field == "environment") {
         for (const std::string& name : differing_variables(service.value, *counterpart))
           paths.push_back(prefix + "environment." + name);

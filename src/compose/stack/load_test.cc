@@ -25,7 +25,7 @@ JsonObject spec_of(const Result<Project>& project) {
   REQUIRE_MESSAGE(project, load_error(project));
   REQUIRE(rejected_stack_fields(*project).empty());
   const StackIds ids{{{"Shop_user", "U"}, {"Shop_pass", "P"}}, {}};
-  return make_stack_service_request(*project, "Shop", "s", "b", ids).value();
+  return make_stack_service_request(*project, "Shop", "s", "b", ids).value().body();
 }
 
 std::string task_field(const Result<Project>& project, std::string_view name) {
@@ -62,8 +62,10 @@ TEST_CASE("stack dialect: a difference in notation gives no warning") {
       "secrets: {user: {file: f}, pass: {file: f}}");
   CHECK(project.value().warnings.empty());
   CHECK(task_field(project, "Hosts") == R"(["10.0.0.1 z","10.0.0.2 a"])");
-  CHECK(task_field(project, "Secrets")
-            .starts_with(R"([{"SecretID":"P","SecretName":"Shop_pass","File":{"Name":"pass")"));
+  CHECK(
+      task_field(project, "Secrets")
+          .starts_with(
+              R"([{"File":{"Name":"pass","UID":"0","GID":"0","Mode":292},"SecretID":"P","SecretName":"Shop_pass"})"));
 }
 
 TEST_CASE("stack dialect: options for a single host are ignored with a warning") {
@@ -80,7 +82,7 @@ TEST_CASE("stack dialect: options for a single host are ignored with a warning")
 
 TEST_CASE("stack dialect: the host's network gets no alias") {
   CHECK(task_field(stack_with("networks: [h]\nnetworks: {h: {external: true, name: host}}"), "Networks") ==
-        R"([{"Target":"host","Aliases":[]}])");
+        R"([{"Target":"host"}])");
 }
 
 TEST_CASE("stack dialect: what only Compose's rules accept is still accepted") {
@@ -128,9 +130,10 @@ TEST_CASE("a service keeps the notation of its spec unless the meaning changes")
       "CapabilityAdd": ["net_admin"], "Labels": {"com.docker.stack.namespace": "Shop"}, "DNSConfig": {}},
       "Networks": [{"Target": "Shop_default", "Aliases": ["s", "x"]}]}, "EndpointSpec": {"Mode": "vip"}})");
   const auto aliases_after = [&](const std::string& omitted) {
-    JsonObject request =
-        spec_of(stack_with("cap_add: [NET_ADMIN]\n    networks: {default: {aliases: [x]}}\n    " + omitted));
-    preserve_notation(current, request);
+    ServiceRequest edited(
+        spec_of(stack_with("cap_add: [NET_ADMIN]\n    networks: {default: {aliases: [x]}}\n    " + omitted)));
+    preserve_notation(current, edited);
+    const JsonObject request = edited.body();
     CHECK(request.at("TaskTemplate").at("ContainerSpec").at("Image") == "b");
     return dump(request.at("TaskTemplate").at("Networks").at(0).at("Aliases"));
   };

@@ -1,19 +1,15 @@
 // Converts the security options and capabilities of a Compose service to those of a swarm service.
 #pragma once
-#include "base/json.h"
 #include "compose/project.h"
+#include "model/cluster.h"
 
 namespace panal::compose {
 
-// Converts `security_opt` to `Privileges`. Fails for an option that a service spec cannot express.
-Result<JsonObject> stack_privileges(const Project& project, const YamlNode& service);
+// Converts `security_opt`. Fails for an option that a service spec cannot express.
+Result<Privileges> stack_privileges(const Project& project, const YamlNode& service);
 
-struct Capabilities {
-  JsonArray added;
-  JsonArray dropped;
-};
-// Returns the lists in the notation of the Docker CLI: sorted, in upper case, with "CAP_", and without
+// Rewrites both lists in the notation of the Docker CLI: sorted, in upper case, with "CAP_", and without
 // redundant entries.
-Capabilities normalized_capabilities(const JsonArray& added, const JsonArray& dropped);
+void normalize_capabilities(ContainerSpec& container);
 
 }  // namespace panal::compose

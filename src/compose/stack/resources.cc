@@ -7,8 +7,6 @@ namespace panal::compose {
 
 std::string scoped_name(const std::string& stack, const std::string& key) { return stack + "_" + key; }
 
-bool is_node_network(std::string_view name) { return name == "host" || name == "bridge" || name == "none"; }
-
 static JsonObject stack_resource_labels(const YamlNode& resource, const std::string& stack) {
   JsonObject out = to_string_map(resource.find("labels"));
   out[kStackLabel] = stack;

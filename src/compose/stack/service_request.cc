@@ -1,342 +1,321 @@
-// Converts a Compose service to the spec of a swarm service.
+// Converts a Compose service to the spec of a swarm service. The swarm replaces the tasks when the order of a
+// list changes, so lists are ordered as Docker's client orders them.
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <cmath>
 
 #include "base/go_number.h"
-#include "base/text.h"
+#include "base/json_path.h"
 #include "compose/plan/convert.h"
-#include "compose/spec/map_index.h"
 #include "compose/stack/mounts.h"
 #include "compose/stack/privileges.h"
 #include "compose/stack/stack.h"
+#include "model/cluster_json.h"
 
 namespace panal::compose {
 namespace {
 
 constexpr int64_t kPortLimit = 65536;  // bounds a range; the daemon rejects this port
 
-// The order of a list is part of the spec, and the swarm replaces the tasks when it changes. Lists are
-// therefore ordered as Docker's client orders them.
-template <class Key>
-JsonArray sorted(JsonArray list, const Key& key) {
-  std::ranges::stable_sort(list, {}, key);
-  return list;
-}
-
-JsonArray sorted_by(JsonArray list, std::string_view member) {
-  return sorted(std::move(list), [&](const Json& item) { return sv(item.at(member).get_string()); });
-}
-
-class ServiceSpecBuilder {
+class ServiceRequestBuilder {
  public:
-  ServiceSpecBuilder(const Project& project, const std::string& stack, const std::string& name,
-                     const StackIds& ids)
-      : project_(project), stack_(stack), name_(name), service_(*project.find_service(name)), ids_(ids) {}
+  ServiceRequestBuilder(const Project& project, const std::string& stack, const std::string& name,
+                        const StackIds& ids)
+      : project_(project),
+        stack_(stack),
+        name_(name),
+        service_(*project.find_service(name)),
+        deploy_(field_or_empty(service_, "deploy")),
+        ids_(ids) {}
 
-  Result<JsonObject> build(const std::string& image) {
-    TRY(JsonObject container, this->container_spec(image));
-    JsonObject task{{"ContainerSpec", std::move(container)},
-                    {"Resources", resources()},
-                    {"Placement", placement()},
-                    {"Networks", network_attachments()}};
-    if (JsonObject policy = restart_policy(); !policy.empty()) task["RestartPolicy"] = std::move(policy);
+  Result<ServiceRequest> build(const std::string& image) && {
+    spec_.name = scoped_name(stack_, name_);
+    spec_.labels = texts_by_key(deploy_.find("labels"));
+    spec_.labels[kStackLabel] = stack_;
+    spec_.labels[kStackImageLabel] = image;
+    spec_.task.container.image = image;
+    set_container(spec_.task.container);
+    TRYV(set_container_sections(spec_.task.container));
+    set_resources(spec_.task);
+    TRYV(set_restart_policy(spec_.task.restart));
+    TRYV(set_placement(spec_.task.placement));
+    set_networks(spec_.task.networks);
     if (const YamlNode* logging = service_.find("logging"))
-      task["LogDriver"] = JsonObject{{"Name", logging->text_of("driver")},
-                                     {"Options", to_string_map(logging->find("options"))}};
-    JsonObject labels = to_string_map(find_path(service_, {"deploy", "labels"}));
-    labels[kStackLabel] = stack_;
-    labels[kStackImageLabel] = image;
-    JsonObject out{{"Name", scoped_name(stack_, name_)},
-                   {"Labels", std::move(labels)},
-                   {"TaskTemplate", std::move(task)}};
-    TRY(out["Mode"], service_mode());
-    for (const auto& [field, name] :
-         {std::pair("update_config", "UpdateConfig"), std::pair("rollback_config", "RollbackConfig")}) {
-      if (const YamlNode* config = find_path(service_, {"deploy", field})) out[name] = update_config(*config);
-    }
-    out["EndpointSpec"] = endpoint_spec();
-    return out;
+      spec_.task.log_driver = LogDriver{logging->text_of("driver"), texts_by_key(logging->find("options"))};
+    TRYV(set_mode());
+    TRYV(set_update_config("update_config", "UpdateConfig", spec_.update));
+    TRYV(set_update_config("rollback_config", "RollbackConfig", spec_.rollback));
+    TRYV(set_endpoint());
+    // Docker's client always sends these sections.
+    for (const char* path : {"TaskTemplate.ContainerSpec.Privileges", "TaskTemplate.Resources",
+                             "TaskTemplate.Placement", "EndpointSpec"})
+      request_.spell_out(path);
+    return std::move(request_);
   }
 
  private:
   bool is_stack() const { return project_.dialect == Dialect::kStack; }
 
-  // Builds the ContainerSpec of the task template. `docker stack deploy` ignores `oom_score_adj` and
-  // `security_opt`, so the stack dialect omits them.
-  Result<JsonObject> container_spec(const std::string& image) {
-    JsonObject labels = to_string_map(service_.find("labels"));
-    labels[kStackLabel] = stack_;
-    Capabilities capabilities = normalized_capabilities(to_string_array(service_.find("cap_add")),
-                                                        to_string_array(service_.find("cap_drop")));
-    JsonObject out{{"Image", image},
-                   {"Labels", std::move(labels)},
-                   {"Env", sorted(to_env_list(service_.find("environment")), str)},
-                   {"Hostname", service_.text_of("hostname")},
-                   {"User", service_.text_of("user")},
-                   {"Dir", service_.text_of("working_dir")},
-                   {"TTY", is_enabled(service_, "tty")},
-                   {"OpenStdin", is_enabled(service_, "stdin_open")},
-                   {"ReadOnly", is_enabled(service_, "read_only")},
-                   {"StopSignal", service_.text_of("stop_signal")},
-                   {"Groups", to_string_array(service_.find("group_add"))},
-                   {"CapabilityAdd", std::move(capabilities.added)},
-                   {"CapabilityDrop", std::move(capabilities.dropped)},
-                   {"Sysctls", to_string_map(service_.find("sysctls"))},
-                   {"OomScoreAdj", is_stack() ? 0 : integer_field(service_, "oom_score_adj")},
-                   {"Hosts", extra_hosts()}};
-    if (service_.find("dns") || service_.find("dns_search") || service_.find("dns_opt"))
-      out["DNSConfig"] = JsonObject{{"Nameservers", to_string_array(service_.find("dns"))},
-                                    {"Search", to_string_array(service_.find("dns_search"))},
-                                    {"Options", to_string_array(service_.find("dns_opt"))}};
-    if (service_.text_of("isolation") == "default") out["Isolation"] = "default";
-    TRY(out["Privileges"], is_stack() ? Result<JsonObject>() : stack_privileges(project_, service_));
-    // In a service spec, Command is the entrypoint and Args is the command.
-    if (service_.find("entrypoint")) out["Command"] = to_string_array(service_.find("entrypoint"));
-    if (service_.find("command")) out["Args"] = to_string_array(service_.find("command"));
-    if (service_.find("init")) out["Init"] = is_enabled(service_, "init");
+  // The file's numbers are signed and have 64 bits, unlike some members of the spec.
+  template <class T>
+  Result<> assign(T& member, int64_t number, std::string_view field) const {
+    if (!std::in_range<T>(number))
+      return fail(Code::kInvalid, fmt::format("services.{}.{}: {} is out of range", name_, field, number));
+    member = static_cast<T>(number);
+    return {};
+  }
+
+  void set_container(ContainerSpec& container) {
+    container.labels = texts_by_key(service_.find("labels"));
+    container.labels[kStackLabel] = stack_;
+    container.command = texts_of(service_.find("entrypoint"));
+    container.args = texts_of(service_.find("command"));
+    container.env = strings_at(to_env_list(service_.find("environment")), {});
+    std::ranges::sort(container.env);
+    container.hostname = service_.text_of("hostname");
+    container.user = service_.text_of("user");
+    container.dir = service_.text_of("working_dir");
+    container.groups = texts_of(service_.find("group_add"));
+    container.tty = is_enabled(service_, "tty");
+    container.open_stdin = is_enabled(service_, "stdin_open");
+    container.read_only = is_enabled(service_, "read_only");
+    container.sysctls = texts_by_key(service_.find("sysctls"));
+    container.stop_signal = service_.text_of("stop_signal");
     if (service_.find("stop_grace_period"))
-      out["StopGracePeriod"] = nanoseconds_field(service_, "stop_grace_period");
-    if (const YamlNode* check = service_.find("healthcheck")) out["Healthcheck"] = to_healthcheck(*check);
-    if (const YamlNode* limits = service_.find("ulimits")) out["Ulimits"] = to_ulimits(*limits);
-    auto mounts = stack_mounts(project_, stack_, service_);
-    if (!mounts) return fail(wrap("services." + name_ + ".volumes", mounts.error()));
-    out["Mounts"] = std::move(*mounts);
-    TRY(out["Secrets"], file_references("secrets", ids_.secrets));
-    TRY(out["Configs"], file_references("configs", ids_.configs));
-    return out;
+      container.stop_grace_period = nanoseconds_field(service_, "stop_grace_period");
+    if (service_.find("init")) container.init = is_enabled(service_, "init");
+    if (service_.text_of("isolation") == "default") container.isolation = "default";
+    // `docker stack deploy` ignores `oom_score_adj`.
+    if (!is_stack()) container.oom_score_adj = integer_field(service_, "oom_score_adj");
+
+    container.cap_add = texts_of(service_.find("cap_add"));
+    container.cap_drop = texts_of(service_.find("cap_drop"));
+    normalize_capabilities(container);
+
+    container.dns = texts_of(service_.find("dns"));
+    container.dns_search = texts_of(service_.find("dns_search"));
+    container.dns_options = texts_of(service_.find("dns_opt"));
+    if (service_.find("dns") || service_.find("dns_search") || service_.find("dns_opt"))
+      request_.spell_out("TaskTemplate.ContainerSpec.DNSConfig");
+    // The file has "NAME=ADDRESS", and the spec has the format of /etc/hosts.
+    for (const std::string& host : texts_of(service_.find("extra_hosts")))
+      container.hosts.push_back(host.substr(host.find('=') + 1) + " " + host.substr(0, host.find('=')));
   }
 
-  // Returns entries in the format of /etc/hosts, such as "1.2.3.4 name".
-  JsonArray extra_hosts() const {
-    JsonArray out;
-    const YamlNode* entries = service_.find("extra_hosts");
-    if (!entries) return out;
-    for (const YamlNode& host : entries->items) {
-      const size_t equals = host.text.find('=');
-      out.emplace_back(host.text.substr(equals + 1) + " " + host.text.substr(0, equals));
+  Result<> set_container_sections(ContainerSpec& container) {
+    // `docker stack deploy` ignores `security_opt`.
+    if (!is_stack()) {
+      TRY(container.privileges, stack_privileges(project_, service_));
     }
-    return out;
+    if (const YamlNode* check = service_.find("healthcheck")) {
+      TRY(container.health, from_json<HealthConfig>(to_healthcheck(*check)));
+    }
+    TRY(container.ulimits, from_json<std::vector<Ulimit>>(to_ulimits(field_or_empty(service_, "ulimits"))));
+    if (const auto added = add_stack_mounts(project_, stack_, service_, request_); !added)
+      return fail(wrap("services." + name_ + ".volumes", added.error()));
+    TRYV(set_file_references("secrets", ids_.secrets, container.secrets));
+    return set_file_references("configs", ids_.configs, container.configs);
   }
 
-  // Returns the Secrets or Configs of the ContainerSpec. `section` is "secrets" or "configs", and `ids` has
-  // their IDs by their names in the swarm.
-  Result<Json> file_references(std::string_view section,
-                               const std::map<std::string, std::string>& ids) const {
-    JsonArray out;
-    const YamlNode* references = service_.find(section);
-    if (!references) return out;
+  // `section` is "secrets" or "configs", and `ids` has their IDs by their names in the swarm.
+  Result<> set_file_references(std::string_view section, const std::map<std::string, std::string>& ids,
+                               std::vector<NamedReference>& references) const {
     const bool is_secret = section == "secrets";
-    for (const YamlNode& reference : references->items) {
-      const std::string name =
-          find_sorted(project_.section(section), reference.text_of("source"))->text_of("name");
+    for (const YamlNode& entry : field_or_empty(service_, section).items) {
+      const std::string source = entry.text_of("source");
+      const std::string name = find_sorted(project_.section(section), source)->text_of("name");
       const auto id = ids.find(name);
       if (id == ids.end())
         return fail(Code::kNotFound, (is_secret ? "secret not found: " : "config not found: ") + name);
-      std::string target = reference.text_of("target");
+      const std::string target = entry.text_of("target");
       // The normalizer fills in this absolute default. The spec gets the relative name, as in a stack.
-      const bool is_default =
-          is_secret && !is_stack() && target == "/run/secrets/" + reference.text_of("source");
-      if (target.empty() || is_default) target = reference.text_of("source");
-      const std::string mode = reference.text_of("mode");
-      const JsonObject file{{"Name", target},
-                            {"UID", reference.find("uid") ? reference.text_of("uid") : "0"},
-                            {"GID", reference.find("gid") ? reference.text_of("gid") : "0"},
-                            {"Mode", mode.empty() ? 0444 : std::strtol(mode.c_str(), nullptr, 8)}};
-      out.push_back(JsonObject{{is_secret ? "SecretID" : "ConfigID", id->second},
-                               {is_secret ? "SecretName" : "ConfigName", name},
-                               {"File", file}});
+      const bool is_default = is_secret && !is_stack() && target == "/run/secrets/" + source;
+      references.push_back({.file_name = target.empty() || is_default ? source : target,
+                            .uid = entry.find("uid") ? entry.text_of("uid") : "0",
+                            .gid = entry.find("gid") ? entry.text_of("gid") : "0",
+                            .id = id->second,
+                            .name = name});
+      if (const std::string mode = entry.text_of("mode"); !mode.empty())
+        TRYV(assign(references.back().mode, std::strtol(mode.c_str(), nullptr, 8), section));
     }
-    return sorted_by(std::move(out), is_secret ? "SecretName" : "ConfigName");
+    std::ranges::stable_sort(references, {}, &NamedReference::name);
+    return {};
+  }
+
+  // `fields` are the names of the CPUs, the memory and the processes in `config`.
+  static void read_limits(const YamlNode& config, const std::array<std::string_view, 3>& fields,
+                          ResourceLimits& out) {
+    if (const YamlNode* cpus = config.find(fields[0])) out.nano_cpus = to_nano_cpus(*cpus);
+    if (const YamlNode* memory = config.find(fields[1])) out.memory_bytes = to_integer(*memory);
+    if (const YamlNode* pids = config.find(fields[2])) out.pids = to_integer(*pids);
+    for (const std::string_view field : fields) out.is_set |= config.find(field) != nullptr;
+    for (const YamlNode& item : field_or_empty(config, "generic_resources").items)
+      if (const YamlNode* resource = item.find("discrete_resource_spec"))
+        out.generic.push_back(
+            {.kind = resource->text_of("kind"), .count = integer_field(*resource, "value")});
   }
 
   // The legacy fields such as `mem_limit` also apply, unless `deploy.resources` overrides them.
-  JsonObject resources() const {
-    JsonObject limits;
-    JsonObject reservations;
-    if (const YamlNode* cpus = service_.find("cpus")) limits["NanoCPUs"] = to_nano_cpus(*cpus);
-    if (service_.find("mem_limit")) limits["MemoryBytes"] = integer_field(service_, "mem_limit");
-    if (service_.find("pids_limit")) limits["Pids"] = integer_field(service_, "pids_limit");
-    if (service_.find("mem_reservation"))
-      reservations["MemoryBytes"] = integer_field(service_, "mem_reservation");
-    for (const auto& [field, out] :
-         {std::pair("limits", &limits), std::pair("reservations", &reservations)}) {
-      const YamlNode* config = find_path(service_, {"deploy", "resources", field});
-      if (!config) continue;
-      if (const YamlNode* cpus = config->find("cpus")) (*out)["NanoCPUs"] = to_nano_cpus(*cpus);
-      if (config->find("memory")) (*out)["MemoryBytes"] = integer_field(*config, "memory");
-      if (config->find("pids")) (*out)["Pids"] = integer_field(*config, "pids");
-      if (const YamlNode* generic = config->find("generic_resources"))
-        (*out)["GenericResources"] = generic_resources(*generic);
-    }
-    JsonObject out;
-    if (!limits.empty()) out["Limits"] = std::move(limits);
-    if (!reservations.empty()) out["Reservations"] = std::move(reservations);
-    return out;
-  }
-
-  static JsonArray generic_resources(const YamlNode& list) {
-    JsonArray out;
-    for (const YamlNode& item : list.items) {
-      const YamlNode* spec = item.find("discrete_resource_spec");
-      if (spec)
-        out.push_back(
-            JsonObject{{"DiscreteResourceSpec", JsonObject{{"Kind", spec->text_of("kind")},
-                                                           {"Value", integer_field(*spec, "value")}}}});
-    }
-    return out;
+  void set_resources(TaskSpec& task) {
+    read_limits(service_, {"cpus", "mem_limit", "pids_limit"}, task.limits);
+    task.reservations.is_set = service_.find("mem_reservation") != nullptr;
+    task.reservations.memory_bytes = integer_field(service_, "mem_reservation");
+    const YamlNode& resources = field_or_empty(deploy_, "resources");
+    read_limits(field_or_empty(resources, "limits"), {"cpus", "memory", "pids"}, task.limits);
+    read_limits(field_or_empty(resources, "reservations"), {"cpus", "memory", "pids"}, task.reservations);
+    // The model cannot encode such a limit, so the daemon would never get to reject it.
+    if (!task.limits.generic.empty())
+      request_.set_raw("TaskTemplate.Resources.Limits.GenericResources", to_json(task.limits.generic));
   }
 
   // Without `deploy.restart_policy`, the `restart` field applies. Without either, the swarm replaces a task
   // whenever it exits, except for an implicit job. `docker stack deploy` treats `restart: "no"` like no
   // policy.
-  JsonObject restart_policy() const {
-    if (const YamlNode* config = find_path(service_, {"deploy", "restart_policy"})) {
-      JsonObject out{{"Condition", config->find("condition") ? config->text_of("condition") : "any"}};
-      if (config->find("delay")) out["Delay"] = nanoseconds_field(*config, "delay");
-      if (config->find("max_attempts")) out["MaxAttempts"] = integer_field(*config, "max_attempts");
-      if (config->find("window")) out["Window"] = nanoseconds_field(*config, "window");
-      return out;
+  Result<> set_restart_policy(TaskRestartPolicy& policy) {
+    const std::string path = "TaskTemplate.RestartPolicy.";
+    if (const YamlNode* config = deploy_.find("restart_policy")) {
+      if (config->find("condition"))
+        policy.condition = OpenEnum<RestartCondition>::parse(config->text_of("condition"));
+      if (config->find("delay")) policy.delay = nanoseconds_field(*config, "delay");
+      policy.window = nanoseconds_field(*config, "window");
+      request_.spell_out(path + "Condition");
+      for (const auto& [field, key] :
+           {std::pair("delay", "Delay"), {"max_attempts", "MaxAttempts"}, {"window", "Window"}})
+        if (config->find(field)) request_.spell_out(path + key);
+      return assign(policy.max_attempts, integer_field(*config, "max_attempts"),
+                    "deploy.restart_policy.max_attempts");
     }
-    const std::string restart_field = service_.text_of("restart");
-    if (is_implicit_job()) return {{"Condition", "none"}};
-    if (restart_field.empty() || (restart_field == "no" && is_stack())) return {};
-    if (restart_field == "no") return {{"Condition", "none"}};
-    // The remaining policies, "always" and "unless-stopped", restart a task after any exit.
-    if (!restart_field.starts_with("on-failure")) return {{"Condition", "any"}};
-    JsonObject out{{"Condition", "on-failure"}};
-    // "on-failure:N" limits the number of attempts.
-    if (const size_t colon = restart_field.find(':'); colon != std::string::npos)
-      out["MaxAttempts"] = parse_go_decimal(restart_field.substr(colon + 1)).value_or(0);
-    return out;
+
+    const std::string restart = service_.text_of("restart");
+    if (!is_implicit_job() && (restart.empty() || (restart == "no" && is_stack()))) return {};
+    request_.spell_out(path + "Condition");
+    if (is_implicit_job() || restart == "no") policy.condition = RestartCondition::kNone;
+    // "always" and "unless-stopped" keep the default condition. "on-failure:N" limits the number of attempts.
+    if (!restart.starts_with("on-failure")) return {};
+    policy.condition = RestartCondition::kOnFailure;
+    return assign(policy.max_attempts, parse_go_decimal(restart.substr(restart.find(':') + 1)).value_or(0),
+                  "restart");
   }
 
-  JsonObject placement() const {
-    JsonObject out;
-    const YamlNode* config = find_path(service_, {"deploy", "placement"});
-    if (config) {
-      out["Constraints"] = to_string_array(config->find("constraints"));
-      if (config->find("max_replicas_per_node"))
-        out["MaxReplicas"] = integer_field(*config, "max_replicas_per_node");
-      if (const YamlNode* preferences = config->find("preferences")) {
-        JsonArray converted;
-        for (const YamlNode& preference : preferences->items)
-          converted.push_back(
-              JsonObject{{"Spread", JsonObject{{"SpreadDescriptor", preference.text_of("spread")}}}});
-        out["Preferences"] = std::move(converted);
-      }
-    }
+  Result<> set_placement(Placement& placement) const {
+    const YamlNode& config = field_or_empty(deploy_, "placement");
+    placement.constraints = texts_of(config.find("constraints"));
+    for (const YamlNode& preference : field_or_empty(config, "preferences").items)
+      placement.spread.push_back(preference.text_of("spread"));
     const std::vector<std::string> platform = split(service_.text_of("platform"), '/');
-    if (platform.size() > 1)
-      out["Platforms"] = JsonArray{JsonObject{{"OS", platform[0]}, {"Architecture", platform[1]}}};
-    return out;
+    if (platform.size() > 1) placement.platforms.push_back({.architecture = platform[1], .os = platform[0]});
+    return assign(placement.max_replicas, integer_field(config, "max_replicas_per_node"),
+                  "deploy.placement.max_replicas_per_node");
   }
 
-  JsonArray network_attachments() const {
-    JsonArray out;
+  void set_networks(std::vector<NetworkAttachment>& networks) const {
     // `docker stack deploy` ignores `network_mode`. Under Compose's rules, "host" and "none" name the node's
     // own networks, and other modes are rejected before the deployment.
-    if (const std::string mode = service_.text_of("network_mode"); !mode.empty() && !is_stack()) {
-      out.push_back(JsonObject{{"Target", mode}});
-      return out;
-    }
-    const YamlNode* attached = service_.find("networks");
-    if (!attached) return out;
-    for (const YamlEntry& entry : attached->entries) {
+    if (const std::string mode = service_.text_of("network_mode"); !mode.empty() && !is_stack())
+      return networks.push_back({.target = mode});
+    for (const YamlEntry& entry : field_or_empty(service_, "networks").entries) {
       const YamlNode* network = find_sorted(project_.section("networks"), entry.key);
-      const std::string target = network ? network->text_of("name") : entry.key;
-      JsonArray aliases = to_string_array(entry.value.find("aliases"));
+      networks.push_back({.target = network ? network->text_of("name") : entry.key,
+                          .aliases = texts_of(entry.value.find("aliases")),
+                          .driver_opts = texts_by_key(entry.value.find("driver_opts"))});
       // The alias lets other services use the name without the stack's prefix. The networks host, bridge and
       // none have no aliases.
-      if (!is_node_network(target)) aliases.emplace_back(name_);
-      JsonObject attachment{{"Target", target}, {"Aliases", std::move(aliases)}};
-      if (entry.value.find("driver_opts"))
-        attachment["DriverOpts"] = to_string_map(entry.value.find("driver_opts"));
-      out.push_back(std::move(attachment));
+      if (!is_predefined_network(networks.back().target)) networks.back().aliases.push_back(name_);
     }
-    return sorted_by(std::move(out), "Target");
+    std::ranges::stable_sort(networks, {}, &NetworkAttachment::target);
   }
 
   // A service that others wait for with `service_completed_successfully` becomes a job, unless the file sets
   // `deploy.mode`, or a `restart` other than "no".
   bool is_implicit_job() const {
     const std::string restart = service_.text_of("restart");
-    if ((!restart.empty() && restart != "no") || find_path(service_, {"deploy", "mode"})) return false;
+    if ((!restart.empty() && restart != "no") || deploy_.find("mode")) return false;
     return project_.awaited_services.contains(name_);
   }
 
-  Result<Json> service_mode() const {
-    const YamlNode* deploy = service_.find("deploy");
-    const YamlNode* replicas = deploy ? deploy->find("replicas") : nullptr;
-    if (!replicas) replicas = service_.find("scale");
-    const int64_t count = replicas ? to_integer(*replicas) : 1;
-    const std::string mode = is_implicit_job() ? "replicated-job" : deploy ? deploy->text_of("mode") : "";
-    if (mode.empty() || mode == "replicated")
-      return JsonObject{{"Replicated", JsonObject{{"Replicas", count}}}};
-    if (mode == "replicated-job")
-      return JsonObject{{"ReplicatedJob", JsonObject{{"MaxConcurrent", count}, {"TotalCompletions", count}}}};
-    if (replicas)
+  Result<> set_mode() {
+    const YamlNode* replicas = deploy_.find("replicas") ? deploy_.find("replicas") : service_.find("scale");
+    const std::string mode = is_implicit_job() ? "replicated-job" : deploy_.text_of("mode");
+    if (replicas) TRYV(assign(spec_.replicas, to_integer(*replicas), "deploy.replicas"));
+    if (mode.empty() || mode == "replicated") {
+      request_.spell_out("Mode.Replicated.Replicas");
+    } else if (mode == "replicated-job") {
+      spec_.mode = ServiceMode::kReplicatedJob;
+      spec_.max_concurrent = spec_.total_completions = spec_.replicas;
+    } else if (replicas) {
       return fail(Code::kInvalid, "services." + name_ + ".deploy.replicas: a " + mode +
                                       " service runs one task per node; remove replicas");
-    if (mode == "global") return JsonObject{{"Global", JsonObject()}};
-    if (mode == "global-job") return JsonObject{{"GlobalJob", JsonObject()}};
-    return fail(Code::kInvalid,
-                "services." + name_ + ".deploy.mode: \"" + mode +
-                    "\" is invalid: must be replicated, global, replicated-job or global-job");
+    } else if (mode == "global" || mode == "global-job") {
+      spec_.mode = mode == "global" ? ServiceMode::kGlobal : ServiceMode::kGlobalJob;
+    } else {
+      return fail(Code::kInvalid,
+                  "services." + name_ + ".deploy.mode: \"" + mode +
+                      "\" is invalid: must be replicated, global, replicated-job or global-job");
+    }
+    return {};
   }
 
-  static JsonObject update_config(const YamlNode& config) {
-    JsonObject out{{"Parallelism", config.find("parallelism") ? integer_field(config, "parallelism") : 1}};
-    if (config.find("delay")) out["Delay"] = nanoseconds_field(config, "delay");
-    if (config.find("failure_action")) out["FailureAction"] = config.text_of("failure_action");
-    if (config.find("monitor")) out["Monitor"] = nanoseconds_field(config, "monitor");
-    if (config.find("max_failure_ratio"))
-      out["MaxFailureRatio"] = std::strtod(config.text_of("max_failure_ratio").c_str(), nullptr);
-    if (config.find("order")) out["Order"] = config.text_of("order");
-    return out;
+  // `field` and `key` name the section in the file and in the spec.
+  Result<> set_update_config(const std::string& field, const std::string& key,
+                             std::optional<UpdateConfig>& out) {
+    const YamlNode* config = deploy_.find(field);
+    if (!config) return {};
+    out =
+        UpdateConfig{.delay = nanoseconds_field(*config, "delay"),
+                     .monitor = nanoseconds_field(*config, "monitor"),
+                     .failure_action = OpenEnum<FailureAction>::parse(config->text_of("failure_action")),
+                     .order = OpenEnum<UpdateOrder>::parse(config->text_of("order")),
+                     .max_failure_ratio = std::strtod(config->text_of("max_failure_ratio").c_str(), nullptr)};
+    // The daemon chooses the values that the file omits.
+    for (const auto& [name, member] :
+         {std::pair("monitor", ".Monitor"), {"failure_action", ".FailureAction"}, {"order", ".Order"}})
+      if (!config->find(name)) request_.set_raw(key + member, nullptr);
+    if (!config->find("parallelism")) return {};
+    return assign(out->parallelism, integer_field(*config, "parallelism"),
+                  "deploy." + field + ".parallelism");
   }
 
-  JsonObject endpoint_spec() const {
-    JsonObject out;
-    if (const YamlNode* mode = find_path(service_, {"deploy", "endpoint_mode"}))
-      out["Mode"] = lower(mode->text);
-    JsonArray port_configs;
-    if (const YamlNode* ports = service_.find("ports")) {
-      for (const YamlNode& port : ports->items) {
-        const std::string published = port.text_of("published");
-        // `published` is a port or a range "FIRST-LAST". Without it, the port is 0 and the swarm chooses one.
-        const size_t dash = published.find('-');
-        const int64_t first =
-            std::clamp<int64_t>(parse_int(published.substr(0, dash)).value_or(0), -1, kPortLimit);
-        const int64_t last = dash == std::string::npos
-                                 ? first
-                                 : std::min(parse_int(published.substr(dash + 1)).value_or(0), kPortLimit);
-        // Each port of a published range is routed to the same target port.
-        for (int64_t number = first; number <= std::max(first, last); ++number)
-          port_configs.push_back(
-              JsonObject{{"Protocol", port.find("protocol") ? lower(port.text_of("protocol")) : "tcp"},
-                         {"TargetPort", integer_field(port, "target")},
-                         {"PublishedPort", number},
-                         {"PublishMode", port.find("mode") ? port.text_of("mode") : "ingress"}});
+  Result<> set_endpoint() {
+    if (const YamlNode* mode = deploy_.find("endpoint_mode")) {
+      spec_.endpoint_mode = OpenEnum<EndpointMode>::parse(lower(mode->text));
+      request_.spell_out("EndpointSpec.Mode");
+    }
+    for (const YamlNode& entry : field_or_empty(service_, "ports").items) {
+      PortConfig port;
+      if (entry.find("protocol")) port.protocol = lower(entry.text_of("protocol"));
+      if (entry.find("mode")) port.mode = OpenEnum<PublishMode>::parse(entry.text_of("mode"));
+      TRYV(assign(port.target, integer_field(entry, "target"), "ports"));
+      // `published` is a port or a range "FIRST-LAST". Without it, the port is 0 and the swarm chooses one.
+      const std::string published = entry.text_of("published");
+      const size_t dash = published.find('-');
+      const int64_t first = std::min(parse_int(published.substr(0, dash)).value_or(0), kPortLimit);
+      const int64_t last = std::min(parse_int(published.substr(dash + 1)).value_or(0), kPortLimit);
+      // Each port of a published range is routed to the same target port.
+      for (int64_t number = first; number <= std::max(first, last); ++number) {
+        TRYV(assign(port.published, number, "ports"));
+        spec_.ports.push_back(port);
       }
     }
-    out["Ports"] = sorted(std::move(port_configs),
-                          [](const Json& port) { return port.at("PublishedPort").get_int64(); });
-    return out;
+    std::ranges::stable_sort(spec_.ports, {}, &PortConfig::published);
+    return {};
   }
 
   const Project& project_;
   const std::string& stack_;
   const std::string& name_;
   const YamlNode& service_;
+  const YamlNode& deploy_;
   const StackIds& ids_;
+  ServiceRequest request_;
+  ServiceSpec& spec_ = request_.spec;
 };
 
 }  // namespace
 
-Result<JsonObject> make_stack_service_request(const Project& project, const std::string& stack,
-                                              const std::string& service, const std::string& image,
-                                              const StackIds& ids) {
-  return ServiceSpecBuilder(project, stack, service, ids).build(image);
+Result<ServiceRequest> make_stack_service_request(const Project& project, const std::string& stack,
+                                                  const std::string& service, const std::string& image,
+                                                  const StackIds& ids) {
+  return ServiceRequestBuilder(project, stack, service, ids).build(image);
 }
 
 }  // namespace panal::compose

@@ -1,8 +1,8 @@
 // Loads a project as a swarm stack and builds the API requests that deploy it. Names and labels are the same
 // as those of `docker stack deploy`. The functions here perform no I/O.
 #pragma once
-#include "base/json.h"
 #include "compose/load/loader.h"
+#include "model/service_request.h"
 
 namespace panal::compose {
 
@@ -19,10 +19,6 @@ inline const std::string kStackImageLabel = "com.docker.stack.image";
 // Loads the files by the rules of `docker stack deploy`, and warns about every field for which Compose's
 // rules give another value. Files that only Compose's rules accept are loaded by those.
 Result<Project> load_stack(LoadOptions options, const ReadFile& read);
-
-// Whether this is one of the networks that every node has: host, bridge or none. A stack neither creates such
-// a network nor has aliases in it.
-bool is_node_network(std::string_view name);
 
 // Returns the name of a resource in the swarm, such as "shop_web".
 std::string scoped_name(const std::string& stack, const std::string& key);
@@ -42,9 +38,9 @@ Result<JsonObject> make_stack_network_request(const Project& project, const std:
 // is the raw data; the function encodes it.
 JsonObject make_stack_file_request(const Project& project, const std::string& stack, std::string_view section,
                                    const std::string& key, std::string_view content);
-// Returns the body of POST /services/create, without the labels of devices.h.
-Result<JsonObject> make_stack_service_request(const Project& project, const std::string& stack,
-                                              const std::string& service, const std::string& image,
-                                              const StackIds& ids);
+// Returns the request that creates a service, without the labels of devices.h.
+Result<ServiceRequest> make_stack_service_request(const Project& project, const std::string& stack,
+                                                  const std::string& service, const std::string& image,
+                                                  const StackIds& ids);
 
 }  // namespace panal::compose

@@ -12,8 +12,9 @@ static JsonObject service_request(const std::string& text) {
   const StackIds ids{{{"shop_s", "S"}}, {{"shop_c", "C"}}};
   auto request_body = make_stack_service_request(*project, "shop", "s", "b", ids);
   REQUIRE_MESSAGE(request_body, request_body.error().message);
-  return *request_body;
+  return request_body->body();
 }
+static Json parsed(std::string_view text) { return parse_json(text).value(); }
 static std::string container_field(const std::string& text, std::string_view field) {
   return dump(service_request(text).at("TaskTemplate").at("ContainerSpec").at(field));
 }
@@ -43,8 +44,8 @@ TEST_CASE("a stack's service has the names and labels of docker stack deploy") {
   const JsonObject request_body = service_request(
       "labels: {c: label}, deploy: {replicas: 3, labels: {s: label}}, command: a b, entrypoint: [e]");
   CHECK(str(request_body.at("Name")) == "shop_s");
-  CHECK(dump(request_body.at("Labels")) ==
-        R"({"s":"label","com.docker.stack.namespace":"shop","com.docker.stack.image":"b"})");
+  CHECK(request_body.at("Labels") ==
+        parsed(R"({"s":"label","com.docker.stack.namespace":"shop","com.docker.stack.image":"b"})"));
   CHECK(dump(request_body.at("Mode")) == R"({"Replicated":{"Replicas":3}})");
   const Json& spec = request_body.at("TaskTemplate").at("ContainerSpec");
   CHECK(dump(spec.at("Labels")) == R"({"c":"label","com.docker.stack.namespace":"shop"})");
@@ -53,13 +54,18 @@ TEST_CASE("a stack's service has the names and labels of docker stack deploy") {
 }
 
 TEST_CASE("secrets, configs, volumes and networks of a stack") {
-  CHECK(container_field("secrets: [s]", "Secrets") ==
-        R"([{"SecretID":"S","SecretName":"shop_s","File":{"Name":"s","UID":"0","GID":"0","Mode":292}}])");
-  CHECK(container_field("configs: [{source: c, target: /c, mode: 0400}]", "Configs") ==
-        R"([{"ConfigID":"C","ConfigName":"shop_c","File":{"Name":"/c","UID":"0","GID":"0","Mode":256}}])");
   CHECK(
-      container_field("volumes: [\"data:/d:ro\"]", "Mounts") ==
-      R"([{"Type":"volume","Target":"/d","ReadOnly":true,"Source":"shop_data","VolumeOptions":{"Labels":{"com.docker.stack.namespace":"shop"}}}])");
+      parsed(container_field("secrets: [s]", "Secrets")) ==
+      parsed(
+          R"([{"SecretID":"S","SecretName":"shop_s","File":{"Name":"s","UID":"0","GID":"0","Mode":292}}])"));
+  CHECK(
+      parsed(container_field("configs: [{source: c, target: /c, mode: 0400}]", "Configs")) ==
+      parsed(
+          R"([{"ConfigID":"C","ConfigName":"shop_c","File":{"Name":"/c","UID":"0","GID":"0","Mode":256}}])"));
+  CHECK(
+      parsed(container_field("volumes: [\"data:/d:ro\"]", "Mounts")) ==
+      parsed(
+          R"([{"Type":"volume","Target":"/d","ReadOnly":true,"Source":"shop_data","VolumeOptions":{"Labels":{"com.docker.stack.namespace":"shop"}}}])"));
   CHECK(task_template_field("networks: {n: {aliases: [x]}}", "Networks") ==
         R"([{"Target":"shop_n","Aliases":["x","s"]}])");
   CHECK(dump(service_request("ports: [\"80:90\"]").at("EndpointSpec").at("Ports")) ==
@@ -87,9 +93,27 @@ TEST_CASE("single-host limits and restart policies also apply in a swarm") {
   CHECK(container_field("extra_hosts: [\"a:1.1.1.1\"]", "Hosts") == R"(["1.1.1.1 a"])");
 }
 
+TEST_CASE("a stack's request has the defaults that the file spells out, and no others") {
+  CHECK(task_template_field("deploy: {restart_policy: {delay: 5s}}", "RestartPolicy") ==
+        R"({"Condition":"any","Delay":5000000000})");
+  CHECK(service_request("deploy: {update_config: {order: stop-first}}").at("UpdateConfig") ==
+        parsed(R"({"Parallelism":1,"MaxFailureRatio":0,"Order":"stop-first"})"));
+  CHECK(dump(service_request("tty: true").at("EndpointSpec")) == "{}");
+}
+
+TEST_CASE("a number that the spec cannot hold is rejected instead of wrapping around") {
+  const auto project =
+      load_test_project("services: {s: {image: b, deploy: {update_config: {parallelism: -1}}}}");
+  REQUIRE_MESSAGE(project, load_error(project));
+  const auto request = make_stack_service_request(*project, "shop", "s", "b", {});
+  REQUIRE_FALSE(request);
+  CHECK(request.error().message == "services.s.deploy.update_config.parallelism: -1 is out of range");
+}
+
 TEST_CASE("up --swarm applies the security options that a service spec can express") {
-  CHECK(container_field("security_opt: [\"no-new-privileges:true\", seccomp=unconfined]", "Privileges") ==
-        R"({"NoNewPrivileges":true,"Seccomp":{"Mode":"unconfined"}})");
+  CHECK(parsed(container_field("security_opt: [\"no-new-privileges:true\", seccomp=unconfined]",
+                               "Privileges")) ==
+        parsed(R"({"NoNewPrivileges":true,"Seccomp":{"Mode":"unconfined"}})"));
   const auto project = load_test_project("services: {s: {image: b, security_opt: [systempaths=unconfined]}}");
   CHECK(rejected_stack_fields(*project).at(0).starts_with(
       "services.s.security_opt: systempaths=unconfined is not supported"));
@@ -99,7 +123,7 @@ TEST_CASE("a service that others wait for to complete becomes a job") {
   const auto project = load_test_project(
       "services:\n  setup: {image: b}\n  web: {image: b, depends_on: {setup: {condition: "
       "service_completed_successfully}}}\n");
-  CHECK(dump(make_stack_service_request(*project, "shop", "setup", "b", {}).value().at("Mode")) ==
+  CHECK(dump(make_stack_service_request(*project, "shop", "setup", "b", {}).value().body().at("Mode")) ==
         R"({"ReplicatedJob":{"MaxConcurrent":1,"TotalCompletions":1}})");
 }
 

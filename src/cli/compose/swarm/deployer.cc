@@ -112,8 +112,7 @@ class StackDeployer {
 
   Result<> ensure_network(const YamlEntry& network) {
     const std::string name = network.value.text_of("name");
-    // Every node already has the networks host, bridge and none.
-    if (is_node_network(name)) return {};
+    if (is_predefined_network(name)) return {};
     const auto existing = ctx_.client.networks().inspect(name, {.swarm_scope_only = true});
     if (existing) {
       // An existing network is never updated. Its ID is kept because current service specs refer to it.
@@ -140,11 +139,11 @@ class StackDeployer {
   Result<> ensure_service(const std::string& service, const client::ServiceInfo* current) {
     if (current && recreate_policy(service) == RecreatePolicy::kNever) return {};
     TRYV(images_.prepare(service));
-    TRY(JsonObject spec,
+    TRY(ServiceRequest request,
         make_stack_service_request(project_, project_.name, service, service_image(project_, service), ids_));
-    for (const auto& [label, value] : device_labels_[service]) spec["Labels"].as_object()[label] = value;
+    for (const auto& [label, value] : device_labels_[service]) request.spec.labels[label] = value;
     TRY(const client::WriteResult response,
-        current ? update_service(service, *current, spec) : create_service(std::move(spec)));
+        current ? update_service(service, *current, request) : create_service(std::move(request)));
     const std::string name = scoped_name(project_.name, service);
     options_.report(current ? "Updating service " + name + " (id: " + current->id + ")"
                             : "Creating service " + name);
@@ -152,20 +151,21 @@ class StackDeployer {
     return {};
   }
 
-  Result<client::WriteResult> create_service(JsonObject spec) const {
-    TRYV(images_.resolve(spec, /*current=*/nullptr));
-    return ctx_.client.services().create(spec, images_.credentials_for(spec));
+  Result<client::WriteResult> create_service(ServiceRequest request) const {
+    images_.resolve(request.spec.task, /*current=*/nullptr);
+    return ctx_.client.services().create(request.body(), images_.credentials_for(request.spec.task));
   }
 
   // Retries on a version conflict. The swarm changes a service during a rollout, such as the one that a new
   // secret has just started.
   Result<client::WriteResult> update_service(const std::string& service, client::ServiceInfo current,
-                                             const JsonObject& desired) const {
+                                             const ServiceRequest& desired) const {
     for (int attempt = 1;; ++attempt) {
-      JsonObject spec = desired;
-      preserve_current_settings(service, current, spec);
-      TRYV(images_.resolve(spec, &current));
-      auto updated = ctx_.client.services().update(current, spec, {.auth = images_.credentials_for(spec)});
+      ServiceRequest request = desired;
+      preserve_current_settings(service, current, request);
+      images_.resolve(request.spec.task, &current);
+      auto updated = ctx_.client.services().update(current, request.body(),
+                                                   {.auth = images_.credentials_for(request.spec.task)});
       if (updated || attempt == kMaxUpdateAttempts) return updated;
       auto latest = ctx_.client.services().inspect(current.id);
       // An unchanged version means that the error was not a conflict.
@@ -176,18 +176,14 @@ class StackDeployer {
 
   // Keeps the parts of the current spec that the file does not determine.
   void preserve_current_settings(const std::string& service, const client::ServiceInfo& current,
-                                 JsonObject& spec) const {
-    // The daemon stores networks by ID, but the new spec names them, so the IDs are translated for
-    // comparison.
-    const Json current_spec = with_network_names(current.spec, network_names_);
+                                 ServiceRequest& request) const {
     // The ForceUpdate counter is carried over, because resetting it would replace the tasks of a service that
     // `service update --force` has updated. RecreatePolicy::kAlways increments it to replace them.
     const bool is_forced = recreate_policy(service) == RecreatePolicy::kAlways;
-    spec["TaskTemplate"].as_object()["ForceUpdate"] =
-        int_at(current_spec, {"TaskTemplate", "ForceUpdate"}) + (is_forced ? 1 : 0);
+    request.spec.task.force_update = current.typed_spec.task.force_update + (is_forced ? 1 : 0);
     // A spec that differs only in notation would also make the swarm replace the tasks.
-    preserve_notation(current_spec, spec);
-    images_.preserve_digest(service, current, spec);
+    preserve_notation(with_network_names(current.spec, network_names_), request);
+    images_.preserve_digest(service, current, request.spec.task);
   }
 
   Result<> wait_for(const std::string& service, Condition condition) const {

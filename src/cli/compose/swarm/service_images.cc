@@ -14,16 +14,11 @@ static bool is_image_id(std::string_view image) {
   return image.size() == 64 && image.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-static std::string spec_image(const JsonObject& spec) {
-  return string_at(spec.at("TaskTemplate"), {"ContainerSpec", "Image"});
-}
-
 // Keeps the current digest if the service was deployed with the same image name. Returns whether it did.
-static bool keep_current_image(const client::ServiceInfo& current, const std::string& image,
-                               JsonObject& spec) {
+static bool keep_current_image(const client::ServiceInfo& current, const std::string& image, TaskSpec& task) {
   // The label holds the image as the file named it, before it was pinned.
   if (label_value(current.labels, kStackImageLabel) != image) return false;
-  spec.at("TaskTemplate").at("ContainerSpec").as_object()["Image"] = current.image;
+  task.container.image = current.image();
   return true;
 }
 
@@ -64,9 +59,9 @@ void ServiceImages::build_if_unavailable(const std::string& service, const std::
 }
 
 void ServiceImages::preserve_digest(const std::string& service, const client::ServiceInfo& current,
-                                    JsonObject& spec) const {
+                                    TaskSpec& task) const {
   if (options_.images.pull == PullPolicy::kMissing && !project_.find_service(service)->find("build"))
-    keep_current_image(current, service_image(project_, service), spec);
+    keep_current_image(current, service_image(project_, service), task);
 }
 
 // Whether the image was built or loaded locally and has never been pushed or pulled.
@@ -75,25 +70,25 @@ bool ServiceImages::is_local_only(const std::string& image) const {
   return inspected && array_at(*inspected, {"RepoDigests"}).empty();
 }
 
-Result<> ServiceImages::resolve(JsonObject& spec, const client::ServiceInfo* current) const {
-  if (ctx_.dry_run) return {};
-  const std::string image = spec_image(spec);
+void ServiceImages::resolve(TaskSpec& task, const client::ServiceInfo* current) const {
+  if (ctx_.dry_run) return;
+  const std::string image = task.container.image;
   // Unless the image must always be resolved, a service whose image name is unchanged keeps its digest.
-  if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, spec))
-    return {};
+  if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, task))
+    return;
   // A digest or an image ID already identifies one image.
-  if (image.contains('@') || is_image_id(image)) return {};
+  if (image.contains('@') || is_image_id(image)) return;
   const cli::ImageResolveOptions lookup{
       .client = ctx_.client,
       .config = ctx_.config,
       .query_registry = options_.resolve_image != ResolveImage::kNever && !is_local_only(image),
       .send_credentials = options_.send_credentials};
-  return cli::set_image(lookup, image, spec, options_.warn_about_image);
+  cli::set_image(lookup, image, task, options_.warn_about_image);
 }
 
-client::Headers ServiceImages::credentials_for(const JsonObject& spec) const {
+client::Headers ServiceImages::credentials_for(const TaskSpec& task) const {
   if (!options_.send_credentials || ctx_.dry_run) return {};
-  return client::auth_header_for_image(ctx_.config, spec_image(spec));
+  return client::auth_header_for_image(ctx_.config, task.container.image);
 }
 
 }  // namespace panal::compose

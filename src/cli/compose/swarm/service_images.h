@@ -20,13 +20,12 @@ class ServiceImages {
   Result<> prepare(const std::string& service);
   // With --pull missing, keeps the digest that the service already runs if the file names the same image and
   // the service has no `build` section.
-  void preserve_digest(const std::string& service, const client::ServiceInfo& current,
-                       JsonObject& spec) const;
-  // Pins the image in `spec` as `resolve_image` specifies. `current` is null for a new service. A dry run
+  void preserve_digest(const std::string& service, const client::ServiceInfo& current, TaskSpec& task) const;
+  // Pins the image in `task` as `resolve_image` specifies. `current` is null for a new service. A dry run
   // does not query the registry.
-  Result<> resolve(JsonObject& spec, const client::ServiceInfo* current) const;
+  void resolve(TaskSpec& task, const client::ServiceInfo* current) const;
   // Returns the registry credentials for the nodes, if the user chose to send them.
-  client::Headers credentials_for(const JsonObject& spec) const;
+  client::Headers credentials_for(const TaskSpec& task) const;
 
  private:
   void build_if_unavailable(const std::string& service, const std::string& image);

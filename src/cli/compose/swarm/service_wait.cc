@@ -16,7 +16,7 @@ static constexpr int kFinalPolls = 3;  // The orchestrator may not have reacted 
 
 // A global job has no TotalCompletions, and must complete once on each eligible node.
 static int64_t required_completions(const ServiceInfo& job) {
-  if (job.mode == ServiceInfo::Mode::kReplicatedJob) return job.total_completions;
+  if (job.typed_spec.mode == ServiceMode::kReplicatedJob) return job.slot_count();
   return std::max<int64_t>(1, job.desired_tasks);
 }
 
@@ -68,7 +68,7 @@ Result<bool> ServiceWait::has_converged(const ServiceInfo& service, const Tasks&
   }
 
   const bool must_exit = condition == Condition::kCompleted;
-  if (must_exit && service.restart_condition == ServiceInfo::RestartCondition::kAny)
+  if (must_exit && service.typed_spec.task.restart.condition == RestartCondition::kAny)
     return fail(
         Code::kInvalid,
         "service \"" + key_ +
