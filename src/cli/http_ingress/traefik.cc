@@ -80,19 +80,12 @@ Result<TraefikImport> read_traefik(const Session& session, const IngressSettings
 
 // The file may name the paths in Traefik's container, so a missing one is no error.
 void import_local_certificates(const TraefikOptions& file, TraefikImport& imported) {
-  const auto read_pem = [](const std::string& value) -> Result<std::string> {
-    if (value.contains("-----BEGIN")) return value;
-    return read_file(value, kMaxTraefikFileBytes);
-  };
-  for (const auto& [key, value] : file) {
-    if (!key.starts_with("tls.") || !key.ends_with(".certfile")) continue;
-    const auto chain = read_pem(value);
-    const auto private_key = read_pem(traefik_option(file, key.substr(0, key.rfind('.')) + ".keyfile"));
-    if (chain && private_key)
-      imported.certificates.push_back({*chain, *private_key});
+  const auto read = [](const std::string& path) { return read_file(path, kMaxTraefikFileBytes); };
+  for (const auto& certificate : read_named_certificates(file, read)) {
+    if (certificate)
+      imported.certificates.push_back(*certificate);
     else
-      imported.notes.push_back("WARNING: a certificate was not imported: " +
-                               (chain ? private_key : chain).error().message);
+      imported.notes.push_back("WARNING: a certificate was not imported: " + certificate.error().message);
   }
 }
 

@@ -180,6 +180,24 @@ Result<std::vector<ImportedCertificate>> parse_acme_storage(std::string_view byt
   return certificates;
 }
 
+Result<std::string> read_pem_option(const std::string& value, const ReadTraefikFile& read) {
+  return value.contains("-----BEGIN") ? value : read(value);
+}
+
+std::vector<Result<ImportedCertificate>> read_named_certificates(const TraefikOptions& file,
+                                                                 const ReadTraefikFile& read) {
+  const auto read_pair = [&](const std::string& section) -> Result<ImportedCertificate> {
+    TRY(std::string chain, read_pem_option(file.at(section + ".certfile"), read));
+    TRY(std::string key, read_pem_option(traefik_option(file, section + ".keyfile"), read));
+    return ImportedCertificate{std::move(chain), std::move(key)};
+  };
+  std::vector<Result<ImportedCertificate>> certificates;
+  for (const auto& [key, value] : file)
+    if (key.starts_with("tls.") && key.ends_with(".certfile"))
+      certificates.push_back(read_pair(key.substr(0, key.rfind('.'))));
+  return certificates;
+}
+
 bool is_stored_traefik_option(const std::string& key) {
   static constexpr const char* kPatterns[] = {"entrypoints.*.address",
                                               "entrypoints.*.asdefault",

@@ -2,6 +2,7 @@
 // such as "entrypoints.web.address". A list of values is joined by commas, and a list of sections has keys
 // such as "domains[0].main". This code does no I/O.
 #pragma once
+#include <functional>
 #include <span>
 
 #include "model/certificate_import.h"
@@ -22,6 +23,13 @@ Result<TraefikOptions> parse_traefik_file(const std::string& name, std::string_v
                                           std::span<const std::string> environment);
 // Parses the file in which Traefik stores its ACME certificates, usually acme.json.
 Result<std::vector<ImportedCertificate>> parse_acme_storage(std::string_view bytes);
+
+using ReadTraefikFile = std::function<Result<std::string>(const std::string& path)>;
+// Reads the value of an option for a PEM file, which is a path or the content itself.
+Result<std::string> read_pem_option(const std::string& value, const ReadTraefikFile& read);
+// Returns one result for each certificate that a dynamic configuration names.
+std::vector<Result<ImportedCertificate>> read_named_certificates(const TraefikOptions& file,
+                                                                 const ReadTraefikFile& read);
 
 // Returns true for the options that the ingress applies. No other is stored, because it may hold a secret.
 bool is_stored_traefik_option(const std::string& key);

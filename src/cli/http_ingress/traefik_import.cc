@@ -145,9 +145,10 @@ class TraefikReader {
       if (has_section(file, "tcp") || has_section(file, "udp"))
         out_.notes.push_back("The TCP and UDP routers in " + path + " are not imported.");
       add_definitions(file);
-      for (const auto& [key, value] : file)
-        if (key.starts_with("tls.") && key.ends_with(".certfile"))
-          TRYV(read_certificate(value, traefik_option(file, key.substr(0, key.rfind('.')) + ".keyfile")));
+      for (const auto& certificate : read_named_certificates(file, file_reader())) {
+        if (!certificate) return fail(certificate.error());
+        out_.certificates.push_back(*certificate);
+      }
     }
     return {};
   }
@@ -186,18 +187,13 @@ class TraefikReader {
     if (!text.contains(line + "\n")) text += line + "\n";
   }
 
-  // An option for a PEM file may also hold the content itself.
-  Result<std::string> read_pem(const std::string& value) const {
-    if (value.empty() || value.contains("-----BEGIN")) return value;
-    TRY(const auto content, finder_.read_file(traefik_, value));
-    return content.value_or("");
-  }
-
-  Result<> read_certificate(const std::string& chain_file, const std::string& key_file) {
-    TRY(std::string chain, read_pem(chain_file));
-    TRY(std::string key, read_pem(key_file));
-    out_.certificates.push_back({std::move(chain), std::move(key)});
-    return {};
+  // The reader returns an empty string for a file that is missing or not named.
+  ReadTraefikFile file_reader() const {
+    return [this](const std::string& path) -> Result<std::string> {
+      if (path.empty()) return "";
+      TRY(const auto content, finder_.read_file(traefik_, path));
+      return content.value_or("");
+    };
   }
 
   Result<> read_certificates() {
@@ -210,7 +206,7 @@ class TraefikReader {
       paths.insert(acme.emplace("storage", "acme.json").first->second);
       if (acme.contains("cacertificates")) ca_file = split(acme.at("cacertificates"), ',').front();
     }
-    TRY(out_.acme_ca_bundle, read_pem(ca_file));
+    TRY(out_.acme_ca_bundle, read_pem_option(ca_file, file_reader()));
     for (const std::string& path : paths) {
       TRY(const auto bytes, finder_.read_file(traefik_, path));
       auto certificates = parse_acme_storage(bytes.value_or(""));
