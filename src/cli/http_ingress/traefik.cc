@@ -43,8 +43,15 @@ constexpr Flag kTraefikFlags[] = {
 // now.
 void add_running_traefik(const TraefikFinder& finder, const std::string& name, TraefikImport& stored) {
   const auto traefik = finder.describe(name);
+  if (traefik && traefik->container_id.empty()) return;  // Without a task, it protects no site.
   auto running = traefik ? import_traefik(finder, *traefik) : fail(traefik.error());
-  if (!running || !running->is_complete()) return;
+  if (!running || !running->is_complete()) {
+    stored.running_error = fmt::format(
+        "failed to read the configuration of {}, which may protect a site that the stored one would open: {}",
+        name, running ? running->notes.front() : running.error().message);
+    stored.notes.push_back("WARNING: " + stored.running_error);
+    return;
+  }
   stored.running_options = stored_traefik_options(running->options);
   stored.certificates = std::move(running->certificates);
 }
@@ -232,10 +239,11 @@ Result<std::vector<JsonObject>> compare_sites(const Session& session, IngressSet
   TRY(const auto certified, certified_hosts(session, imported));
 
   const bool has_entry_points = !traefik_options_below(settings.traefik_options, "entrypoints.").empty();
+  const bool is_known = has_entry_points && imported.is_complete() && imported.running_error.empty();
   std::vector<JsonObject> rows;
   for (RouteReport& route : preview.routes)
     if (route.label.starts_with("traefik."))
-      if (JsonObject row = site_row(std::move(route), certified, has_entry_points && imported.is_complete());
+      if (JsonObject row = site_row(std::move(route), certified, is_known);
           rows.empty() || rows.back() != row)
         rows.push_back(std::move(row));
   sort_rows(rows, "Site");
@@ -274,6 +282,11 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
                 "the running Traefik protects a site that the stored configuration would open, so nothing "
                 "has changed: "
                 "--dry-run lists the sites, and --from NAME imports Traefik's configuration again");
+  } else if (!imported.running_error.empty() && turns_on && !current.traefik_labels) {
+    return fail(
+        Code::kConflict,
+        "nothing has changed: " + imported.running_error +
+            "\nCorrect that, or remove Traefik to use the stored configuration, and run the command again.");
   } else if (is_older_daemon) {
     TRYV(client::IngressSettingsApi(session.client)
              .update({.traefik_labels = turns_on || current.traefik_labels}));

@@ -14,6 +14,7 @@ struct TraefikImport {
   std::vector<std::string> notes;  // what will not work as it does today
   // If `options` are the stored ones: those of the Traefik that still serves the sites.
   TraefikOptions running_options;
+  std::string running_error;  // why they could not be read
   bool removes_protection = false;
   bool is_complete() const { return !options.contains(kIncompleteImportOption); }
 };

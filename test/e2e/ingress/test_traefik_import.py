@@ -65,6 +65,22 @@ class ImportTest(OwnHostCase):
         self.run_traefik_command("on", "--from", "proxy").check()
         Client(self.host).wait("shop.test", 403)
 
+    def test_a_second_switch_fails_if_traefik_cannot_be_read(self):
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
+        self.run_traefik_command("--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
+        dynamic = self.write("dynamic.toml", '[http.middlewares.lan.ipAllowList]\nsourceRange = [{{ range $ranges }}]\n')
+        for arguments, cause in ((FLAGS, "/dynamic.toml"), (("-c", "start-traefik"), "has no flags")):
+            with self.subTest(cause):
+                self.docker("create", "--name", "proxy", "-v", dynamic + ":/dynamic.toml", "--entrypoint", "traefik", "traefik:v3.1", *arguments).check()
+                preview = self.run_traefik_command("on", "--dry-run").check()
+                switch = self.run_traefik_command("on")
+                self.docker("rm", "proxy").check()
+                self.assertFails(switch, "nothing has changed", cause)
+                self.assertEqual(self.run_traefik_command().out, "off\n")
+                self.assertIn("unchecked", preview.out)
+        self.assertEqual(self.run_traefik_command("on").check().out, "on\n")
+
     def test_a_local_file_imports_its_certificates(self):
         pem = make_certificate(self.host.scratch, "shop.test")[0]
         self.run_traefik_command("on").check()
