@@ -20,6 +20,22 @@ Result<> pull_image(const client::Client& client, const client::Config& config, 
   return progress.result();
 }
 
+Result<> push_image(const client::Client& client, const client::Config& config, const std::string& image,
+                    const std::vector<std::string>& platforms, bool all_tags, bool quiet) {
+  const client::ImageReference name = client::split_reference(image);
+  if (!name.digest.empty()) return fail(Code::kInvalid, "cannot push a digest reference");
+  if (!all_tags && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
+  std::fflush(stdout);
+  client::PushOptions options{.repository = name.repository,
+                              .platforms = platforms,
+                              .auth = client::auth_header_for_image(config, name.repository)};
+  // Without a tag, the daemon pushes all tags of the repository.
+  if (!all_tags) options.tag = name.tag.empty() ? "latest" : name.tag;
+  JsonProgressPrinter progress(stdout, quiet);
+  TRYV(client.images().push(options, progress.sink()));
+  return progress.result();
+}
+
 void report_missing_image(const std::string& image) {
   const client::ImageReference name = client::split_reference(image);
   const bool has_tag_or_digest = !name.tag.empty() || !name.digest.empty();

@@ -43,17 +43,8 @@ Result<int> push_images(Session& session) {
   const client::ImageReference name = client::split_reference(session.args.positional[0]);
   const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
   if (all_tags && !name.tag.empty()) return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
-  if (!name.digest.empty()) return fail(Code::kInvalid, "cannot push a digest reference");
-  if (!all_tags && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
-  std::fflush(stdout);
-  client::PushOptions options{.repository = name.repository,
-                              .platforms = session.args.get_list("platform"),
-                              .auth = client::auth_header_for_image(session.config, name.repository)};
-  // Without a tag, the daemon pushes all tags of the repository.
-  if (!all_tags) options.tag = name.tag.empty() ? "latest" : name.tag;
-  JsonProgressPrinter progress(stdout, quiet);
-  TRYV(session.client.images().push(options, progress.sink()));
-  TRYV(progress.result());
+  TRYV(push_image(session.client, session.config, session.args.positional[0],
+                  session.args.get_list("platform"), all_tags, quiet));
   if (quiet) std::puts(format_qualified_name(name, all_tags).c_str());
   return 0;
 }

@@ -61,6 +61,19 @@ class EngineInputTest(EngineCase):
             self.assertEqual(done.out + done.err, "")
         self.docker("rmi", image).check()
 
+    def test_a_quiet_push_prints_nothing(self) -> None:
+        registry = Registry(self.host).start()
+        self.addCleanup(registry.stop)
+        for number, command in enumerate(("--progress quiet push", "push --quiet")):
+            image = f"{registry.name}/quiet{number}"
+            self.docker("tag", "alpine", image).check()
+            files = {"compose.yaml": "services: {web: {build: ., image: '%s'}}" % image}
+            done = panal_in_project(self.host, files, "compose", *command.split()).check()
+            self.assertEqual(done.out + done.err, "")
+            self.docker("rmi", image).check()
+            self.docker("pull", image).check()
+            self.docker("rmi", image).check()
+
     def test_the_reference_filter_matches_full_names(self) -> None:
         for pattern in ("docker.io/library/alpine", "docker.io/library/alp*:latest", "[a-c]lpine"):
             self.assertEqual(self.docker("images", "--format", "{{.Repository}}", "--filter", "reference=" + pattern).check().lines, ["alpine"])

@@ -3,8 +3,8 @@
 
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/commands/selection.h"
-#include "cli/compose/operations/delegate.h"
 #include "cli/compose/operations/image_builder.h"
+#include "cli/image/pull_and_load.h"
 #include "client/images.h"
 
 namespace panal::compose {
@@ -61,10 +61,11 @@ Result<> push_images(const CommandContext& ctx, const Project& project,
         ctx.report("Image", image, "Pushed");
         continue;
       }
-      std::vector<std::string> argv = {"push", image};
-      if (ctx.args.get_bool("quiet") || ctx.progress != ProgressMode::kText) argv.emplace_back("--quiet");
-      TRY(const int code, run_cli(ctx, argv));
-      if (code == 0) continue;
+      const bool is_quiet = ctx.args.get_bool("quiet") || ctx.progress != ProgressMode::kText;
+      const auto pushed = cli::push_image(ctx.client, ctx.config, image, {}, /*all_tags=*/false, is_quiet);
+      if (pushed && ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pushed");
+      if (pushed) continue;
+      cli::print_error(pushed.error().message);
       const std::string message = "failed to push image " + image + " of service \"" + name + "\"";
       if (!ctx.args.get_bool("ignore-push-failures")) return fail(Code::kInternal, message);
       warn(message);
