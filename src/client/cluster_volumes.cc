@@ -53,8 +53,7 @@ static Query volume_query(const std::string& volume, std::string_view action) {
 }
 
 Result<std::vector<ClusterVolumeInfo>> ClusterVolumeApi::list() const {
-  TRY(const Json response, client_.get("/panal/cluster-volumes"));
-  return decode_list<ClusterVolumeInfo>(response);
+  return decode_list_response<ClusterVolumeInfo>(client_.get("/panal/cluster-volumes"));
 }
 
 Result<DoctorReport> ClusterVolumeApi::problems() const {
@@ -63,8 +62,7 @@ Result<DoctorReport> ClusterVolumeApi::problems() const {
 }
 
 Result<std::vector<RemovedVolume>> ClusterVolumeApi::list_removed() const {
-  TRY(const Json response, client_.get("/panal/removed-volumes"));
-  return decode_list<RemovedVolume>(response);
+  return decode_list_response<RemovedVolume>(client_.get("/panal/removed-volumes"));
 }
 
 Result<std::string> ClusterVolumeApi::undelete(const std::string& volume, const std::string& new_name) const {
@@ -85,22 +83,21 @@ Result<> ClusterVolumeApi::dismiss(const std::string& volume, const std::string&
 
 Result<std::vector<VolumeFailover>> ClusterVolumeApi::preview_failover(const std::string& volume,
                                                                        const std::string& node) const {
-  TRY(const Json response, client_.get(volume_query(volume, "failover").add_if_set("node", node).target()));
-  return decode_list<VolumeFailover>(response);
+  return decode_list_response<VolumeFailover>(
+      client_.get(volume_query(volume, "failover").add_if_set("node", node).target()));
 }
 
 Result<ClusterVolumeInfo> ClusterVolumeApi::move(const std::string& volume, const std::string& node,
                                                  Wait wait) const {
   Query query = volume_query(volume, "move");
   query.add_if_set("node", node).add_flag("detach", wait == Wait::kNo);
-  TRY(const Json response, client_.post(query.target()));
-  return ClusterVolumeInfo::decode(response);
+  return decode_response<ClusterVolumeInfo>(client_.post(query.target()));
 }
 
 Result<ClusterVolumeInfo> ClusterVolumeApi::fail_over(const std::string& volume,
                                                       const std::string& node) const {
-  TRY(const Json response, client_.post(volume_query(volume, "failover").add_if_set("node", node).target()));
-  return ClusterVolumeInfo::decode(response);
+  return decode_response<ClusterVolumeInfo>(
+      client_.post(volume_query(volume, "failover").add_if_set("node", node).target()));
 }
 
 Result<> ClusterVolumeApi::adopt(const std::string& volume, const std::string& node,

@@ -57,13 +57,11 @@ Result<std::vector<ContainerSummary>> ContainerApi::list(const ContainerListOpti
   query.add_bool("all", options.all);
   if (options.limit > 0) query.add("limit", std::to_string(options.limit));
   query.add_flag("size", options.with_sizes).add_filters(options.filters);
-  TRY(const Json response, client_.get(query.target()));
-  return decode_list<ContainerSummary>(response);
+  return decode_list_response<ContainerSummary>(client_.get(query.target()));
 }
 
 Result<ContainerDetails> ContainerApi::inspect(const std::string& name) const {
-  TRY(const Json response, inspect_raw(name));
-  return ContainerDetails::decode(response);
+  return decode_response<ContainerDetails>(inspect_raw(name));
 }
 
 Result<Json> ContainerApi::inspect_raw(const std::string& name, bool with_sizes) const {
@@ -73,8 +71,7 @@ Result<Json> ContainerApi::inspect_raw(const std::string& name, bool with_sizes)
 Result<WriteResult> ContainerApi::create(const JsonObject& config, const std::string& name,
                                          const std::string& platform) const {
   const Query query = Query("/containers/create").add_if_set("name", name).add_if_set("platform", platform);
-  TRY(const Json response, client_.post(query.target(), config));
-  return WriteResult::decode(response);
+  return decode_response<WriteResult>(client_.post(query.target(), config));
 }
 
 Result<> ContainerApi::start(const std::string& name) const {
@@ -112,8 +109,7 @@ Result<> ContainerApi::rename(const std::string& name, const std::string& new_na
 }
 
 Result<WriteResult> ContainerApi::update(const std::string& name, const JsonObject& changes) const {
-  TRY(const Json response, client_.post(container_query(name, "update").target(), changes));
-  return WriteResult::decode(response);
+  return decode_response<WriteResult>(client_.post(container_query(name, "update").target(), changes));
 }
 
 Result<> ContainerApi::remove(const std::string& name, const ContainerRemoveOptions& options) const {
@@ -140,8 +136,7 @@ Result<std::string> ContainerApi::commit(const std::string& name, const CommitOp
 }
 
 Result<WaitResult> ContainerApi::wait(const std::string& name) const {
-  TRY(const Json response, client_.post(container_query(name, "wait").target()));
-  return WaitResult::decode(response);
+  return decode_response<WaitResult>(client_.post(container_query(name, "wait").target()));
 }
 
 Result<PendingResponse> ContainerApi::begin_wait(const std::string& name, WaitCondition condition) const {
@@ -150,8 +145,7 @@ Result<PendingResponse> ContainerApi::begin_wait(const std::string& name, WaitCo
 }
 
 Result<WaitResult> ContainerApi::finish_wait(PendingResponse pending) const {
-  TRY(const Json response, client_.finish_post(std::move(pending)));
-  return WaitResult::decode(response);
+  return decode_response<WaitResult>(client_.finish_post(std::move(pending)));
 }
 
 Result<HijackedConnection> ContainerApi::attach(const std::string& name, const AttachStreams& streams) const {
@@ -183,13 +177,12 @@ Result<> ContainerApi::stats(const std::string& name, StatsMode mode,
 }
 
 Result<ProcessList> ContainerApi::top(const std::string& name, const std::string& ps_args) const {
-  TRY(const Json response, client_.get(container_query(name, "top").add_if_set("ps_args", ps_args).target()));
-  return ProcessList::decode(response);
+  return decode_response<ProcessList>(
+      client_.get(container_query(name, "top").add_if_set("ps_args", ps_args).target()));
 }
 
 Result<std::vector<FileChange>> ContainerApi::changes(const std::string& name) const {
-  TRY(const Json response, client_.get(container_query(name, "changes").target()));
-  return decode_list<FileChange>(response);
+  return decode_list_response<FileChange>(client_.get(container_query(name, "changes").target()));
 }
 
 Result<> ContainerApi::export_filesystem(const std::string& name, const BodySink& sink) const {
@@ -252,8 +245,7 @@ Result<> ExecApi::resize(const std::string& id, int rows, int columns) const {
 }
 
 Result<ExecDetails> ExecApi::inspect(const std::string& id) const {
-  TRY(const Json response, client_.get(object_path("exec", id, "json")));
-  return ExecDetails::decode(response);
+  return decode_response<ExecDetails>(client_.get(object_path("exec", id, "json")));
 }
 
 }  // namespace panal::client

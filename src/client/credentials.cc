@@ -165,7 +165,8 @@ static std::string encode_base64url(const Json& value) {
   return text;
 }
 
-std::string encode_auth(const Credentials& credentials, const std::string& registry) {
+// Returns the value of an X-Registry-Auth header, which is JSON in URL-safe base64.
+static std::string encode_auth(const Credentials& credentials, const std::string& registry) {
   return encode_base64url(auth_json(credentials, registry));
 }
 

@@ -28,8 +28,6 @@ bool is_stored_unencrypted(const Config& config, const std::string& registry);
 // Returns the X-Registry-Auth header for an image, or no header if there are no credentials. A failing
 // credential helper causes only a warning.
 Headers auth_header_for_image(const Config& config, std::string_view image);
-// Returns the value of an X-Registry-Auth header, which is JSON in URL-safe base64.
-std::string encode_auth(const Credentials& credentials, const std::string& registry);
 // Returns all credentials, keyed by registry, for classic builds and for --use-api-socket.
 JsonObject load_all_credentials(const Config& config);
 // Returns the X-Registry-Config header, which carries all credentials.

@@ -30,4 +30,16 @@ std::vector<T> decode_list(const Json& json, JsonPath path = {}) {
   return out;
 }
 
+// These decode the response of a call, or pass on its error.
+template <class T>
+Result<T> decode_response(const Result<Json>& response) {
+  if (!response) return fail(response.error());
+  return T::decode(*response);
+}
+template <class T>
+Result<std::vector<T>> decode_list_response(const Result<Json>& response) {
+  if (!response) return fail(response.error());
+  return decode_list<T>(*response);
+}
+
 }  // namespace panal::client

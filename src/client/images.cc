@@ -20,8 +20,7 @@ Result<std::vector<ImageSummary>> ImageApi::list(const ImageListOptions& options
   query.add_bool("all", options.all)
       .add_filters(options.filters)
       .add_flag("manifests", options.with_manifests);
-  TRY(const Json response, client_.get(query.target()));
-  return decode_list<ImageSummary>(response);
+  return decode_list_response<ImageSummary>(client_.get(query.target()));
 }
 
 Result<Json> ImageApi::inspect_raw(const std::string& name, const PlatformList& platforms) const {
@@ -31,8 +30,7 @@ Result<Json> ImageApi::inspect_raw(const std::string& name, const PlatformList& 
 Result<std::vector<ImageLayer>> ImageApi::history(const std::string& name,
                                                   const PlatformList& platforms) const {
   const Query query(object_path("images", name, "history"));
-  TRY(const Json response, client_.get(with_platforms(query, platforms)));
-  return decode_list<ImageLayer>(response);
+  return decode_list_response<ImageLayer>(client_.get(with_platforms(query, platforms)));
 }
 
 Result<> ImageApi::tag(const std::string& name, const std::string& repository,
@@ -47,8 +45,7 @@ Result<std::vector<Deletion>> ImageApi::remove(const std::string& name,
   Query query(object_path("images", name));
   query.add_bool("force", options.force).add_bool("noprune", options.keep_parents);
   TRY(const std::string body, client_.call("DELETE", with_platforms(query, options.platforms, "platforms")));
-  TRY(const Json response, parse_json(body));
-  return decode_list<Deletion>(response);
+  return decode_list_response<Deletion>(parse_json(body));
 }
 
 Result<PruneReport> ImageApi::prune(const Filters& filters) const {
@@ -117,15 +114,13 @@ Result<std::vector<SearchResult>> ImageApi::search(const std::string& term, std:
   Query query("/images/search");
   query.add("term", term);
   if (limit) query.add("limit", std::to_string(*limit));
-  TRY(const Json response, client_.get(query.add_filters(filters).target()));
-  return decode_list<SearchResult>(response);
+  return decode_list_response<SearchResult>(client_.get(query.add_filters(filters).target()));
 }
 
 Result<DistributionInfo> ImageApi::inspect_in_registry(const std::string& reference,
                                                        const Headers& auth) const {
   TRY(const std::string body, client_.call("GET", "/distribution/" + reference + "/json", "", auth));
-  TRY(const Json response, parse_json(body));
-  return DistributionInfo::decode(response);
+  return decode_response<DistributionInfo>(parse_json(body));
 }
 
 }  // namespace panal::client

@@ -5,14 +5,12 @@ namespace panal::client {
 NetworkApi Client::networks() const { return NetworkApi(*this); }
 
 Result<std::vector<NetworkSummary>> NetworkApi::list(const Filters& filters) const {
-  TRY(const Json response, client_.get(Query("/networks").add_filters(filters).target()));
-  return decode_list<NetworkSummary>(response);
+  return decode_list_response<NetworkSummary>(client_.get(Query("/networks").add_filters(filters).target()));
 }
 
 Result<NetworkSummary> NetworkApi::inspect(const std::string& name,
                                            const NetworkInspectOptions& options) const {
-  TRY(const Json response, inspect_raw(name, options));
-  return NetworkSummary::decode(response);
+  return decode_response<NetworkSummary>(inspect_raw(name, options));
 }
 
 Result<Json> NetworkApi::inspect_raw(const std::string& name, const NetworkInspectOptions& options) const {
@@ -23,8 +21,7 @@ Result<Json> NetworkApi::inspect_raw(const std::string& name, const NetworkInspe
 }
 
 Result<WriteResult> NetworkApi::create(const JsonObject& request) const {
-  TRY(const Json response, client_.post("/networks/create", request));
-  return WriteResult::decode(response);
+  return decode_response<WriteResult>(client_.post("/networks/create", request));
 }
 
 Result<> NetworkApi::remove(const std::string& name) const {

@@ -1,17 +1,13 @@
 #include "client/swarm.h"
 
+#include "client/system.h"
+#include "model/task_devices_json.h"
+
 namespace panal::client {
 
 template <class T>
 static Result<std::vector<T>> fetch_list(const Client& client, Query query, const Filters& filters) {
-  TRY(const Json response, client.get(query.add_filters(filters).target()));
-  return decode_list<T>(response);
-}
-
-template <class T>
-static Result<T> decode_response(const Result<Json>& response) {
-  if (!response) return fail(response.error());
-  return T::decode(*response);
+  return decode_list_response<T>(client.get(query.add_filters(filters).target()));
 }
 
 // Returns the query that updates an object. It names the version that was read, so that the daemon rejects
@@ -211,6 +207,29 @@ Result<> SwarmApi::restore(const std::string& backup, const NodeAddresses& addre
       .add("datapath", addresses.data_path);
   TRYV(client_.call("POST", query.target(), backup));
   return {};
+}
+
+// Panal 0.7.0 introduced both this API version and devices in services.
+static constexpr int64_t kFirstApiMinorVersion = 55;
+
+Result<> check_service_devices_supported(const Client& client) {
+  TRY(const Json version, client.system().version());
+  const std::string api_version = string_at(version, {"ApiVersion"});
+  if (string_at(version, {"Platform", "Name"}) == "Panal" &&
+      parse_int(api_version.substr(api_version.find('.') + 1)) >= kFirstApiMinorVersion)
+    return {};
+  return fail(Code::kUnsupported,
+              "devices and privileged mode in services require a manager that runs Panal 0.7.0 or later");
+}
+
+Result<std::vector<DeviceOffer>> list_device_offers(const Client& client) {
+  TRY(const Json nodes, client.get("/nodes"));
+  std::vector<DeviceOffer> offers;
+  for (const Json& node : array_at(nodes, {})) {
+    TRY(DeviceOffer offer, from_json<DeviceOffer>(object_at(node, {"Description", "DeviceOffer"})));
+    offers.push_back(std::move(offer));
+  }
+  return offers;
 }
 
 }  // namespace panal::client

@@ -1,8 +1,10 @@
 // The calls on services, tasks, nodes, secrets, configs and the swarm itself. Each update() takes the object
 // as it was read together with its new spec, and fails if the object has changed in between.
 #pragma once
+#include "client/client.h"
 #include "client/containers.h"
 #include "client/swarm_types.h"
+#include "model/task_devices.h"
 
 namespace panal::client {
 
@@ -123,5 +125,11 @@ class SwarmApi {
  private:
   const Client& client_;
 };
+
+// Fails with kUnsupported if the daemon would store the device labels without applying them, as Docker and
+// older releases of Panal do.
+Result<> check_service_devices_supported(const Client& client);
+// Returns, for each node in the swarm, the devices and privileges that its daemon allows services to use.
+Result<std::vector<DeviceOffer>> list_device_offers(const Client& client);
 
 }  // namespace panal::client

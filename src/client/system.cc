@@ -16,8 +16,7 @@ Result<Json> SystemApi::info() const { return client_.get("/info"); }
 Result<Json> SystemApi::version() const { return client_.get("/version"); }
 
 Result<DiskUsage> SystemApi::disk_usage() const {
-  TRY(const Json response, client_.get("/system/df"));
-  return DiskUsage::decode(response);
+  return decode_response<DiskUsage>(client_.get("/system/df"));
 }
 
 Result<> SystemApi::events(const TimeRange& range, const Filters& filters,
@@ -32,8 +31,7 @@ Result<LoginResult> SystemApi::log_in(const std::string& registry, const Credent
   JsonObject request{
       {"serveraddress", registry}, {"username", credentials.user}, {"password", credentials.password}};
   if (!credentials.token.empty()) request["identitytoken"] = credentials.token;
-  TRY(const Json response, client_.post("/auth", request));
-  return LoginResult::decode(response);
+  return decode_response<LoginResult>(client_.post("/auth", request));
 }
 
 }  // namespace panal::client

@@ -52,13 +52,11 @@ static Result<Json> post_archive(const Client& client, const std::string& path, 
 Result<VolumeSnapshot> VolumeDataApi::create_snapshot(const SnapshotChoice& snapshot) const {
   Query request = query(collection_of(snapshot));
   request.add_if_set("name", snapshot.name).add_flag("skip-hooks", snapshot.skips_hooks);
-  TRY(const Json response, client_.post(request.target()));
-  return VolumeSnapshot::decode(response);
+  return decode_response<VolumeSnapshot>(client_.post(request.target()));
 }
 
 Result<std::vector<VolumeSnapshot>> VolumeDataApi::list_snapshots() const {
-  TRY(const Json response, client_.get(query("snapshots").target()));
-  return decode_list<VolumeSnapshot>(response);
+  return decode_list_response<VolumeSnapshot>(client_.get(query("snapshots").target()));
 }
 
 Result<> VolumeDataApi::remove_snapshot(const SnapshotChoice& snapshot) const {
@@ -73,18 +71,16 @@ Result<> VolumeDataApi::back_up(const SnapshotChoice& snapshot, const BodySink& 
 }
 
 Result<std::vector<VolumeBackup>> VolumeDataApi::list_backups() const {
-  TRY(const Json response, client_.get(query("backups").target()));
-  return decode_list<VolumeBackup>(response);
+  return decode_list_response<VolumeBackup>(client_.get(query("backups").target()));
 }
 
 Result<std::vector<ReplicaVerification>> VolumeDataApi::verify(bool trusts_primary) const {
-  TRY(const Json response, client_.post(query("verify").add_flag("trust-primary", trusts_primary).target()));
-  return decode_list<ReplicaVerification>(response);
+  return decode_list_response<ReplicaVerification>(
+      client_.post(query("verify").add_flag("trust-primary", trusts_primary).target()));
 }
 
 Result<VolumeRestore> VolumeDataApi::restore(const Query& request) const {
-  TRY(const Json response, client_.post(request.target()));
-  return VolumeRestore::decode(response);
+  return decode_response<VolumeRestore>(client_.post(request.target()));
 }
 
 Result<VolumeRestore> VolumeDataApi::restore_snapshot(const SnapshotChoice& snapshot) const {
@@ -101,13 +97,11 @@ Result<VolumeRestore> VolumeDataApi::restore_stored_backup(const std::string& fi
 }
 
 Result<VolumeRestore> VolumeDataApi::restore_backup(int backup_fd) const {
-  TRY(const Json response, post_archive(client_, query("restore").target(), backup_fd));
-  return VolumeRestore::decode(response);
+  return decode_response<VolumeRestore>(post_archive(client_, query("restore").target(), backup_fd));
 }
 
 Result<VolumeBackup> check_volume_backup(const Client& client, int backup_fd) {
-  TRY(const Json response, post_archive(client, "/panal/backup-check", backup_fd));
-  return VolumeBackup::decode(response);
+  return decode_response<VolumeBackup>(post_archive(client, "/panal/backup-check", backup_fd));
 }
 
 }  // namespace panal::client

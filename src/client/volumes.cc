@@ -10,8 +10,7 @@ Result<std::vector<VolumeSummary>> VolumeApi::list(const Filters& filters) const
 }
 
 Result<VolumeSummary> VolumeApi::inspect(const std::string& name) const {
-  TRY(const Json response, inspect_raw(name));
-  return VolumeSummary::decode(response);
+  return decode_response<VolumeSummary>(inspect_raw(name));
 }
 
 Result<Json> VolumeApi::inspect_raw(const std::string& name) const {
@@ -19,8 +18,7 @@ Result<Json> VolumeApi::inspect_raw(const std::string& name) const {
 }
 
 Result<VolumeSummary> VolumeApi::create(const JsonObject& request) const {
-  TRY(const Json response, client_.post("/volumes/create", request));
-  return VolumeSummary::decode(response);
+  return decode_response<VolumeSummary>(client_.post("/volumes/create", request));
 }
 
 Result<> VolumeApi::remove(const std::string& name, bool force) const {

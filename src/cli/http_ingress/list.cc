@@ -4,8 +4,8 @@
 #include "cli/command/tables.h"
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
+#include "client/diagnostics.h"
 #include "client/ingress.h"
-#include "client/problems.h"
 
 namespace panal::cli {
 

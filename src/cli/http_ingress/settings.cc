@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
-#include "client/ingress_settings.h"
+#include "client/ingress.h"
 
 namespace panal::cli {
 

@@ -11,7 +11,6 @@
 #include "cli/format/problems.h"
 #include "cli/http_ingress/traefik_import.h"
 #include "client/ingress.h"
-#include "client/ingress_settings.h"
 #include "client/swarm.h"
 
 namespace panal::cli {

@@ -14,7 +14,6 @@
 #include "cli/options/service_ports.h"
 #include "cli/service/spec_from_flags.h"
 #include "client/networks.h"
-#include "client/service_devices.h"
 #include "client/swarm.h"
 #include "model/device_labels.h"
 

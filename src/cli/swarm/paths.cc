@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/format/list.h"
-#include "client/paths.h"
+#include "client/diagnostics.h"
 
 namespace panal::cli {
 

@@ -7,8 +7,7 @@
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
 #include "cli/format/values.h"
-#include "client/paths.h"
-#include "client/problems.h"
+#include "client/diagnostics.h"
 #include "client/swarm.h"
 
 namespace panal::cli {

@@ -6,7 +6,6 @@
 #include "cli/compose/swarm/service_images.h"
 #include "cli/compose/swarm/service_wait.h"
 #include "client/networks.h"
-#include "client/service_devices.h"
 #include "client/swarm.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/requests.h"

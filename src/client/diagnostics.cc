@@ -1,4 +1,4 @@
-#include "client/paths.h"
+#include "client/diagnostics.h"
 
 #include "client/query.h"
 
@@ -15,6 +15,12 @@ Result<SwarmPaths> PathApi::list(const std::vector<std::string>& nodes) const {
 
 Result<SwarmPaths> PathApi::summary() const {
   return fetch_paths(client_, Query("/panal/paths").add("summary", "1"));
+}
+
+Result<DoctorReport> fetch_problems(const Client& client, Probing probing) {
+  TRY(const Json response,
+      client.get(probing == Probing::kNone ? "/panal/problems" : "/panal/problems?probe=1"));
+  return from_json<DoctorReport>(response);
 }
 
 }  // namespace panal::client

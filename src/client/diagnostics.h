@@ -1,0 +1,29 @@
+// The calls that diagnose a node or a swarm. They are a Panal extension, so Docker fails them with kNotFound.
+#pragma once
+#include "client/client.h"
+#include "model/doctor_report.h"
+#include "model/swarm_paths.h"
+
+namespace panal::client {
+
+// A path is the network route that carries data from one node to another, directly or through a relay.
+// Releases before 0.7.0 fail these calls with kNotFound.
+class PathApi {
+ public:
+  explicit PathApi(const Client& client) : client_(client) {}
+
+  // Lists the paths from and to `nodes`, or all paths if it is empty.
+  Result<SwarmPaths> list(const std::vector<std::string>& nodes = {}) const;
+  // Returns only the problems and warnings.
+  Result<SwarmPaths> summary() const;
+
+ private:
+  const Client& client_;
+};
+
+// With kKeepCurrent, the daemon repeats its probes in the background, and a later call has their results.
+enum class Probing { kNone, kKeepCurrent };
+// Lists the problems without waiting for probes. Releases before 0.9.0 fail with kNotFound.
+Result<DoctorReport> fetch_problems(const Client& client, Probing probing);
+
+}  // namespace panal::client
