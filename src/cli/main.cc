@@ -22,7 +22,7 @@
 #include "cli/markdown_reference.h"
 #include "cli/options/validation.h"
 #include "cli/plugins.h"
-#include "cli/system/client_version.h"
+#include "cli/system/version.h"
 #include "cli/terminal/stdio.h"
 #include "cli/ui/ui.h"
 

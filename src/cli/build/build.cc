@@ -10,7 +10,7 @@
 #include "cli/build/progress/subrequest.h"
 #include "cli/build/session/content_store.h"
 #include "cli/build/solve.h"
-#include "cli/files/output_file.h"
+#include "cli/files/user_files.h"
 #include "cli/format/values.h"
 
 namespace panal::cli {

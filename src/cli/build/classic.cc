@@ -21,7 +21,7 @@
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
 #include "cli/options/platform.h"
-#include "cli/options/resources.h"
+#include "cli/options/runtime.h"
 #include "client/credentials.h"
 #include "dockerfile/ignore.h"
 #include "model/container_json.h"

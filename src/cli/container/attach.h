@@ -19,9 +19,4 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options);
 // Fails if stdin is to be forwarded to a TTY but is not a terminal itself.
 Result<> check_stdin_is_tty(bool has_tty, bool attach_stdin);
 
-// Returns the key sequence of --detach-keys or of config.json, as text. It is empty if neither sets one.
-std::string configured_detach_keys(const Session& session);
-// Returns the detach sequence from --detach-keys, from config.json, or the default ctrl-p,ctrl-q.
-Result<std::string> resolve_detach_keys(const Session& session);
-
 }  // namespace panal::cli

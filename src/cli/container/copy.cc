@@ -1,4 +1,4 @@
-// Implements `container cp` and `container export`.
+// Implements the commands that copy a container's files: cp, export and commit.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -8,11 +8,12 @@
 
 #include "base/path.h"
 #include "cli/container/commands.h"
-#include "cli/files/download.h"
 #include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
+#include "cli/files/user_files.h"
 #include "cli/format/values.h"
 #include "client/containers.h"
+#include "client/image_reference.h"
 
 namespace panal::cli {
 
@@ -165,6 +166,23 @@ Result<int> export_container(Session& session) {
     return session.client.containers().export_filesystem(session.args.positional[0], sink);
   };
   TRYV(download(source, session.args.get("output")));
+  return 0;
+}
+
+Result<int> commit_container(Session& session) {
+  const Args& args = session.args;
+  if (args.has("pause") && args.has("no-pause"))
+    return fail(Code::kInvalid, "conflicting options: --no-pause and --pause cannot be used together");
+  TRY(const client::ImageReference reference,
+      client::split_new_image_name(args.positional.size() > 1 ? args.positional[1] : ""));
+  const client::CommitOptions options{.repository = reference.repository,
+                                      .tag = reference.tag,
+                                      .comment = args.get("message"),
+                                      .author = args.get("author"),
+                                      .changes = args.get_list("change"),
+                                      .pause = args.get_bool("pause") && !args.get_bool("no-pause")};
+  TRY(const std::string image_id, session.client.containers().commit(args.positional[0], options));
+  std::puts(image_id.c_str());
   return 0;
 }
 

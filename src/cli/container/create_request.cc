@@ -8,13 +8,11 @@
 
 #include "base/fd.h"
 #include "cli/container/device_options.h"
-#include "cli/options/addresses.h"
-#include "cli/options/health.h"
 #include "cli/options/key_values.h"
 #include "cli/options/mount.h"
 #include "cli/options/network.h"
 #include "cli/options/ports.h"
-#include "cli/options/resources.h"
+#include "cli/options/runtime.h"
 #include "model/container_json.h"
 
 namespace panal::cli {

@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "cli/container/commands.h"
-#include "cli/options/resources.h"
+#include "cli/options/runtime.h"
 #include "client/containers.h"
 
 namespace panal::cli {

@@ -11,7 +11,7 @@
 #include "cli/container/commands.h"
 #include "cli/container/create_request.h"
 #include "cli/files/tar.h"
-#include "cli/image/pull_and_load.h"
+#include "cli/image/transfer.h"
 #include "cli/options/platform.h"
 #include "client/containers.h"
 #include "client/credentials.h"

@@ -34,8 +34,6 @@ constexpr Flag kEndpointFlags[] = {
 constexpr Flag kFromFlags[] = {{"from", 0, FlagType::kString, "Copy the settings of this existing context"}};
 constexpr Flag kRemoveFlags[] = {
     {"force", 'f', FlagType::kBool, "Remove the context even if it is the current one"}};
-constexpr Flag kInspectFlags[] = {
-    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"}};
 
 std::string meta_file(const client::Config& config, const std::string& name) {
   return client::context_dir(config, "meta", name) + "/meta.json";
@@ -377,7 +375,7 @@ CommandTable context_commands() {
        "",
        "[CONTEXT...]",
        "Show the settings of contexts",
-       {kInspectFlags},
+       {kJsonInspectFlags},
        inspect_contexts},
       {"context export",
        "",

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/format/json.h"
 #include "cli/format/table.h"
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"

@@ -14,7 +14,7 @@ Result<int> inspect_images(Session& session);
 Result<int> search_images(Session& session);
 // tree.cc
 Result<int> show_image_tree(const Session& session, std::vector<client::ImageSummary> images);
-// pull_push_save_load.cc
+// transfer.cc
 Result<int> pull_images(Session& session);
 Result<int> push_images(Session& session);
 Result<int> save_images(Session& session);

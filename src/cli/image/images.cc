@@ -3,9 +3,9 @@
 #include <cstdio>
 #include <map>
 
-#include "cli/format/image_row.h"
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
+#include "cli/format/rows.h"
 #include "cli/format/values.h"
 #include "cli/image/commands.h"
 #include "cli/options/filters.h"

@@ -23,9 +23,6 @@ constexpr Flag kPlatformFlags[] = {{"platform", 0, FlagType::kString,
 constexpr Flag kArchivePlatformFlags[] = {
     {"platform", 0, FlagType::kCommaList,
      "Include only these platforms of a multi-platform image, such as linux/amd64,linux/arm64"}};
-constexpr Flag kInspectFlags[] = {
-    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
-};
 constexpr Flag kHistoryFlags[] = {
     {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
     {"human", 'H', FlagType::kBool, "Show sizes and dates in a human-readable form", "true"},
@@ -118,7 +115,7 @@ CommandTable image_commands() {
        "",
        "IMAGE [IMAGE...]",
        "Show the configuration and metadata of images",
-       {kInspectFlags, kPlatformFlags},
+       {kJsonInspectFlags, kPlatformFlags},
        inspect_images},
       {"image save",
        "save",

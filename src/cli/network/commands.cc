@@ -7,9 +7,9 @@
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
-#include "cli/options/addresses.h"
 #include "cli/options/filters.h"
 #include "cli/options/key_values.h"
+#include "cli/options/network.h"
 #include "cli/system/prune.h"
 #include "client/networks.h"
 

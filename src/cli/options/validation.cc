@@ -6,12 +6,11 @@
 
 #include "base/host_port.h"
 #include "cli/command/parse.h"
-#include "cli/options/addresses.h"
 #include "cli/options/key_values.h"
 #include "cli/options/mount.h"
 #include "cli/options/network.h"
-#include "cli/options/resources.h"
-#include "cli/options/service_ports.h"
+#include "cli/options/ports.h"
+#include "cli/options/runtime.h"
 
 namespace panal::cli {
 

@@ -14,16 +14,10 @@ Result<int> remove_services(Session& session);
 Result<int> list_services(Session& session);
 // Prints the list for `service ls` and `stack services`. The services must include their task counts.
 Result<int> print_services(Session& session, const std::vector<client::ServiceInfo>& services);
-// tasks.cc
 Result<int> list_service_tasks(Session& session);
 // logs.cc
 Result<int> show_service_logs(Session& session);
 // inspect.cc
 Result<int> inspect_services(Session& session);
-
-// flag_definitions.cc
-Flags service_flags();
-Flags service_create_flags();
-Flags service_update_flags();
 
 }  // namespace panal::cli

@@ -1,12 +1,14 @@
-// Implements `service ls`.
-#include <algorithm>
+// Implements `service ls` and `service ps`.
+#include "cli/service/list.h"
 
 #include <fmt/core.h>
+
+#include <algorithm>
 
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
-#include "cli/options/service_ports.h"
+#include "cli/options/ports.h"
 #include "cli/service/commands.h"
 
 namespace panal::cli {
@@ -62,6 +64,119 @@ Result<int> print_services(Session& session, const std::vector<client::ServiceIn
 Result<int> list_services(Session& session) {
   TRY(const auto services, session.client.services().list_with_status(parse_filter_flags(session.args)));
   return print_services(session, services);
+}
+
+std::string NameResolver::service_name(const std::string& id) {
+  const auto [entry, is_new] = services_.try_emplace(id, id);
+  if (is_new && !id.empty())
+    if (const auto service = client_.services().inspect(id)) entry->second = service->name;
+  return entry->second;
+}
+
+std::string NameResolver::node_name(const std::string& id) {
+  const auto [entry, is_new] = nodes_.try_emplace(id, id);
+  if (is_new && !id.empty())
+    if (const auto node = client_.nodes().inspect(id))
+      entry->second = node->name.empty() ? node->hostname : node->name;
+  return entry->second;
+}
+
+std::string NameResolver::task_name(const client::TaskInfo& task, bool resolve) {
+  // The tasks of a global service all have slot 0.
+  const std::string suffix = task.slot == 0 ? task.node_id : std::to_string(task.slot);
+  return (resolve ? service_name(task.service_id) : task.service_id) + (suffix.empty() ? "" : "." + suffix);
+}
+
+static std::string format_task_ports(const client::TaskInfo& task) {
+  std::vector<std::string> out;
+  out.reserve(task.host_ports.size());
+  for (const client::PublishedPort& port : task.host_ports)
+    out.push_back("*:" + std::to_string(port.published) + "->" + std::to_string(port.target) + "/" +
+                  port.protocol);
+  return join(out, ",");
+}
+
+static std::string format_current_state(const client::TaskInfo& task) {
+  return capitalize(client::task_state_name(task.state)) + " " +
+         lower(format_time_since(task.state_changed)) + " ago";
+}
+
+static std::string format_task_error(const client::TaskInfo& task, bool no_trunc) {
+  if (task.error.empty()) return "";
+  return "\"" + (no_trunc ? task.error : ellipsize(task.error, 30)) + "\"";
+}
+
+static ListSpec task_list_spec() {
+  return {.config_key = "tasksFormat",
+          .go_type = "*task.taskContext",
+          .columns = {{"ID", "ID"},
+                      {"NAME", "Name"},
+                      {"IMAGE", "Image"},
+                      {"NODE", "Node"},
+                      {"DESIRED STATE", "DesiredState"},
+                      {"CURRENT STATE", "CurrentState"},
+                      {"ERROR", "Error"},
+                      {"PORTS", "Ports"}},
+          .raw_template =
+              "id: {{.ID}}\nname: {{.Name}}\nimage: {{.Image}}\nnode: {{.Node}}\ndesired_state: "
+              "{{.DesiredState}}\ncurrent_state: {{.CurrentState}}\n"
+              "error: {{.Error}}\nports: {{.Ports}}\n"};
+}
+
+// Tasks with the same name share a slot. The newest comes first, and a table indents the older ones below it.
+Result<int> print_tasks(Session& session, std::vector<client::TaskInfo> tasks, TaskIdFormat quiet_format) {
+  const bool no_trunc = session.args.get_bool("no-trunc");
+  const bool resolve = !session.args.get_bool("no-resolve");
+  const bool full_ids = no_trunc || (session.args.get_bool("quiet") && quiet_format == TaskIdFormat::kFull);
+
+  NameResolver names(session.client);
+  std::vector<std::pair<std::string, client::TaskInfo>> named;
+  for (auto& task : tasks) {
+    std::string name = names.task_name(task, resolve);
+    named.emplace_back(std::move(name), std::move(task));
+  }
+  std::ranges::stable_sort(named, [](const auto& a, const auto& b) {
+    return a.first != b.first ? natural_less(a.first, b.first) : a.second.created > b.second.created;
+  });
+
+  const ListSpec list_spec = task_list_spec();
+  const std::string format = resolve_list_format(session, list_spec);
+  const bool is_table = format.empty() || format.starts_with("table");
+  std::vector<JsonObject> rows;
+  std::string previous_name;
+  for (const auto& [name, task] : named) {
+    const bool is_history = is_table && name == previous_name;
+    rows.push_back({{"CurrentState", format_current_state(task)},
+                    {"DesiredState", capitalize(client::task_state_name(task.desired_state))},
+                    {"Error", format_task_error(task, no_trunc)},
+                    {"ID", full_ids ? task.id : short_id(task.id)},
+                    {"Image", no_trunc ? task.image : task.image.substr(0, task.image.find('@'))},
+                    {"Name", (is_history ? " \\_ " : "") + name},
+                    {"Node", resolve ? names.node_name(task.node_id) : task.node_id},
+                    {"Ports", format_task_ports(task)}});
+    previous_name = name;
+  }
+  return print_list(session, list_spec, rows);
+}
+
+Result<int> list_service_tasks(Session& session) {
+  std::vector<std::string> errors;
+  std::vector<client::TaskInfo> tasks;
+  for (const auto& name : session.args.positional) {
+    const auto service = session.client.services().inspect(name);
+    if (!service) {
+      const bool is_missing = service.error().code == Code::kNotFound;
+      errors.push_back(is_missing ? "no such service: " + name : service.error().message);
+      continue;
+    }
+    TRY(const auto service_tasks,
+        session.client.tasks().list(parse_filter_flags(session.args).add("service", service->id)));
+    tasks.insert(tasks.end(), service_tasks.begin(), service_tasks.end());
+  }
+  // The table is printed only if at least one service was found.
+  if (errors.size() < session.args.positional.size())
+    TRYV(print_tasks(session, std::move(tasks), TaskIdFormat::kFull));
+  return print_errors(errors);
 }
 
 }  // namespace panal::cli

@@ -7,7 +7,7 @@
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
 #include "cli/service/commands.h"
-#include "cli/service/tasks.h"
+#include "cli/service/list.h"
 #include "cli/terminal/stdio.h"
 
 namespace panal::cli {

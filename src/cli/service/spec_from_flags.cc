@@ -2,9 +2,8 @@
 
 #include "cli/command/parse.h"
 #include "cli/format/values.h"
-#include "cli/options/health.h"
 #include "cli/options/key_values.h"
-#include "cli/options/resources.h"
+#include "cli/options/runtime.h"
 #include "client/credentials.h"
 #include "client/image_reference.h"
 #include "client/images.h"

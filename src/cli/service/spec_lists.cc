@@ -7,11 +7,10 @@
 #include <set>
 
 #include "base/go_number.h"
-#include "cli/options/addresses.h"
 #include "cli/options/key_values.h"
 #include "cli/options/mount.h"
 #include "cli/options/network.h"
-#include "cli/options/service_ports.h"
+#include "cli/options/ports.h"
 #include "cli/service/spec_from_flags.h"
 #include "client/networks.h"
 #include "client/swarm.h"

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
-#include "cli/files/output_file.h"
+#include "cli/files/user_files.h"
 #include "cli/options/key_values.h"
 #include "cli/swarm/secrets_and_configs.h"
 #include "cli/terminal/stdio.h"

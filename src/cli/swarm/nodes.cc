@@ -8,7 +8,7 @@
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
 #include "cli/options/key_values.h"
-#include "cli/service/tasks.h"
+#include "cli/service/list.h"
 #include "cli/swarm/paths.h"
 #include "cli/volume/failover_loss.h"
 #include "model/battery_warning.h"
@@ -22,16 +22,8 @@ constexpr Flag kListFlags[] = {
     {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
     {"quiet", 'q', FlagType::kBool, "Print only IDs"},
 };
-constexpr Flag kTaskFlags[] = {
-    {"no-resolve", 0, FlagType::kBool, "Show IDs instead of service and node names"},
-    {"no-trunc", 0, FlagType::kBool, "Show full IDs and error messages instead of truncating them"},
-};
 constexpr Flag kPathFlags[] = {
     {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"}};
-constexpr Flag kInspectFlags[] = {
-    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
-    {"pretty", 0, FlagType::kBool, "Print a human-readable summary instead of JSON"},
-};
 constexpr Flag kRemoveFlags[] = {
     {"force", 'f', FlagType::kBool, "Remove the node even if its status is not Down"}};
 constexpr Flag kUpdateFlags[] = {
@@ -255,7 +247,7 @@ CommandTable node_commands() {
        "",
        "[NODE...]",
        "List the tasks on nodes (default: this node)",
-       {kListFlags, kTaskFlags},
+       {kListFlags, kTaskListFlags},
        list_node_tasks},
       {"node paths",
        "",
@@ -267,7 +259,7 @@ CommandTable node_commands() {
        "",
        "self|NODE [NODE...]",
        "Show the configuration and status of nodes",
-       {kInspectFlags},
+       {kPrettyInspectFlags},
        inspect_nodes},
       {"node update",
        "",

@@ -27,10 +27,6 @@ constexpr Flag kCreateFlags[] = {
      "Set to \"golang\" to expand the content as a Go template for each task"},
 };
 constexpr Flag kDriverFlags[] = {{"driver", 'd', FlagType::kString, "External secret driver; not supported"}};
-constexpr Flag kInspectFlags[] = {
-    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
-    {"pretty", 0, FlagType::kBool, "Print a human-readable summary instead of JSON"},
-};
 
 Result<int> list_objects(Session& session) {
   TRY(const auto objects, secrets_or_configs(session).list(parse_filter_flags(session.args)));
@@ -131,7 +127,7 @@ CommandTable secret_commands() {
        "",
        "SECRET [SECRET...]",
        "Show the metadata of secrets, without their content",
-       {kInspectFlags},
+       {kPrettyInspectFlags},
        inspect_objects},
   };
   return kCommands;
@@ -151,7 +147,7 @@ CommandTable config_commands() {
        "",
        "CONFIG [CONFIG...]",
        "Show the metadata and content of configs",
-       {kInspectFlags},
+       {kPrettyInspectFlags},
        inspect_objects},
   };
   return kCommands;

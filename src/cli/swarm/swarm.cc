@@ -9,7 +9,7 @@
 #include "cli/command/tables.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
-#include "cli/options/resources.h"
+#include "cli/options/runtime.h"
 #include "cli/swarm/paths.h"
 #include "cli/terminal/terminal.h"
 #include "client/swarm.h"

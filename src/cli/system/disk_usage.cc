@@ -1,9 +1,8 @@
 // Implements `system df`, which reports the daemon's disk usage.
 #include <cstdio>
 
-#include "cli/format/container_row.h"
-#include "cli/format/image_row.h"
 #include "cli/format/list.h"
+#include "cli/format/rows.h"
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
 #include "cli/system/commands.h"

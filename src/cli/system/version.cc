@@ -1,16 +1,30 @@
 // Implements `panal version`.
+#include "cli/system/version.h"
+
+#include <cerrno>
 #include <cstdio>
 
 #include "base/version.h"
 #include "cli/format/inspect.h"
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
-#include "cli/system/client_version.h"
 #include "cli/system/commands.h"
 #include "client/system.h"
 #include "model/api_version.h"
 
 namespace panal::cli {
+
+bool is_called_as_docker() {
+  const std::string_view name = program_invocation_short_name;
+  return name == "docker" || name == "docker-compose";
+}
+
+std::string client_version() { return is_called_as_docker() ? kDockerCliRelease : kVersion; }
+
+std::string version_line() {
+  if (!is_called_as_docker()) return "Panal version " + client_version();
+  return "Docker version " + client_version() + ", build Panal-" + kVersion;
+}
 
 #if defined(__aarch64__)
 static constexpr const char* kArchitecture = "arm64";

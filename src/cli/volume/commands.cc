@@ -34,8 +34,6 @@ constexpr Flag kRemoveFlags[] = {
     {"purge", 0, FlagType::kBool,
      "Delete a cluster volume's data now instead of after seven days, also if it is already removed"},
 };
-constexpr Flag kInspectFlags[] = {
-    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"}};
 constexpr Flag kPruneFlags[] = {{"all", 'a', FlagType::kBool, "Also remove unused named volumes"}};
 
 Result<int> list_volumes(Session& session) {
@@ -109,7 +107,7 @@ CommandTable volume_commands() {
        "",
        "VOLUME [VOLUME...]",
        "Show the configuration and mount point of volumes",
-       {kInspectFlags},
+       {kJsonInspectFlags},
        inspect_volumes},
       {"volume prune",
        "",

@@ -6,8 +6,7 @@
 #include <algorithm>
 
 #include "cli/command/tables.h"
-#include "cli/files/download.h"
-#include "cli/files/input_file.h"
+#include "cli/files/user_files.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/volume/arguments.h"

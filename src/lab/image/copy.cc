@@ -9,7 +9,7 @@
 
 #include "base/fd.h"
 #include "base/text.h"
-#include "cli/image/pull_and_load.h"
+#include "cli/image/transfer.h"
 #include "client/images.h"
 
 namespace panal {

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "cli/build/session/content_store.h"
 #include "cli/options/key_values.h"
-#include "cli/options/resources.h"
+#include "cli/options/runtime.h"
 
 namespace panal::cli {
 

@@ -4,7 +4,7 @@
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/commands/selection.h"
 #include "cli/compose/operations/image_builder.h"
-#include "cli/image/pull_and_load.h"
+#include "cli/image/transfer.h"
 #include "client/images.h"
 
 namespace panal::compose {

@@ -13,7 +13,7 @@
 #include "cli/format/list.h"
 #include "cli/format/table.h"
 #include "cli/format/values.h"
-#include "cli/system/client_version.h"
+#include "cli/system/version.h"
 #include "client/images.h"
 #include "client/volumes.h"
 #include "compose/plan/labels.h"

@@ -4,7 +4,7 @@
 
 #include "cli/compose/operations/delegate.h"
 #include "cli/compose/operations/image_builder.h"
-#include "cli/image/pull_and_load.h"
+#include "cli/image/transfer.h"
 #include "client/images.h"
 #include "compose/plan/requests.h"
 

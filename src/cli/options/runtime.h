@@ -1,7 +1,8 @@
-// Converts the resource limit and restart flags to the fields of a HostConfig.
+// Converts the flags for resource limits, the restart policy and the health check.
 #pragma once
 #include "base/json.h"
 #include "cli/command/command.h"
+#include "model/container.h"
 
 namespace panal::cli {
 
@@ -13,5 +14,8 @@ Result<Json> parse_restart_policy(const std::string& text);
 // These convert flag values that the parser has already validated.
 int64_t flag_bytes(const std::string& text);
 int64_t flag_nanoseconds(const std::string& text);
+
+// Changes a health check as the flags specify. Returns false if none of them is given.
+Result<bool> apply_health_flags(const Args& args, HealthConfig& health);
 
 }  // namespace panal::cli

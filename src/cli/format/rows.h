@@ -1,9 +1,13 @@
-// Formats an image as a row of `image ls` and `system df`.
+// Formats containers and images as the rows of `container ls`, `image ls` and `system df`.
 #pragma once
+#include "client/container_types.h"
 #include "client/image_reference.h"
 #include "client/image_types.h"
 
 namespace panal::cli {
+
+// Returns the fields that list templates can use.
+JsonObject container_row(const client::ContainerSummary& container, bool no_trunc);
 
 // Returns the fields that list templates can use, for the image under one of its references.
 JsonObject image_row(const client::ImageSummary& image, const client::ImageReference& reference,

@@ -1,9 +1,10 @@
-#include "cli/files/output_file.h"
+#include "cli/files/user_files.h"
 
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <signal.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <cstdlib>
@@ -11,8 +12,15 @@
 
 #include "base/fd.h"
 #include "base/in_root.h"
+#include "cli/terminal/stdio.h"
 
 namespace panal::cli {
+
+Result<Fd> open_input(const std::string& file) {
+  Fd fd(file.empty() || file == "-" ? ::dup(0) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!fd) return fail(sys_error(errno, "open", file));
+  return fd;
+}
 
 namespace {
 
@@ -88,6 +96,27 @@ Result<> write_output_file(const std::string& path, int mode, const std::functio
   if (::fsync(file.get()) != 0) return fail(sys_error(errno, "fsync", path));
   if (::rename(temporary.c_str(), target.c_str()) != 0) return fail(sys_error(errno, "rename", path));
   return {};
+}
+
+Result<> download_to_stdout(const ArchiveSource& source) {
+  return source([](std::string_view data) {
+    write_or_exit(1, data);
+    return true;
+  });
+}
+
+Result<> download(const ArchiveSource& source, const std::string& file) {
+  if (file.empty() && ::isatty(1))
+    return fail(Code::kInvalid, "cowardly refusing to save to a terminal. Use the -o flag or redirect");
+  if (file.empty()) return download_to_stdout(source);
+  return write_output_file(file, 0600, [&](int fd) -> Result<> {
+    Result<> written;
+    TRYV(source([&](std::string_view data) {
+      written = write_all(fd, data);
+      return written.has_value();
+    }));
+    return written;
+  });
 }
 
 }  // namespace panal::cli

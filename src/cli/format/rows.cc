@@ -1,4 +1,4 @@
-#include "cli/format/container_row.h"
+#include "cli/format/rows.h"
 
 #include <algorithm>
 #include <tuple>
@@ -70,7 +70,9 @@ std::string format_container_size(const client::ContainerSummary& container) {
 // Consecutive ports with the same address and protocol (a group) are shown as one range (a run). The order is
 // that of the Docker CLI: runs as they end, then the last run of each group, then the ports that are
 // published under another number.
-std::string format_container_ports(std::vector<client::ContainerPort> ports) {
+// Returns text such as "0.0.0.0:8080->80/tcp, 443/tcp". Consecutive ports are merged into a range unless the
+// host port differs from the container port.
+static std::string format_container_ports(std::vector<client::ContainerPort> ports) {
   std::ranges::stable_sort(ports, {}, [](const client::ContainerPort& port) {
     return std::tie(port.container_port, port.ip, port.host_port, port.protocol);
   });
@@ -117,6 +119,26 @@ JsonObject container_row(const client::ContainerSummary& container, bool no_trun
       {"Size", format_container_size(container)},
       {"State", container.state},
       {"Status", container.status},
+  };
+}
+
+JsonObject image_row(const client::ImageSummary& image, const client::ImageReference& reference,
+                     bool no_trunc) {
+  // The daemon reports a negative container count or shared size if it has not computed the value.
+  const auto size = static_cast<double>(image.size_bytes);
+  const auto shared = static_cast<double>(image.shared_bytes);
+  return {
+      {"Containers", image.container_count < 0 ? "N/A" : std::to_string(image.container_count)},
+      {"CreatedAt", format_go_time(image.created)},
+      {"CreatedSince", format_time_since(image.created) + " ago"},
+      {"Digest", reference.digest},
+      {"ID", no_trunc ? image.id : short_id(image.id)},
+      {"Repository", reference.repository},
+      {"SharedSize", shared < 0 ? "N/A" : format_size(shared, /*digits=*/4)},
+      {"Size", format_size(size, /*digits=*/3)},
+      {"Tag", reference.tag},
+      {"UniqueSize", shared < 0 ? "N/A" : format_size(size - shared, /*digits=*/4)},
+      {"VirtualSize", format_size(size, /*digits=*/4)},
   };
 }
 
