@@ -24,7 +24,7 @@
 #include "cli/plugins.h"
 #include "cli/system/version.h"
 #include "cli/terminal/stdio.h"
-#include "cli/ui/ui.h"
+#include "cli/ui/lab_handler.h"
 
 namespace panal::cli {
 

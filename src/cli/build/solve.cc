@@ -55,11 +55,31 @@ class UpgradedStream final : public panal::Stream {
   FdStream stream_;
 };
 
+constexpr int kConnectionLost = -1;
+constexpr int kStatusOk = 0;
+constexpr int kStatusCancelled = 1;
+constexpr int kStatusUnknown = 2;  // an ordinary build error
+
 // The outcome of a gRPC call to the builder.
 struct CallResult {
-  int status = -1;  // the gRPC status; negative if the connection broke
+  int status = kConnectionLost;  // or a gRPC status
   std::string message, details, response;
 };
+
+// Wraps the frontend's result, or its error, for LLBBridge.Return.
+buildkit::Return to_return_message(const CallResult& outcome) {
+  buildkit::Return message;
+  buildkit::FrontendResponse response;
+  if (outcome.status == kStatusOk && response.ParseFromString(outcome.response)) {
+    *message.mutable_result() = response.result();
+    return message;
+  }
+  buildkit::Failure& failure = *message.mutable_failure();
+  failure.ParseFromString(outcome.details);
+  failure.set_code(outcome.status);
+  failure.set_message(outcome.message);
+  return message;
+}
 
 // Runs the concurrent parts of one build: the calls to the builder, the session server, the display and
 // signal handling.
@@ -139,15 +159,14 @@ class Solver {
     solve_stream_.reset();
     if (frontend_stream_) control_->cancel(*frontend_stream_);  // The frontend's result is no longer needed.
     buildkit::SolveResponse response;
-    // The gRPC status 0 is OK, 1 is CANCELLED and 2 is UNKNOWN, which is an ordinary build error.
-    if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
+    if (call_result.status == kStatusOk && response.ParseFromString(call_result.response)) {
       result.exported = {response.exported().begin(), response.exported().end()};
       co_return;
     }
     result.failed = true;
-    result.cancelled = cancelled_ || call_result.status == 1;
+    result.cancelled = cancelled_ || call_result.status == kStatusCancelled;
     result.error = call_result.message;
-    if (call_result.status != 2 && call_result.status > 0)
+    if (call_result.status != kStatusUnknown && call_result.status > kStatusOk)
       result.error = (result.cancelled ? "Canceled: " : "") + result.error;
     if (result.cancelled && result.error.empty()) result.error = "Canceled: context canceled";
     if (result.error.empty()) result.error = "the connection to the builder was lost";
@@ -170,32 +189,26 @@ class Solver {
     }
   }
 
-  // Runs the Dockerfile frontend and passes its result back to the builder. The builder waits for that call,
-  // so a frontend error must be returned too.
+  // A frontend turns a build definition into build steps. Control.Solve names none, so the builder waits
+  // until the client has run one and has returned its outcome, even if that is an error.
   Task<void> run_frontend() {
-    buildkit::FrontendRequest frontend_request;
-    frontend_request.set_frontend("dockerfile.v0");
-    *frontend_request.mutable_options() = request_.solve_request.attributes();
+    buildkit::FrontendRequest request;
+    request.set_frontend("dockerfile.v0");
+    *request.mutable_options() = request_.solve_request.attributes();
     // These are allowResultReturn and allowResultArrayRef in BuildKit's protocol. They select the result
     // format that LLBBridge.Return takes.
-    frontend_request.set_takes_results(true);
-    frontend_request.set_takes_several(true);
-    const CallResult call_result = co_await call(std::string(kBridgeService) + "Solve",
-                                                 frontend_request.SerializeAsString(), &frontend_stream_);
+    request.set_takes_results(true);
+    request.set_takes_several(true);
+    const CallResult outcome =
+        co_await call(std::string(kBridgeService) + "Solve", request.SerializeAsString(), &frontend_stream_);
     frontend_stream_.reset();
-    // No result is needed once the build has ended or been cancelled, or the connection has broken.
-    if (build_finished_ || cancelled_ || call_result.status < 0) co_return;
-    buildkit::FrontendResponse response;
-    buildkit::Return return_request;
-    if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
-      for (const auto& [name, value] : response.result().metadata()) result.frontend_metadata[name] = value;
-      *return_request.mutable_result() = response.result();
-    } else {
-      return_request.mutable_failure()->ParseFromString(call_result.details);
-      return_request.mutable_failure()->set_code(call_result.status);
-      return_request.mutable_failure()->set_message(call_result.message);
-    }
-    (void)co_await call(std::string(kBridgeService) + "Return", return_request.SerializeAsString());
+
+    const bool is_builder_waiting = !build_finished_ && !cancelled_ && outcome.status > kConnectionLost;
+    if (!is_builder_waiting) co_return;
+    const buildkit::Return message = to_return_message(outcome);
+    for (const auto& [name, value] : message.result().metadata()) result.frontend_metadata[name] = value;
+    // Control.Solve reports the outcome of the build, also if this call fails.
+    (void)co_await call(std::string(kBridgeService) + "Return", message.SerializeAsString());
   }
 
   // Calls Control.Status, and passes each message to the display and the trace until the stream ends.

@@ -26,6 +26,8 @@ struct LabHandlerOptions {
 using LabHandlerFactory = std::unique_ptr<LabHandler> (*)(AsioLoop& loop, const LabHandlerOptions& options);
 // Returns the address of a running daemon in the lab, or "" if there is none.
 using LabHostFinder = std::string (*)(const std::string& name);
+// main() calls this before any command runs.
+void register_lab(LabHandlerFactory factory, LabHostFinder finder);
 
 }  // namespace panal::cli
 

@@ -5,11 +5,56 @@
 #include "cli/ui/http/proxy.h"
 #include "cli/ui/http/request_guard.h"
 #include "cli/ui/http/websocket_exchange.h"
-#include "cli/ui/registry_auth.h"
 #include "client/client.h"
+#include "client/config.h"
+#include "client/credentials.h"
+#include "io/stream.h"
 #include "io/ui_files.h"
 
 namespace panal::cli {
+
+namespace {
+
+// Adds the user's registry credentials to the web UI's requests. The UI server sends them directly to the
+// daemon, so the browser never sees them.
+// Identifies the image whose registry credentials a request needs.
+struct CredentialRequest {
+  std::string image;
+  bool is_required = false;  // missing credentials are an error
+};
+
+// Pulls and registry queries always get credentials. For a service, the web UI requests them with the header
+// `X-Panal-Login: IMAGE` (percent-encoded), the equivalent of --with-registry-auth.
+std::optional<CredentialRequest> find_credential_request(const HttpRequest& request) {
+  constexpr std::string_view kPrefix = "/engine/distribution/", kSuffix = "/json";
+  const std::string requested = url_decode(request.header("x-panal-login"));
+  // Missing credentials are an error (`is_required`) only if the web UI has explicitly requested them.
+  if (!requested.empty()) return CredentialRequest{requested, true};
+  const std::string pulled = request.path == "/engine/images/create" ? request.param("fromImage") : "";
+  if (!pulled.empty()) return CredentialRequest{pulled, false};
+  // A registry query has the path /engine/distribution/IMAGE/json.
+  std::string_view path = request.path;
+  if (!path.starts_with(kPrefix) || !path.ends_with(kSuffix)) return std::nullopt;
+  path.remove_prefix(kPrefix.size());
+  path.remove_suffix(std::min(kSuffix.size(), path.size()));
+  return CredentialRequest{std::string(path), false};
+}
+
+// Returns the X-Registry-Auth header from the current configuration in `config_dir`. It blocks, because it
+// may run a credential helper.
+Result<client::Headers> registry_auth_headers(const CredentialRequest& credentials,
+                                              const std::string& config_dir) {
+  client::Headers found = client::auth_header_for_image(client::Config::load(config_dir), credentials.image);
+  if (credentials.is_required && found.empty()) {
+    const std::string registry = client::registry_for_image(credentials.image);
+    const std::string registry_arg = registry == client::kDockerHub ? "" : " " + registry;
+    return fail(Code::kInvalid,
+                "no credentials are stored for " + credentials.image + ": run panal login" + registry_arg);
+  }
+  return found;
+}
+
+}  // namespace
 
 static constexpr size_t kMaxLoginBodyBytes = 4096;
 

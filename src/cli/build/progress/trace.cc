@@ -115,7 +115,8 @@ const Step* Trace::failed_step() const {
   return found == started_.end() ? nullptr : *found;
 }
 
-std::string format_bytes(int64_t bytes) {
+// Formats a size such as "366B" or "100.29kB".
+static std::string format_bytes(int64_t bytes) {
   constexpr std::array kUnits = {"kB", "MB", "GB", "TB"};
   if (bytes < 1000) return std::to_string(bytes) + "B";
   double value = static_cast<double>(bytes) / 1000;

@@ -64,8 +64,6 @@ class Trace {
   int64_t start_ns_ = 0;
 };
 
-// Formats a size such as "366B" or "100.29kB".
-std::string format_bytes(int64_t bytes);
 // Formats progress such as "1.05MB / 7.34MB". Returns an empty string if no bytes were counted.
 std::string format_transfer_size(const Transfer& transfer);
 
