@@ -8,7 +8,7 @@
 #include "cli/command/command.h"
 #include "cli/command/help.h"
 #include "cli/command/parse.h"
-#include "cli/compose/completion.h"
+#include "cli/compose/compose.h"
 #include "client/config.h"
 #include "client/process.h"
 

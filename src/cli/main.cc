@@ -17,7 +17,6 @@
 #include "cli/command/unsupported.h"
 #include "cli/completion.h"
 #include "cli/compose/compose.h"
-#include "cli/compose/standalone.h"
 #include "cli/lab_command.h"
 #include "cli/markdown_reference.h"
 #include "cli/options/validation.h"

@@ -12,6 +12,7 @@
 #include "cli/compose/operations/dry_run.h"
 
 namespace panal::compose {
+
 namespace {
 
 using cli::Flag;
@@ -166,6 +167,81 @@ int run_compose(Context base, const std::vector<std::string>& argv) {
   return run_subcommand(*subcommand,
                         {global->positional.begin() + static_cast<long>(skipped), global->positional.end()},
                         std::move(ctx), global->get_bool("dry-run"));
+}
+
+// Recognizes the forms "--file", "--file=x", "-f" and "-fx".
+static const cli::Flag* find_spelled_flag(const std::string& arg, cli::Flags known) {
+  const std::string name = arg.substr(0, arg.find('='));
+  const auto found = std::ranges::find_if(known, [&](const cli::Flag& flag) {
+    const bool is_letter = arg.size() > 1 && arg[1] != '-';
+    return is_letter ? arg[1] == flag.shorthand : name == "--" + std::string(flag.name);
+  });
+  return found == known.end() ? nullptr : &*found;
+}
+
+static bool takes_next_arg(const cli::Flag& flag, const std::string& arg) {
+  const bool has_value = arg.starts_with("--") ? arg.contains('=') : arg.size() > 2;
+  return flag.type != cli::FlagType::kBool && !has_value;
+}
+
+std::vector<std::string> translate_standalone_args(std::span<const std::string> args) {
+  std::vector<std::string> out;
+  std::vector<std::string> compose_args = {"compose"};
+  size_t pos = 0;
+  while (pos < args.size() && args[pos].starts_with('-')) {
+    const cli::Flag* flag = find_spelled_flag(args[pos], global_flags());
+    const bool is_compose_flag = flag != nullptr;
+    if (!is_compose_flag) flag = find_spelled_flag(args[pos], cli::global_flags());
+    // Only the flags of `docker` go before "compose". An unknown flag goes to Compose, which rejects it.
+    std::vector<std::string>& destination = is_compose_flag || !flag ? compose_args : out;
+    const size_t count = flag && takes_next_arg(*flag, args[pos]) ? 2 : 1;
+    for (const size_t end = std::min(pos + count, args.size()); pos < end; ++pos)
+      destination.push_back(args[pos]);
+  }
+  out.insert(out.end(), compose_args.begin(), compose_args.end());
+  out.insert(out.end(), args.begin() + static_cast<long>(pos), args.end());
+  return out;
+}
+
+// Returns the services of the project that the command line selects, or none if it cannot be loaded.
+static std::set<std::string> service_names(const Args& global, const std::string& subcommand) {
+  std::set<std::string> out;
+  const LoadOptions options = load_options_from(global);
+  if (std::ranges::find(options.files, "-") != options.files.end())
+    return out;  // Standard input is not available during completion.
+  const auto project = load_project(options, read_project_file);
+  if (!project) return out;
+  for (const YamlNode* services : {&project->section("services"), &project->disabled_services}) {
+    for (const YamlEntry& service : services->entries)
+      // The arguments of `scale` have the form SERVICE=REPLICAS.
+      out.insert(service.key + (subcommand == "scale" ? "=" : ""));
+  }
+  return out;
+}
+
+std::set<std::string> completions(const std::vector<std::string>& arguments, const std::string& last) {
+  std::set<std::string> out;
+  std::string ignored_notices;
+  const bool wants_flags = last.starts_with('-');
+  // Parsing stops at the first positional argument, which is the subcommand.
+  const auto global =
+      cli::parse_args(arguments, std::array{global_flags()}, /*stop_at_positional=*/true, ignored_notices);
+  if (!global) return out;
+  if (global->positional.empty()) {
+    if (wants_flags) return cli::flag_names(std::array{global_flags()});
+    for (const Subcommand& subcommand : subcommands()) out.emplace(subcommand.name);
+    return out;
+  }
+  const auto subcommand = std::ranges::find(subcommands(), global->positional[0], &Subcommand::name);
+  if (subcommand == subcommands().end()) return out;
+  const std::vector<cli::Flags> flags = flags_of(*subcommand);
+  if (wants_flags) return cli::flag_names(flags);
+  const std::vector<std::string> rest(global->positional.begin() + 1, global->positional.end());
+  const auto parsed = cli::parse_args(rest, flags, subcommand->stops_at_first_arg, ignored_notices);
+  const bool wants_service =
+      parsed &&
+      cli::find_placeholder(to_cli_command(*subcommand), parsed->positional.size()).starts_with("SERVICE");
+  return wants_service ? service_names(*global, std::string(subcommand->name)) : out;
 }
 
 }  // namespace panal::compose

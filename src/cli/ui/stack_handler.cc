@@ -11,7 +11,6 @@
 #include "cli/ui/http/proxy.h"
 #include "client/networks.h"
 #include "compose/project.h"
-#include "compose/stack/canonical.h"
 #include "compose/stack/diff.h"
 #include "compose/stack/stack.h"
 #include "compose/stack/upload.h"

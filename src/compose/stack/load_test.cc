@@ -1,6 +1,6 @@
 // Tests the rules of `docker stack deploy`, and the warnings where Compose's rules differ.
 #include "compose/load/project_test.h"
-#include "compose/stack/canonical.h"
+#include "compose/stack/diff.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "base/text.h"
+#include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
-#include "cli/compose/commands/selection.h"
 #include "cli/format/table.h"
 #include "client/credentials.h"
 #include "client/image_reference.h"

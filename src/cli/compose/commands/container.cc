@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
-#include "cli/compose/commands/selection.h"
 #include "cli/compose/operations/delegate.h"
 
 namespace panal::compose {

@@ -1,9 +1,9 @@
 // Implements pull, push and build.
 #include <set>
 
+#include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
-#include "cli/compose/commands/selection.h"
-#include "cli/compose/operations/image_builder.h"
+#include "cli/compose/operations/images.h"
 #include "cli/image/transfer.h"
 #include "client/images.h"
 

@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "cli/command/session.h"
+#include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
-#include "cli/compose/commands/selection.h"
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/startup.h"
 #include "cli/compose/swarm/removal.h"

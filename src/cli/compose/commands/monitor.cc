@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "base/time.h"
+#include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
-#include "cli/compose/commands/selection.h"
 #include "cli/compose/operations/log_follower.h"
 #include "cli/options/filters.h"
 #include "cli/terminal/stdio.h"

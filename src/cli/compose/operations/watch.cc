@@ -10,7 +10,7 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "cli/compose/operations/converger.h"
-#include "cli/compose/operations/image_builder.h"
+#include "cli/compose/operations/images.h"
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/local_files.h"
 #include "cli/compose/output/log_printer.h"

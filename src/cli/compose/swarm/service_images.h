@@ -1,7 +1,7 @@
 // Decides which image each service of a stack runs. It builds images where necessary and pins them to their
 // digests, so that all nodes run the same image and a new image with the same tag counts as a change.
 #pragma once
-#include "cli/compose/operations/image_builder.h"
+#include "cli/compose/operations/images.h"
 #include "cli/compose/swarm/options.h"
 #include "client/swarm.h"
 
