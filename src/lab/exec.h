@@ -1,7 +1,5 @@
 // Runs commands and interactive shells in the namespaces of a lab node. The name of a site selects a client
 // at that site instead, from which published ports are reached; "switch" is the client at "lan".
-//
-// The lab is a test swarm whose nodes are namespaces on one host. A site is one of its simulated networks.
 #pragma once
 #include "lab/lab_state.h"
 

@@ -1,8 +1,5 @@
-// A lab is a swarm of several nodes on one machine. `Lab` creates and removes it, its nodes and its sites.
-// Each node is stored before it is created, so any later command can clean up after one that was killed.
-//
-// A site is one network of the lab. The sites "lan" and "public" are built in, and each other one is behind a
-// NAT router. A machine is a node's daemon with its namespaces.
+// Creates and removes a lab, its nodes and its sites. Each node is stored before it is created, so any later
+// command can clean up after one that was killed.
 #pragma once
 #include "lab/lab_state.h"
 #include "lab/machines.h"

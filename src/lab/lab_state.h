@@ -1,8 +1,7 @@
 // The stored state of a lab, and the paths and addresses that follow from it. Several commands may use one
 // lab at the same time, so each change is made under a file lock and written atomically.
 //
-// A lab is a swarm on one machine whose nodes run in namespaces. A site is a simulated network that nodes are
-// attached to, and the switch is the namespace that connects the sites.
+// A lab is a swarm on one machine whose nodes run in namespaces. lab/site.h defines its sites and its switch.
 #pragma once
 #include <functional>
 #include <string>

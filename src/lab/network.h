@@ -1,9 +1,6 @@
 // Builds the network of a lab: the switch with one bridge for each site, the routers, and the link of each
 // node. All of it lives in the lab's own namespaces, and nothing has a default route, so a connection to an
 // address outside the lab fails at once.
-//
-// A lab is a swarm on one machine. A site is one of its networks (lab/site.h), and the sites' bridges are in
-// one network namespace, which is the switch.
 #pragma once
 #include "lab/lab_state.h"
 

@@ -1,6 +1,6 @@
-// A site is a network of a lab. Every lab has the sites "lan" and "public", which the switch connects without
-// NAT. Each other site is behind a router on the public site. The functions here only compute addresses and
-// rules; lab/network.h applies them.
+// A site is a network of a lab. Every lab has the sites "lan" and "public", which the switch, a network
+// namespace, connects without NAT. Each other site is behind a router on the public site. The functions here
+// only compute addresses and rules; lab/network.h applies them.
 #pragma once
 #include <string>
 

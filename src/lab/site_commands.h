@@ -1,6 +1,4 @@
 // Implements `panal lab site` and `panal lab move`. Each function returns the exit code.
-//
-// A site is a simulated location of lab nodes, with its own subnet, NAT behavior and MTU.
 #pragma once
 #include "lab/command_context.h"
 

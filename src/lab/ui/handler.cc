@@ -1,5 +1,5 @@
 // Handles the /lab routes of the web UI. Every change runs `panal lab` as a child process, so the web UI and
-// the command line behave identically. A lab is a test cluster whose nodes all run on this machine.
+// the command line behave identically.
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,7 +16,6 @@
 #include "lab/ui/state.h"
 #include "lab/ui/terminal.h"
 #include "lab/ui/upload.h"
-#include "lab/ui/watcher.h"
 #include "sys/process/spawn.h"
 
 namespace panal {

@@ -5,11 +5,40 @@
 #include <sys/socket.h>
 
 #include "base/text.h"
-#include "lab/ui/host_alias.h"
 #include "sys/loop/unix_listener.h"
 #include "sys/netlink/namespaces.h"
 
 namespace panal {
+
+namespace {
+
+// Lets a browser reach any host of a lab's HTTP ingress without a DNS entry. Browsers resolve every name
+// below "localhost" to the loopback address, so "shop.example.org.lab.localhost" stands for
+// "shop.example.org".
+// `start` holds the first bytes of a connection. If they contain a complete request head whose Host header
+// ends in ".lab.localhost", this returns them with that suffix and the port removed from the header. Except
+// for an upgrade, it also asks the server to close the connection, because later requests on it would keep
+// the alias. Anything else is returned unchanged.
+std::string resolve_host_alias(std::string start) {
+  constexpr std::string_view kAliasSuffix = ".lab.localhost";
+  constexpr std::string_view kHostHeader = "\r\nhost:";
+  const size_t head_size = start.find("\r\n\r\n");
+  if (head_size == std::string::npos) return start;
+  const std::string head = lower(start.substr(0, head_size)) + "\r\n";
+  const size_t header = head.find(kHostHeader);
+  if (header == std::string::npos) return start;
+
+  const size_t value = header + kHostHeader.size();
+  const size_t value_size = head.find("\r\n", value) - value;
+  const std::string authority(trim(head.substr(value, value_size)));
+  const std::string name = authority.substr(0, authority.find(':'));
+  if (!name.ends_with(kAliasSuffix)) return start;
+  // A WebSocket keeps its connection, but sends no further requests on it.
+  const std::string close = head.contains("\r\nupgrade:") ? "" : "\r\nConnection: close";
+  return start.replace(value, value_size, " " + name.substr(0, name.size() - kAliasSuffix.size()) + close);
+}
+
+}  // namespace
 
 // Opens a TCP connection from the target's network namespace. This blocks for up to 2 seconds, and so does
 // each read or write on the socket.
