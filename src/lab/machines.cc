@@ -61,6 +61,8 @@ Result<> mirror_entry(const fs::directory_entry& entry, const std::string& targe
   return bind_mount(entry.path(), target);
 }
 
+// This function and the next must run in the node's mount namespace, and have no effect outside it.
+//
 // On a host with hybrid cgroups, which mounts both v1 and v2, hides the v2 (unified) hierarchy, because crun
 // rejects that layout. The daemon would do the same in a mount namespace of its own; doing it once here lets
 // every run of the node's daemon see the same mounts. `dir` is the node's directory.

@@ -9,7 +9,6 @@
 #include "base/fd.h"
 #include "base/json_indent.h"
 #include "base/text.h"
-#include "cli/build/progress/display.h"
 #include "cli/build/session/content_store.h"
 #include "cli/build/solve.h"
 #include "cli/files/user_files.h"
@@ -98,7 +97,9 @@ static std::string find_first_set_flag(const Args& args, std::span<const std::st
   return found == flags.end() ? "" : std::string(*found);
 }
 
-std::string find_classic_only_flag(const Args& args) {
+// Returns a given flag that selects the classic builder, or an empty string. --squash and --force-rm do not
+// select it, although they have no effect with BuildKit.
+static std::string find_classic_only_flag(const Args& args) {
   constexpr std::string_view kResourceFlags[] = {"cpu-period",  "cpu-quota",   "cpu-shares", "cpuset-cpus",
                                                  "cpuset-mems", "memory-swap", "memory"};
   // BuildKit has no intermediate containers to keep, no resource limits and no user-defined networks.
@@ -109,7 +110,8 @@ std::string find_classic_only_flag(const Args& args) {
   return is_builtin_network ? find_first_set_flag(args, kResourceFlags) : "network";
 }
 
-std::string find_buildkit_only_flag(const Args& args) {
+// Returns the first given flag that only BuildKit supports, or an empty string.
+static std::string find_buildkit_only_flag(const Args& args) {
   constexpr std::string_view kBuildKitOnlyFlags[] = {
       "allow",         "annotation",      "attest", "build-context", "cache-to", "call",   "check",
       "metadata-file", "no-cache-filter", "output", "provenance",    "push",     "secret", "ssh"};
@@ -175,8 +177,8 @@ std::string format_checks(const Json& result, const std::string& dockerfile) {
   return out;
 }
 
-// Prints the result of a frontend subrequest, which --check and --call send instead of a build.
-// Prints to stdout and returns the exit code. `dockerfile` is the path to show to the user.
+// Prints the result of a frontend subrequest, which --check and --call send instead of a build, and returns
+// the exit code. `dockerfile` is the path to show to the user.
 int print_subrequest_result(const std::map<std::string, std::string>& metadata,
                             const std::string& dockerfile) {
   const auto value = [&](const char* name) {

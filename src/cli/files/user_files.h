@@ -4,7 +4,6 @@
 #include <string>
 
 #include "base/fd.h"
-#include "base/result.h"
 #include "client/http.h"
 
 namespace panal::cli {

@@ -12,9 +12,9 @@ Result<int> scale_services(Session& session);
 Result<int> remove_services(Session& session);
 // list.cc
 Result<int> list_services(Session& session);
+Result<int> list_service_tasks(Session& session);
 // Prints the list for `service ls` and `stack services`. The services must include their task counts.
 Result<int> print_services(Session& session, const std::vector<client::ServiceInfo>& services);
-Result<int> list_service_tasks(Session& session);
 // logs.cc
 Result<int> show_service_logs(Session& session);
 // inspect.cc

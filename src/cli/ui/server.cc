@@ -15,9 +15,8 @@ namespace panal::cli {
 
 namespace {
 
-// Adds the user's registry credentials to the web UI's requests. The UI server sends them directly to the
+// Identifies the image whose registry credentials a request needs. The UI server sends them directly to the
 // daemon, so the browser never sees them.
-// Identifies the image whose registry credentials a request needs.
 struct CredentialRequest {
   std::string image;
   bool is_required = false;  // missing credentials are an error

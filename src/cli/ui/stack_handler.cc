@@ -6,16 +6,13 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "cli/compose/swarm/deployer.h"
-#include "cli/compose/swarm/options.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/ui/http/proxy.h"
 #include "client/networks.h"
-#include "compose/project.h"
 #include "compose/stack/diff.h"
 #include "compose/stack/stack.h"
 #include "compose/stack/upload.h"
 #include "io/event.h"
-#include "model/cluster.h"
 
 namespace panal::cli {
 

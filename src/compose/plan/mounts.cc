@@ -1,5 +1,5 @@
 // Converts the volumes, tmpfs entries, secrets and configs of a service to the Binds, Mounts and Tmpfs of a
-// container.
+// container, or to the files that the client copies into it.
 #include <fmt/core.h>
 
 #include <charconv>

@@ -2,7 +2,6 @@
 // lists in another order, `NET_ADMIN` or `CAP_NET_ADMIN`, `/data` or `/data/`, a default spelled out or left
 // out.
 #pragma once
-#include "base/json.h"
 #include "model/service_request.h"
 
 namespace panal::compose {

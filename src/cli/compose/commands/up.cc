@@ -7,7 +7,6 @@
 
 #include "base/go_number.h"
 #include "base/text.h"
-#include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/commands/foreground_up.h"
 #include "cli/compose/operations/converger.h"
@@ -61,7 +60,8 @@ constexpr RejectedFlag kRejectedSwarmFlags[] = {
     {"yes", "volumes on swarm nodes are never recreated; run `panal volume rm` on each node instead"},
 };
 
-// Fails for the first flag of `up` that a stack deployment cannot honor.
+// Fails for the first flag of `up` that a stack deployment cannot honor. One that is in neither list gets no
+// hint.
 Result<> check_swarm_flags(const Args& args) {
   const auto subcommand = std::ranges::find(subcommands(), "up", &Subcommand::name);
   for (const cli::Flags& table : flags_of(*subcommand)) {
@@ -93,8 +93,8 @@ Result<> set_replicas(Project& project, const std::map<std::string, int>& counts
   return {};
 }
 
-// Implements `compose up --swarm`, which deploys the project as a stack.
-// `up_options` are the flags of `up`, parsed as for a single host.
+// Implements `compose up --swarm`, which deploys the project as a stack. `up_options` are the flags of `up`,
+// parsed as for a single host.
 Result<int> deploy_to_swarm(const CommandContext& ctx, Project project, const UpOptions& up_options) {
   TRYV(check_swarm_flags(ctx.args));
   TRYV(set_replicas(project, up_options.scale));

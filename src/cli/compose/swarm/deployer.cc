@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cli/compose/swarm/options.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/service_images.h"
 #include "cli/compose/swarm/service_wait.h"
@@ -14,7 +13,6 @@
 #include "compose/stack/devices.h"
 #include "compose/stack/diff.h"
 #include "compose/stack/stack.h"
-#include "model/cluster.h"
 
 namespace panal::compose {
 
@@ -123,8 +121,8 @@ class SecretSection {
   const DeployOptions& options_;
 };
 
-// Creates and updates the secrets and configs of a stack.
-// Returns their IDs. A failure is only a warning if no service mounts the secret or config.
+// Creates and updates the secrets and configs of a stack, and returns their IDs. A failure is only a warning
+// if no service mounts the secret or config.
 Result<StackIds> ensure_secrets_and_configs(const Context& ctx, const Project& project,
                                             const DeployOptions& options) {
   StackIds ids;
