@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "compose/spec/map_index.h"
+
 namespace panal::compose {
 namespace {
 
@@ -67,9 +69,7 @@ class DependencySearch {
 
 std::vector<Dependency> dependencies_of(const YamlNode& service) {
   std::vector<Dependency> out;
-  const YamlNode* depends_on = service.find("depends_on");
-  if (!depends_on) return out;
-  for (const YamlEntry& entry : depends_on->entries) {
+  for (const YamlEntry& entry : field_or_empty(service, "depends_on").entries) {
     const std::string condition = entry.value.text_of("condition");
     Dependency& dependency = out.emplace_back(entry.key);
     if (condition == "service_healthy") dependency.condition = Condition::kHealthy;

@@ -85,9 +85,7 @@ class ConsistencyChecker {
 
   // Fails if a required dependency names a service that the files do not define.
   Result<> check_dependencies(const YamlEntry& entry, const YamlNode& services) const {
-    const YamlNode* dependencies = entry.value.find("depends_on");
-    if (!dependencies) return {};
-    for (const YamlEntry& dependency : dependencies->entries) {
+    for (const YamlEntry& dependency : field_or_empty(entry.value, "depends_on").entries) {
       const YamlNode* required = dependency.value.find("required");
       if (find_sorted(services, dependency.key) || (required && required->text == "false")) continue;
       // A dependency on a disabled service is reported later, when the dependent service starts.
@@ -129,9 +127,7 @@ class ConsistencyChecker {
   // a driver.
   Result<> check_content_sources(std::string_view section,
                                  const std::vector<std::string>& source_fields) const {
-    const YamlNode* definitions = model_.find(section);
-    if (!definitions) return {};
-    for (const YamlEntry& entry : definitions->entries) {
+    for (const YamlEntry& entry : field_or_empty(model_, section).entries) {
       // This is an extension, not a definition.
       if (entry.key.starts_with("x-") && !entry.value.is_map()) continue;
       // An empty `content` counts as a source, but an empty path or variable name does not.
@@ -149,9 +145,7 @@ class ConsistencyChecker {
   }
 
   Result<> check_networks(const YamlEntry& entry) const {
-    const YamlNode* networks = entry.value.find("networks");
-    if (!networks) return {};
-    for (const YamlEntry& network : networks->entries) {
+    for (const YamlEntry& network : field_or_empty(entry.value, "networks").entries) {
       // A generated node has line 0, so the error points to the nearest node that is in a file.
       const YamlMark& mark = network.value.mark.line ? network.value.mark
                              : network.mark.line     ? network.mark
@@ -165,9 +159,7 @@ class ConsistencyChecker {
   // Fails for a bind mount without a source, or a named volume that is undefined. A volume without a source
   // is anonymous.
   Result<> check_volumes(const YamlEntry& entry) const {
-    const YamlNode* mounts = entry.value.find("volumes");
-    if (!mounts) return {};
-    for (const YamlNode& volume : mounts->items) {
+    for (const YamlNode& volume : field_or_empty(entry.value, "volumes").items) {
       const std::string source = volume.text_of("source");
       if (volume.text_of("type") == "bind" && source.empty())
         return invalid(volume.mark, "service \"" + entry.key + "\": a bind mount requires a source");

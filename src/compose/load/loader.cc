@@ -9,6 +9,7 @@
 #include "compose/load/discovery.h"
 #include "compose/load/finalize.h"
 #include "compose/normalize/merge.h"
+#include "compose/spec/map_index.h"
 #include "compose/spec/scalars.h"
 #include "compose/spec/security_option.h"
 
@@ -94,9 +95,7 @@ std::set<std::string> find_awaited_services(const YamlNode& services) {
 // profile's result, and is reported only when a container needs the profile.
 void read_seccomp_profiles(Project& project, const NormalizeContext& paths, const ReadFile& read) {
   for (const YamlEntry& service : project.section("services").entries) {
-    const YamlNode* security_options = service.value.find("security_opt");
-    if (!security_options) continue;
-    for (const YamlNode& item : security_options->items) {
+    for (const YamlNode& item : field_or_empty(service.value, "security_opt").items) {
       const SecurityOption option(item.text);
       if (!option.names_seccomp_file() || project.seccomp_profiles.contains(option.value)) continue;
       project.seccomp_profiles.emplace(

@@ -7,12 +7,6 @@
 
 namespace panal::compose {
 
-const YamlNode& field_or_empty(const YamlNode& node, std::string_view name) {
-  static const YamlNode kEmpty;
-  const YamlNode* found = node.find(name);
-  return found ? *found : kEmpty;
-}
-
 std::vector<std::string> texts_of(const YamlNode* list) {
   std::vector<std::string> texts;
   if (list) std::ranges::transform(list->items, std::back_inserter(texts), &YamlNode::text);

@@ -8,7 +8,6 @@
 namespace panal::compose {
 
 // A null pointer or an absent field gives an empty, zero or false result.
-const YamlNode& field_or_empty(const YamlNode& node, std::string_view name);
 std::vector<std::string> texts_of(const YamlNode* list);
 std::map<std::string, std::string> texts_by_key(const YamlNode* map);
 JsonArray to_string_array(const YamlNode* list);

@@ -122,8 +122,7 @@ bool is_cdi_name(std::string_view text) {
 void add_devices(JsonObject& host, const YamlNode& service) {
   JsonArray mappings;
   JsonArray cdi_names;
-  const YamlNode* devices = service.find("devices");
-  for (const YamlNode& device : devices ? devices->items : std::vector<YamlNode>()) {
+  for (const YamlNode& device : field_or_empty(service, "devices").items) {
     const std::string source = device.text_of("source");
     const std::string target = device.find("target") ? device.text_of("target") : source;
     const std::string permissions = device.find("permissions") ? device.text_of("permissions") : "rwm";
@@ -254,10 +253,8 @@ Result<> add_security_options(JsonObject& host, const Project& project, const Ya
 void add_ports(JsonObject& config, JsonObject& host, const YamlNode& service) {
   JsonObject exposed;
   JsonObject bindings;
-  if (const YamlNode* expose = service.find("expose")) {
-    for (const YamlNode& port : expose->items)
-      exposed[port.text.contains('/') ? port.text : port.text + "/tcp"] = JsonObject();
-  }
+  for (const YamlNode& port : field_or_empty(service, "expose").items)
+    exposed[port.text.contains('/') ? port.text : port.text + "/tcp"] = JsonObject();
   if (const YamlNode* ports = service.find("ports"); ports) {
     for (const YamlNode& port : ports->items) {
       const std::string key = port.text_of("target") + "/" + port.text_of("protocol");

@@ -159,9 +159,7 @@ Result<> add_mounts(JsonObject& host, const Project& project, const YamlNode& se
                     const ContainerParams& params) {
   MountBuilder builder(project, params);
   const auto for_each_item = [&](std::string_view field, const auto& add) -> Result<> {
-    const YamlNode* list = service.find(field);
-    if (!list) return {};
-    for (const YamlNode& item : list->items) TRYV(add(item));
+    for (const YamlNode& item : field_or_empty(service, field).items) TRYV(add(item));
     return {};
   };
   TRYV(for_each_item("volumes", [&](const YamlNode& mount) { return builder.add(mount); }));
@@ -197,9 +195,7 @@ uint32_t parse_unsigned(const std::string& text, int base, uint32_t fallback) {
 Result<std::vector<InjectedFile>> injected_files(const Project& project, const YamlNode& service) {
   std::vector<InjectedFile> out;
   for (const std::string_view section : {"secrets", "configs"}) {
-    const YamlNode* references = service.find(section);
-    if (!references) continue;
-    for (const YamlNode& reference : references->items) {
+    for (const YamlNode& reference : field_or_empty(service, section).items) {
       const std::string source = reference.text_of("source");
       const YamlNode* definition = project.section(section).find(source);
       // A secret or config with a `file` is bind-mounted instead.

@@ -19,9 +19,7 @@ JsonObject resource_labels(const Project& project, const YamlNode& resource, con
 
 Json ipam_config(const YamlNode& ipam) {
   JsonArray out;
-  const YamlNode* ranges = ipam.find("config");
-  if (!ranges) return out;
-  for (const YamlNode& range : ranges->items) {
+  for (const YamlNode& range : field_or_empty(ipam, "config").items) {
     JsonObject entry;
     for (const auto& [field, name] :
          {std::pair("subnet", "Subnet"), std::pair("ip_range", "IPRange"), std::pair("gateway", "Gateway")}) {

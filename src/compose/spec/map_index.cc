@@ -33,4 +33,10 @@ const YamlNode* find_path(const YamlNode& node, const std::vector<std::string_vi
   return current;
 }
 
+const YamlNode& field_or_empty(const YamlNode& node, std::string_view name) {
+  static const YamlNode kEmpty;
+  const YamlNode* found = node.find(name);
+  return found ? *found : kEmpty;
+}
+
 }  // namespace panal::compose

@@ -29,4 +29,7 @@ const YamlNode* find_sorted(const YamlNode& map, std::string_view key);
 // Follows a path of keys through nested maps. Returns null if any key is absent.
 const YamlNode* find_path(const YamlNode& node, const std::vector<std::string_view>& path);
 
+// Returns a node without text, items or entries if the field is absent.
+const YamlNode& field_or_empty(const YamlNode& node, std::string_view name);
+
 }  // namespace panal::compose

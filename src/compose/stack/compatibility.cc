@@ -135,8 +135,7 @@ std::vector<std::string> ignored_stack_fields(const Project& project) {
     for (const std::string_view field : kIgnoredFields) report(service.value, field);
     // `isolation: default` is passed on to the service, so only other values are reported.
     if (service.value.text_of("isolation") != "default") report(service.value, "isolation");
-    const YamlNode* networks = service.value.find("networks");
-    for (const YamlEntry& network : networks ? networks->entries : std::vector<YamlEntry>()) {
+    for (const YamlEntry& network : field_or_empty(service.value, "networks").entries) {
       for (const std::string_view field : kIgnoredInNetworks)
         report(network.value, field, "networks." + network.key + ".");
     }

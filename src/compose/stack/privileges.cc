@@ -3,6 +3,7 @@
 #include <set>
 
 #include "compose/plan/requests.h"
+#include "compose/spec/map_index.h"
 #include "compose/spec/security_option.h"
 
 namespace panal::compose {
@@ -47,9 +48,8 @@ Result<> add_option(Privileges& out, const Project& project, const std::string& 
 
 Result<Privileges> stack_privileges(const Project& project, const YamlNode& service) {
   Privileges out;
-  const YamlNode* options = service.find("security_opt");
-  if (!options) return out;
-  for (const YamlNode& item : options->items) TRYV(add_option(out, project, item.text));
+  for (const YamlNode& item : field_or_empty(service, "security_opt").items)
+    TRYV(add_option(out, project, item.text));
   return out;
 }
 

@@ -32,13 +32,11 @@ Result<JsonObject> make_stack_network_request(const Project& project, const std:
   const YamlNode* ipam = network.find("ipam");
   if (!ipam) return out;
   JsonArray ranges;
-  if (const YamlNode* config = ipam->find("config")) {
-    for (const YamlNode& range : config->items) {
-      JsonObject entry{{"Subnet", range.text_of("subnet")}};
-      if (range.find("gateway")) entry["Gateway"] = range.text_of("gateway");
-      if (range.find("ip_range")) entry["IPRange"] = range.text_of("ip_range");
-      ranges.push_back(std::move(entry));
-    }
+  for (const YamlNode& range : field_or_empty(*ipam, "config").items) {
+    JsonObject entry{{"Subnet", range.text_of("subnet")}};
+    if (range.find("gateway")) entry["Gateway"] = range.text_of("gateway");
+    if (range.find("ip_range")) entry["IPRange"] = range.text_of("ip_range");
+    ranges.push_back(std::move(entry));
   }
   out["IPAM"] = JsonObject{{"Driver", ipam->find("driver") ? ipam->text_of("driver") : "default"},
                            {"Config", std::move(ranges)}};

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "compose/spec/map_index.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {
@@ -47,9 +48,7 @@ Result<> check_file_references(const std::string& text) {
       return file_reference_error(include->mark, "include");
     if (const YamlNode* services = document.find("services")) TRYV(check_service_file_references(*services));
     for (const std::string section : {"secrets", "configs"}) {
-      const YamlNode* definitions = document.find(section);
-      if (!definitions) continue;
-      for (const YamlEntry& entry : definitions->entries)
+      for (const YamlEntry& entry : field_or_empty(document, section).entries)
         if (const YamlNode* file = entry.value.find("file"))
           return file_reference_error(file->mark, section + "." + entry.key + ".file");
     }
@@ -61,9 +60,7 @@ Result<> check_file_references(const std::string& text) {
 // runs after interpolation, because a variable can expand to a relative path.
 Result<> check_host_paths(const Project& project) {
   for (const YamlEntry& service : project.section("services").entries) {
-    const YamlNode* mounts = service.value.find("volumes");
-    if (!mounts) continue;
-    for (const YamlNode& mount : mounts->items)
+    for (const YamlNode& mount : field_or_empty(service.value, "volumes").items)
       if (mount.text_of("source").starts_with(kVirtualDirPrefix))
         return file_reference_error(mount.mark, "services." + service.key + ".volumes");
   }

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "compose/load/interpolation.h"
+#include "compose/spec/map_index.h"
 #include "compose/stack/upload.h"
 
 namespace panal::compose {
@@ -21,15 +22,11 @@ class VariableCollector {
   void scan(const YamlNode& document) {
     scan_references(document);
     for (const std::string_view section : {"secrets", "configs"}) {
-      const YamlNode* definitions = document.find(section);
-      if (!definitions) continue;
-      for (const YamlEntry& entry : definitions->entries)
+      for (const YamlEntry& entry : field_or_empty(document, section).entries)
         if (const std::string name = entry.value.text_of("environment"); !name.empty())
           require(name).is_secret |= section == "secrets";
     }
-    const YamlNode* services = document.find("services");
-    if (!services) return;
-    for (const YamlEntry& service : services->entries)
+    for (const YamlEntry& service : field_or_empty(document, "services").entries)
       if (const YamlNode* environment = service.value.find("environment")) add_bare_names(*environment);
   }
 

@@ -16,6 +16,7 @@
 #include "compose/load/interpolation.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
+#include "compose/spec/map_index.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
@@ -41,9 +42,8 @@ std::string profile_lines(const Project& project) {
   std::set<std::string> names;
   for (const YamlNode* services : {&project.section("services"), &project.disabled_services}) {
     for (const YamlEntry& service : services->entries) {
-      const YamlNode* service_profiles = service.value.find("profiles");
-      if (!service_profiles) continue;
-      for (const YamlNode& profile : service_profiles->items) names.insert(profile.text);
+      for (const YamlNode& profile : field_or_empty(service.value, "profiles").items)
+        names.insert(profile.text);
     }
   }
   return names.empty() ? "" : join(std::vector<std::string>(names.begin(), names.end()), "\n") + "\n";

@@ -6,6 +6,7 @@
 #include "cli/compose/operations/images.h"
 #include "cli/image/transfer.h"
 #include "client/images.h"
+#include "compose/spec/map_index.h"
 
 namespace panal::compose {
 
@@ -54,8 +55,7 @@ Result<> push_images(const CommandContext& ctx, const Project& project,
     const YamlNode* build = service.find("build");
     if (!build || !service.find("image")) continue;
     std::vector<std::string> images = {service.text_of("image")};
-    const YamlNode* tags = build->find("tags");
-    for (const YamlNode& tag : tags ? tags->items : std::vector<YamlNode>()) images.push_back(tag.text);
+    for (const YamlNode& tag : field_or_empty(*build, "tags").items) images.push_back(tag.text);
     for (const std::string& image : images) {
       if (ctx.dry_run) {
         ctx.report("Image", image, "Pushed");

@@ -24,9 +24,7 @@ void add_flag(BuildArgv& argv, const std::string& flag, const std::string& value
 
 // Adds a --secret for each build secret. The Dockerfile knows it by its `target`, or else by its key.
 void add_secrets(BuildArgv& argv, const YamlNode& build, const Project& project) {
-  const YamlNode* secrets = build.find("secrets");
-  if (!secrets) return;
-  for (const YamlNode& reference : secrets->items) {
+  for (const YamlNode& reference : field_or_empty(build, "secrets").items) {
     const YamlNode* secret = project.section("secrets").find(reference.text_of("source"));
     if (!secret) continue;
     const std::string target =
