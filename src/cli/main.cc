@@ -17,14 +17,13 @@
 #include "cli/command/unsupported.h"
 #include "cli/completion.h"
 #include "cli/compose/compose.h"
-#include "cli/compose/standalone.h"
 #include "cli/lab_command.h"
 #include "cli/markdown_reference.h"
 #include "cli/options/validation.h"
 #include "cli/plugins.h"
-#include "cli/system/client_version.h"
+#include "cli/system/version.h"
 #include "cli/terminal/stdio.h"
-#include "cli/ui/ui.h"
+#include "cli/ui/lab_handler.h"
 
 namespace panal::cli {
 

@@ -11,7 +11,6 @@
 #include "cli/format/problems.h"
 #include "cli/http_ingress/traefik_import.h"
 #include "client/ingress.h"
-#include "client/ingress_settings.h"
 #include "client/swarm.h"
 
 namespace panal::cli {
@@ -43,8 +42,15 @@ constexpr Flag kTraefikFlags[] = {
 // now.
 void add_running_traefik(const TraefikFinder& finder, const std::string& name, TraefikImport& stored) {
   const auto traefik = finder.describe(name);
+  if (traefik && traefik->container_id.empty()) return;  // Without a task, it protects no site.
   auto running = traefik ? import_traefik(finder, *traefik) : fail(traefik.error());
-  if (!running || !running->is_complete()) return;
+  if (!running || !running->is_complete()) {
+    stored.running_error = fmt::format(
+        "failed to read the configuration of {}, which may protect a site that the stored one would open: {}",
+        name, running ? running->notes.front() : running.error().message);
+    stored.notes.push_back("WARNING: " + stored.running_error);
+    return;
+  }
   stored.running_options = stored_traefik_options(running->options);
   stored.certificates = std::move(running->certificates);
 }
@@ -80,19 +86,12 @@ Result<TraefikImport> read_traefik(const Session& session, const IngressSettings
 
 // The file may name the paths in Traefik's container, so a missing one is no error.
 void import_local_certificates(const TraefikOptions& file, TraefikImport& imported) {
-  const auto read_pem = [](const std::string& value) -> Result<std::string> {
-    if (value.contains("-----BEGIN")) return value;
-    return read_file(value, kMaxTraefikFileBytes);
-  };
-  for (const auto& [key, value] : file) {
-    if (!key.starts_with("tls.") || !key.ends_with(".certfile")) continue;
-    const auto chain = read_pem(value);
-    const auto private_key = read_pem(traefik_option(file, key.substr(0, key.rfind('.')) + ".keyfile"));
-    if (chain && private_key)
-      imported.certificates.push_back({*chain, *private_key});
+  const auto read = [](const std::string& path) { return read_file(path, kMaxTraefikFileBytes); };
+  for (const auto& certificate : read_named_certificates(file, read)) {
+    if (certificate)
+      imported.certificates.push_back(*certificate);
     else
-      imported.notes.push_back("WARNING: a certificate was not imported: " +
-                               (chain ? private_key : chain).error().message);
+      imported.notes.push_back("WARNING: a certificate was not imported: " + certificate.error().message);
   }
 }
 
@@ -239,10 +238,11 @@ Result<std::vector<JsonObject>> compare_sites(const Session& session, IngressSet
   TRY(const auto certified, certified_hosts(session, imported));
 
   const bool has_entry_points = !traefik_options_below(settings.traefik_options, "entrypoints.").empty();
+  const bool is_known = has_entry_points && imported.is_complete() && imported.running_error.empty();
   std::vector<JsonObject> rows;
   for (RouteReport& route : preview.routes)
     if (route.label.starts_with("traefik."))
-      if (JsonObject row = site_row(std::move(route), certified, has_entry_points && imported.is_complete());
+      if (JsonObject row = site_row(std::move(route), certified, is_known);
           rows.empty() || rows.back() != row)
         rows.push_back(std::move(row));
   sort_rows(rows, "Site");
@@ -281,6 +281,11 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
                 "the running Traefik protects a site that the stored configuration would open, so nothing "
                 "has changed: "
                 "--dry-run lists the sites, and --from NAME imports Traefik's configuration again");
+  } else if (!imported.running_error.empty() && turns_on && !current.traefik_labels) {
+    return fail(
+        Code::kConflict,
+        "nothing has changed: " + imported.running_error +
+            "\nCorrect that, or remove Traefik to use the stored configuration, and run the command again.");
   } else if (is_older_daemon) {
     TRYV(client::IngressSettingsApi(session.client)
              .update({.traefik_labels = turns_on || current.traefik_labels}));

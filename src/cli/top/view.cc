@@ -7,8 +7,7 @@
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
 #include "cli/format/values.h"
-#include "client/paths.h"
-#include "client/problems.h"
+#include "client/diagnostics.h"
 #include "client/swarm.h"
 
 namespace panal::cli {
@@ -103,7 +102,7 @@ class SwarmViewBuilder {
     for (const ServiceInfo& service : swarm_.services)
       out.rows.push_back({service.name,
                           {fmt::format("{}/{}", service.running_tasks, service.desired_tasks),
-                           service.image.substr(0, service.image.find('@')),
+                           service.image().substr(0, service.image().find('@')),
                            std::string(client::update_state_name(service.update_state))},
                           by_service_[service.id].usage});
     return out;

@@ -1,11 +1,12 @@
 // Implements pull, push and build.
 #include <set>
 
+#include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
-#include "cli/compose/commands/selection.h"
-#include "cli/compose/operations/delegate.h"
-#include "cli/compose/operations/image_builder.h"
+#include "cli/compose/operations/images.h"
+#include "cli/image/transfer.h"
 #include "client/images.h"
+#include "compose/spec/map_index.h"
 
 namespace panal::compose {
 
@@ -54,17 +55,17 @@ Result<> push_images(const CommandContext& ctx, const Project& project,
     const YamlNode* build = service.find("build");
     if (!build || !service.find("image")) continue;
     std::vector<std::string> images = {service.text_of("image")};
-    const YamlNode* tags = build->find("tags");
-    for (const YamlNode& tag : tags ? tags->items : std::vector<YamlNode>()) images.push_back(tag.text);
+    for (const YamlNode& tag : field_or_empty(*build, "tags").items) images.push_back(tag.text);
     for (const std::string& image : images) {
       if (ctx.dry_run) {
         ctx.report("Image", image, "Pushed");
         continue;
       }
-      std::vector<std::string> argv = {"push", image};
-      if (ctx.args.get_bool("quiet") || ctx.progress != ProgressMode::kText) argv.emplace_back("--quiet");
-      TRY(const int code, run_cli(ctx, argv));
-      if (code == 0) continue;
+      const bool is_quiet = ctx.args.get_bool("quiet") || ctx.progress != ProgressMode::kText;
+      const auto pushed = cli::push_image(ctx.client, ctx.config, image, {}, /*all_tags=*/false, is_quiet);
+      if (pushed && ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pushed");
+      if (pushed) continue;
+      cli::print_error(pushed.error().message);
       const std::string message = "failed to push image " + image + " of service \"" + name + "\"";
       if (!ctx.args.get_bool("ignore-push-failures")) return fail(Code::kInternal, message);
       warn(message);

@@ -1,22 +1,135 @@
 #include "cli/compose/swarm/deployer.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "cli/compose/swarm/removal.h"
-#include "cli/compose/swarm/secrets.h"
 #include "cli/compose/swarm/service_images.h"
 #include "cli/compose/swarm/service_wait.h"
 #include "client/networks.h"
-#include "client/service_devices.h"
 #include "client/swarm.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/requests.h"
-#include "compose/stack/canonical.h"
 #include "compose/stack/devices.h"
+#include "compose/stack/diff.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {
 
 namespace {
+
+using IdsByName = std::map<std::string, std::string>;
+
+// Deploys the `secrets` or the `configs` section, which differ only in their name and their API.
+class SecretSection {
+ public:
+  SecretSection(client::SecretApi api, std::string kind, const Project& project, const DeployOptions& options)
+      : api_(std::move(api)),
+        kind_(std::move(kind)),
+        section_(kind_ + "s"),
+        project_(project),
+        options_(options) {}
+
+  Result<IdsByName> deploy() const {
+    IdsByName ids;
+    if (project_.section(section_).entries.empty()) return ids;
+    TRY(const std::vector<client::SecretInfo> existing, api_.list());
+    for (const YamlEntry& entry : project_.section(section_).entries) {
+      const std::string name = entry.value.text_of("name");
+      const auto current = std::ranges::find(existing, name, &client::SecretInfo::name);
+      const auto id = ensure(entry, current == existing.end() ? nullptr : &*current);
+      if (id)
+        ids[name] = *id;
+      else if (is_mounted(entry.key))
+        return fail(id.error());
+      else
+        options_.warn("Skipping " + section_ + "." + entry.key +
+                      ", which no service mounts: " + id.error().message);
+    }
+    if (existing.empty()) return ids;
+
+    // New content gets a new ID, and the old ID now refers to the previous version.
+    TRY(const std::vector<client::SecretInfo> updated, api_.list());
+    for (const client::SecretInfo& object : updated)
+      if (const auto id = ids.find(object.name); id != ids.end()) id->second = object.id;
+    return ids;
+  }
+
+ private:
+  // Creates or updates one secret or config, or only checks that an external one exists. After an update, the
+  // returned ID is still the one from before it.
+  Result<std::string> ensure(const YamlEntry& entry, const client::SecretInfo* current) const {
+    const std::string name = entry.value.text_of("name");
+    if (is_enabled(entry.value, "external")) {
+      if (current) return current->id;
+      return fail(Code::kNotFound,
+                  kind_ + " \"" + name + "\" is declared as external, but could not be found");
+    }
+    TRY(const std::string content, read_content(entry));
+    const JsonObject spec = make_stack_file_request(project_, project_.name, section_, entry.key, content);
+    if (!current) {
+      TRY(std::string id, api_.create(spec));
+      options_.report("Creating " + kind_ + " " + name);
+      return id;
+    }
+    const auto updated = update(*current, spec);
+    if (updated) return current->id;
+    return fail(updated.error().code,
+                name + ": " + updated.error().message +
+                    "; to deploy different content, give it a new name in the Compose file");
+  }
+
+  // The daemon rejects new content without the label `panal.versions`. It never returns a secret's content,
+  // so only that rejection shows a change. An object of this stack then gets the label, and keeps it for
+  // rollbacks. Any other object may have users that do not expect a change.
+  Result<> update(const client::SecretInfo& current, JsonObject spec) const {
+    const auto stack = current.labels.find(kStackLabel);
+    if (stack == current.labels.end() || stack->second != project_.name) return api_.update(current, spec);
+    JsonObject& labels = spec["Labels"].as_object();
+    if (const auto versions = current.labels.find(kVersionsLabel); versions != current.labels.end())
+      labels.emplace(kVersionsLabel, versions->second);
+    Result<> updated = api_.update(current, spec);
+    if (updated || updated.error().code != Code::kInvalid || labels.contains(kVersionsLabel)) return updated;
+    labels[kVersionsLabel] = "5";
+    TRYV(api_.update(current, spec));
+    options_.report("Updating " + kind_ + " " + current.name);
+    return {};
+  }
+
+  Result<std::string> read_content(const YamlEntry& entry) const {
+    if (const YamlNode* file = entry.value.find("file")) return options_.read(file->text);
+    const YamlNode* variable = entry.value.find("environment");
+    if (!variable) return entry.value.text_of("content");
+    const auto value = project_.variables.find(variable->text);
+    if (value != project_.variables.end()) return value->second;
+    return fail(Code::kInvalid,
+                section_ + "." + entry.key + ": environment variable " + variable->text + " is not set");
+  }
+
+  bool is_mounted(const std::string& key) const {
+    const auto refers_to_key = [&](const YamlNode& reference) { return reference.text_of("source") == key; };
+    return std::ranges::any_of(project_.section("services").entries, [&](const YamlEntry& service) {
+      const YamlNode* references = service.value.find(section_);
+      return references && std::ranges::any_of(references->items, refers_to_key);
+    });
+  }
+
+  const client::SecretApi api_;
+  const std::string kind_;  // "secret" or "config"
+  const std::string section_;
+  const Project& project_;
+  const DeployOptions& options_;
+};
+
+// Creates and updates the secrets and configs of a stack, and returns their IDs. A failure is only a warning
+// if no service mounts the secret or config.
+Result<StackIds> ensure_secrets_and_configs(const Context& ctx, const Project& project,
+                                            const DeployOptions& options) {
+  StackIds ids;
+  TRY(ids.secrets, SecretSection(ctx.client.secrets(), "secret", project, options).deploy());
+  TRY(ids.configs, SecretSection(ctx.client.configs(), "config", project, options).deploy());
+  return ids;
+}
 
 constexpr int kMaxUpdateAttempts = 5;
 constexpr int kRolledBackExitCode = 2;
@@ -112,8 +225,7 @@ class StackDeployer {
 
   Result<> ensure_network(const YamlEntry& network) {
     const std::string name = network.value.text_of("name");
-    // Every node already has the networks host, bridge and none.
-    if (is_node_network(name)) return {};
+    if (is_predefined_network(name)) return {};
     const auto existing = ctx_.client.networks().inspect(name, {.swarm_scope_only = true});
     if (existing) {
       // An existing network is never updated. Its ID is kept because current service specs refer to it.
@@ -140,11 +252,11 @@ class StackDeployer {
   Result<> ensure_service(const std::string& service, const client::ServiceInfo* current) {
     if (current && recreate_policy(service) == RecreatePolicy::kNever) return {};
     TRYV(images_.prepare(service));
-    TRY(JsonObject spec,
+    TRY(ServiceRequest request,
         make_stack_service_request(project_, project_.name, service, service_image(project_, service), ids_));
-    for (const auto& [label, value] : device_labels_[service]) spec["Labels"].as_object()[label] = value;
+    for (const auto& [label, value] : device_labels_[service]) request.spec.labels[label] = value;
     TRY(const client::WriteResult response,
-        current ? update_service(service, *current, spec) : create_service(std::move(spec)));
+        current ? update_service(service, *current, request) : create_service(std::move(request)));
     const std::string name = scoped_name(project_.name, service);
     options_.report(current ? "Updating service " + name + " (id: " + current->id + ")"
                             : "Creating service " + name);
@@ -152,20 +264,21 @@ class StackDeployer {
     return {};
   }
 
-  Result<client::WriteResult> create_service(JsonObject spec) const {
-    TRYV(images_.resolve(spec, /*current=*/nullptr));
-    return ctx_.client.services().create(spec, images_.credentials_for(spec));
+  Result<client::WriteResult> create_service(ServiceRequest request) const {
+    images_.resolve(request.spec.task, /*current=*/nullptr);
+    return ctx_.client.services().create(request.body(), images_.credentials_for(request.spec.task));
   }
 
   // Retries on a version conflict. The swarm changes a service during a rollout, such as the one that a new
   // secret has just started.
   Result<client::WriteResult> update_service(const std::string& service, client::ServiceInfo current,
-                                             const JsonObject& desired) const {
+                                             const ServiceRequest& desired) const {
     for (int attempt = 1;; ++attempt) {
-      JsonObject spec = desired;
-      preserve_current_settings(service, current, spec);
-      TRYV(images_.resolve(spec, &current));
-      auto updated = ctx_.client.services().update(current, spec, {.auth = images_.credentials_for(spec)});
+      ServiceRequest request = desired;
+      preserve_current_settings(service, current, request);
+      images_.resolve(request.spec.task, &current);
+      auto updated = ctx_.client.services().update(current, request.body(),
+                                                   {.auth = images_.credentials_for(request.spec.task)});
       if (updated || attempt == kMaxUpdateAttempts) return updated;
       auto latest = ctx_.client.services().inspect(current.id);
       // An unchanged version means that the error was not a conflict.
@@ -176,18 +289,14 @@ class StackDeployer {
 
   // Keeps the parts of the current spec that the file does not determine.
   void preserve_current_settings(const std::string& service, const client::ServiceInfo& current,
-                                 JsonObject& spec) const {
-    // The daemon stores networks by ID, but the new spec names them, so the IDs are translated for
-    // comparison.
-    const Json current_spec = with_network_names(current.spec, network_names_);
+                                 ServiceRequest& request) const {
     // The ForceUpdate counter is carried over, because resetting it would replace the tasks of a service that
     // `service update --force` has updated. RecreatePolicy::kAlways increments it to replace them.
     const bool is_forced = recreate_policy(service) == RecreatePolicy::kAlways;
-    spec["TaskTemplate"].as_object()["ForceUpdate"] =
-        int_at(current_spec, {"TaskTemplate", "ForceUpdate"}) + (is_forced ? 1 : 0);
+    request.spec.task.force_update = current.typed_spec.task.force_update + (is_forced ? 1 : 0);
     // A spec that differs only in notation would also make the swarm replace the tasks.
-    preserve_notation(current_spec, spec);
-    images_.preserve_digest(service, current, spec);
+    preserve_notation(with_network_names(current.spec, network_names_), request);
+    images_.preserve_digest(service, current, request.spec.task);
   }
 
   Result<> wait_for(const std::string& service, Condition condition) const {
