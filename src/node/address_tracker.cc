@@ -45,7 +45,7 @@ Task<void> AddressTracker::run() {
 // Resolves the advertised host name and reconciles with the result, unless the name has changed meanwhile.
 Task<void> AddressTracker::resolve_name() {
   const AddressSource source = deps_.membership().sources.advertise;
-  auto resolved = co_await deps_.network.resolve(source.name);
+  auto resolved = co_await deps_.resolve(source.name);
   if (!resolved || !is_running() || source != deps_.membership().sources.advertise) co_return;
   resolved_ = std::move(*resolved);
   reconcile();

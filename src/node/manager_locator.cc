@@ -161,7 +161,7 @@ Task<std::vector<std::string>> ManagerLocator::resolve_join_hosts() {
   for (const std::string& text : std::vector(deps_.identity.membership().join_hosts)) {
     const auto host = parse_host_port(text, kManagementPort);
     if (!host || !should_search()) continue;
-    auto resolved = (co_await deps_.network.resolve(host->host)).value_or(std::vector<std::string>{});
+    auto resolved = (co_await deps_.resolve(host->host)).value_or(std::vector<std::string>{});
     resolved.resize(std::min(resolved.size(), kMaxAddressesPerJoinHost));
     for (const std::string& ip : resolved) addresses.push_back(HostPort{ip, host->port}.text());
   }

@@ -19,6 +19,7 @@ MembershipDriver::MembershipDriver(const SwarmDeps& deps, NodeIdentity& identity
       identity_(identity),
       ca_(ca),
       hooks_(hooks),
+      background_(background),
       joiner_({deps.loop, deps.crypto, deps.transport, background, deps.network, identity,
                std::bind_front(&MembershipDriver::complete_join, this)}) {}
 
@@ -30,7 +31,7 @@ Error MembershipDriver::not_manager_error() const {
 
 // Any previous member must have stopped.
 SwarmMember& MembershipDriver::build_member() {
-  member_ = std::make_shared<SwarmMember>(deps_, identity_, ca_, hooks_);
+  member_ = std::make_shared<SwarmMember>(deps_, identity_, ca_, hooks_, background_);
   if (shutdown_.is_cancelled()) member_->shutdown();
   return *member_;
 }

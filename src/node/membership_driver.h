@@ -51,6 +51,7 @@ class MembershipDriver {
   NodeIdentity& identity_;
   CaServer& ca_;
   ManagerHooks& hooks_;
+  Scope& background_;
   Joiner joiner_;
   std::shared_ptr<SwarmMember> member_;
   CancelToken shutdown_;

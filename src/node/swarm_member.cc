@@ -7,10 +7,11 @@
 
 namespace panal {
 
-SwarmMember::SwarmMember(const SwarmDeps& deps, NodeIdentity& identity, CaServer& ca, ManagerHooks& hooks)
+SwarmMember::SwarmMember(const SwarmDeps& deps, NodeIdentity& identity, CaServer& ca, ManagerHooks& hooks,
+                         Scope& node_background)
     : deps_(deps),
       context_{deps.loop,   deps.entropy, deps.crypto, deps.transport, deps.network, deps.files,
-               *deps.vault, deps.dir,     identity,    background_,    stop_},
+               *deps.vault, deps.dir,     identity,    background_,    stop_,        node_background},
       host_({context_, directory_, deps.manager, hooks}),
       client_({context_, host_, directory_}),
       agent_({context_, deps.executor, deps.images, deps.volumes, host_, client_, directory_}),

@@ -15,7 +15,8 @@ namespace panal {
 
 class SwarmMember : public std::enable_shared_from_this<SwarmMember> {
  public:
-  SwarmMember(const SwarmDeps& deps, NodeIdentity& identity, CaServer& ca, ManagerHooks& hooks);
+  SwarmMember(const SwarmDeps& deps, NodeIdentity& identity, CaServer& ca, ManagerHooks& hooks,
+              Scope& node_background);
 
   // Starts the manager, if the node has that role, and listens. The saved credentials must be in use.
   Result<> resume();

@@ -20,8 +20,11 @@ struct MemberContext {
   NodeIdentity& identity;
   Scope& background;  // Shared, because the work of one component can start that of another.
   CancelToken& stop;
+  Scope& node_background;  // For work that may outlive the member, and so must not refer to it.
 
   const Membership& membership() const { return identity.membership(); }
+  // Works like HostNetwork::resolve(), but fails as soon as the member stops, because a lookup may hang.
+  Task<Result<std::vector<std::string>>> resolve(std::string name) const;
 };
 
 }  // namespace panal

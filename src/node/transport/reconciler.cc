@@ -161,7 +161,7 @@ Task<void> TransportReconciler::add_hint(std::string manager_id, std::string add
   const std::string host = without_port(address);
   if (is_ip(host)) co_return device_.add_hint(manager_id, host);
 
-  const auto ips = (co_await deps_.network.resolve(host)).value_or(std::vector<std::string>{});
+  const auto ips = (co_await deps_.resolve(host)).value_or(std::vector<std::string>{});
   const auto has_route = [this](const std::string& ip) { return !deps_.network.source_address(ip).empty(); };
   if (const auto ip = std::ranges::find_if(ips, has_route); ip != ips.end())
     device_.add_hint(manager_id, *ip);
