@@ -69,8 +69,6 @@ Result<> MembershipDriver::resume() {
     return {};
   }
 
-  // A crash may have interrupted a demotion.
-  if (identity_.membership().raft_id == 0) remove_raft_log(*deps_.files, deps_.dir);
   if (!identity_.is_locked()) return start_from_saved_credentials();
   log::warn("the swarm is locked; run docker swarm unlock to start this manager");
   start_locked();
@@ -80,6 +78,9 @@ Result<> MembershipDriver::resume() {
 Result<> MembershipDriver::start_from_saved_credentials() {
   SwarmMember& member = build_member();
   TRYV(identity_.load_credentials());
+  // A crash may have interrupted a demotion.
+  if (identity_.membership().raft_id == 0 && (!identity_.has_unsaved_changes() || identity_.save()))
+    remove_raft_log(*deps_.files, deps_.dir);
   TRYV(member.resume());
   member.start(volume_swarm());
   deps_.vault->remove_unused_keys();
@@ -122,7 +123,8 @@ Task<Result<>> MembershipDriver::unlock(std::string key) {
   co_await member_->stop();
   deps_.vault->reset();
   (void)deps_.vault->open();  // The error of the start is the one to report.
-  identity_.observe(membership::UnlockFailed{});
+  // The start may have turned autolock off, to finish an interrupted demotion.
+  identity_.observe(identity_.is_locked() ? membership::Observation(membership::UnlockFailed{}) : Finished{});
   start_locked();
   co_return started;
 }
