@@ -46,7 +46,10 @@ Result<> SwarmMember::resume() {
 
 Task<Result<>> SwarmMember::force_new_cluster() {
   roaming_.addresses().reconcile();
-  roaming_.transport().resume(agent_.saved_tables());
+  const std::optional<Assignments> saved = agent_.saved_tables();
+  roaming_.transport().resume(saved);
+  if (saved)
+    agent_.peers_listed.emit(*saved);  // Removed nodes stay locked out if the manager fails to start.
   return bootstrap_.force_new_cluster();
 }
 
