@@ -132,12 +132,12 @@ void NodeIdentity::clear() {
   saved_ = {};
   credentials_ = {};
   certificate_.reset();
-  deps_.vault.reset();
   membership_changed.emit();
 }
 
 // Removes identity.json first, so that a crash cannot leave a membership with missing files.
 Result<> NodeIdentity::remove_files() {
+  deps_.vault.reset();  // Otherwise it could go on encrypting with keys that are no longer on disk.
   TRYV(deps_.files.remove(deps_.dir + "/identity.json"));
   (void)deps_.files.sync_dir(deps_.dir);  // The secrets must be removed even if the sync fails.
   return deps_.files.remove_tree(deps_.dir);

@@ -58,9 +58,9 @@ class NodeIdentity {
   Result<> replace_credentials(NodeCredentials credentials, WallTime now);
   Result<> save();
 
-  // Forgets the identity and the vault's keys, and closes all connections. The files remain.
+  // Forgets the identity, and closes all connections. The files remain.
   void clear();
-  // Removes the whole swarm directory.
+  // Removes the whole swarm directory, and forgets the vault's keys.
   Result<> remove_files();
 
   Signal<> certificate_changed;  // Whenever a certificate comes into use, also at startup.
