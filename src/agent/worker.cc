@@ -275,8 +275,8 @@ Task<void> Worker::remove_container(std::string task_id, std::string container_i
   if (container_id.empty()) co_return;
   if (executor_.stage(container_id) == Executor::Stage::kRunning) {
     co_await stop_container(task_id, container_id);
-    if (stop_.is_cancelled())
-      co_return;  // The next daemon start, or leaving the swarm, removes the container.
+    // The next daemon start, or leaving the swarm, removes the container.
+    if (stop_.is_cancelled()) co_return;
   }
   const auto removed = co_await executor_.remove(container_id);
   if (!removed && removed.error().code != Code::kNotFound)

@@ -116,7 +116,7 @@ class Api {
   // Serves one request. If the handler fails or sends nothing, this sends the error or "204 No Content".
   Task<void> handle(HttpExchange& http, Origin origin = Origin::kClient);
   // Registers a route. In a pattern such as "/containers/{}/start", "{}" matches one path segment and "{*}"
-  // matches one or more. The first matching route wins.
+  // matches one or more. The first matching route wins, and a GET route also matches a HEAD request.
   void route(std::string method, std::string pattern, Handler handler, RouteScope scope = RouteScope::kLocal);
   // Registers a route whose response has secrets or the data of a volume. A read-only socket proxy passes GET
   // requests below Docker's prefixes, so this is "POST /panal" followed by `pattern`. "GET `pattern`" works

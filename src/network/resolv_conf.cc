@@ -25,7 +25,7 @@ ResolvConf parse_resolv_conf(std::string_view text) {
     if (parts.size() < 2) continue;
     const std::string key = parts[0];
     parts.erase(parts.begin());
-    // "domain" is the obsolete form of "search".
+    // "domain" is the obsolete form of "search". The last such line wins; see resolv.conf(5).
     if (key == "nameserver")
       out.servers.push_back(parts[0]);
     else if (key == "search" || key == "domain")

@@ -65,6 +65,7 @@ class PolledFeed {
   static PolledFeed paths(ApiDeps& deps, LineStream& stream) {
     return {deps, stream, "paths", fetch_paths_json, "{}"};
   }
+
   // Even an empty list is sent once, because a client keeps its list when it reconnects.
   static PolledFeed problems(ApiDeps& deps, LineStream& stream) {
     return {deps, stream, "problems", fetch_problems_json, ""};

@@ -146,6 +146,7 @@ Task<std::map<std::string, NodeQueryResponse>> query_nodes(ApiDeps& deps,
       if (response) responses[node_id] = std::move(*response);
     }
   };
+
   Scope workers;
   for (size_t i = 0; i < std::min(kMaxConcurrentQueries, queries.size()); ++i) workers.spawn(run_worker());
   co_await workers.join();

@@ -37,6 +37,7 @@ class ContainerCreator {
                                     std::optional<ImagePlatform> platform);
 
  private:
+  // These two complete the record, and create nothing that needs a rollback.
   Result<> configure(Container& c, const std::optional<ImagePlatform>& platform,
                      std::vector<std::string>& warnings);
   void fill_host_defaults(HostConfig& host);
