@@ -15,14 +15,7 @@ def _content(source, size):
     return source.randbytes(size // 2).hex().encode()
 
 
-def big_archive():
-    """Its path; made once."""
-    folder = os.path.join(lab.CACHE, "images")
-    path = os.path.join(folder, NAME + ".tar")
-    fingerprint = imagekit.fingerprint_of(__file__, imagekit.__file__)
-    if imagekit.up_to_date(path, fingerprint):
-        return path
-    os.makedirs(folder, exist_ok=True)
+def _layers():
     source, layers = random.Random(500), []
     for number in range(LAYERS):
         layer = imagekit.Layer(f"bench layer {number}")
@@ -30,6 +23,32 @@ def big_archive():
         for index in range(count):
             layer.file(f"/data/{number}/{index % 50}/file-{index}", _content(source, LAYER_BYTES // count))
         layers.append(layer)
-    imagekit.Image([NAME + ":latest"], layers, Cmd=["/none"]).save(path)
-    imagekit.remember_inputs(path, fingerprint, set())
+    return layers
+
+
+def _cached(name, make_image):
+    folder = os.path.join(lab.CACHE, "images")
+    path = os.path.join(folder, name + ".tar")
+    fingerprint = imagekit.fingerprint_of(__file__, imagekit.__file__)
+    if imagekit.up_to_date(path, fingerprint):
+        return path
+    os.makedirs(folder, exist_ok=True)
+    image = make_image()
+    image.save(path)
+    imagekit.remember_inputs(path, fingerprint, image.sources())
     return path
+
+
+def big_archive():
+    """Its path; made once."""
+    return _cached(NAME, lambda: imagekit.Image([NAME + ":latest"], _layers(), Cmd=["/none"]))
+
+
+def runnable_archive(version):
+    """Returns the path of the image NAME:version, which also has a program to run. Versions differ in one file of the last layer."""
+    def make_image():
+        layers = _layers()
+        layers[0].program("/bin/sleep")
+        layers[-1].file("/version", version)
+        return imagekit.Image([f"{NAME}:{version}"], layers, Cmd=["/bin/sleep", "900"], StopSignal="SIGKILL")
+    return _cached(f"{NAME}-{version}", make_image)

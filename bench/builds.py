@@ -9,7 +9,7 @@ from collections.abc import Callable
 from engines import Engine, Failed, lab  # first: it fetches what buildkit needs
 import buildkit
 from measures import interleave, timed
-from table import Goal, Row
+from table import Row
 
 DOCKERFILE = """FROM alpine AS make
 WORKDIR /src
@@ -23,8 +23,6 @@ RUN test -e /usr/local/bin/tool
 CMD ["tool"]
 """
 FILES, BYTES = 20000, 200 << 20
-COLD = Goal("three times faster", of_docker=1 / 3)
-UNCHANGED = Goal("five times faster", of_docker=1 / 5)
 LONG = 300  # seconds
 
 COMPOSE = """services:
@@ -51,12 +49,12 @@ def write(root: str, files: dict[str, str]) -> str:
     return root
 
 
-def row(what: str, unit: str, goal: Goal | None, engines: list[Engine], rounds: int, measure: Callable[[Engine], float]) -> Row:
+def row(what: str, unit: str, engines: list[Engine], rounds: int, measure: Callable[[Engine], float]) -> Row:
     docker, panal = interleave(engines, rounds, measure)
-    return Row(what, unit, docker, panal, goal)
+    return Row(what, unit, docker, panal)
 
 
-def both_ways(engines: list[Engine], what: str, goal: Goal, rounds: int, root: str, before: Prepare, flag: str = "") -> list[Row]:
+def both_ways(engines: list[Engine], what: str, rounds: int, root: str, before: Prepare, flag: str = "") -> list[Row]:
     """A build of the folder `root`, by the client and without it. `before` is not measured."""
     def by_client(engine: Engine) -> float:
         before(engine)
@@ -71,8 +69,8 @@ def both_ways(engines: list[Engine], what: str, goal: Goal, rounds: int, root: s
             raise Failed(str(error)) from None
 
     unit = "ms" if rounds > 3 else "s"
-    return [row(f"docker build, {what}", unit, goal, engines, rounds, by_client),
-            row("   daemon only", unit, goal, engines, rounds, alone)]
+    return [row(f"docker build, {what}", unit, engines, rounds, by_client),
+            row("   daemon only", unit, engines, rounds, alone)]
 
 
 def nothing(engine: Engine) -> None:
@@ -86,9 +84,9 @@ def steps(engines: list[Engine], rounds: int) -> list[Row]:
         write(root, {"Dockerfile": DOCKERFILE, "small": "small\n"})
         for engine in engines:
             engine.must("build", "-q", "-t", "built", root)
-        return [row("docker buildx version (client startup time)", "ms", None, engines, rounds, lambda engine: timed(engine.must, "buildx", "version")),
-                *both_ways(engines, "ten steps in two stages, no cache", COLD, rounds, root, nothing, "no-cache"),
-                *both_ways(engines, "the same, all cached", UNCHANGED, rounds, root, nothing)]
+        return [row("docker buildx version (client startup time)", "ms", engines, rounds, lambda engine: timed(engine.must, "buildx", "version")),
+                *both_ways(engines, "ten steps in two stages, no cache", rounds, root, nothing, "no-cache"),
+                *both_ways(engines, "the same, all cached", rounds, root, nothing)]
 
 
 def many_files(root: str) -> None:
@@ -119,11 +117,11 @@ def files(engines: list[Engine], rounds: int) -> list[Row]:
     with tempfile.TemporaryDirectory(prefix="panal-bench-") as root:
         many_files(root)
         what = f"{BYTES >> 20} MB in {FILES:,} files"
-        rows = both_ways(engines, f"COPY of {what}", COLD, rounds, root, forget)
+        rows = both_ways(engines, f"COPY of {what}", rounds, root, forget)
         for engine in engines:
             known(engine)
-        rows += both_ways(engines, "the same, unchanged", UNCHANGED, rounds, root, nothing)
-        rows += both_ways(engines, "the same, one file changed", COLD, rounds, root, change)
+        rows += both_ways(engines, "the same, unchanged", rounds, root, nothing)
+        rows += both_ways(engines, "the same, one file changed", rounds, root, change)
     for engine in engines:
         forget(engine)
     return rows
@@ -142,7 +140,7 @@ def compose(engines: list[Engine], rounds: int) -> list[Row]:
             if done.returncode != 0:
                 raise Failed(f"docker compose {' '.join(arguments)}: {done.stdout[-300:]}")
 
-        def compared(what: str, goal: Goal, *arguments: str, before: tuple[str, ...] = (), after: tuple[str, ...] = ()) -> Row:
+        def compared(what: str, *arguments: str, before: tuple[str, ...] = (), after: tuple[str, ...] = ()) -> Row:
             def measure(engine: Engine) -> float:
                 if before:
                     call(engine, *before)
@@ -150,10 +148,10 @@ def compose(engines: list[Engine], rounds: int) -> list[Row]:
                 if after:
                     call(engine, *after)
                 return seconds
-            return row(what, "s", goal, engines, rounds, measure)
+            return row(what, "s", engines, rounds, measure)
 
         up, down = ("up", "-d"), ("down", "--volumes")
-        return [compared("docker compose build of three services, no cache", COLD, "build", "--no-cache"),
-                compared("   the same, unchanged", UNCHANGED, "build"),
-                compared("docker compose up of the three", COLD, *up, after=down),
-                compared("docker compose down", COLD, *down, before=up)]
+        return [compared("docker compose build of three services, no cache", "build", "--no-cache"),
+                compared("   the same, unchanged", "build"),
+                compared("docker compose up of the three", *up, after=down),
+                compared("docker compose down", *down, before=up)]

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 import lab
 from engines import Engine, Failed
 from measures import interleave, timed
-from table import Goal, Row
+from table import Row
 
 
 @dataclass
@@ -23,15 +23,13 @@ class Client:
 
 
 def compare(both: list[Client], rounds: int) -> list[Row]:
-    def row(what: str, goal: Goal, *words: str) -> Row:
+    def row(what: str, *words: str) -> Row:
         for client in both:
             client.must(*words)  # warm
         first, second = interleave(both, rounds, lambda client: timed(client.must, *words))
-        return Row(what, "ms", first, second, goal)
+        return Row(what, "ms", first, second)
 
-    faster = Goal("faster than the stock client", of_docker=1)
-    return [row("client: --version", Goal("under 5 ms", 0.005), "--version"), row("client: ps", faster, "ps"),
-            row("client: run --rm alpine true", faster, "run", "--rm", "alpine", "true")]
+    return [row("client: --version", "--version"), row("client: ps", "ps"), row("client: run --rm alpine true", "run", "--rm", "alpine", "true")]
 
 
 def clients(engines: list[Engine], rounds: int) -> list[Row]:

@@ -27,7 +27,7 @@ sys.path[:0] = [os.path.join(REPO, "test", "e2e"), os.path.join(REPO, "test", "i
 sys.dont_write_bytecode = True
 import lab  # noqa: E402
 
-LEAST_FREE_MB = 5000  # both image stores, the registry and the archives together
+LEAST_FREE_MB = 12000  # the image stores of five nodes, the registry and the archives together
 
 
 class NotYet(Exception):

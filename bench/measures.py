@@ -13,7 +13,7 @@ import time
 import lab
 from archive import NAME as BIG, big_archive
 from engines import Failed, NotYet
-from table import Cell, Goal, Row
+from table import Cell, Row
 
 PARALLEL, REPLICAS, MEMORY_CONTAINERS = 50, 20, 10
 PORT, MESH_PORT, HOST_MODE_PORT, REGISTRY_PORT = 18080, 18081, 18082, 5000
@@ -52,31 +52,31 @@ def timed(action, *arguments, **options):
     return time.monotonic() - begin
 
 
-def wait_for(condition, what, seconds=60):
-    """Polls each 5 ms; the seconds it took."""
+def wait_for(condition, what, seconds=60, pause=0.005):
+    """Polls; the seconds it took."""
     begin = time.monotonic()
     while not condition():
         if time.monotonic() - begin > seconds:
             raise Failed(f"{what}: not within {seconds} s")
-        time.sleep(0.005)
+        time.sleep(pause)
     return time.monotonic() - begin
 
 
 # --- one container
 def commands(engines, rounds):
     """The stock CLI, as a person calls it; the CLI's own time is in it, and shown by itself."""
-    def row(what, goal, *arguments):
+    def row(what, *arguments):
         for engine in engines:
             for _ in range(2):
                 engine.docker(*arguments)  # warm: page cache, first use of a network
-        return Row(what, "ms", *interleave(engines, rounds, lambda engine: timed(engine.must, *arguments)), goal)
+        return Row(what, "ms", *interleave(engines, rounds, lambda engine: timed(engine.must, *arguments)))
 
-    rows = [row("docker run --rm alpine true, bridge", Goal("under 50 ms where Docker takes 211", 0.050, 50 / 211), "run", "--rm", "alpine", "true"),
-            row("docker run --rm --network none alpine true", Goal("under 40 ms where Docker takes 156", 0.040, 40 / 156), "run", "--rm", "--network", "none", "alpine", "true")]
+    rows = [row("docker run --rm alpine true, bridge", "run", "--rm", "alpine", "true"),
+            row("docker run --rm --network none alpine true", "run", "--rm", "--network", "none", "alpine", "true")]
     for engine in engines:
         engine.must("run", "-d", "--name", "target", "alpine", "sleep", "900")
-    rows.append(row("docker exec ... true", Goal("under half of Docker's", of_docker=0.5), "exec", "target", "true"))
-    rows.append(row("docker ps", None, "ps", "-q"))
+    rows.append(row("docker exec ... true", "exec", "target", "true"))
+    rows.append(row("docker ps", "ps", "-q"))
     for engine in engines:
         engine.remove_containers()
     return rows
@@ -110,10 +110,10 @@ def phases(engines, rounds):
 
 
 # --- memory
-def idle_memory(engines, title, goal=None):
+def idle_memory(engines, title):
     time.sleep(2)  # background work after the last command is over
     resident, proportional = pair_of(interleave(engines, 1, lambda engine: engine.memory()))
-    return [Row(f"resident memory, {title}", "MB", *resident, goal), Row(f"   proportional (PSS), {title}", "MB", *proportional)]
+    return [Row(f"resident memory, {title}", "MB", *resident), Row(f"   proportional (PSS), {title}", "MB", *proportional)]
 
 
 def container_memory(engines, _):
@@ -131,7 +131,7 @@ def container_memory(engines, _):
     cells = interleave(engines, 1, measure)
     def part(at):
         return [Cell([sample[at] for sample in cell.samples], cell.word, cell.note if at == 2 else "") for cell in cells]
-    return [Row("memory overhead per running container (RSS)", "MB", *part(2), Goal("under 1.5 MB", 1.5e6)),
+    return [Row("memory overhead per running container (RSS)", "MB", *part(2)),
             Row("   shim or conmon only (RSS)", "MB", *part(0)),
             Row("   shim or conmon only (PSS)", "MB", *part(1))]
 
@@ -202,7 +202,7 @@ def parallel_by_cli(engine):
 def parallel(engines, rounds):
     started, removed = pair_of(interleave(engines, min(15, rounds), parallel_by_api))
     rounds = max(1, min(3, rounds))
-    return [Row(f"{PARALLEL} containers started in parallel, API", "s", *started, Goal("under a quarter of Docker's", of_docker=0.25)),
+    return [Row(f"{PARALLEL} containers started in parallel, API", "s", *started),
             Row(f"{PARALLEL} containers removed in parallel, API", "s", *removed),
             Row(f"{PARALLEL} containers started in parallel, docker run -d", "s", *interleave(engines, rounds, parallel_by_cli))]
 
@@ -226,13 +226,13 @@ def load(engines, rounds):
             pass  # into the page cache, for both
     loaded, synced = pair_of(interleave(engines, max(1, min(3, rounds)), lambda engine: load_once(engine, path)))
     size = os.path.getsize(path) / 1e6
-    return [Row(f"docker load of a {size:.0f} MB image", "s", *loaded, Goal("no slower", of_docker=1.0)),
+    return [Row(f"docker load of a {size:.0f} MB image", "s", *loaded),
             Row("   including sync", "s", *synced)]
 
 
 REGISTRY_CONFIG = """version: 0.1
 storage: {filesystem: {rootdirectory: %s}}
-http: {addr: "127.0.0.1:%d"}
+http: {addr: ":%d"}
 log: {level: error}
 """
 
@@ -249,9 +249,9 @@ def start_registry(engine, storage):
 
 def pull(engines, _):
     """One registry per host, on its loopback, over the same storage; Docker has put the image there."""
-    title, goal = "docker pull of it, registry on loopback", Goal("no slower", of_docker=1.0)
+    title = "docker pull of it, registry on loopback"
     if not os.access("/usr/bin/docker-registry", os.X_OK):
-        return [Row(title, "s", *[Cell(word="docker-registry is not installed") for _ in engines], goal)]
+        return [Row(title, "s", *[Cell(word="docker-registry is not installed") for _ in engines])]
     reference = f"localhost:{REGISTRY_PORT}/{BIG}:latest"
     storage = os.path.join(engines[0].scratch, "registry")
 
@@ -273,7 +273,7 @@ def pull(engines, _):
         cells[0].note = str(error)[:300]
     for engine, registry in registries:
         engine.end(registry)
-    return [Row(title, "s", *cells, goal)]
+    return [Row(title, "s", *cells)]
 
 
 # --- network
@@ -360,7 +360,7 @@ def swarm(engines, rounds):
         return [measured.get(engine.name) or Cell(word=cell.word, note=cell.note) for engine, cell in zip(engines, initialised)]
 
     created, removed = pair_of(both(service_once, max(1, min(3, rounds))))
-    rows = [Row(f"service of {REPLICAS} replicas, created to running", "s", *created, Goal("under a quarter of Docker's", of_docker=0.25)),
+    rows = [Row(f"service of {REPLICAS} replicas, created to running", "s", *created),
             Row(f"service of {REPLICAS} replicas, removed", "s", *removed)]
     for name, publish, port, title in (
             ("mesh", f"published={MESH_PORT},target=3000", MESH_PORT, "routing mesh"),

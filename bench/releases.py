@@ -66,4 +66,4 @@ def verdict(row: Row) -> str:
 
 def lines(rows: list[Row]) -> list[list[str]]:
     """Returns the cells of the result table, starting with its header."""
-    return [["what", "baseline", "this build", "ratio", "result"], *([*row.cells()[:4], verdict(row)] for row in rows)]
+    return [["what", "baseline", "this build", "ratio", "result"], *([*row.cells(), verdict(row)] for row in rows)]

@@ -19,25 +19,11 @@ class Cell:
 
 
 @dataclass
-class Goal:
-    """Panal's value against a limit of its own or against Docker's (limit None: then times Docker's). With both, the limit was set
-    on a machine where it was so much of Docker's."""
-    text: str
-    limit: float = None
-    of_docker: float = None
-
-    def is_met(self, docker, panal):
-        limit = self.limit if self.limit is not None else None if docker is None else docker * self.of_docker
-        return None if limit is None or panal is None else panal <= limit
-
-
-@dataclass
 class Row:
     what: str
     unit: str
     docker: Cell
     panal: Cell
-    goal: Goal | None = None
 
     def show(self, cell):
         if cell.value is None:
@@ -52,21 +38,11 @@ class Row:
             return "-"
         return f"{self.panal.value / self.docker.value:.2f}"
 
-    @property
-    def verdict(self):
-        if self.goal is None:
-            return ""
-        met = self.goal.is_met(self.docker.value, self.panal.value)
-        if met is False and self.goal.limit and self.goal.of_docker and self.docker.value:
-            by_ratio = "met" if self.panal.value <= self.docker.value * self.goal.of_docker else "missed, too"
-            return f"{self.goal.text}: MISSED; that is {self.goal.of_docker:.2f} of Docker's: {by_ratio}"
-        return self.goal.text + ("" if met is None else ", met" if met else ", MISSED")
-
     def cells(self):
-        return [self.what, self.show(self.docker), self.show(self.panal), self.ratio, self.verdict]
+        return [self.what, self.show(self.docker), self.show(self.panal), self.ratio]
 
 
-HEAD = ["what", "Docker", "Panal", "Panal / Docker", "goal"]
+HEAD = ["what", "Docker", "Panal", "Panal / Docker"]
 
 
 def lines_of(rows):
@@ -74,7 +50,7 @@ def lines_of(rows):
 
 
 def as_text(lines):
-    widths = [max(len(line[column]) for line in lines) for column in range(len(HEAD))]
+    widths = [max(len(line[column]) for line in lines) for column in range(len(lines[0]))]
     out = []
     for line in lines:
         out.append("  ".join(text.ljust(width) if column in (0, 4) else text.rjust(width)
@@ -84,7 +60,7 @@ def as_text(lines):
 
 
 def as_markdown(lines, head_lines):
-    out = [*head_lines, "", "| " + " | ".join(lines[0]) + " |", "|---|---:|---:|---:|---|"]
+    out = [*head_lines, "", "| " + " | ".join(lines[0]) + " |", "|---|---:|---:|---:|" + "---|" * (len(lines[0]) - len(HEAD))]
     out += ["| " + " | ".join(line) + " |" for line in lines[1:]]
     return "\n".join(out) + "\n"
 
