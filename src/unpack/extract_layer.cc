@@ -24,7 +24,6 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "image/overlay.h"
-#include "sys/tls/sha256_digest.h"
 #include "unpack/archive_input.h"
 #include "unpack/archive_reader.h"
 #include "unpack/commands.h"
@@ -33,6 +32,7 @@
 #include "unpack/sandbox.h"
 #include "unpack/size_limits.h"
 #include "unpack/tar_headers.h"
+#include "unpack/threaded_digest.h"
 #include "unpack/tree_walk.h"
 
 namespace panal {
@@ -47,7 +47,7 @@ struct BlobReader {
   Fd root;
   Fd blob_copy;  // if open, receives a copy of the blob
   bool hashes_blob = true;
-  Sha256Digest compressed, plain;
+  ThreadedDigest compressed, plain;
   ArchiveHandle decompress = make_decompressing_reader();
   int64_t plain_bytes = 0;
   bool raw_end = false, is_plain = false;
@@ -323,9 +323,13 @@ Result<> LayerExtractor::finish() {
   return {};
 }
 
-// Extracts all entries of the blob into the current directory. It reads the blob to its end, so that the
-// digests in `source` are complete afterwards.
-Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
+// Enters the sandbox, and extracts all entries of the blob into `dir`. It reads the blob to its end, so that
+// the digests in `source` are complete afterwards.
+Result<> extract_blob(BlobReader& source, LayerExtractor& extractor, const std::string& dir) {
+  TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted, [&source] {
+    source.compressed.start_thread();
+    source.plain.start_thread();
+  }));
   source.root = Fd(::open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
   archive_read_support_format_raw(source.decompress.get());
   archive_read_support_format_empty(source.decompress.get());
@@ -385,9 +389,8 @@ Result<> unpack_layer(const std::string& blob, const std::string& digest, const 
   BlobReader source(file.get());
   // With kVerified, `digest` is known to match the blob, which saves hashing it again.
   source.hashes_blob = blob_digest == BlobDigest::kCompute;
-  TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
   LayerExtractor extractor;
-  TRYV(extract_blob(source, extractor));
+  TRYV(extract_blob(source, extractor, dir));
   const std::string compressed = source.hashes_blob ? source.compressed.finish() : digest;
   if (!digest.empty() && compressed != digest)
     return fail(Code::kInvalid, "layer: digest mismatch: want " + digest + ", got " + compressed);
@@ -399,9 +402,8 @@ Result<> store_layer(const std::string& blob, const std::string& dir) {
   BlobReader source(STDIN_FILENO);
   source.blob_copy = Fd(::open(blob.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!source.blob_copy) return fail(sys_error(errno, "open", blob));
-  TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
   LayerExtractor extractor;
-  auto result = extract_blob(source, extractor);
+  auto result = extract_blob(source, extractor, dir);
   // A failure to store the blob also fails the extraction, where it would look like a damaged layer.
   if (source.copy_error) return fail(*source.copy_error);
   TRYV(result);

@@ -14,7 +14,6 @@
 #include "base/json.h"
 #include "base/path.h"
 #include "base/text.h"
-#include "sys/tls/sha256_digest.h"
 #include "unpack/archive_input.h"
 #include "unpack/archive_reader.h"
 #include "unpack/commands.h"
@@ -23,6 +22,7 @@
 #include "unpack/sandbox.h"
 #include "unpack/size_limits.h"
 #include "unpack/tar_headers.h"
+#include "unpack/threaded_digest.h"
 
 namespace panal {
 
@@ -43,10 +43,9 @@ static void print_file_record(const std::string& path, const std::string& link, 
 // whole archive.
 static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, const ArchiveInput& input,
                                                           int64_t entry_size, const std::string& file,
-                                                          int64_t& holes) {
+                                                          ThreadedDigest& digest, int64_t& holes) {
   Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "open", file));
-  Sha256Digest digest;
   int64_t size = 0;
   // A read past the last byte would make libarchive require the padding, which a stream may lack.
   while (size < entry_size) {
@@ -89,7 +88,8 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, const
 
 Result<> extract_image_archive(const std::string& dir) {
   ArchiveInput input(STDIN_FILENO);
-  TRYV(enter_sandbox({.root = dir}));
+  ThreadedDigest digest;
+  TRYV(enter_sandbox({.root = dir}, XattrAccess::kUser, [&digest] { digest.start_thread(); }));
   ArchiveHandle reader = make_tar_reader();
   archive_read_support_format_empty(reader.get());
   if (input.open(reader.get()) != ARCHIVE_OK)
@@ -122,7 +122,7 @@ Result<> extract_image_archive(const std::string& dir) {
     } else if (archive_entry_filetype(entry) == AE_IFREG) {
       // The file is named after its position, so no name from the archive becomes a path on disk.
       const std::string file = std::to_string(n);
-      TRY(const auto saved, save_entry(reader.get(), input, archive_entry_size(entry), file, holes));
+      TRY(const auto saved, save_entry(reader.get(), input, archive_entry_size(entry), file, digest, holes));
       print_file_record(path, /*link=*/"", dir + "/" + file, saved.first, saved.second);
     }
   }
@@ -134,8 +134,9 @@ Result<> save_blob(const std::string& file) {
   if (!out) return fail(sys_error(errno, "open", file));
   const size_t slash = file.rfind('/');
   if (slash == std::string::npos) return fail(Code::kInvalid, file + " is not an absolute path");
-  TRYV(enter_sandbox({.root = file.substr(0, slash)}));
-  Sha256Digest digest;
+  ThreadedDigest digest;
+  TRYV(enter_sandbox({.root = file.substr(0, slash)}, XattrAccess::kUser,
+                     [&digest] { digest.start_thread(); }));
   int64_t size = 0;
   const auto chunk = std::make_unique_for_overwrite<ReadBuffer>();
   for (;;) {

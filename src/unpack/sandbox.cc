@@ -264,6 +264,8 @@ Result<> install_seccomp_filter(NetworkAccess network) {
                            "ioperm",
                            "kexec_file_load"})
     TRYV(deny_syscall(filter, name));
+  if (const int set = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1); set != 0)
+    return fail(sys_error(-set, "seccomp"));
   const int loaded = seccomp_load(filter);
   if (loaded != 0) return fail(sys_error(-loaded, "seccomp"));
   return {};
@@ -271,7 +273,8 @@ Result<> install_seccomp_filter(NetworkAccess network) {
 
 }  // namespace
 
-Result<> enter_sandbox(const TreeJob& tree, XattrAccess attributes) {
+Result<> enter_sandbox(const TreeJob& tree, XattrAccess attributes,
+                       const std::function<void()>& start_threads) {
   (void)in_user_namespace();  // the result is cached, because the sandbox has no /proc
   const Fd user_ns(tree.user_ns.empty() ? -1 : ::open(tree.user_ns.c_str(), O_RDONLY | O_CLOEXEC));
   if (!user_ns && !tree.user_ns.empty())
@@ -283,6 +286,8 @@ Result<> enter_sandbox(const TreeJob& tree, XattrAccess attributes) {
       return sandbox_error("panal-unpack", entered.error());
   TRYV(set_limits());
   TRYV(keep_capabilities(capabilities_for(attributes)));
+  // New threads inherit all of the above, and the filter is applied to every thread.
+  if (start_threads) start_threads();
   return install_seccomp_filter(NetworkAccess::kNone);
 }
 

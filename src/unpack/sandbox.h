@@ -1,5 +1,6 @@
 // The sandbox that every command of panal-unpack enters before it reads untrusted data.
 #pragma once
+#include <functional>
 #include <string>
 
 #include "base/result.h"
@@ -12,7 +13,11 @@ enum class XattrAccess { kUser, kTrusted };  // kTrusted includes those of overl
 // Confines the process to `tree.root` with its binds, or to an empty tmpfs if there is no root. Afterwards it
 // has its own mount namespace without devices and set-ID programs, no network, few capabilities and no system
 // call that could escape.
-Result<> enter_sandbox(const TreeJob& tree, XattrAccess xattr_access = XattrAccess::kUser);
+//
+// The process must have one thread, and cannot create any afterwards. Threads that `start_threads` creates
+// are confined like the first.
+Result<> enter_sandbox(const TreeJob& tree, XattrAccess xattr_access = XattrAccess::kUser,
+                       const std::function<void()>& start_threads = {});
 // Like enter_sandbox(), but keeps the host's network. The root is the empty directory `dir` plus the files
 // for name resolution.
 Result<> enter_network_sandbox(const std::string& dir);

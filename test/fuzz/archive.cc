@@ -18,8 +18,8 @@
 
 namespace panal {
 
-// Replaces the sandbox of panal-unpack with one that confines only the calling thread.
-Result<> enter_sandbox(const TreeJob& tree, XattrAccess) {
+// Replaces the sandbox of panal-unpack with one that confines only the calling thread, and starts no other.
+Result<> enter_sandbox(const TreeJob& tree, XattrAccess, const std::function<void()>&) {
   MUST(::unshare(CLONE_FS) == 0 && ::chroot(tree.root.c_str()) == 0 && ::chdir("/") == 0);
   return {};
 }
