@@ -37,6 +37,8 @@ static void print_file_record(const std::string& path, const std::string& link, 
   line["digest"] = digest;
   line["size"] = size;
   std::puts(dump(line).c_str());
+  // The daemon starts to write a large file to the disk while the rest of the archive arrives.
+  (void)std::fflush(stdout);
 }
 
 // Writes one entry to `file` and returns its digest and size. `holes` accumulates the sparse bytes of the

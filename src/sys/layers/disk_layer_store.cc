@@ -47,22 +47,6 @@ Result<> DiskLayerStore::open() {
   return {};
 }
 
-Task<Result<std::string>> DiskLayerStore::run_unpack_command(std::vector<std::string> args, Source source) {
-  args.insert(args.begin(), unpack_path_);
-  std::string output;
-  Sink sink = [&output](std::string_view data) -> Task<Result<>> {
-    if (output.size() + data.size() > kMaxUnpackOutputBytes)
-      co_return fail(Code::kTooLarge, "the output of panal-unpack exceeds the size limit");
-    output.append(data);
-    co_return Result<>{};
-  };
-  auto done = co_await run_unpack(loop_, std::move(args), std::move(source), sink);
-  if (done) co_return output;
-  // Only invalid input is the client's error. A missing or read-only path is one of the daemon's own.
-  if (done.error().code != Code::kInvalid) done.error().code = Code::kInternal;
-  co_return fail(done.error());
-}
-
 // A line of the output of panal-unpack. A line without a digest only reports progress.
 struct UnpackLine {
   std::string path, link, file, digest, blob;
@@ -80,23 +64,65 @@ void fields(A& a, UnpackLine& l) {
   a.opt("blob_size", l.blob_size);
 }
 
+// Runs panal-unpack with `source` as its standard input, and passes each line of its output to `on_line`.
+static Task<Result<>> run_unpack_by_line(AsioLoop& loop, std::vector<std::string> argv, Source source,
+                                         std::function<void(UnpackLine)> on_line) {
+  std::string pending;
+  size_t output_bytes = 0;
+  const Sink sink = [&](std::string_view data) -> Task<Result<>> {
+    output_bytes += data.size();
+    if (output_bytes > kMaxUnpackOutputBytes)
+      co_return fail(Code::kTooLarge, "the output of panal-unpack exceeds the size limit");
+    pending.append(data);
+    size_t start = 0;
+    for (size_t end; (end = pending.find('\n', start)) != std::string::npos; start = end + 1) {
+      CO_TRY(UnpackLine line, decode_json<UnpackLine>(std::string_view(pending).substr(start, end - start)));
+      on_line(std::move(line));
+    }
+    pending.erase(0, start);
+    co_return Result<>{};
+  };
+  auto done = co_await run_unpack(loop, std::move(argv), std::move(source), sink);
+  // Only invalid input is the client's error. A missing or read-only path is one of the daemon's own.
+  if (!done && done.error().code != Code::kInvalid) done.error().code = Code::kInternal;
+  co_return done;
+}
+
+// Starts to write a file to the disk, so that the next sync has less to do. A slow disk blocks the call, so
+// it runs in the background, and does nothing while `busy` shows that an earlier one is running.
+static void start_writeback(Loop& loop, std::string path, std::shared_ptr<bool> busy) {
+  if (std::exchange(*busy, true)) return;
+  const auto work = [path = std::move(path)] {
+    const Fd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (file) (void)::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WRITE);  // sync() reports any error.
+  };
+  loop.offload(work, [busy = std::move(busy)] { *busy = false; }, Lane::kLong);
+}
+
 Task<Result<std::vector<ArchiveFile>>> DiskLayerStore::open_archive(Source source, std::string ingest_dir) {
-  CO_TRY(const std::string output, co_await run_unpack_command({"archive", ingest_dir}, std::move(source)));
+  constexpr int64_t kMinWritebackBytes = 8 << 20;
+  const auto writing_back = std::make_shared<bool>(false);
   std::vector<ArchiveFile> files;
-  for (const auto& line : split(output, '\n')) {
-    // An archive with many files must not block the event loop.
-    if (files.size() % 1000 == 999) co_await loop_.yield();
-    if (line.empty()) continue;
-    CO_TRY(auto parsed, decode_json<UnpackLine>(line));
-    files.push_back({parsed.path, parsed.link, parsed.file, parsed.digest, parsed.size});
-  }
+  const auto on_line = [&](UnpackLine line) {
+    if (line.size >= kMinWritebackBytes && !has_blob(line.digest))
+      start_writeback(loop_, line.file, writing_back);
+    files.push_back({std::move(line.path), line.link, line.file, line.digest, line.size});
+  };
+  CO_TRYV(
+      co_await run_unpack_by_line(loop_, {unpack_path_, "archive", ingest_dir}, std::move(source), on_line));
   co_return files;
 }
 
 Task<Result<ArchiveFile>> DiskLayerStore::save_blob(Source source, std::string file) {
-  CO_TRY(const std::string output, co_await run_unpack_command({"blob", file}, std::move(source)));
-  CO_TRY(auto parsed, decode_json<UnpackLine>(output));
-  co_return ArchiveFile{"", "", file, parsed.digest, parsed.size};
+  ArchiveFile blob{.file = file};
+  const auto on_line = [&blob](const UnpackLine& line) {
+    blob.digest = line.digest;
+    blob.size_bytes = line.size;
+  };
+  CO_TRYV(co_await run_unpack_by_line(loop_, {unpack_path_, "blob", file}, std::move(source), on_line));
+  if (blob.digest.empty())
+    co_return fail(Code::kInternal, "panal-unpack exited without a result for the blob");
+  co_return blob;
 }
 
 Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::string> args, int64_t number,
@@ -107,22 +133,15 @@ Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::str
   CO_TRYV(make_dirs(dir, 0755));
   args.insert(args.begin(), unpack_path_);
   args.push_back(dir);
-  std::string pending;
   UnpackLine last;
-  const Sink sink = [&](std::string_view data) -> Task<Result<>> {
-    pending.append(data);
-    for (size_t end; (end = pending.find('\n')) != std::string::npos; pending.erase(0, end + 1)) {
-      CO_TRY(last, decode_json<UnpackLine>(std::string_view(pending).substr(0, end)));
-      if (progress && last.digest.empty()) progress(last.progress_bytes);
-    }
-    co_return Result<>{};
+  const auto on_line = [&](UnpackLine line) {
+    last = std::move(line);
+    if (progress && last.digest.empty()) progress(last.progress_bytes);
   };
-  auto done = co_await run_unpack(loop_, std::move(args), std::move(source), sink);
+  auto done = co_await run_unpack_by_line(loop_, std::move(args), std::move(source), on_line);
   if (done && last.digest.empty())
     done = fail(Code::kInternal, "panal-unpack exited without a result for the layer");
   if (done) co_return StoredLayer{{"", "", "", last.blob, last.blob_size}, {last.digest, last.size}};
-  // Only invalid input is the client's error. A missing or read-only path is one of the daemon's own.
-  if (done.error().code != Code::kInvalid) done.error().code = Code::kInternal;
   (void)co_await remove_layer(number);  // The next startup removes a layer without a record.
   co_return std::unexpected(done.error());
 }
@@ -334,8 +353,9 @@ Task<Result<>> DiskLayerStore::unmount_device(std::string target) {
 }
 
 Task<Result<>> DiskLayerStore::copy_directory(std::string root, std::string path, std::string target) {
-  CO_TRYV(co_await run_unpack_command({"populate", root, path, target}, {}));
-  co_return Result<>{};
+  return run_unpack_by_line(loop_,
+                            {unpack_path_, "populate", std::move(root), std::move(path), std::move(target)},
+                            {}, [](const UnpackLine&) {});
 }
 
 std::string DiskLayerStore::sha256(std::string_view data) const { return "sha256:" + sha256_hex(data); }

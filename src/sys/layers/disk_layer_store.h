@@ -73,8 +73,6 @@ class DiskLayerStore final : public LayerStore {
   Task<Result<StoredLayer>> unpack_into_layer(std::vector<std::string> args, int64_t number, Source source,
                                               std::function<void(int64_t)> progress);
   Task<Result<>> copy_directory(std::string root, std::string path, std::string target);
-  // Runs panal-unpack with `source` as its standard input, and returns its standard output.
-  Task<Result<std::string>> run_unpack_command(std::vector<std::string> args, Source source);
   const IdMap& id_map_for(IdMapping mapping) const;
   Task<Result<>> mount_layers(std::string dir, std::string lower, Durability durability, IdMapping mapping);
 
