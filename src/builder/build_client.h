@@ -19,6 +19,8 @@ struct BuildContext {
   std::vector<std::string> ignore;  // lines of .dockerignore
   // Lets COPY reuse the digests in the CopyDigestCache: equal identities imply equal content. "" if unknown.
   std::string identity;
+  // Some files whose size has changed since the previous build. A step that copies one is rarely cached.
+  std::vector<std::string> resized_files;
   bool only_dockerfile = false;  // the source was a Dockerfile, not an archive
 };
 

@@ -268,6 +268,8 @@ std::unexpected<Error> CopyStep::copy_error(Error error) const {
   return fail(wrap(std::string(keyword_name(instruction_.keyword)) + " failed", std::move(error)));
 }
 
+static Error layer_not_needed() { return {Code::kCancelled, "the step is cached"}; }
+
 // Copies the sources into a new layer and commits it. `step` provides the history text and the cache key once
 // the layer is written. `chown` is resolved here, because its names come from the files of the current image.
 Task<Result<>> CopyStep::write_layer(BuildStepKeyProvider step, std::string chown) {
@@ -281,7 +283,11 @@ Task<Result<>> CopyStep::write_layer(BuildStepKeyProvider step, std::string chow
       request.has_owner = true;
     }
     const LayerProducer produce = [&](Sink sink) {
-      return deps_.engine.files.copy_layer(root, request, std::move(sink));
+      const auto write = [this, sink = std::move(sink)](std::string_view data) -> Task<Result<>> {
+        if (is_cache_hit_) co_return fail(layer_not_needed());
+        co_return co_await sink(data);
+      };
+      return deps_.engine.files.copy_layer(root, request, write);
     };
     co_return co_await stage_.image().commit_with_late_key(step, produce);
   };
@@ -315,29 +321,50 @@ Task<Result<StageImage::Step>> CopyStep::compute_step(std::string chown) {
   co_return step;
 }
 
-// Hashes the sources while it writes the layer. It is used if the step cannot be a cache hit, because the
-// cache key is then needed only for the commit.
-Task<Result<>> CopyStep::hash_and_write_layer(std::string chown) {
+// Predicts a cache miss. A wrong result only costs time, so wildcards and symlinks are not resolved.
+bool CopyStep::copies_resized_file() const {
+  if (!source_.directory || !request_.exclude.empty()) return false;
+  for (const CopySource& source : request_.sources) {
+    const std::string path = clean_path(source.pattern);
+    const auto is_copied = [&path](const std::string& file) {
+      return path.empty() || file == path || file.starts_with(path + "/");
+    };
+    if (source.tree == 0 && std::ranges::any_of(source_.directory->resized_files, is_copied)) return true;
+  }
+  return false;
+}
+
+// Hashes the sources while it writes the layer. If the step is in the cache after all, the layer is
+// discarded.
+Task<Result<>> CopyStep::hash_and_write_layer(std::string chown, bool may_be_cached) {
   // Both tasks need the source, and only one of them may mount it.
   if (const auto mounted = co_await mount_source(); !mounted) co_return copy_error(mounted.error());
   Result<StageImage::Step> step;
   Scope hashing;
-  const auto hash = [&]() -> Task<void> { step = co_await compute_step(chown); };
+  const auto hash = [&]() -> Task<void> {
+    step = co_await compute_step(chown);
+    if (!step || !may_be_cached) co_return;
+    const Result<bool> hit = co_await stage_.image().try_cache(*step);
+    if (!hit) step = fail(hit.error());
+    is_cache_hit_ = hit.value_or(false);
+  };
   const BuildStepKeyProvider wait_for_step = [&]() -> Task<Result<StageImage::Step>> {
     co_await hashing.join();
+    if (is_cache_hit_) co_return fail(layer_not_needed());
     co_return step;
   };
   hashing.spawn(hash());
   const auto written = co_await write_layer(wait_for_step, chown);
   co_await hashing.join();
   CO_TRYV(step);  // an error in the sources takes precedence
-  co_return written;
+  co_return is_cache_hit_ ? Result<>{} : written;
 }
 
 // Takes the step from the cache, or else writes and commits its layer.
 Task<Result<>> CopyStep::copy() {
   CO_TRY(const std::string chown, stage_.expand(instruction_.flag("chown")));
-  if (!stage_.image().may_be_cached(history_suffix())) co_return co_await hash_and_write_layer(chown);
+  const bool may_be_cached = stage_.image().may_be_cached(history_suffix());
+  if (!may_be_cached || copies_resized_file()) co_return co_await hash_and_write_layer(chown, may_be_cached);
 
   CO_TRY(const StageImage::Step step, co_await compute_step(chown));
   CO_TRY(const bool hit, co_await stage_.image().try_cache(step));

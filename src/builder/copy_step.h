@@ -1,6 +1,6 @@
 // Executes one COPY or ADD instruction, and creates the directory of WORKDIR. The sources are hashed in
-// place, and a layer is written only on a cache miss. A source image is mounted only if its files must be
-// read. If a miss is certain, the sources are hashed while the layer is written.
+// place, and a layer is committed only on a cache miss. A source image is mounted only if its files must be
+// read. If a miss is certain or likely, the sources are hashed while the layer is written.
 #pragma once
 #include "builder/stage_state.h"
 
@@ -28,7 +28,8 @@ class CopyStep {
   // hit early.
   std::string history_suffix() const { return " in " + request_.destination + " "; }
   Task<Result<StageImage::Step>> compute_step(std::string chown);
-  Task<Result<>> hash_and_write_layer(std::string chown);
+  bool copies_resized_file() const;
+  Task<Result<>> hash_and_write_layer(std::string chown, bool may_be_cached);
   Task<Result<>> write_layer(BuildStepKeyProvider step, std::string chown);
   std::unexpected<Error> copy_error(Error error) const;
 
@@ -39,7 +40,8 @@ class CopyStep {
   // download or Git checkout adds another tree.
   CopyRequest request_;
   StepSource source_;
-  std::string source_mount_;  // set once the source image is mounted
+  std::string source_mount_;   // set once the source image is mounted
+  bool is_cache_hit_ = false;  // aborts a layer that is being written
 };
 
 // Commits the step of a WORKDIR instruction, or takes it from the cache. The step creates the stage's working

@@ -20,7 +20,7 @@ namespace {
 constexpr size_t kMaxFileListEntries = 4'000'000, kMaxSmallFileBytes = 16 << 20;
 constexpr size_t kWriteChunkBytes = 1 << 20;  // large files are written in chunks
 constexpr size_t kBatchBytes = 2 << 20, kBatchFiles = 256;
-constexpr size_t kMaxConcurrentBatches = 2;
+constexpr size_t kMaxConcurrentBatches = 2, kMaxResizedFiles = 100;
 
 // The protocol of one transfer: it reads the file list and then requests files by their index in the list.
 class FileReceiver {
@@ -243,11 +243,19 @@ Result<> remove_conflicting_entry(const std::string& path, bool for_dir) {
   return {};
 }
 
-// Removes deleted entries and creates those that have no content. Returns the indexes of the files to
-// request. `known` is the previous file list, and `shared` means that others also write to the directory.
-Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
-                                                     const std::vector<buildkit::Stat>& entries,
-                                                     const std::vector<buildkit::Stat>& known, bool shared) {
+// What remains to be done after prepare_directory().
+struct TransferPlan {
+  std::vector<buildkit::Stat> entries;
+  std::vector<uint32_t> missing;  // the indexes of the files to request
+  std::vector<std::string> resized_files;
+  bool changed = false;
+};
+
+// Removes deleted entries, creates those that have no content, and adds the files to request to `plan`.
+// `known` is the previous file list, and `shared` means that others also write to the directory.
+Result<> apply_metadata_changes(const std::string& root, TransferPlan& plan,
+                                const std::vector<buildkit::Stat>& known, bool shared) {
+  const std::vector<buildkit::Stat>& entries = plan.entries;
   std::unordered_map<std::string_view, const buildkit::Stat*> old_entries, new_entries;
   old_entries.reserve(known.size());
   new_entries.reserve(entries.size());
@@ -257,7 +265,6 @@ Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
   for (const auto& [path, old] : old_entries)
     if (const auto it = new_entries.find(path); it == new_entries.end() || kind(*it->second) != kind(*old))
       TRYV(remove_tree(root + "/" + std::string(path)));
-  std::vector<uint32_t> missing;
   for (uint32_t i = 0; i < entries.size(); ++i) {
     const buildkit::Stat& entry = entries[i];
     const uint32_t mode = unix_mode(entry.mode());
@@ -272,10 +279,15 @@ Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
     } else if (!S_ISREG(mode)) {
       if (!unchanged) TRYV(create_special_file(path, entry, mode));
     } else if (!unchanged && entry.link().empty()) {
-      missing.push_back(i);
+      plan.missing.push_back(i);
+      // A negative size in the previous list only forces a transfer.
+      const bool is_resized =
+          old != old_entries.end() && old->second->size() >= 0 && old->second->size() != entry.size();
+      if (is_resized && plan.resized_files.size() < kMaxResizedFiles)
+        plan.resized_files.push_back(entry.path());
     }
   }
-  return missing;
+  return {};
 }
 
 // Creates hard links, whose targets must exist first. Then sets the modes and times of directories, which
@@ -318,13 +330,6 @@ Result<> validate_hard_links(const std::vector<buildkit::Stat>& entries) {
   return {};
 }
 
-// What remains to be done after prepare_directory().
-struct TransferPlan {
-  std::vector<buildkit::Stat> entries;
-  std::vector<uint32_t> missing;  // the indexes of the files to request
-  bool changed = false;
-};
-
 // Validates the sender's list, compares it with the `existing` one, and applies the changes to `root` that
 // need no file content.
 Result<TransferPlan> prepare_directory(const std::string& root, const EncodedFileList& list,
@@ -341,10 +346,8 @@ Result<TransferPlan> prepare_directory(const std::string& root, const EncodedFil
     return a.path() == b.path() && has_same_metadata(a, b);
   };
   plan.changed = !std::ranges::equal(plan.entries, known, equal);
-  if (plan.changed) {
-    // Without a previous list, the directory is shared with files that others have written.
-    TRY(plan.missing, apply_metadata_changes(root, plan.entries, known, !existing));
-  }
+  // Without a previous list, the directory is shared with files that others have written.
+  if (plan.changed) TRYV(apply_metadata_changes(root, plan, known, /*shared=*/!existing));
   return plan;
 }
 
@@ -417,7 +420,7 @@ Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream,
   CO_TRYV(written);
   const auto finish_dir = [&] { return apply_links_and_times(root, plan.entries); };
   if (plan.changed) CO_TRYV(co_await blocking(loop, finish_dir, Lane::kLong));
-  co_return ReceivedDirectory{std::move(list), plan.changed};
+  co_return ReceivedDirectory{std::move(list), plan.changed, std::move(plan.resized_files)};
 }
 
 }  // namespace panal

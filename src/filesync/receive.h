@@ -22,7 +22,8 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
 
 struct ReceivedDirectory {
   EncodedFileList entries;
-  bool changed = false;  // whether `entries` differ from the previous content
+  bool changed = false;                    // whether `entries` differ from the previous content
+  std::vector<std::string> resized_files;  // the first 100 paths whose size differs from the previous one
 };
 
 // Synchronizes `root` with the sender's directory. `existing_entries` is the current content of `root`, as an

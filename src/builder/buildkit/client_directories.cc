@@ -133,7 +133,8 @@ Task<Result<BuildContext>> ClientDirectories::sync(std::string name,
   directory.entries = std::move(received->entries);
   if (is_first_transfer || received->changed) deps_.contexts.mark_changed(directory.copy);
   // The context needs no ignore patterns, because the client has already left out the excluded files.
-  co_return BuildContext{directory.copy.path, {}, deps_.contexts.identity(directory.copy)};
+  co_return BuildContext{
+      directory.copy.path, {}, deps_.contexts.identity(directory.copy), std::move(received->resized_files)};
 }
 
 Task<Result<BuildContext>> ClientDirectories::sync_main(std::optional<std::vector<std::string>> paths) {
