@@ -292,7 +292,7 @@ Task<Result<>> CopyStep::write_layer(BuildStepKeyProvider step, std::string chow
     co_return co_await stage_.image().commit_with_late_key(step, produce);
   };
   const auto committed = co_await commit();
-  co_await deps_.workspace.unmount_image(base);
+  deps_.workspace.unmount_image(base);
   if (!committed) co_return copy_error(committed.error());
   co_return Result<>{};
 }
@@ -385,7 +385,7 @@ Task<Result<>> CopyStep::execute() {
   if (is_add()) CO_TRYV(co_await fetch_remote_sources());
 
   const auto result = co_await copy();
-  if (!source_mount_.empty()) co_await deps_.workspace.unmount_image(source_mount_);
+  if (!source_mount_.empty()) deps_.workspace.unmount_image(source_mount_);
   co_return result;
 }
 
@@ -412,7 +412,7 @@ Task<Result<>> create_workdir(StageState& stage) {
     return deps.engine.files.copy_layer(root, request, std::move(sink));
   };
   const auto committed = co_await stage.image().commit(std::move(step), produce);
-  co_await deps.workspace.unmount_image(base);
+  deps.workspace.unmount_image(base);
   co_return committed;
 }
 

@@ -283,7 +283,7 @@ Task<void> RunMounts::release() {
   for (const auto& bind : binds_) (void)layers_.unmount(bind);
   for (const auto& agent : agents_) co_await agent->shutdown();
   for (const auto& dir : tmpfs_dirs_) layers_.unmount_shm(dir);
-  for (const auto& root : roots_) co_await deps_.workspace.unmount_image(root);
+  for (const auto& root : roots_) deps_.workspace.unmount_image(root);
 }
 
 }  // namespace panal

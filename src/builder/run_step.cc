@@ -182,6 +182,13 @@ Task<Result<int>> RunStep::start_and_wait(LivePtr container) {
   co_return exit_code;
 }
 
+static Task<void> remove_build_container(Containers& containers, LivePtr container) {
+  const auto removed = co_await containers.lifecycle().remove(container, /*force=*/true, /*volumes=*/true);
+  if (!removed)
+    log::warn("failed to remove a build container",
+              {{"container", container->record.id}, {"error", removed.error().message}});
+}
+
 // Runs the command in a new container and returns its exit code. If that is 0, it commits the container's
 // changes as the step. It then removes the container, unless the request keeps it.
 Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig config, HostConfig host) {
@@ -215,12 +222,11 @@ Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig 
   if (exit_code && (request.keep_containers || (request.keep_failed_containers && !succeeded))) {
     // If this fails, the next startup removes the container as a leftover of a build.
     (void)co_await containers.updates().release_from_build(container);
+  } else if (deps_.is_buildkit()) {
+    // Only the classic builder reports the removal.
+    deps_.workspace.clean_up_in_background(remove_build_container(containers, container));
   } else {
-    // The removal is forced, and includes the container's anonymous volumes.
-    if (auto removed = co_await containers.lifecycle().remove(container, /*force=*/true, /*volumes=*/true);
-        !removed)
-      log::warn("failed to remove a build container",
-                {{"container", created.id}, {"error", removed.error().message}});
+    co_await remove_build_container(containers, container);
     if (succeeded) co_await deps_.reporter.on_container_removed(stage_.index(), created.id);
   }
   CO_TRYV(committed);

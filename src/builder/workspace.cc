@@ -25,6 +25,7 @@ Result<> BuildWorkspace::create() {
 }
 
 Task<void> BuildWorkspace::remove() {
+  co_await cleanups_.join();
   if (!dir_.empty()) co_await remove_build_dir(deps_, dir_);
 }
 
@@ -47,8 +48,12 @@ Task<Result<std::string>> BuildWorkspace::mount_image(std::string id, LayerStore
   co_return dir;
 }
 
-Task<void> BuildWorkspace::unmount_image(std::string mount_dir) {
-  (void)co_await deps_.layers.remove_rootfs(std::move(mount_dir));
+static Task<void> remove_mounted_image(LayerStore& layers, std::string mount_dir) {
+  (void)co_await layers.remove_rootfs(std::move(mount_dir));
+}
+
+void BuildWorkspace::unmount_image(std::string mount_dir) {
+  clean_up_in_background(remove_mounted_image(deps_.layers, std::move(mount_dir)));
 }
 
 Result<RootfsView> BuildWorkspace::combine_roots(const std::map<std::string, std::string>& roots) {

@@ -18,8 +18,10 @@ class BuildWorkspace {
   // Mounts an image, or an empty root if `id` is "". Returns the mount directory; see rootfs_of().
   Task<Result<std::string>> mount_image(std::string id,
                                         LayerStore::IdMapping ids = LayerStore::IdMapping::kAsStored);
-  // Frees a mount directory early. remove() tries again if that fails.
-  Task<void> unmount_image(std::string mount_dir);
+  // Frees a mount directory early, in the background. remove() tries again if that fails.
+  void unmount_image(std::string mount_dir);
+  // Runs a cleanup that the next step need not wait for. remove() waits for it.
+  void clean_up_in_background(Task<void> cleanup) { cleanups_.spawn(std::move(cleanup)); }
   static std::string rootfs_of(const std::string& mount_dir) { return mount_dir + "/merged"; }
   // Combines several roots into one tree. Each key is the subdirectory for its root; the key "" makes that
   // root the whole tree.
@@ -29,6 +31,7 @@ class BuildWorkspace {
   BuildDeps& deps_;
   std::string dir_;
   int path_count_ = 0;
+  Scope cleanups_;
 };
 
 // Unmounts everything in a build's directory and removes it.

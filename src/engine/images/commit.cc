@@ -16,7 +16,7 @@ class ChunkPipe {
  public:
   explicit ChunkPipe(Loop& loop) : loop_(loop) {}
   Task<Result<>> write(std::string_view chunk) {
-    while (full_ && !abandoned_) (void)co_await changed_.wait(loop_);
+    co_await changed_.wait_until(loop_, [this] { return !full_ || abandoned_; });
     if (abandoned_) co_return fail(Code::kCancelled, "the receiver closed the stream");
     chunk_ = chunk;
     full_ = true;
@@ -34,7 +34,7 @@ class ChunkPipe {
     changed_.notify(loop_);
   }
   Task<Result<std::string>> read() {
-    while (!full_ && !closed_) (void)co_await changed_.wait(loop_);
+    co_await changed_.wait_until(loop_, [this] { return full_ || closed_; });
     if (full_) {
       full_ = false;
       changed_.notify(loop_);
@@ -42,12 +42,6 @@ class ChunkPipe {
     }
     if (!result_) co_return std::unexpected(result_.error());
     co_return std::string();
-  }
-  // Waits for the first chunk. Returns false if the stream ended successfully without one. A failed stream
-  // yields true, so that read() reports its error.
-  Task<bool> has_data() {
-    while (!full_ && !closed_) (void)co_await changed_.wait(loop_);
-    co_return full_ || !result_;
   }
 
  private:
@@ -74,13 +68,18 @@ static Result<std::vector<std::string>> tags_for_reference(const std::string& re
 }
 
 // Stores the tar stream as a blob in the ingest directory `dir`, and unpacks and records it as a layer. The
-// result's pin protects the layer until an image refers to it.
+// result's pin protects the layer until an image refers to it. If the daemon's own stream is empty, nothing
+// is recorded, and the result has no pin.
 Task<Result<ImageCommitter::NewLayer>> ImageCommitter::create_layer(Source source, std::string dir,
                                                                     std::string parent_chain_id,
                                                                     LayerTable::Origin origin) {
   LayerTable& table = images_.layers();
   CO_TRY(const LayerTable::Staged staged,
          co_await table.stage(std::move(source), dir + "/layer", std::move(parent_chain_id), origin));
+  if (origin == LayerTable::Origin::kEngine && staged.blob.size_bytes == 0) {
+    (void)co_await files_.remove_layer(staged.record.number);  // The next startup removes what is left.
+    co_return NewLayer{};
+  }
   NewLayer layer{staged.blob,
                  describe_layer_blob(staged.blob.file, staged.blob.digest, staged.blob.size_bytes),
                  staged.record.diff_id, staged.record.chain_id};
@@ -157,30 +156,31 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
   ImageDraft draft{.config = options.config, .author = options.author};
   CO_TRYV(apply_changes(draft, options.changes));
 
-  const std::string dir = files_.new_ingest_dir();
+  const std::string dir = write_layer ? files_.new_ingest_dir() : "";
   std::vector<std::string> chain_ids = options.chain_ids;
   const Images::Pin parent_pin(images_, chain_ids);
   ChunkPipe pipe(loop_);
   const auto produce = [&]() -> Task<void> {
-    Result<> written;
     const Sink sink = [&pipe](std::string_view chunk) { return pipe.write(chunk); };
-    if (write_layer) written = co_await write_layer(sink);
-    pipe.close(std::move(written));
+    pipe.close(co_await write_layer(sink));
   };
   const auto create_image = [&]() -> Task<Result<std::string>> {
     std::vector<LayerBlob> blobs;
     CO_TRY(CommitConfigInput input, inherit_from_parent(options, blobs));
     input.config = draft.config;
     std::vector<ArchiveFile> new_files;
-    std::optional<NewLayer> layer;
-    if (co_await pipe.has_data()) {
+    NewLayer layer;
+    // The unpacker does not wait for the first chunk, so that it starts at the same time as the producer.
+    if (write_layer) {
       const Source source = [&pipe] { return pipe.read(); };
       const std::string parent_chain_id = chain_ids.empty() ? "" : chain_ids.back();
       CO_TRY(layer, co_await create_layer(source, dir, parent_chain_id, LayerTable::Origin::kEngine));
-      chain_ids.push_back(layer->chain_id);
-      input.diff_ids.push_back(layer->diff_id);
-      blobs.push_back(layer->blob);
-      new_files.push_back(layer->file);
+    }
+    if (layer.pin) {
+      chain_ids.push_back(layer.chain_id);
+      input.diff_ids.push_back(layer.diff_id);
+      blobs.push_back(layer.blob);
+      new_files.push_back(layer.file);
     }
     if (options.late_step_key) {
       CO_TRY(BuildStepKey step, co_await options.late_step_key());
@@ -189,7 +189,7 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
     }
     // The last field marks a history entry that has no layer.
     input.entry = {rfc3339(options.created.value_or(loop_.wall_now())), options.created_by, draft.author,
-                   options.comment, !layer && !options.reuses_cached_layer};
+                   options.comment, !layer.pin && !options.reuses_cached_layer};
     CO_TRY(Image image, make_image(make_commit_config(std::move(input)), blobs));
     image.parent = options.parent;
     image.build_key = options.build_key;
@@ -201,11 +201,11 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
 
   // The producer runs concurrently. If the image fails early, abandon() keeps it from blocking forever.
   Scope scope;
-  scope.spawn(produce());
+  if (write_layer) scope.spawn(produce());
   auto id = co_await create_image();
   pipe.abandon();
   co_await scope.join();
-  co_await files_.remove_ingest_dir(dir);
+  if (write_layer) co_await files_.remove_ingest_dir(dir);
   if (!id) co_await images_.remove_unreferenced(chain_ids, /*digests=*/{});
   // Only a build step has a build key. For `docker commit`, the API handler publishes a container event.
   if (id && !options.build_key.empty()) images_.publish_event("create", *id, *id);
