@@ -82,6 +82,13 @@ Task<Result<std::string>> LineReader::read_line() {
   }
 }
 
+Task<Result<std::string>> LineReader::read_line(Duration timeout) {
+  const TimerId deadline = loop_.call_after(timeout, [this] { close(); });
+  auto line = co_await read_line();
+  loop_.cancel(deadline);
+  co_return line;
+}
+
 Result<ConmonResponse> parse_conmon_line(const std::string& line) {
   if (line.empty()) return fail(Code::kInternal, "conmon exited without reporting a result");
   TRY(Json json, parse_json(line));

@@ -29,12 +29,15 @@ void resize_terminal(const std::string& dir, int rows, int columns);
 // Reads newline-terminated JSON lines from a conmon pipe.
 class LineReader {
  public:
-  LineReader(AsioLoop& loop, Fd fd) : stream_(loop, std::move(fd)) {}
+  LineReader(AsioLoop& loop, Fd fd) : loop_(loop), stream_(loop, std::move(fd)) {}
   // Returns the next line without its newline, or an empty string at the end.
   Task<Result<std::string>> read_line();
+  // Closes the pipe and fails if the line does not arrive in time.
+  Task<Result<std::string>> read_line(Duration timeout);
   void close() { stream_.close(); }
 
  private:
+  Loop& loop_;
   FdStream stream_;
   std::string buffer_;
 };

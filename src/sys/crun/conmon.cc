@@ -3,8 +3,7 @@
 // process spec is a pipe on which the runtime waits. If the daemon abandons the launch or dies, the runtime
 // reads an empty configuration and fails before it has created anything, and conmon exits with it.
 //
-// The sync pipe carries conmon's responses to the daemon. A custom runtime is any configured OCI runtime that
-// is used in place of the built-in crun.
+// The sync pipe carries conmon's responses to the daemon.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -306,9 +305,7 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
   // conmon now responds with the PID of the container's init process, or with the runtime's error.
   prestarted.mark_used();
   LineReader reader(loop_, std::move(pending->sync));
-  const TimerId deadline = loop_.call_after(60s, [&reader] { reader.close(); });
-  auto line = co_await reader.read_line();
-  loop_.cancel(deadline);
+  auto line = co_await reader.read_line(60s);
   if (uses_crun) drain_pipe(pending->config_reader);
   // The symlink to the memfd is replaced by a file that has the configuration without its secrets.
   if (pending->has_secrets) CO_TRYV(write_config(pending->bundle, spec.config_json));
@@ -415,9 +412,7 @@ Task<Result<std::unique_ptr<RunningExec>>> CrunRuntime::exec(std::unique_ptr<Con
   std::unique_ptr<ConmonAttachment> attachment;
   if (spec.attach) {
     LineReader ready(loop_, std::move(pending->attach));
-    const TimerId deadline = loop_.call_after(30s, [&ready] { ready.close(); });
-    auto line = co_await ready.read_line();
-    loop_.cancel(deadline);
+    auto line = co_await ready.read_line(30s);
     if (line && !line->empty())
       if (auto fd = co_await connect_attach(loop_, spec.dir + "/attach"))
         attachment = std::make_unique<ConmonAttachment>(loop_, std::move(*fd), spec.open_stdin);
@@ -428,9 +423,7 @@ Task<Result<std::unique_ptr<RunningExec>>> CrunRuntime::exec(std::unique_ptr<Con
   prestarted.mark_used();
   auto result = std::make_unique<ConmonExec>(loop_, std::move(pending->sync), spec.dir);
   result->attachment_ = std::move(attachment);
-  const TimerId deadline = loop_.call_after(60s, [raw = result.get()] { raw->reader_.close(); });
-  auto line = co_await result->reader_.read_line();
-  loop_.cancel(deadline);
+  auto line = co_await result->reader_.read_line(60s);
   if (!line) co_return std::unexpected(line.error());
   auto response = parse_conmon_line(*line);
   if (!response || response->data < 0) {

@@ -22,7 +22,8 @@
 
 namespace panal {
 
-std::vector<std::string> own_capabilities() {
+// Returns the names of this process's effective capabilities.
+static std::vector<std::string> own_capabilities() {
   std::vector<std::string> out;
   auto status = read_file("/proc/self/status");
   if (!status) return out;
@@ -126,9 +127,9 @@ Task<Result<>> CrunRuntime::start(std::string id) {
 static Task<void> wait_until_accepted(Loop& loop, std::string bundle) {
   const Fd control(::open((bundle + "/ctl").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
   if (!control || !write_all(control.get(), " ")) co_return;
-  const MonoTime deadline = loop.now() + 5s;
-  for (int unread = 0; ::ioctl(control.get(), FIONREAD, &unread) == 0 && unread > 0 && loop.now() < deadline;)
-    co_await loop.sleep(100us);
+  int unread = 0;
+  const auto was_read = [&] { return ::ioctl(control.get(), FIONREAD, &unread) != 0 || unread == 0; };
+  co_await poll_until(loop, 100us, was_read, 5s);
 }
 
 Task<Result<std::unique_ptr<AttachStream>>> CrunRuntime::attach(const std::string& bundle, bool want_stdin) {
@@ -210,6 +211,42 @@ Task<Result<>> CrunRuntime::remove_with_custom_runtime(std::string id, std::stri
   if (!removed && !processes(cgroup).empty()) co_return removed;
   remove_empty_cgroups(cgroup);
   co_return custom_runtimes_.remove(id);
+}
+
+// Returns the containers that conmon or the runtime is working on and that have no runtime state yet.
+static std::set<std::string> containers_being_created(const std::string& state,
+                                                      const CustomRuntimes& custom_runtimes) {
+  std::set<std::string> out;
+  const std::string root_flag = std::string("--root=") + state;
+  for (const auto& pid : list_dir("/proc")) {
+    if (!parse_int(pid)) continue;
+    const auto text = read_file("/proc/" + pid + "/cmdline", 65536);
+    if (!text || text->find("--root=") == std::string::npos) continue;
+    auto args = split(*text, '\0');
+    while (!args.empty() && args.back().empty()) args.pop_back();
+    if (const std::string id = custom_runtimes.container_being_created(args); !id.empty()) out.insert(id);
+    if (std::ranges::find(args, root_flag) == args.end()) continue;
+    const auto id_flag = std::ranges::find(args, "-c");  // conmon's flag; the runtime has the ID last
+    const std::string id = id_flag != args.end() && id_flag + 1 != args.end() ? id_flag[1] : args.back();
+    // A container ID has 64 hex digits. crun writes the status file once it has created the container.
+    if (id.size() == 64 && id.find_first_not_of("0123456789abcdef") == std::string::npos &&
+        !exists(state + "/" + id + "/status"))
+      out.insert(id);
+  }
+  return out;
+}
+
+// conmon and crun keep creating a container after the daemon is killed. The next daemon waits for them, so
+// that it can find and remove what they created.
+Task<void> CrunRuntime::wait_for_orphaned_creates() {
+  std::set<std::string> pending;
+  const auto are_done = [&] {
+    pending = containers_being_created(paths_.state, custom_runtimes_);
+    return pending.empty();
+  };
+  if (!co_await poll_until(loop_, 5ms, are_done, 5s))
+    log::warn("timed out waiting for a container that the previous daemon was creating",
+              {{"container", *pending.begin()}});
 }
 
 // conmon creates the file `oom` in the bundle when it sees an OOM kill.

@@ -1,10 +1,9 @@
 // Implements Runtime with conmon 2.1 and crun. conmon is the parent of every container and exec: it holds the
 // standard streams and writes the log and the exit code, so containers outlive the daemon. The protocol
-// follows conmon(8) and conmon's source. conmon.cc creates containers and execs, cgroup_usage.cc reads their
-// resource usage, and pending_creates.cc waits for those that an earlier daemon was creating.
+// follows conmon(8) and conmon's source. conmon.cc creates containers and execs, and cgroup_usage.cc reads
+// their resource usage.
 //
-// A bundle is a container's directory with its config.json and conmon's sockets. A custom runtime is any
-// configured OCI runtime that is used in place of crun.
+// A bundle is a container's directory with its config.json and conmon's sockets.
 #pragma once
 #include <map>
 #include <set>
@@ -119,8 +118,5 @@ class CrunRuntime final : public Runtime {
   Scope scope_;
   SlimLibrary slim_;
 };
-
-// Returns the names of this process's effective capabilities.
-std::vector<std::string> own_capabilities();
 
 }  // namespace panal

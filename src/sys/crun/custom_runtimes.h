@@ -1,6 +1,6 @@
-// Remembers which containers use an OCI runtime other than crun. The records last until a reboot, so that a
-// restarted daemon calls the runtime that created a container even if its settings have changed. Internal to
-// sys/crun.
+// Remembers which containers use a custom runtime, which is an OCI runtime other than crun. The records last
+// until a reboot, so that a restarted daemon calls the runtime that created a container even if its settings
+// have changed. Internal to sys/crun.
 #pragma once
 #include <optional>
 #include <set>

@@ -2,8 +2,7 @@
 // into the exits directory, even while no daemon runs. A killed conmon records nothing, so the daemon also
 // watches the container's pidfd and records 137 in that case.
 //
-// conmon is the monitor process of a container. A bundle is the container's OCI directory, and a run is one
-// execution of its process.
+// A run is one execution of a container's process.
 #pragma once
 #include <functional>
 #include <map>
