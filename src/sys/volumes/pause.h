@@ -6,7 +6,6 @@
 
 namespace panal {
 
-// The watchdog is a separate process. It reads the time limit and the containers from a file in `deadlines`.
 class Pause {
  public:
   Pause(const Deadlines& deadlines, std::vector<VolumeUser> users, Duration limit)

@@ -224,8 +224,8 @@ Task<void> PoolFileSystem::monitor_size() {
   int64_t last_used_bytes = image_.space().used_bytes;
   MonoTime next_hole_check = loop_.now();
   bool has_failed = false;
-  while (!is_stopping_ && kind_ == PoolKind::kImage) {
-    co_await monitor_wakeup_.wait(loop_, has_failed ? kResizeRetryDelay : kSizeCheckInterval);
+  while (kind_ == PoolKind::kImage &&
+         co_await sleep_unless_cancelled(loop_, has_failed ? kResizeRetryDelay : kSizeCheckInterval, stop_)) {
     if (!image_.is_mounted()) continue;
     const int64_t used_bytes = image_.space().used_bytes;
     const int64_t written_bytes =
@@ -242,8 +242,7 @@ Task<void> PoolFileSystem::monitor_size() {
 }
 
 Task<void> PoolFileSystem::stop() {
-  is_stopping_ = true;
-  monitor_wakeup_.notify(loop_);
+  stop_.cancel();
   co_await monitor_.join();
 }
 

@@ -52,8 +52,7 @@ class PoolFileSystem {
   AsyncMutex mutex_;                // Held for every change to the pool itself.
   bool has_resize_failed_ = false;  // The last attempt has failed, so the image may be unable to grow.
   MonoTime shrink_after_;
-  Event monitor_wakeup_;
-  bool is_stopping_ = false;
+  CancelToken stop_;
   Scope monitor_;
 };
 

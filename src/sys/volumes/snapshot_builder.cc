@@ -1,13 +1,17 @@
 #include "sys/volumes/snapshot_builder.h"
 
 #include <fcntl.h>
+#include <sys/xattr.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <ctime>
+#include <set>
 #include <thread>
 
+#include "base/log.h"
+#include "filetree/block_checksums.h"
 #include "filetree/extent_diff.h"
-#include "sys/volumes/snapshot_checksums.h"
 #include "sys/volumes/volume_files.h"
 
 namespace panal {
@@ -19,6 +23,7 @@ constexpr ErrorReason kFoundChange{"the scan found a change"};
 constexpr Duration kLeaseBreakDelay = 250ms;
 // A prefix of the manifest's random ID, which is repeated in every entry.
 constexpr size_t kGenerationNameLength = 16;
+constexpr const char* kHasChecksumsAttribute = "user.panal.checksums";
 
 FileTime read_clock(clockid_t clock) {
   timespec now{};
@@ -36,6 +41,43 @@ void wait_for_clock_tick() {
   for (int attempt = 0; attempt < 8 && read_clock(CLOCK_REALTIME_COARSE) <= start; ++attempt)
     std::this_thread::sleep_for(Duration(tick.tv_nsec) / 2);
 }
+
+// Returns false for a snapshot of a release before 0.9.
+bool has_checksums(const Fd& manifest) {
+  return ::fgetxattr(manifest.get(), kHasChecksumsAttribute, nullptr, 0) >= 0;
+}
+
+// Finds the clones of a snapshot by the inodes of their files, with 16 bytes for each.
+class ClonesByInode {
+ public:
+  ClonesByInode(const SnapshotStore& store, const std::string& name) : clones_dir_(store.clones_dir()) {
+    // What a missing or damaged manifest does not list is read again.
+    (void)for_each_entry(store.open_manifest(name), [&](const FileEntry& entry) -> Result<> {
+      if (entry.content.empty()) return {};
+      const auto generation = generations_.insert(entry.content.substr(0, entry.content.find('/'))).first;
+      clones_.push_back({entry.inode, &*generation});
+      return {};
+    });
+    std::ranges::sort(clones_, {}, &Clone::inode);
+  }
+  ClonesByInode(const ClonesByInode&) = delete;
+
+  // Returns a path, or an empty string.
+  std::string find(uint64_t inode) const {
+    const auto found = std::ranges::lower_bound(clones_, inode, {}, &Clone::inode);
+    if (found == clones_.end() || found->inode != inode) return "";
+    return clones_dir_ + "/" + *found->generation + "/" + std::to_string(inode);
+  }
+
+ private:
+  struct Clone {
+    uint64_t inode = 0;
+    const std::string* generation = nullptr;
+  };
+  std::string clones_dir_;
+  std::set<std::string> generations_;
+  std::vector<Clone> clones_;
+};
 
 }  // namespace
 
@@ -82,7 +124,6 @@ Result<bool> SnapshotBuilder::is_unchanged() {
   return scanned && entry_count == index_.size();
 }
 
-// Creates the generation, which is the directory for this snapshot's new clones.
 Result<> SnapshotBuilder::create_generation(const std::string& manifest_id) {
   generation_ = manifest_id.substr(0, kGenerationNameLength);
   const std::string path = store_.clones_dir() + "/" + generation_;
@@ -101,11 +142,29 @@ void SnapshotBuilder::discard(const std::string& name) const {
     (void)remove_tree(store_.clones_dir() + "/" + generation_);
 }
 
+// publish() syncs the file system. A file that cannot be read is logged and stays without checksums, because
+// one bad sector must not stop the snapshots of all other files.
 Result<> SnapshotBuilder::record_checksums() const {
-  return record_snapshot_checksums(store_, manifest_,
-                                   {.generation = generation_,
-                                    .base = store_.checksum_base(previous_),
-                                    .older_clones_have_checksums = previous_has_checksums_});
+  using Durability = BlockChecksums::Durability;
+  const ClonesByInode base(store_, store_.checksum_base(previous_));
+  const std::string new_prefix = generation_ + "/";
+  bool has_failed = false;
+  TRYV(for_each_entry(manifest_, [&](const FileEntry& entry) -> Result<> {
+    const bool is_new = entry.content.starts_with(new_prefix);
+    if (entry.content.empty() || (!is_new && previous_has_checksums_)) return {};
+    const std::string path = store_.clones_dir() + "/" + entry.content;
+    if (BlockChecksums::open(path)) return {};  // Hard links share a clone.
+    // An older clone already belongs to a snapshot, which would see incomplete checksums after a crash.
+    const auto recorded = BlockChecksums::record(path, base.find(entry.inode),
+                                                 is_new ? Durability::kNoSync : Durability::kSync);
+    if (!recorded && !std::exchange(has_failed, true))
+      log::warn("failed to record the checksums of a file",
+                {{"path", entry.path}, {"error", recorded.error().message}});
+    return {};
+  }));
+  if (::fsetxattr(manifest_.get(), kHasChecksumsAttribute, "1", 1, 0) != 0)
+    return fail(sys_error(errno, "setxattr", kHasChecksumsAttribute));
+  return {};
 }
 
 Result<> SnapshotBuilder::defer_checksums() const {
@@ -113,9 +172,8 @@ Result<> SnapshotBuilder::defer_checksums() const {
   return base.empty() || base == kReceivedSnapshot ? Result<>{} : store_.copy(base, kReceivedSnapshot);
 }
 
-// Reflinks a file into the generation, which is the directory of this snapshot's new clones, and stores the
-// clone's path in `entry`. Returns false if the file changed meanwhile, in which case the clone may be
-// incomplete.
+// Reflinks a file into the generation, and stores the clone's path in `entry`. Returns false if the file
+// changed meanwhile, in which case the clone may be incomplete.
 Result<bool> SnapshotBuilder::clone_file(FileEntry& entry, int dir, const std::string& name) {
   TRY(const Fd source, open_scanned_file(entry, dir, name, O_RDONLY));
   const std::string inode = std::to_string(entry.inode);

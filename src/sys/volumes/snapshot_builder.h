@@ -4,9 +4,6 @@
 // A file counts as unchanged if it has the same inode and ctime, because applications can set the mtime. A
 // ctime is recorded only if every later write must change it: the file was cloned, which flushes its memory
 // mappings, in a later tick of the kernel's clock.
-//
-// A snapshot consists of a manifest, which lists the entries in path order, and of clones, which are reflink
-// copies of the files' data.
 #pragma once
 #include "filetree/manifest.h"
 #include "sys/volumes/manifest_index.h"
@@ -30,7 +27,9 @@ class SnapshotBuilder {
   Result<> write_manifest();
   // Runs both halves.
   Result<> run_pass();
-  // Reads the new data of the last manifest, and stores its checksums.
+  // Reads the new data of the last manifest, and stores its checksums (filetree/block_checksums.h). Data that
+  // a clone shares with the same file in an older snapshot keeps its checksums, so damage never becomes part
+  // of a new one.
   Result<> record_checksums() const;
   // Instead keeps the latest checksums as kReceivedSnapshot, so that later ones can inherit them.
   Result<> defer_checksums() const;

@@ -1,6 +1,6 @@
-// The snapshots of one volume. A snapshot is a manifest, which refers to a clone of each regular file, and
-// snapshots share the clones of files that did not change between them. A snapshot appears complete or not at
-// all. All calls block, and only one may run at a time.
+// The snapshots of one volume. A snapshot is a manifest, which lists the entries in path order and refers to
+// a clone (a reflink copy) of each regular file. Snapshots share the clones of files that did not change
+// between them. A snapshot appears complete or not at all. All calls block, and only one may run at a time.
 //
 //   snapshots/NAME               a manifest
 //   clones/GENERATION/INODE      a file as it was in the first snapshot that has this version

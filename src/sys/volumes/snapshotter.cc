@@ -2,13 +2,99 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "sys/volumes/block_repair.h"
 #include "sys/volumes/pause.h"
-#include "sys/volumes/snapshot_group.h"
+#include "sys/volumes/snapshot_builder.h"
 
 namespace panal {
 
 static constexpr int kPauseAttempts = 3;
+
+namespace {
+
+// Builds the snapshots of several volumes, which show one instant. A volume gets a snapshot only once a scan
+// has found it changed, and every pass scans the others again. All calls but add() block.
+class SnapshotGroup {
+ public:
+  // Fails if the volume has a snapshot with the new name.
+  Result<> add(const SnapshotStore& store, const std::string& data_dir, const SnapshotOptions& options) {
+    if (exists(store.tree(options.name).manifest_path))
+      return fail(Code::kConflict, "snapshot " + options.name + " already exists");
+    members_.push_back(
+        {SnapshotBuilder(store, data_dir, options.previous), options.name, options.defers_checksums});
+    return {};
+  }
+
+  bool has_changed() const { return std::ranges::any_of(members_, &Member::has_changed); }
+
+  // This and the next apply the methods of SnapshotBuilder to each volume that has changed.
+  Result<> run_pass() {
+    for (Member& member : members_) {
+      TRYV(look_for_changes(member));
+      if (member.has_changed) TRYV(member.builder.run_pass());
+    }
+    return {};
+  }
+
+  Result<bool> capture_changes() {
+    bool is_complete = true;
+    for (Member& member : members_) {
+      TRYV(look_for_changes(member));
+      if (!member.has_changed) continue;
+      TRY(const bool is_captured, member.builder.capture_changes());
+      is_complete = is_complete && is_captured;
+    }
+    return is_complete;
+  }
+
+  // Completes the snapshots with what the last capture_changes() has found.
+  Result<> publish() {
+    // The slow steps come first, so that the names appear within a short time.
+    for (Member& member : members_) {
+      if (!member.has_changed) continue;
+      TRYV(member.builder.write_manifest());
+      TRYV(member.defers_checksums ? member.builder.defer_checksums() : member.builder.record_checksums());
+    }
+    for (const Member& member : members_)
+      if (member.has_changed) TRYV(member.builder.publish(member.name));
+    return {};
+  }
+
+  // Removes what the group has written, including the snapshots that a failed publish() has completed.
+  void discard() const {
+    for (const Member& member : members_) member.builder.discard(member.name);
+  }
+
+  std::vector<SnapshotResult> results(WallTime time, Duration pause) const {
+    std::vector<SnapshotResult> results;
+    results.reserve(members_.size());
+    for (const Member& member : members_) {
+      const VolumeUsage& usage = member.builder.usage();
+      results.push_back({member.has_changed, pause, time, usage.size_bytes, usage.file_count});
+    }
+    return results;
+  }
+
+ private:
+  struct Member {
+    SnapshotBuilder builder;
+    std::string name;
+    bool defers_checksums = false, has_changed = false;
+  };
+
+  static Result<> look_for_changes(Member& member) {
+    if (member.has_changed) return {};
+    TRY(const bool is_unchanged, member.builder.is_unchanged());
+    member.has_changed = !is_unchanged;
+    return {};
+  }
+
+  std::vector<Member> members_;
+};
+
+}  // namespace
 
 // A container that mounts several of the volumes is listed once.
 static std::vector<VolumeUser> users_of(const std::vector<Snapshotter::Volume>& volumes) {

@@ -1,8 +1,7 @@
 // Takes crash-consistent snapshots. It clones the volumes while their containers run, and freezes them only
 // to clone the last changes. It runs on the event loop and does the file operations on other threads.
 //
-// A pass clones the files that have changed. The users of a volume are the containers that can write to it.
-// The gate (sys/crun/freezer_gate.h) holds back runtime commands for them during the pause.
+// The users of a volume are the containers that can write to it.
 #pragma once
 #include "io/async_mutex.h"
 #include "sys/crun/freezer_gate.h"

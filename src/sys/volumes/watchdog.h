@@ -1,10 +1,6 @@
 // The watchdog process, which enforces the deadlines of leases and snapshot pauses without the daemon. There
 // is at most one for each exec root, which holds a lock on the directory of the deadlines. It exits when the
 // last deadline is gone.
-//
-// A lease lets this node write to a cluster volume until a deadline, and its users are the containers that
-// use the volume. When it expires, the users are fenced: their cgroups are frozen. A snapshot pause is the
-// reverse: its users are frozen for a snapshot, and are thawed at the deadline.
 #pragma once
 #include <map>
 
