@@ -3,9 +3,6 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
-#include <array>
-
-#include "base/text.h"
 #include "sys/tls/openssl_objects.h"
 
 namespace panal {
@@ -13,7 +10,8 @@ namespace {
 
 using namespace openssl;
 
-constexpr int64_t kBackdateSeconds = 3600;  // Allows for clock skew between nodes.
+constexpr Duration kBackdate = 1h;  // Allows for clock skew between nodes.
+constexpr Duration kSwarmCaValidity = 20 * 365 * 24h;
 
 std::unexpected<Error> invalid_ca(std::string reason) {
   ERR_clear_error();
@@ -24,17 +22,13 @@ class OpensslCrypto final : public Crypto {
  public:
   Result<KeyPair> create_ca(const std::string& serial_number) override {
     const Key key = new_key();
-    const Cert cert(X509_new());
-    if (!key || !cert) return openssl_error("create CA");
-    // The value 2 means X.509 version 3. The CA is valid from an hour ago, for 20 years.
-    X509_set_version(cert.get(), 2);
-    set_serial(cert.get());
-    X509_gmtime_adj(X509_getm_notBefore(cert.get()), -3600);
-    X509_gmtime_adj(X509_getm_notAfter(cert.get()), 20L * 365 * 86400);
+    const WallTime now = std::chrono::system_clock::now();
+    const Cert cert =
+        new_certificate(key.get(), seconds_of(now - kBackdate), seconds_of(now + kSwarmCaValidity));
+    if (!cert) return openssl_error("create CA");
     add_name(X509_get_subject_name(cert.get()), "CN", "swarm-ca");
     if (!serial_number.empty()) add_name(X509_get_subject_name(cert.get()), "serialNumber", serial_number);
     X509_set_issuer_name(cert.get(), X509_get_subject_name(cert.get()));
-    X509_set_pubkey(cert.get(), key.get());
     add_extension(cert.get(), cert.get(), NID_basic_constraints, "critical,CA:TRUE");
     add_extension(cert.get(), cert.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
     add_extension(cert.get(), cert.get(), NID_subject_key_identifier, "hash");
@@ -43,9 +37,7 @@ class OpensslCrypto final : public Crypto {
   }
 
   Result<KeyPair> create_csr(const std::string& given) override {
-    const Key key = given.empty()
-                        ? new_key()
-                        : Key(PEM_read_bio_PrivateKey(memory_bio(given).get(), nullptr, nullptr, nullptr));
+    const Key key = given.empty() ? new_key() : read_private_key(given);
     const Request request(X509_REQ_new());
     if (!key || !request) return openssl_error("create certificate request");
     X509_REQ_set_pubkey(request.get(), key.get());
@@ -68,21 +60,15 @@ class OpensslCrypto final : public Crypto {
       cached_ca_ = std::make_unique<ParsedCa>(ca);
     const Cert& issuer = cached_ca_->certificate;
     const Key& issuer_key = cached_ca_->key;
-    const Cert cert(X509_new());
+    const Cert cert =
+        new_certificate(public_key, seconds_of(now - kBackdate), seconds_of(now) + validity / 1s);
     if (!issuer || !issuer_key || !cert) return openssl_error("sign certificate");
-    X509_set_version(cert.get(), 2);
-    set_serial(cert.get());
-    time_t from = now.time_since_epoch() / 1s - kBackdateSeconds,
-           until = now.time_since_epoch() / 1s + validity / 1s;
-    X509_time_adj_ex(X509_getm_notBefore(cert.get()), 0, 0, &from);
-    X509_time_adj_ex(X509_getm_notAfter(cert.get()), 0, 0, &until);
     // The subject is the node's identity, as in SwarmKit: O is the cluster, OU the role and CN the node ID.
     X509_NAME* name = X509_get_subject_name(cert.get());
     add_name(name, "O", cluster);
     add_name(name, "OU", "swarm-" + role);
     add_name(name, "CN", node_id);
     X509_set_issuer_name(cert.get(), X509_get_subject_name(issuer.get()));
-    X509_set_pubkey(cert.get(), public_key);
     add_extension(cert.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
     add_extension(cert.get(), issuer.get(), NID_key_usage, "critical,digitalSignature,keyEncipherment");
     add_extension(cert.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
@@ -106,10 +92,7 @@ class OpensslCrypto final : public Crypto {
   Result<std::string> fingerprint(const std::string& certificate) override {
     const Cert cert = read_certificate(certificate);
     if (!cert) return openssl_error("certificate");
-    std::array<unsigned char, EVP_MAX_MD_SIZE> digest;
-    unsigned size = 0;
-    X509_digest(cert.get(), EVP_sha256(), digest.data(), &size);
-    return hex({reinterpret_cast<const char*>(digest.data()), size});
+    return fingerprint_of(cert.get());
   }
 
   Result<std::string> find_issuer(const std::string& certificate, const std::string& ca_bundle) override {
@@ -125,8 +108,7 @@ class OpensslCrypto final : public Crypto {
   }
 
   Result<std::string> sign_message(const std::string& key_pem, const std::string& message) override {
-    const Key key(PEM_read_bio_PrivateKey(memory_bio(key_pem).get(), nullptr, nullptr, nullptr));
-    return sign_with(key.get(), message);
+    return sign_with(read_private_key(key_pem).get(), message);
   }
 
   bool verify_message(const std::string& certificate, const std::string& message,
@@ -185,18 +167,14 @@ class OpensslCrypto final : public Crypto {
   Result<Subject> subject(const std::string& certificate) override {
     const Cert cert = read_certificate(certificate);
     if (!cert) return openssl_error("certificate");
-    const auto part = [&](int nid) {
-      char text[256] = "";
-      X509_NAME_get_text_by_NID(X509_get_subject_name(cert.get()), nid, text, sizeof text);
-      return std::string(text);
-    };
+    const auto part = [&](int nid) { return name_part(cert.get(), nid); };
     Subject s{part(NID_commonName), part(NID_organizationalUnitName), part(NID_organizationName), {}, {}};
     if (s.role.starts_with("swarm-")) s.role = s.role.substr(6);
     const WallTime from = time_of(X509_get0_notBefore(cert.get()));
     s.expires = time_of(X509_get0_notAfter(cert.get()));
     // sign() backdates a certificate, so the time of issue is that much later than notBefore. If this is past
     // the expiry, the certificate is a short-lived one from an external CA, and notBefore is used instead.
-    const WallTime signed_at = from + std::chrono::seconds(kBackdateSeconds);
+    const WallTime signed_at = from + kBackdate;
     s.issued = signed_at < s.expires ? signed_at : from;
     return s;
   }
@@ -205,9 +183,7 @@ class OpensslCrypto final : public Crypto {
   // Parsing a key takes ten times as long as signing with it, and thousands of nodes may join at once.
   struct ParsedCa {
     explicit ParsedCa(const KeyPair& ca)
-        : text(ca),
-          certificate(read_certificate(ca.certificate)),
-          key(PEM_read_bio_PrivateKey(memory_bio(ca.key).get(), nullptr, nullptr, nullptr)) {}
+        : text(ca), certificate(read_certificate(ca.certificate)), key(read_private_key(ca.key)) {}
     const KeyPair text;
     const Cert certificate;
     const Key key;

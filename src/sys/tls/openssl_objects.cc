@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
+
 namespace panal::openssl {
 
 std::unexpected<Error> openssl_error(const char* what) {
@@ -29,6 +31,9 @@ Bio memory_bio(const std::string& text) {
 }
 
 Key new_key() { return Key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")); }
+Key read_private_key(const std::string& text) {
+  return Key(PEM_read_bio_PrivateKey(memory_bio(text).get(), nullptr, nullptr, nullptr));
+}
 std::string pem(EVP_PKEY* key) {
   Bio out(BIO_new(BIO_s_mem()));
   PEM_write_bio_PKCS8PrivateKey(out.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
@@ -55,7 +60,7 @@ void add_extension(X509* certificate, X509* issuer, int nid, const char* value) 
     X509_EXTENSION_free(e);
   }
 }
-void set_serial(X509* certificate) {
+static void set_serial(X509* certificate) {
   std::array<unsigned char, 16> bytes;
   RAND_bytes(bytes.data(), bytes.size());
   // Clearing the top bit keeps the DER encoding of the positive number within 16 bytes.
@@ -63,6 +68,30 @@ void set_serial(X509* certificate) {
   BIGNUM* number = BN_bin2bn(bytes.data(), bytes.size(), nullptr);
   BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate));
   BN_free(number);
+}
+
+Cert new_certificate(EVP_PKEY* key, time_t not_before, time_t not_after) {
+  Cert certificate(X509_new());
+  if (!certificate || !key) return nullptr;
+  X509_set_version(certificate.get(), X509_VERSION_3);
+  set_serial(certificate.get());
+  ASN1_TIME_set(X509_getm_notBefore(certificate.get()), not_before);
+  ASN1_TIME_set(X509_getm_notAfter(certificate.get()), not_after);
+  X509_set_pubkey(certificate.get(), key);
+  return certificate;
+}
+
+std::string name_part(X509* certificate, int nid) {
+  char text[256] = "";
+  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), nid, text, sizeof text);
+  return text;
+}
+
+std::string fingerprint_of(X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest;
+  unsigned size = 0;
+  X509_digest(certificate, EVP_sha256(), digest.data(), &size);
+  return hex({reinterpret_cast<const char*>(digest.data()), size});
 }
 
 std::string sanitize_pem(const std::string& text) {

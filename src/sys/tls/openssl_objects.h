@@ -35,6 +35,7 @@ std::string sanitize_pem(const std::string& text);
 
 // Generates a P-256 key.
 Key new_key();
+Key read_private_key(const std::string& text);
 std::string pem(EVP_PKEY* key);
 // Returns null for key types such as Ed25519, which define their own digest.
 const EVP_MD* digest_for(EVP_PKEY* key);
@@ -43,11 +44,17 @@ Result<std::string> sign_with(EVP_PKEY* key, const std::string& message);
 
 std::string pem(X509* certificate);
 Cert read_certificate(const std::string& text);
+// Returns a version 3 certificate that still needs its names, extensions and signature, or null. The times
+// are in seconds, because the longest validity would overflow a WallTime.
+Cert new_certificate(EVP_PKEY* key, time_t not_before, time_t not_after);
+// Returns one field of the subject, such as NID_commonName.
+std::string name_part(X509* certificate, int nid);
+// Returns the SHA-256 digest in hex.
+std::string fingerprint_of(X509* certificate);
 void add_name(X509_NAME* name, const char* field, const std::string& value);
 // `value` has the syntax of OpenSSL's configuration files.
 void add_extension(X509* certificate, X509* issuer, int nid, const char* value);
-// Sets a random serial number.
-void set_serial(X509* certificate);
+inline time_t seconds_of(WallTime time) { return time.time_since_epoch() / 1s; }
 WallTime time_of(const ASN1_TIME* time);
 
 }  // namespace panal::openssl

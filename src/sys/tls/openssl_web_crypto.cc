@@ -31,18 +31,6 @@ std::string coordinate_bytes(const BIGNUM* number) {
   return out;
 }
 
-// Returns a version 3 certificate that still needs its names, extensions and signature.
-Cert new_certificate(EVP_PKEY* key, WallTime not_before, WallTime not_after) {
-  Cert certificate(X509_new());
-  if (!certificate || !key) return nullptr;
-  X509_set_version(certificate.get(), X509_VERSION_3);
-  set_serial(certificate.get());
-  ASN1_TIME_set(X509_getm_notBefore(certificate.get()), not_before.time_since_epoch() / 1s);
-  ASN1_TIME_set(X509_getm_notAfter(certificate.get()), not_after.time_since_epoch() / 1s);
-  X509_set_pubkey(certificate.get(), key);
-  return certificate;
-}
-
 // Returns the subjectAltName value for `host`, and fails if it has characters that a DNS name cannot have.
 // The host becomes part of a value in OpenSSL's configuration syntax, in which a comma adds a name.
 Result<std::string> alternative_name(const std::string& host) {
@@ -61,7 +49,8 @@ class OpensslWebCrypto final : public WebCrypto {
 
   Result<KeyPair> create_ca(WallTime now) override {
     const Key key = new_key();
-    const Cert ca = new_certificate(key.get(), now - kIngressCaBackdate, now + kIngressCaValidity);
+    const Cert ca = new_certificate(key.get(), seconds_of(now - kIngressCaBackdate),
+                                    seconds_of(now + kIngressCaValidity));
     std::string suffix(4, '\0');
     if (!ca || RAND_bytes(writable_bytes(suffix), static_cast<int>(suffix.size())) != 1)
       return openssl_error("create CA");
@@ -81,7 +70,7 @@ class OpensslWebCrypto final : public WebCrypto {
     TRY(EVP_PKEY * ca_key, read_key(ca.key));
     const Cert issuer = read_certificate(ca.certificate);
     const Key key = new_key();
-    const Cert leaf = new_certificate(key.get(), not_before, not_after);
+    const Cert leaf = new_certificate(key.get(), seconds_of(not_before), seconds_of(not_after));
     if (!issuer || !leaf) return openssl_error("issue certificate");
     add_name(X509_get_subject_name(leaf.get()), "O", "Panal ingress");
     // A longer host does not fit into a common name. Clients use the alternative name in any case.

@@ -11,8 +11,11 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "io/dial_error.h"
+#include "sys/tls/openssl_objects.h"
 
 namespace panal {
+
+using openssl::name_part;
 
 // Describes OpenSSL's latest error, and clears its error queue. An empty queue is reported as a closed
 // connection.
@@ -25,12 +28,20 @@ static Error tls_error(const char* what) {
 
 static constexpr unsigned char kAlpn[] = {2, 'h', '2'};
 
-// Returns a context with the settings that all connections between nodes share: TLS 1.3 and HTTP/2.
-static TlsContext new_context() {
+static TlsContext new_tls_context(int min_version) {
   TlsContext context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION);
-  SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
-                                      SSL_MODE_RELEASE_BUFFERS);
+  SSL_CTX* c = context.get();
+  SSL_CTX_set_min_proto_version(c, min_version);
+  SSL_CTX_set_mode(
+      c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
+  // Never prompt for a passphrase.
+  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });
+  return context;
+}
+
+// Returns a context with the settings that all connections between nodes share: TLS 1.3 and HTTP/2.
+static TlsContext new_node_context() {
+  TlsContext context = new_tls_context(TLS1_3_VERSION);
   SSL_CTX_set_read_ahead(context.get(), 1);  // Read a record's header and body in one call.
   SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_alpn_protos(context.get(), kAlpn, sizeof kAlpn);
@@ -45,11 +56,6 @@ static TlsContext new_context() {
       },
       nullptr);
   return context;
-}
-
-template <class T, class F>
-static std::unique_ptr<T, F> owned(T* p, F f) {
-  return {p, f};
 }
 
 static bool is_expired(const X509* certificate) {
@@ -77,13 +83,10 @@ static int verify_validity_period(int is_valid, X509_STORE_CTX* store) {
 
 Result<TlsContext> make_tls_context(const std::string& certificate, const std::string& key,
                                     const std::string& ca, const std::function<bool()>* accepts_expired) {
-  TlsContext context = new_context();
+  TlsContext context = new_node_context();
   SSL_CTX_set_app_data(context.get(), const_cast<std::function<bool()>*>(accepts_expired));
-  const auto bio = [](const std::string& text) {
-    return owned(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free_all);
-  };
-  auto leaf = owned(PEM_read_bio_X509(bio(certificate).get(), nullptr, nullptr, nullptr), X509_free);
-  auto secret = owned(PEM_read_bio_PrivateKey(bio(key).get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+  const auto leaf = openssl::read_certificate(certificate);
+  const auto secret = openssl::read_private_key(key);
   if (!leaf || !secret) return std::unexpected(tls_error("node certificate"));
   if (SSL_CTX_use_certificate(context.get(), leaf.get()) != 1 ||
       SSL_CTX_use_PrivateKey(context.get(), secret.get()) != 1)
@@ -91,9 +94,9 @@ Result<TlsContext> make_tls_context(const std::string& certificate, const std::s
   // A user-supplied CA may be an intermediate, which is trusted without its root.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
   // There are several CAs during a root rotation.
-  const auto roots = bio(ca);
+  const auto roots = openssl::memory_bio(ca);
   int count = 0;
-  while (auto root = owned(PEM_read_bio_X509(roots.get(), nullptr, nullptr, nullptr), X509_free)) {
+  while (const openssl::Cert root{PEM_read_bio_X509(roots.get(), nullptr, nullptr, nullptr)}) {
     ++count;
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context.get()), root.get());
     // The CA that signed this node's certificate is sent in the handshake, so that a joining node can check
@@ -112,7 +115,7 @@ Result<TlsContext> make_tls_context(const std::string& certificate, const std::s
 }
 
 Result<TlsContext> make_anonymous_context() {
-  TlsContext context = new_context();
+  TlsContext context = new_node_context();
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_NONE, nullptr);
   return context;
 }
@@ -122,16 +125,11 @@ Result<TlsContext> make_api_context(const std::string& certificate, const std::s
   // The files are read first so that an unreadable one is reported with the system's error message.
   for (const auto& path : {certificate, key, ca})
     if (!path.empty()) TRYV(read_file(path, 1 << 20));
-  TlsContext context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  TlsContext context = new_tls_context(TLS1_2_VERSION);
   SSL_CTX* c = context.get();
-  SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
-  SSL_CTX_set_mode(
-      c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(c, 0);
-  // Never prompt for a passphrase.
-  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });
   // ALPN selects only HTTP/1.1. For a client that does not offer it, the handshake continues without ALPN.
   static constexpr unsigned char kHttp[] = "\x08http/1.1";
   SSL_CTX_set_alpn_select_cb(
@@ -160,13 +158,8 @@ Result<TlsContext> make_api_context(const std::string& certificate, const std::s
 
 Result<TlsContext> make_client_context(const std::string& ca, const std::string& certificate,
                                        const std::string& key, bool skip_verify) {
-  TlsContext context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  TlsContext context = new_tls_context(TLS1_2_VERSION);
   SSL_CTX* c = context.get();
-  SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
-  SSL_CTX_set_mode(
-      c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-  // Never prompt for a passphrase.
-  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });
   SSL_CTX_set_verify(c, skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
   ERR_clear_error();
   (void)SSL_CTX_set_default_verify_paths(c);
@@ -221,12 +214,6 @@ static std::string verification_error(long verify_result, const std::string& hos
   else if (verify_result == X509_V_ERR_CERT_HAS_EXPIRED || verify_result == X509_V_ERR_CERT_NOT_YET_VALID)
     reason = "certificate has expired or is not yet valid";
   return "tls: failed to verify certificate: x509: " + reason;
-}
-
-static std::string name_part(X509* certificate, int nid) {
-  char text[256] = "";
-  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), nid, text, sizeof text);
-  return text;
 }
 
 // Returns kOlderSwarmCa or kNewerSwarmCa if they apply to a client's failed handshake, or else null. Each
@@ -378,10 +365,7 @@ std::string TlsStream::chain_root_fingerprint() const {
   // present the public CA certificate.
   EVP_PKEY* key = X509_get0_pubkey(root);
   if (!leaf || !key || X509_verify(leaf, key) != 1) return {};
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest;
-  unsigned size = 0;
-  X509_digest(root, EVP_sha256(), digest.data(), &size);
-  return hex({reinterpret_cast<const char*>(digest.data()), size});
+  return openssl::fingerprint_of(root);
 }
 
 }  // namespace panal
