@@ -43,11 +43,9 @@ Result<> HostFirewall::start() {
 }
 
 void HostFirewall::stop() {
-  stopped_ = true;
+  stop_.cancel();
   other_bridges_.stop();
   for (const auto& [version, watch] : forwarding_watches_) watch->close();
-  wake_.notify(loop_);
-  progress_.notify(loop_);
 }
 
 // ---- Declarations
@@ -71,9 +69,7 @@ void HostFirewall::set_tcp_ports(std::set<uint16_t> ports) {
 }
 
 void HostFirewall::set_discovery_ports(std::set<uint16_t> udp_ports) {
-  if (discovery_ports_ == udp_ports) return;
-  discovery_ports_ = std::move(udp_ports);
-  declare();
+  if (std::exchange(discovery_ports_, udp_ports) != udp_ports) declare();
 }
 
 void HostFirewall::set_vxlan_port(uint16_t port) {
@@ -103,11 +99,10 @@ void HostFirewall::recheck() {
 }
 
 Task<void> HostFirewall::sync() {
-  const uint64_t declared = declared_;
-  const MonoTime deadline = loop_.now() + kSyncTimeout;
-  for (const Reconciler* reconciler : {&firewalld_reconciler_, &iptables_reconciler_})
-    while (!stopped_ && reconciler->reconciled < declared && loop_.now() < deadline)
-      (void)co_await progress_.wait(loop_, deadline - loop_.now());
+  const auto is_synced = [this, declared = declared_] {
+    return iptables_reconciler_.reconciled >= declared && firewalld_reconciler_.reconciled >= declared;
+  };
+  co_await progress_.wait_until(loop_, is_synced, kSyncTimeout, &stop_);
 }
 
 FirewallStatus HostFirewall::status() const {
@@ -120,13 +115,13 @@ FirewallStatus HostFirewall::status() const {
 // ---- Reconciliation
 
 bool HostFirewall::is_idle(const Reconciler& reconciler) const {
-  return !stopped_ && !reconciler.needs_recheck && reconciler.reconciled == declared_;
+  return !stop_.is_cancelled() && !reconciler.needs_recheck && reconciler.reconciled == declared_;
 }
 
 // Reconciles iptables until stop(): after each declaration or recheck(), after a failure, and when the legacy
 // table has changed.
 Task<void> HostFirewall::run_iptables() {
-  while (!stopped_) {
+  while (!stop_.is_cancelled()) {
     const uint64_t declared = declared_;
     iptables_reconciler_.needs_recheck = false;
     // The legacy backend sends no notifications, so its fingerprint is polled. There is none if that backend
@@ -138,7 +133,7 @@ Task<void> HostFirewall::run_iptables() {
 
     const Duration poll_interval = fingerprint ? kLegacyPollInterval : kIdlePollInterval;
     while (is_idle(iptables_reconciler_)) {
-      const bool was_woken = co_await wake_.wait(loop_, succeeded ? poll_interval : kRetryInterval);
+      const bool was_woken = co_await wake_.wait(loop_, succeeded ? poll_interval : kRetryInterval, &stop_);
       // A timeout starts another pass only to retry a failure, or if the legacy table has changed.
       if (!was_woken && (!succeeded || legacy_fingerprint() != fingerprint)) break;
     }
@@ -147,7 +142,7 @@ Task<void> HostFirewall::run_iptables() {
 
 // Reconciles firewalld until stop(): after each declaration or recheck(), and after a failure.
 Task<void> HostFirewall::run_firewalld() {
-  while (!stopped_) {
+  while (!stop_.is_cancelled()) {
     const uint64_t declared = declared_;
     firewalld_reconciler_.needs_recheck = false;
     FirewallStatus status;
@@ -158,7 +153,7 @@ Task<void> HostFirewall::run_firewalld() {
     publish(firewalld_reconciler_, declared, std::move(status));
 
     const std::optional<Duration> timeout = done ? std::nullopt : std::optional(kRetryInterval);
-    if (is_idle(firewalld_reconciler_)) (void)co_await wake_.wait(loop_, timeout);
+    if (is_idle(firewalld_reconciler_)) (void)co_await wake_.wait(loop_, timeout, &stop_);
   }
 }
 
@@ -289,7 +284,7 @@ Task<void> HostFirewall::release_forwarding_on_write(IpVersion version) {
   const auto events = std::make_shared<AsyncFd>(loop_, std::move(watch->inotify));
   forwarding_watches_[version] = events;
   std::array<char, 4096> buffer;
-  while (!stopped_ && co_await events->readable() != AsyncFd::Ready::kClosed) {
+  while (!stop_.is_cancelled() && co_await events->readable() != AsyncFd::Ready::kClosed) {
     bool was_written = false;
     while (::read(events->get(), buffer.data(), buffer.size()) > 0) was_written = true;
     // A write that disables forwarding is ignored.

@@ -79,7 +79,7 @@ class HostFirewall {
   OtherBridges other_bridges_{loop_, scope_, [this] { recheck(); }};
   Reconciler iptables_reconciler_, firewalld_reconciler_;
   uint64_t declared_ = 0;  // the number of declarations
-  bool stopped_ = false;
+  CancelToken stop_;
   Event wake_, progress_;
 };
 

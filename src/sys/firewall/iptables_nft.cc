@@ -20,27 +20,14 @@ namespace {
 
 using nft::Family;
 using nft::find_attribute;
+using nft::number_of;
+using nft::payload_of;
+using nft::text_of;
 using Kind = FilterEdit::Kind;
 
 constexpr const char* kTable = "filter";
-constexpr uint32_t kPortOffset = 2;  // of the destination port, in TCP's and UDP's headers
 
 Family family_of(IpVersion version) { return version == IpVersion::k4 ? Family::kIp : Family::kIp6; }
-
-std::string_view payload_of(const nlattr* a) {
-  if (!a) return {};
-  return {static_cast<const char*>(mnl_attr_get_payload(a)), mnl_attr_get_payload_len(a)};
-}
-
-std::string text_of(const nlattr* a) {
-  const std::string_view bytes = payload_of(a);
-  return std::string(bytes.substr(0, bytes.find('\0')));
-}
-
-std::optional<uint32_t> number_of(const nlattr* a) {
-  if (payload_of(a).size() != sizeof(uint32_t)) return std::nullopt;
-  return ntohl(mnl_attr_get_u32(a));
-}
 
 template <class T>
 std::optional<T> struct_of(const nlattr* a) {
@@ -90,7 +77,7 @@ class RuleReader {
   Field payload_field(const nlattr* content) const {
     const auto base = number_of(find_attribute(content, NFTA_PAYLOAD_BASE));
     const auto offset = number_of(find_attribute(content, NFTA_PAYLOAD_OFFSET));
-    if (base == NFT_PAYLOAD_TRANSPORT_HEADER && offset == kPortOffset) return Field::kPort;
+    if (base == NFT_PAYLOAD_TRANSPORT_HEADER && offset == nft::kDestinationPortOffset) return Field::kPort;
     return base == NFT_PAYLOAD_NETWORK_HEADER && offset == protocol_offset_ ? Field::kProtocol
                                                                             : Field::kOther;
   }
@@ -147,7 +134,7 @@ class RuleReader {
 
 class RuleWriter : public nft::Rule {
  public:
-  RuleWriter(nlmsghdr* h, const std::string& chain) : Rule(h, kTable, chain.c_str()), message_(h) {}
+  RuleWriter(nlmsghdr* h, const std::string& chain) : Rule(h, kTable, chain.c_str()) {}
 
   void write(const FilterRule& rule) {
     interface(NFT_META_IIFNAME, rule.in);
@@ -155,9 +142,14 @@ class RuleWriter : public nft::Rule {
     if (rule.protocol != 0) protocol(rule.protocol);
     for (const uint16_t port : rule.ports) {
       const uint16_t value = htons(port);
-      load(NFT_PAYLOAD_TRANSPORT_HEADER, kPortOffset, sizeof value).equals(&value, sizeof value);
+      load(NFT_PAYLOAD_TRANSPORT_HEADER, nft::kDestinationPortOffset, sizeof value)
+          .equals(&value, sizeof value);
     }
-    verdict(rule.target);
+    // Any other target is the name of a chain.
+    static const std::map<std::string, int> kVerdicts{
+        {"ACCEPT", NF_ACCEPT}, {"DROP", NF_DROP}, {"RETURN", NFT_RETURN}};
+    const auto code = kVerdicts.find(rule.target);
+    verdict(code == kVerdicts.end() ? NFT_JUMP : code->second, rule.target.c_str());
     end();
   }
 
@@ -171,24 +163,6 @@ class RuleWriter : public nft::Rule {
     // The terminating NUL makes this an exact match instead of a prefix match.
     equals(name.c_str(), name.size() + 1);
   }
-
-  // Writes a standard verdict, or else a jump to the chain named `target`.
-  void verdict(const std::string& target) {
-    static const std::map<std::string, int> codes{
-        {"ACCEPT", NF_ACCEPT}, {"DROP", NF_DROP}, {"RETURN", NFT_RETURN}};
-    const auto code = codes.find(target);
-    expression("immediate", [&] {
-      u32(NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
-      nlattr* value = mnl_attr_nest_start(message_, NFTA_IMMEDIATE_DATA);
-      nlattr* nested = mnl_attr_nest_start(message_, NFTA_DATA_VERDICT);
-      u32(NFTA_VERDICT_CODE, static_cast<uint32_t>(code == codes.end() ? NFT_JUMP : code->second));
-      if (code == codes.end()) text(NFTA_VERDICT_CHAIN, target.c_str());
-      mnl_attr_nest_end(message_, nested);
-      mnl_attr_nest_end(message_, value);
-    });
-  }
-
-  nlmsghdr* message_;
 };
 
 // NFTA_RULE_TABLE has the same number, so this also selects the table in a dump of rules.
@@ -196,16 +170,11 @@ void put_table(nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); }
 
 // Writes the attributes of the chain that `edit` adds, changes or removes. Only a new FORWARD chain is
 // attached to a hook. Other chains are reached by jumps.
-void put_chain(nlmsghdr* h, const FilterEdit& edit) {
-  mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);
-  mnl_attr_put_strz(h, NFTA_CHAIN_NAME, edit.chain.c_str());
-  if (edit.kind == Kind::kSetDropPolicy) mnl_attr_put_u32(h, NFTA_CHAIN_POLICY, htonl(NF_DROP));
-  if (edit.kind != Kind::kAddChain || edit.chain != "FORWARD") return;
-  mnl_attr_put_strz(h, NFTA_CHAIN_TYPE, "filter");
-  nlattr* hook = mnl_attr_nest_start(h, NFTA_CHAIN_HOOK);
-  mnl_attr_put_u32(h, NFTA_HOOK_HOOKNUM, htonl(NF_INET_FORWARD));
-  mnl_attr_put_u32(h, NFTA_HOOK_PRIORITY, 0);
-  mnl_attr_nest_end(h, hook);
+void put_edited_chain(nlmsghdr* h, const FilterEdit& edit) {
+  std::optional<nft::Hook> hook;
+  if (edit.kind == Kind::kAddChain && edit.chain == "FORWARD") hook = {"filter", 0, NF_INET_FORWARD};
+  nft::put_chain(h, kTable, edit.chain.c_str(), hook);
+  if (edit.kind == Kind::kSetDropPolicy) nft::put_u32(h, NFTA_CHAIN_POLICY, NF_DROP);
 }
 
 // Adds the netlink messages for one edit to `batch`. A new chain also creates the table if that is missing.
@@ -213,7 +182,7 @@ void put_chain(nlmsghdr* h, const FilterEdit& edit) {
 // flags changes an existing chain.
 void add_edit(nft::Batch& batch, Family family, const FilterEdit& edit) {
   constexpr size_t kMaxAttributeBytes = 1024;
-  const auto chain = [&edit](nlmsghdr* h) { put_chain(h, edit); };
+  const auto chain = [&edit](nlmsghdr* h) { put_edited_chain(h, edit); };
   switch (edit.kind) {
     case Kind::kAddChain:
       batch.add(NFT_MSG_NEWTABLE, NLM_F_CREATE, family, kMaxAttributeBytes, put_table);

@@ -17,7 +17,6 @@ class OtherBridges {
 
  private:
   Task<void> watch();
-  bool read_notifications();
 
   AsioLoop& loop_;
   Scope& scope_;

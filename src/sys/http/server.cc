@@ -430,27 +430,17 @@ void HttpServer::listen(Fd listener, Origin origin, TlsContext tls) {
 }
 
 void HttpServer::stop() {
-  stopping_ = true;
   for (auto& l : listeners_) l.fd.close();
   for (auto* list : {&connections_, &handshakes_})
     for (auto* c : *list) c->close();
 }
 
 Task<void> HttpServer::accept_loop(Listener& listener) {
-  while (!stopping_) {
-    std::string peer;
-    auto fd = co_await accept_fd(listener.fd, &peer);
-    if (!fd) {
-      if (fd.error().code == Code::kCancelled) co_return;
-      log::warn("failed to accept a connection", {{"error", fd.error().message}});
-      co_await loop_.sleep(100ms);  // Probably out of file descriptors.
-      continue;
-    }
-    if (listener.open_connections >=
-        (listener.origin == Origin::kLocal ? kMaxConnections : kMaxRemoteConnections))
-      continue;  // This closes the connection.
-    scope_.spawn(serve_connection(listener, std::move(*fd), std::move(peer)));
-  }
+  const size_t limit = listener.origin == Origin::kLocal ? kMaxConnections : kMaxRemoteConnections;
+  std::string peer;
+  // A connection over the limit is closed.
+  while (Fd fd = co_await accept_fd(loop_, listener.fd, &peer))
+    if (listener.open_connections < limit) scope_.spawn(serve_connection(listener, std::move(fd), peer));
 }
 
 Task<void> HttpServer::serve_connection(Listener& listener, Fd fd, std::string peer) {

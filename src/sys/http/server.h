@@ -61,7 +61,6 @@ class HttpServer {
   ServeStream http2_;
   std::list<Listener> listeners_;
   std::list<Stream*> connections_, handshakes_;
-  bool stopping_ = false;
   Scope scope_;
 };
 

@@ -14,6 +14,7 @@
 #include <array>
 #include <cstring>
 
+#include "base/log.h"
 #include "base/text.h"
 #include "io/dial_error.h"
 #include "sys/loop/loop_context.h"
@@ -242,9 +243,8 @@ Result<Fd> listen_tcp(const std::string& host, uint16_t port) {
   return fd;
 }
 
-Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer) {
-  for (;;) {
-    if (listener.is_closed()) co_return fail(Code::kCancelled, "accept: closed");
+Task<Fd> accept_fd(Loop& loop, AsyncFd& listener, std::string* peer) {
+  while (!listener.is_closed()) {
     sockaddr_storage address{};
     socklen_t length = sizeof address;
     Fd fd(::accept4(listener.get(), reinterpret_cast<sockaddr*>(&address), &length,
@@ -264,12 +264,14 @@ Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer) {
       }
       co_return std::move(fd);
     }
-    // ECONNABORTED concerns only one queued connection, so the listener is still usable.
-    if (errno == EINTR || errno == ECONNABORTED) continue;
-    if (errno != EAGAIN) co_return fail(sys_error(errno, "accept"));
-    const auto ready = co_await listener.readable();
-    if (ready == AsyncFd::Ready::kClosed) co_return fail(Code::kCancelled, "accept: closed");
+    if (errno == EAGAIN) {
+      if (co_await listener.readable() == AsyncFd::Ready::kClosed) break;
+    } else if (errno != EINTR && errno != ECONNABORTED) {  // The latter concerns only one queued connection.
+      log::warn("failed to accept a connection", {{"error", sys_error(errno, "accept").message}});
+      co_await loop.sleep(100ms);  // The process is probably out of file descriptors.
+    }
   }
+  co_return Fd();
 }
 
 Result<std::vector<std::string>> resolve_host(const std::string& host) {

@@ -55,8 +55,9 @@ class FdStream final : public Stream {
 // listens there.
 Result<Fd> listen_unix(const std::string& path, int mode, const std::string& group);
 Result<Fd> listen_tcp(const std::string& host, uint16_t port);
-// `peer` may be null. It receives the client's IP address, or "@" for a Unix socket.
-Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer);
+// Returns the next connection, or an invalid descriptor once the listener is closed. It retries after errors.
+// `peer` receives the client's IP address, or "@" for a Unix socket.
+Task<Fd> accept_fd(Loop& loop, AsyncFd& listener, std::string* peer = nullptr);
 // Returns the IP addresses of a host name or address. It blocks.
 Result<std::vector<std::string>> resolve_host(const std::string& host);
 // `host` must be an IP address; a name fails with kInvalid. `socket` may be a non-blocking TCP socket to

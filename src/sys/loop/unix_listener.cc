@@ -5,16 +5,9 @@ namespace panal {
 static constexpr size_t kMaxConnections = 64;
 
 Task<void> UnixListener::accept_loop() {
-  while (!socket_.is_closed()) {
-    auto fd = co_await accept_fd(socket_, /*peer=*/nullptr);
-    if (!fd && fd.error().code == Code::kCancelled) co_return;
-    // A connection over the limit is closed. After an error, such as a lack of descriptors, the loop backs
-    // off.
-    if (fd && connections_.size() < kMaxConnections)
-      scope_.spawn(serve_connection(std::move(*fd)));
-    else if (!fd)
-      co_await loop_.sleep(100ms);
-  }
+  // A connection over the limit is closed.
+  while (Fd fd = co_await accept_fd(loop_, socket_))
+    if (connections_.size() < kMaxConnections) scope_.spawn(serve_connection(std::move(fd)));
 }
 
 Task<void> UnixListener::serve_connection(Fd fd) {

@@ -9,6 +9,19 @@
 
 namespace panal::netlink {
 
+namespace {
+
+// A request to create the interface `name`.
+struct NewLink : Message {
+  explicit NewLink(const std::string& name, unsigned flags = 0)
+      : Message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL) {
+    body<ifinfomsg>()->ifi_flags = flags;
+    mnl_attr_put_strz(header, IFLA_IFNAME, name.c_str());
+  }
+};
+
+}  // namespace
+
 // Adds the link's kind and the attributes that are specific to it.
 template <class F>
 static void put_kind(Message& message, const char* kind, F put_data) {
@@ -21,9 +34,7 @@ static void put_kind(Message& message, const char* kind, F put_data) {
 }
 
 Result<> add_bridge(Rtnl& rtnl, const std::string& name, uint32_t group, int mtu) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  message.body<ifinfomsg>();
-  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  NewLink message(name);
   if (group) mnl_attr_put_u32(message.header, IFLA_GROUP, group);
   mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
   put_kind(message, "bridge", [&] {
@@ -36,9 +47,7 @@ Result<> add_bridge(Rtnl& rtnl, const std::string& name, uint32_t group, int mtu
 
 Result<> add_veth(Rtnl& rtnl, const std::string& name, const std::string& peer, int peer_ns,
                   const std::string& peer_mac, int mtu, const std::string& master) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  message.body<ifinfomsg>()->ifi_flags = IFF_UP;
-  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  NewLink message(name, IFF_UP);
   mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
   if (!master.empty())
     mnl_attr_put_u32(message.header, IFLA_MASTER, static_cast<uint32_t>(rtnl.index(master)));
@@ -56,9 +65,7 @@ Result<> add_veth(Rtnl& rtnl, const std::string& name, const std::string& peer, 
 
 Result<> add_vxlan(Rtnl& rtnl, const std::string& name, uint32_t vni, uint16_t port, const std::string& local,
                    bool proxy, const std::string& mac) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  message.body<ifinfomsg>();
-  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  NewLink message(name);
   if (!mac.empty()) mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
   put_kind(message, "vxlan", [&] {
     mnl_attr_put_u32(message.header, IFLA_VXLAN_ID, vni);
@@ -74,25 +81,19 @@ Result<> add_vxlan(Rtnl& rtnl, const std::string& name, uint32_t vni, uint16_t p
 }
 
 Result<> add_wireguard(Rtnl& rtnl, const std::string& name) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  message.body<ifinfomsg>();
-  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  NewLink message(name);
   put_kind(message, "wireguard", [] {});
   return rtnl.request(message.header, "create WireGuard interface", name, {EEXIST});
 }
 
 Result<> add_dummy(Rtnl& rtnl, const std::string& name) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  message.body<ifinfomsg>();
-  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  NewLink message(name);
   put_kind(message, "dummy", [] {});
   return rtnl.request(message.header, "create dummy interface", name, {EEXIST});
 }
 
 Result<> add_vlan(Rtnl& rtnl, const std::string& name, const std::string& parent, int id) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  message.body<ifinfomsg>();
-  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  NewLink message(name);
   mnl_attr_put_u32(message.header, IFLA_LINK, static_cast<uint32_t>(rtnl.index(parent)));
   put_kind(message, "vlan",
            [&] { mnl_attr_put_u16(message.header, IFLA_VLAN_ID, static_cast<uint16_t>(id)); });
@@ -100,9 +101,7 @@ Result<> add_vlan(Rtnl& rtnl, const std::string& name, const std::string& parent
 }
 
 // Writes the attributes that macvlan and ipvlan requests share. `parent` is an interface index.
-static void begin_on_parent(Message& message, const std::string& name, int parent, int ns, int mtu) {
-  message.body<ifinfomsg>();
-  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+static void put_parent(Message& message, int parent, int ns, int mtu) {
   mnl_attr_put_u32(message.header, IFLA_LINK, static_cast<uint32_t>(parent));
   mnl_attr_put_u32(message.header, IFLA_NET_NS_FD, static_cast<uint32_t>(ns));
   if (mtu > 0) mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
@@ -110,8 +109,8 @@ static void begin_on_parent(Message& message, const std::string& name, int paren
 
 Result<> add_macvlan(Rtnl& rtnl, const std::string& name, const std::string& parent, int ns, uint32_t mode,
                      const std::string& mac, int mtu) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  begin_on_parent(message, name, rtnl.index(parent), ns, mtu);
+  NewLink message(name);
+  put_parent(message, rtnl.index(parent), ns, mtu);
   if (!mac.empty()) mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
   put_kind(message, "macvlan", [&] { mnl_attr_put_u32(message.header, IFLA_MACVLAN_MODE, mode); });
   return rtnl.request(message.header, "create the macvlan port on", parent);
@@ -119,8 +118,8 @@ Result<> add_macvlan(Rtnl& rtnl, const std::string& name, const std::string& par
 
 Result<> add_ipvlan(Rtnl& rtnl, const std::string& name, const std::string& parent, int ns, uint16_t mode,
                     uint16_t flags, int mtu) {
-  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  begin_on_parent(message, name, rtnl.index(parent), ns, mtu);
+  NewLink message(name);
+  put_parent(message, rtnl.index(parent), ns, mtu);
   put_kind(message, "ipvlan", [&] {
     mnl_attr_put_u16(message.header, IFLA_IPVLAN_MODE, mode);
     mnl_attr_put_u16(message.header, IFLA_IPVLAN_FLAGS, flags);

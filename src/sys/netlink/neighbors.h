@@ -18,8 +18,7 @@ Result<> remove_neighbor(Rtnl& rtnl, const std::string& name, const std::string&
 Result<> set_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac, const std::string& destination);
 Result<> remove_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac,
                     const std::string& destination);
-// Makes the bridge of `port` forward frames for `mac` to that port, whatever it has learned. An overlay's
-// bridge may have learned the address while a container on another node had it.
+// Makes the bridge of `port` forward frames for `mac` to that port, whatever it has learned.
 Result<> set_bridge_fdb(Rtnl& rtnl, const std::string& port, const std::string& mac);
 // Returns the entries of a VXLAN device's own FDB that lead to a node, without those of its bridge.
 Result<std::set<FdbEntry>> list_fdb(Rtnl& rtnl, const std::string& name);

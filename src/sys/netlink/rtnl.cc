@@ -23,6 +23,13 @@ using netlink::parse_mac;
 Result<Rtnl> Rtnl::open() { return open_protocol(NETLINK_ROUTE); }
 Result<Rtnl> Rtnl::open_generic() { return open_protocol(NETLINK_GENERIC); }
 
+Result<Rtnl> Rtnl::enter(const std::string& ns_path) {
+  TRY(auto ns, NamespaceGuard::enter(ns_path));
+  TRY(Rtnl rtnl, open());
+  rtnl.namespace_.emplace(std::move(ns));
+  return rtnl;
+}
+
 Result<Rtnl> Rtnl::open_protocol(int protocol) {
   mnl_socket* socket = mnl_socket_open2(protocol, SOCK_CLOEXEC);
   if (!socket) return fail(sys_error(errno, "netlink socket"));
@@ -31,7 +38,9 @@ Result<Rtnl> Rtnl::open_protocol(int protocol) {
   return out;
 }
 Rtnl::Rtnl(Rtnl&& other) noexcept
-    : socket_(std::exchange(other.socket_, nullptr)), sequence_(other.sequence_) {}
+    : namespace_(std::move(other.namespace_)),
+      socket_(std::exchange(other.socket_, nullptr)),
+      sequence_(other.sequence_) {}
 Rtnl::~Rtnl() {
   if (socket_) mnl_socket_close(socket_);
 }
@@ -80,15 +89,72 @@ Result<> Rtnl::query(nlmsghdr* message, std::string_view what, std::function<voi
   }
 }
 
+Result<Fd> subscribe_to_rtnetlink(uint32_t groups, std::string_view what) {
+  Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
+  const sockaddr_nl address{.nl_family = AF_NETLINK, .nl_groups = groups};
+  if (!socket || ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    return fail(sys_error(errno, what));
+  return socket;
+}
+
+bool drain_notifications(int socket, const std::function<bool(const nlmsghdr*)>& is_relevant) {
+  bool changed = false;
+  alignas(nlmsghdr) std::array<char, 16384> buffer;
+  for (;;) {
+    int left = static_cast<int>(::recv(socket, buffer.data(), buffer.size(), MSG_DONTWAIT));
+    if (left < 0 && errno == ENOBUFS)
+      changed = true;
+    else if (left <= 0)
+      return changed;
+    for (const auto* h = reinterpret_cast<const nlmsghdr*>(buffer.data()); left > 0 && mnl_nlmsg_ok(h, left);
+         h = mnl_nlmsg_next(h, &left))
+      changed |= is_relevant(h);
+  }
+}
+
 // ---- Links
+
+namespace {
+
+// A request about the interface with this index.
+struct LinkMessage : Message {
+  LinkMessage(int type, int index, int flags = 0) : Message(type, flags) { link->ifi_index = index; }
+  ifinfomsg* link = body<ifinfomsg>();
+};
+
+}  // namespace
+
+// In these functions, `what` describes the change in an error.
+static Result<> set_link_attribute(Rtnl& rtnl, const std::string& name, uint16_t attribute, uint32_t value,
+                                   std::string_view what) {
+  LinkMessage message(RTM_NEWLINK, rtnl.index(name));
+  mnl_attr_put_u32(message.header, attribute, value);
+  return rtnl.request(message.header, what, name);
+}
+
+static Result<> set_link_state(Rtnl& rtnl, const std::string& name, unsigned up_flag, std::string_view what) {
+  LinkMessage message(RTM_NEWLINK, rtnl.index(name));
+  message.link->ifi_flags = up_flag;
+  message.link->ifi_change = IFF_UP;
+  return rtnl.request(message.header, what, name);
+}
+
+// Enables the IFLA_BRPORT_* attribute `flag` on the bridge port `name`.
+static Result<> set_port_flag(Rtnl& rtnl, const std::string& name, uint16_t flag, std::string_view what) {
+  LinkMessage message(RTM_SETLINK, rtnl.index(name));
+  message.link->ifi_family = AF_BRIDGE;
+  nlattr* port = mnl_attr_nest_start(message.header, IFLA_PROTINFO | NLA_F_NESTED);
+  mnl_attr_put_u8(message.header, flag, 1);
+  mnl_attr_nest_end(message.header, port);
+  return rtnl.request(message.header, what, name);
+}
 
 // The request selects the interface by its index. If that were 0, the kernel would take IFLA_IFNAME as the
 // selector, and would pick an interface that already has the new name.
 Result<> Rtnl::move(const std::string& name, int ns, const std::string& new_name) {
   const int at = index(name);
   if (at == 0) return fail(sys_error(ENODEV, "move link", name));
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = at;
+  LinkMessage message(RTM_NEWLINK, at);
   mnl_attr_put_u32(message.header, IFLA_NET_NS_FD, static_cast<uint32_t>(ns));
   mnl_attr_put_strz(message.header, IFLA_IFNAME, new_name.c_str());
   return request(message.header, "move link", name);
@@ -97,111 +163,68 @@ Result<> Rtnl::move(const std::string& name, int ns, const std::string& new_name
 Result<> Rtnl::rename(const std::string& name, const std::string& new_name) {
   const int at = index(name);
   if (at == 0) return fail(sys_error(ENODEV, "rename link", name));
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = at;
+  LinkMessage message(RTM_NEWLINK, at);
   mnl_attr_put_strz(message.header, IFLA_IFNAME, new_name.c_str());
   return request(message.header, "rename link", name);
 }
 
 Result<> Rtnl::remove(const std::string& name) {
-  Message message(RTM_DELLINK);
   const int at = index(name);
   if (at == 0) return {};
-  message.body<ifinfomsg>()->ifi_index = at;
+  LinkMessage message(RTM_DELLINK, at);
   return request(message.header, "remove link", name, {ENODEV});
 }
 
-static void put_altname(Message& message, int index, const std::string& altname) {
-  message.body<ifinfomsg>()->ifi_index = index;
+static void put_altname(Message& message, const std::string& altname) {
   nlattr* list = mnl_attr_nest_start(message.header, IFLA_PROP_LIST | NLA_F_NESTED);
   mnl_attr_put_strz(message.header, IFLA_ALT_IFNAME, altname.c_str());
   mnl_attr_nest_end(message.header, list);
 }
 
 Result<> Rtnl::add_altname(const std::string& name, const std::string& altname) {
-  Message message(RTM_NEWLINKPROP, NLM_F_CREATE | NLM_F_EXCL | NLM_F_APPEND);
-  put_altname(message, index(name), altname);
+  LinkMessage message(RTM_NEWLINKPROP, index(name), NLM_F_CREATE | NLM_F_EXCL | NLM_F_APPEND);
+  put_altname(message, altname);
   return request(message.header, "add alternative name " + altname + " to", name);
 }
 
 Result<> Rtnl::remove_altname(const std::string& name, const std::string& altname) {
-  Message message(RTM_DELLINKPROP);
-  put_altname(message, index(name), altname);
+  LinkMessage message(RTM_DELLINKPROP, index(name));
+  put_altname(message, altname);
   return request(message.header, "remove alternative name " + altname + " from", name, {ENOENT});
 }
 
-Result<> Rtnl::set_up(const std::string& name) {
-  Message message(RTM_NEWLINK);
-  auto* body = message.body<ifinfomsg>();
-  body->ifi_index = index(name);
-  body->ifi_flags = IFF_UP;
-  body->ifi_change = IFF_UP;
-  return request(message.header, "set link up", name);
-}
-
-Result<> Rtnl::set_down(const std::string& name) {
-  Message message(RTM_NEWLINK);
-  auto* body = message.body<ifinfomsg>();
-  body->ifi_index = index(name);
-  body->ifi_flags = 0;
-  body->ifi_change = IFF_UP;
-  return request(message.header, "set link down", name);
-}
+Result<> Rtnl::set_up(const std::string& name) { return set_link_state(*this, name, IFF_UP, "set link up"); }
+Result<> Rtnl::set_down(const std::string& name) { return set_link_state(*this, name, 0, "set link down"); }
 
 Result<> Rtnl::set_master(const std::string& name, const std::string& master) {
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(message.header, IFLA_MASTER, static_cast<uint32_t>(index(master)));
-  return request(message.header, "set master of", name);
+  return set_link_attribute(*this, name, IFLA_MASTER, static_cast<uint32_t>(index(master)), "set master of");
 }
 
 Result<> Rtnl::set_mtu(const std::string& name, int mtu) {
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
-  return request(message.header, "set mtu of", name);
+  return set_link_attribute(*this, name, IFLA_MTU, static_cast<uint32_t>(mtu), "set mtu of");
 }
 
 Result<> Rtnl::disable_gso(const std::string& name) {
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(message.header, IFLA_GSO_MAX_SEGS, 1);
-  return request(message.header, "disable segmentation offload on", name);
+  return set_link_attribute(*this, name, IFLA_GSO_MAX_SEGS, 1, "disable segmentation offload on");
 }
 
 Result<> Rtnl::set_mac(const std::string& name, const std::string& mac) {
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = index(name);
+  LinkMessage message(RTM_NEWLINK, index(name));
   mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
   return request(message.header, "set address of", name);
 }
 
 Result<> Rtnl::set_group(const std::string& name, uint32_t group) {
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(message.header, IFLA_GROUP, group);
-  return request(message.header, "set group of", name);
-}
-
-// Enables the IFLA_BRPORT_* attribute `flag` on the bridge port `name`. `what` describes that in an error.
-Result<> Rtnl::set_port_flag(const std::string& name, uint16_t flag, std::string_view what) {
-  Message message(RTM_SETLINK);
-  auto* body = message.body<ifinfomsg>();
-  body->ifi_family = AF_BRIDGE;
-  body->ifi_index = index(name);
-  nlattr* port = mnl_attr_nest_start(message.header, IFLA_PROTINFO | NLA_F_NESTED);
-  mnl_attr_put_u8(message.header, flag, 1);
-  mnl_attr_nest_end(message.header, port);
-  return request(message.header, what, name);
+  return set_link_attribute(*this, name, IFLA_GROUP, group, "set group of");
 }
 
 Result<> Rtnl::set_isolated(const std::string& name) {
-  return set_port_flag(name, IFLA_BRPORT_ISOLATED, "isolate port");
+  return set_port_flag(*this, name, IFLA_BRPORT_ISOLATED, "isolate port");
 }
 
 Result<> Rtnl::set_hairpin(const std::string& name) {
   // IFLA_BRPORT_MODE is the kernel's name for hairpin mode.
-  return set_port_flag(name, IFLA_BRPORT_MODE, "enable hairpin mode on");
+  return set_port_flag(*this, name, IFLA_BRPORT_MODE, "enable hairpin mode on");
 }
 
 static void read_vxlan_option(const nlattr* option, LinkInfo& link) {
@@ -243,20 +266,6 @@ LinkInfo parse_link(const nlmsghdr* message) {
   return out;
 }
 
-Result<std::vector<std::string>> Rtnl::link_names(const std::string& prefix) {
-  Message message(RTM_GETLINK);
-  message.body<ifinfomsg>();
-  std::vector<std::string> out;
-  TRYV(dump(message.header, [&](const nlmsghdr* h) {
-    each_attribute(h, sizeof(ifinfomsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) != IFLA_IFNAME) return;
-      const std::string name = mnl_attr_get_str(a);
-      if (name.starts_with(prefix)) out.push_back(name);
-    });
-  }));
-  return out;
-}
-
 Result<std::vector<LinkInfo>> Rtnl::list_links() {
   Message message(RTM_GETLINK);
   message.body<ifinfomsg>();
@@ -269,16 +278,8 @@ Result<std::optional<LinkInfo>> Rtnl::find_link(const std::string& name) {
   std::optional<LinkInfo> out;
   const int at = index(name);
   if (at == 0) return out;
-  Message message(RTM_GETLINK);
-  message.body<ifinfomsg>()->ifi_index = at;
+  LinkMessage message(RTM_GETLINK, at);
   TRYV(query(message.header, "read link " + name, [&](const nlmsghdr* h) { out = parse_link(h); }));
-  return out;
-}
-
-Result<std::map<std::string, std::string>> Rtnl::link_kinds() {
-  TRY(const auto links, list_links());
-  std::map<std::string, std::string> out;
-  for (const auto& link : links) out[link.name] = link.kind;
   return out;
 }
 

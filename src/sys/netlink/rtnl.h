@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
+#include "sys/netlink/namespaces.h"
 
 struct mnl_socket;
 struct nlmsghdr;
@@ -58,9 +58,16 @@ struct LinkInfo {
 // Reads an RTM_NEWLINK or RTM_DELLINK message.
 LinkInfo parse_link(const nlmsghdr* message);
 
+// Opens a socket that receives the notifications of the RTMGRP_* `groups`. `what` describes that in an error.
+Result<Fd> subscribe_to_rtnetlink(uint32_t groups, std::string_view what);
+// Reads all pending notifications. Returns true if one of them is relevant, or if the kernel has dropped any.
+bool drain_notifications(int socket, const std::function<bool(const nlmsghdr*)>& is_relevant);
+
 class Rtnl {
  public:
   static Result<Rtnl> open();
+  // Also keeps the calling thread in a namespace for the object's lifetime, as NamespaceGuard does.
+  static Result<Rtnl> enter(const std::string& ns_path);
   // Opens a generic netlink socket, which supports only request(), query() and dump().
   static Result<Rtnl> open_generic();
   Rtnl(Rtnl&& other) noexcept;
@@ -100,11 +107,8 @@ class Rtnl {
   // Like routes(), for one interface and address family. If `name` is empty or no interface has it, the
   // routes of all interfaces match.
   Result<std::vector<std::string>> routes_through(const std::string& name, int family = AF_INET);
-  Result<std::vector<std::string>> link_names(const std::string& prefix);
   Result<std::vector<LinkInfo>> list_links();
   Result<std::optional<LinkInfo>> find_link(const std::string& name);
-  // Returns the kind of each link by name, as in LinkInfo::kind.
-  Result<std::map<std::string, std::string>> link_kinds();
   // Returns the interface's IPv4 and IPv6 addresses in CIDR form, without those of link or host scope.
   Result<std::vector<std::string>> addresses(const std::string& name);
 
@@ -119,8 +123,8 @@ class Rtnl {
  private:
   explicit Rtnl(mnl_socket* socket) : socket_(socket) {}
   static Result<Rtnl> open_protocol(int protocol);
-  Result<> set_port_flag(const std::string& name, uint16_t flag, std::string_view what);
 
+  std::optional<NamespaceGuard> namespace_;
   mnl_socket* socket_ = nullptr;
   uint32_t sequence_ = 0;
 };

@@ -74,8 +74,7 @@ static Result<> send_announcement(int socket, int index, const std::string& mac,
 // Announces the planned addresses that the interface still has, with its current MAC address. It opens
 // `socket` in the container's namespace.
 static Result<> send_announcements(const AttachPlan& plan, Fd& socket) {
-  TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(plan.ns_path));
   TRY(const auto assigned, rtnl.addresses(plan.name));
   if (assigned.empty()) return fail(Code::kNotFound, "interface " + plan.name + " has no address");
   socket = Fd(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
@@ -107,19 +106,10 @@ static void close_without_waiting(Fd socket) {
   }
 }
 
-void AddressAnnouncer::announce(AttachPlan plan) {
-  if (plan.announcement_count > 0) scope_.spawn(run(std::move(plan)));
-}
-
-void AddressAnnouncer::stop() {
-  is_stopped_ = true;
-  stopping_.notify(loop_);
-}
-
 // Each round has its own socket, because an open one would keep the namespace of a stopped container alive.
-Task<void> AddressAnnouncer::run(AttachPlan plan) {
-  for (int round = 0; round < plan.announcement_count && !is_stopped_; ++round) {
-    if (round > 0 && co_await stopping_.wait(loop_, plan.announcement_interval)) break;
+Task<void> announce_addresses(Loop& loop, AttachPlan plan, CancelToken& stop) {
+  for (int round = 0; round < plan.announcement_count && !stop.is_cancelled(); ++round) {
+    if (round > 0 && !co_await sleep_unless_cancelled(loop, plan.announcement_interval, stop)) break;
     auto work = [plan, round] {
       if (round == 0 && !plan.bridge.empty()) settle_bridge_port(plan.host_interface);
       Fd socket;
@@ -128,7 +118,7 @@ Task<void> AddressAnnouncer::run(AttachPlan plan) {
       return sent;
     };
     // A failure usually means that the container has stopped. Neighbors also recover by themselves.
-    if (!co_await blocking(loop_, work)) break;
+    if (!co_await blocking(loop, work)) break;
   }
 }
 

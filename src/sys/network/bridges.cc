@@ -102,8 +102,9 @@ Task<Result<>> Bridges::release(std::string name) {
 Result<std::vector<std::string>> read_bridge_addresses(const std::string& name) {
   TRY(auto rtnl, Rtnl::open());
   if (rtnl.index(name) == 0) return std::vector<std::string>{};
-  TRY(const auto kinds, rtnl.link_kinds());
-  if (const auto it = kinds.find(name); it == kinds.end() || it->second != "bridge")
+  // An alternative name, such as docker0 on the default bridge, does not count.
+  TRY(const auto link, rtnl.find_link(name));
+  if (!link || link->name != name || link->kind != "bridge")
     return fail(Code::kInvalid, "existing interface " + name + " is not a bridge");
   return rtnl.addresses(name);
 }

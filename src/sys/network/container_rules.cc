@@ -1,13 +1,11 @@
 #include "sys/network/container_rules.h"
 
 #include "sys/netlink/namespaces.h"
-#include "sys/network/conntrack_purge.h"
 #include "sys/network/ruleset_watch.h"
 #include "sys/nft/conntrack.h"
 #include "sys/nft/dns_rules.h"
 #include "sys/nft/elements.h"
 #include "sys/nft/nat_and_filter_tables.h"
-#include "sys/nft/refusals.h"
 #include "sys/nft/request_counter.h"
 #include "sys/nft/vip_rules.h"
 
@@ -86,7 +84,7 @@ Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) 
     record_own_change(ns_path, generations);
   }
   *programmed = std::move(table);
-  if (!removed.empty()) scope_.spawn(purge_conntrack_later(loop_, ns_path, removed));
+  if (!removed.empty()) scope_.spawn(nft::purge_conntrack_later(loop_, ns_path, removed));
   co_return Result<>{};
 }
 

@@ -8,30 +8,40 @@
 #include <array>
 
 #include "sys/loop/async_fd.h"
+#include "sys/loop/socket_address.h"
 #include "sys/netlink/namespaces.h"
-#include "sys/network/dns_framing.h"
 
 namespace panal {
 
-// Returns the socket address of port 53 at `server`, which may be an IPv6 address with a "%interface" zone.
-static Result<sockaddr_storage> server_address(const std::string& server, socklen_t& length) {
-  sockaddr_storage out{};
-  const size_t zone = server.find('%');
-  if (server.find(':') == std::string::npos) {
-    auto* address = reinterpret_cast<sockaddr_in*>(&out);
-    address->sin_family = AF_INET;
-    address->sin_port = htons(53);
-    length = sizeof *address;
-    if (::inet_pton(AF_INET, server.c_str(), &address->sin_addr) == 1) return out;
-  } else {
-    auto* address = reinterpret_cast<sockaddr_in6*>(&out);
-    address->sin6_family = AF_INET6;
-    address->sin6_port = htons(53);
-    length = sizeof *address;
-    if (zone != std::string::npos) address->sin6_scope_id = ::if_nametoindex(server.c_str() + zone + 1);
-    if (::inet_pton(AF_INET6, server.substr(0, zone).c_str(), &address->sin6_addr) == 1) return out;
+Task<Result<>> write_dns_message(Stream& stream, std::string message) {
+  message.insert(0, {static_cast<char>(message.size() >> 8), static_cast<char>(message.size())});
+  co_return co_await stream.write(message);
+}
+
+Task<Result<std::string>> read_dns_message(Stream& stream, std::string& buffer) {
+  std::array<char, 4096> chunk;
+  for (;;) {
+    const auto byte = [&buffer](size_t index) -> size_t { return static_cast<uint8_t>(buffer[index]); };
+    const size_t size = buffer.size() < 2 ? 0 : byte(0) << 8 | byte(1);
+    if (size > 0 && buffer.size() >= 2 + size) {
+      std::string message = buffer.substr(2, size);
+      buffer.erase(0, 2 + size);
+      co_return message;
+    }
+    CO_TRY(const size_t n, co_await stream.read(chunk));
+    if (n == 0) co_return fail(Code::kUnavailable, "the DNS connection was closed");
+    buffer.append(chunk.data(), n);
   }
-  return fail(Code::kInvalid, "invalid DNS server address: " + server);
+}
+
+// Returns the socket address of port 53 at `server`, which may be an IPv6 address with a "%interface" zone.
+static Result<SocketAddress> server_address(const std::string& server) {
+  const size_t zone = server.contains(':') ? server.find('%') : std::string::npos;
+  auto address = SocketAddress::parse({server.substr(0, zone), 53});
+  if (!address || server.empty()) return fail(Code::kInvalid, "invalid DNS server address: " + server);
+  if (zone != std::string::npos)
+    reinterpret_cast<sockaddr_in6*>(address->get())->sin6_scope_id = ::if_nametoindex(&server[zone + 1]);
+  return address;
 }
 
 // A DNS header has 12 bytes. It starts with the query's ID, and the next bit marks a response.
@@ -44,11 +54,10 @@ static bool is_response_to(std::string_view response, std::string_view query) {
 static Task<Result<Fd>> connect_upstream(AsioLoop& loop, KernelNetwork::DnsUpstream server, int type) {
   auto open = [server, type]() -> Result<Fd> {
     TRY(auto ns, NamespaceGuard::enter(server.ns_path));
-    socklen_t length = 0;
-    TRY(const auto address, server_address(server.address, length));
-    Fd fd(::socket(address.ss_family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    TRY(const auto address, server_address(server.address));
+    Fd fd(::socket(address.family(), type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (!fd) return fail(sys_error(errno, "socket"));
-    if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), length) != 0 && errno != EINPROGRESS)
+    if (::connect(fd.get(), address.get(), address.size) != 0 && errno != EINPROGRESS)
       return fail(sys_error(errno, "connect", server.address));
     return fd;
   };
@@ -83,16 +92,10 @@ static Task<Result<std::string>> query_tcp(AsioLoop& loop, std::string query,
   FdStream stream(loop, std::move(fd));
   // Closing the stream makes the pending read or write fail, which implements the timeout.
   const TimerId deadline = loop.call_after(timeout, [&stream] { stream.close(); });
+  std::string buffer;
   const auto exchange = [&]() -> Task<Result<std::string>> {
-    CO_TRYV(co_await stream.write(add_length_prefix(query)));
-    std::string data;
-    std::array<char, 4096> chunk;
-    for (;;) {
-      if (const auto message = first_dns_message(data)) co_return *message;
-      CO_TRY(const size_t n, co_await stream.read(chunk));
-      if (n == 0) co_return fail(Code::kUnavailable, "DNS server " + server + " closed the connection");
-      data.append(chunk.data(), n);
-    }
+    CO_TRYV(co_await write_dns_message(stream, query));
+    co_return co_await read_dns_message(stream, buffer);
   };
   auto response = co_await exchange();
   loop.cancel(deadline);

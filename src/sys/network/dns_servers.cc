@@ -8,9 +8,9 @@
 #include <array>
 
 #include "base/log.h"
+#include "sys/loop/socket_address.h"
 #include "sys/netlink/namespaces.h"
-#include "sys/network/dns_framing.h"
-#include "sys/nft/dns_iptables.h"
+#include "sys/network/dns_forwarder.h"
 #include "sys/nft/dns_rules.h"
 #include "sys/nft/ruleset_inspection.h"
 
@@ -48,10 +48,7 @@ uint16_t dns_socket_port(const Fd& socket, int type) {
   socklen_t length = sizeof actual_type;
   if (::getsockopt(socket.get(), SOL_SOCKET, SO_TYPE, &actual_type, &length) != 0 || actual_type != type)
     return 0;
-  sockaddr_in address{};
-  length = sizeof address;
-  ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&address), &length);
-  return ntohs(address.sin_port);
+  return SocketAddress::local_end(socket.get()).host_port().port;
 }
 
 // Returns a socket on 127.0.0.11 and its port. If `port` is 0, the kernel chooses a free one. A suitable
@@ -67,10 +64,8 @@ Result<std::pair<Fd, uint16_t>> bound_socket(int type, uint16_t port, std::vecto
   if (!fd) return fail(sys_error(errno, "socket"));
   const int one = 1;
   if (port != 0) ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-  sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(port)};
-  ::inet_pton(AF_INET, "127.0.0.11", &address.sin_addr);
-  if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
-    return fail(sys_error(errno, "bind", "127.0.0.11"));
+  TRY(const SocketAddress address, SocketAddress::parse({"127.0.0.11", port}));
+  if (::bind(fd.get(), address.get(), address.size) != 0) return fail(sys_error(errno, "bind", "127.0.0.11"));
   if (type == SOCK_STREAM && ::listen(fd.get(), 64) != 0)
     return fail(sys_error(errno, "listen", "127.0.0.11"));
   const uint16_t bound_port = dns_socket_port(fd, type);
@@ -112,7 +107,6 @@ Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetw
       log::warn("failed to add the resolver's iptables rules in a container",
                 {{"error", sockets.error().message}});
   }
-  // The generation is the transaction counter of nftables. It later shows whether the ruleset has changed.
   out.generation = nft::generation().value_or(0);
   return out;
 }
@@ -203,15 +197,8 @@ Task<void> DnsServers::respond_udp(std::shared_ptr<Listener> listener, std::stri
 }
 
 Task<void> DnsServers::serve_tcp(std::shared_ptr<Listener> listener) {
-  for (;;) {
-    auto fd = co_await accept_fd(listener->tcp, /*peer=*/nullptr);
-    if (!fd && listener->tcp.is_closed()) co_return;
-    if (!fd) {  // Probably out of file descriptors.
-      co_await loop_.sleep(100ms);
-      continue;
-    }
-    if (listener->in_flight < kMaxDnsInFlight) scope_.spawn(serve_connection(listener, std::move(*fd)));
-  }
+  while (Fd fd = co_await accept_fd(loop_, listener->tcp))
+    if (listener->in_flight < kMaxDnsInFlight) scope_.spawn(serve_connection(listener, std::move(fd)));
 }
 
 // Responds to the queries of one TCP connection in order, and closes it after ten seconds at the latest.
@@ -219,21 +206,10 @@ Task<void> DnsServers::serve_connection(std::shared_ptr<Listener> listener, Fd f
   ++listener->in_flight;
   FdStream stream(loop_, std::move(fd));
   const TimerId deadline = loop_.call_after(10s, [&stream] { stream.close(); });
-  std::string data;
-  std::array<char, 4096> chunk;
-  for (;;) {
-    if (auto query = first_dns_message(data)) {
-      // Over TCP, a two-byte length precedes each message.
-      data.erase(0, 2 + query->size());
-      const std::string response =
-          co_await listener->handler(std::move(*query), KernelNetwork::DnsTransport::kTcp);
-      auto sent = co_await stream.write(add_length_prefix(response));
-      if (!sent) break;
-      continue;
-    }
-    auto n = co_await stream.read(chunk);
-    if (!n || *n == 0) break;
-    data.append(chunk.data(), *n);
+  std::string buffer;
+  while (auto query = co_await read_dns_message(stream, buffer)) {
+    std::string response = co_await listener->handler(std::move(*query), KernelNetwork::DnsTransport::kTcp);
+    if (!co_await write_dns_message(stream, std::move(response))) break;
   }
   loop_.cancel(deadline);
   --listener->in_flight;

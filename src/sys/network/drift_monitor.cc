@@ -7,25 +7,19 @@ namespace panal {
 static constexpr Duration kCheckInterval = 3s;
 static constexpr Duration kCheckIntervalPerNode = 10ms;  // A check takes about 6 us per node of the mesh.
 
-Task<void> DriftMonitor::run() {
-  while (!stopped_) {
-    if (is_idle()) co_await wake_.wait(deps_.loop);
-    co_await deps_.loop.sleep(kCheckInterval + deps_.mesh.table().nodes.size() * kCheckIntervalPerNode);
+Task<void> DriftMonitor::run(CancelToken& stop) {
+  for (;;) {
+    if (is_idle()) co_await wake_.wait(deps_.loop, std::nullopt, &stop);
+    const Duration interval = kCheckInterval + deps_.mesh.table().nodes.size() * kCheckIntervalPerNode;
+    if (!co_await sleep_unless_cancelled(deps_.loop, interval, stop)) co_return;
     report("tunnel", co_await deps_.tunnel.repair());
-    // A sandbox is the network namespace of an overlay network.
     for (const auto& sandbox : deps_.overlays.sandboxes())
       report(sandbox, co_await deps_.overlays.repair(sandbox));
     report("ingress", co_await deps_.mesh.repair_links());
-    // repair_next() checks one encrypted network in each round.
-    report("encryption", co_await deps_.ipsec.repair_next());
+    report("encryption", co_await deps_.underlays.repair_next_ipsec());
     for (const auto& ns_path : deps_.container_rules.namespaces())
       report(ns_path, co_await deps_.container_rules.repair(ns_path));
   }
-}
-
-void DriftMonitor::stop() {
-  stopped_ = true;
-  wake();
 }
 
 bool DriftMonitor::is_idle() const {

@@ -3,10 +3,7 @@
 // way to notice them.
 #pragma once
 #include "sys/network/container_rules.h"
-#include "sys/network/linux_tunnel.h"
-#include "sys/network/overlay_ipsec.h"
-#include "sys/network/overlay_sandboxes.h"
-#include "sys/network/routing_mesh.h"
+#include "sys/network/underlays.h"
 
 namespace panal {
 
@@ -16,16 +13,15 @@ class DriftMonitor {
     Loop& loop;
     LinuxTunnel& tunnel;
     OverlaySandboxes& overlays;
-    OverlayIpsec& ipsec;
+    Underlays& underlays;
     RoutingMesh& mesh;
     ContainerRules& container_rules;
   };
   explicit DriftMonitor(Deps deps) : deps_(deps) {}
 
-  // Runs until stop(). While there is nothing to check, it sleeps until wake().
-  Task<void> run();
+  // While there is nothing to check, it sleeps until wake().
+  Task<void> run(CancelToken& stop);
   void wake() { wake_.notify(deps_.loop); }
-  void stop();
 
  private:
   bool is_idle() const;
@@ -33,7 +29,6 @@ class DriftMonitor {
 
   const Deps deps_;
   Event wake_;
-  bool stopped_ = false;
   MonoTime next_log_at_{};  // Limits the log rate if another program keeps interfering.
 };
 

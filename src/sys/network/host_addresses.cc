@@ -6,6 +6,8 @@
 
 #include "base/fd.h"
 #include "model/swarm_ports.h"
+#include "network/subnet.h"
+#include "network/tunnel_address.h"
 #include "sys/loop/socket_address.h"
 #include "sys/netlink/attributes.h"
 #include "sys/netlink/message.h"
@@ -64,6 +66,29 @@ std::string route_source_address(const std::string& destination) {
   const Fd socket(::socket(remote->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket || ::connect(socket.get(), remote->get(), remote->size) != 0) return "";
   return SocketAddress::local_end(socket.get()).host_port().host;
+}
+
+Result<std::string> find_interface(const std::string& address) {
+  const auto wanted = parse_ip(address);
+  TRY(const auto addresses, list_interface_addresses());
+  // An address with a label, such as "eth0:1", is listed under that label.
+  for (const InterfaceAddress& entry : addresses)
+    if (wanted && parse_ip(entry.address) == wanted)
+      return entry.interface.substr(0, entry.interface.find(':'));
+  return std::string();
+}
+
+Result<DataDevice> find_data_device(const std::string& address) {
+  TRY(const std::string name, find_interface(address));
+  TRY(auto rtnl, Rtnl::open());
+  TRY(const auto links, rtnl.list_links());
+  for (const LinkInfo& link : links) {
+    if (link.name != name) continue;
+    // Panal's own WireGuard device, which has a tunnel address, does not count as a VPN.
+    const bool is_tunnel = link.kind == "wireguard" || link.kind == "tun";
+    return DataDevice{.name = name, .mtu = link.mtu, .is_vpn = is_tunnel && !is_tunnel_address(address)};
+  }
+  return DataDevice{};
 }
 
 }  // namespace panal

@@ -2,11 +2,18 @@
 // network.
 #pragma once
 #include "io/host_network.h"
+#include "io/path_prober.h"
 
 namespace panal {
 
 // See HostNetwork for both.
 Result<std::vector<InterfaceAddress>> list_interface_addresses();
 std::string route_source_address(const std::string& destination);
+
+// Returns an empty string if no interface that is up has the address. The loopback interface is ignored.
+Result<std::string> find_interface(const std::string& address);
+// Describes the interface that has `address`, which is the source of this node's VXLAN packets. Returns a
+// device without a name if there is no such interface.
+Result<DataDevice> find_data_device(const std::string& address);
 
 }  // namespace panal

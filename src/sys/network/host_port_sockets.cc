@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "network/subnet.h"
+#include "sys/loop/socket_address.h"
 
 namespace panal {
 
@@ -66,31 +67,16 @@ struct HostPorts::Relay {
   }
 };
 
-// Returns the length of the address, or 0 if `host` is invalid. An empty host means 0.0.0.0.
-static socklen_t to_sockaddr(const std::string& host, uint16_t port, sockaddr_storage& out) {
-  auto* ipv6 = reinterpret_cast<sockaddr_in6*>(&out);
-  auto* ipv4 = reinterpret_cast<sockaddr_in*>(&out);
-  if (is_ipv6_address(host)) {
-    ipv6->sin6_family = AF_INET6;
-    ipv6->sin6_port = htons(port);
-    return ::inet_pton(AF_INET6, host.c_str(), &ipv6->sin6_addr) == 1 ? sizeof *ipv6 : 0;
-  }
-  ipv4->sin_family = AF_INET;
-  ipv4->sin_port = htons(port);
-  return host.empty() || ::inet_pton(AF_INET, host.c_str(), &ipv4->sin_addr) == 1 ? sizeof *ipv4 : 0;
-}
-
 enum class Stack { kSingle, kDual };
 
 // With `listening`, the socket also accepts connections. Otherwise it only reserves the port or receives
 // datagrams.
 static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack stack = Stack::kSingle) {
-  sockaddr_storage address{};
   const bool ipv6 = is_ipv6_address(port.host_ip);
   const bool udp = port.protocol == "udp";
   const bool tcp = port.protocol == "tcp";
-  const socklen_t length = to_sockaddr(port.host_ip, port.host_port, address);
-  if (length == 0) return fail(Code::kInvalid, "invalid IP address: " + port.host_ip);
+  const auto address = SocketAddress::parse({port.host_ip, port.host_port});
+  if (!address) return fail(Code::kInvalid, "invalid IP address: " + port.host_ip);
   // The second attempt sets SO_REUSEADDR, and succeeds if only TIME_WAIT connections hold the port.
   for (const int reuse : {0, 1}) {
     Fd fd(::socket(ipv6 ? AF_INET6 : AF_INET, (udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC,
@@ -103,7 +89,7 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
     if (ipv6)
       ::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, stack == Stack::kDual ? &none : &one, sizeof one);
     if (reuse) ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
-    if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), length) == 0 &&
+    if (::bind(fd.get(), address->get(), address->size) == 0 &&
         (!listening || ::listen(fd.get(), 256) == 0)) {
       // SO_REUSEADDR is cleared again, because a server that also sets it could otherwise bind the same port.
       ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &none, sizeof none);
@@ -115,12 +101,10 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
 }
 
 static std::optional<Fd> connect_udp(const std::string& to, uint16_t port) {
-  const bool ipv6 = is_ipv6_address(to);
-  Fd fd(::socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  sockaddr_storage address{};
-  const socklen_t length = to_sockaddr(to, port, address);
-  if (!fd || length == 0 || ::connect(fd.get(), reinterpret_cast<sockaddr*>(&address), length) != 0)
-    return std::nullopt;
+  const auto address = SocketAddress::parse({to, port});
+  if (!address) return std::nullopt;
+  Fd fd(::socket(address->family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!fd || ::connect(fd.get(), address->get(), address->size) != 0) return std::nullopt;
   return fd;
 }
 
@@ -199,14 +183,9 @@ void HostPorts::stop() {
 // Accepts TCP connections until the listener is closed. A connection is closed at once beyond kMaxRelayed, or
 // if the port has been released.
 Task<void> HostPorts::accept_loop(std::shared_ptr<Relay> relay) {
-  for (;;) {
-    auto client = co_await accept_fd(relay->listener, /*peer=*/nullptr);
-    if (relay->listener.is_closed()) co_return;
-    if (!client)
-      co_await loop_.sleep(100ms);  // Probably out of file descriptors.
-    else if (relayed_count_ < kMaxRelayed && !relay->connections->closed)
-      scope_.spawn(relay_tcp(relay->connections, std::move(*client)));
-  }
+  while (Fd client = co_await accept_fd(loop_, relay->listener))
+    if (relayed_count_ < kMaxRelayed && !relay->connections->closed)
+      scope_.spawn(relay_tcp(relay->connections, std::move(client)));
 }
 
 // Copies one direction of a connection until it ends, and then half-closes `to`. If a write fails, it also

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "sys/network/bridge_interface_settings.h"
+#include "sys/netlink/rtnl.h"
 #include "sys/nft/conntrack.h"
 #include "sys/nft/elements.h"
 #include "sys/nft/nat_and_filter_tables.h"
@@ -55,6 +55,29 @@ static std::vector<ElementName> installed_vxlan_elements() {
 }
 
 // ---- Loading and repair
+
+// Adds the isolated ports of earlier releases to the group that the rules match. Returns whether any port
+// relies on the rules.
+static Result<bool> adopt_isolated_ports() {
+  TRY(auto rtnl, Rtnl::open());
+  TRY(const auto links, rtnl.list_links());
+  // Panal's own bridges are in the interface group kBridgeGroup.
+  std::set<uint32_t> bridges;
+  for (const auto& link : links)
+    if (link.group == nft::kBridgeGroup) bridges.insert(link.index);
+  bool needs_rules = false;
+  for (const auto& link : links) {
+    if (link.kind != "veth" || !bridges.contains(link.master)) continue;
+    // A port in the group without the kernel's flag relies on the rules.
+    needs_rules |= link.group == nft::kIsolatedGroup && !link.is_isolated;
+    // A port with the flag but no group is from an earlier release. A failure to set its group is ignored if
+    // the port has meanwhile been removed with its container.
+    if (!link.is_isolated || link.group != 0) continue;
+    if (auto set = rtnl.set_group(link.name, nft::kIsolatedGroup); !set && rtnl.index(link.name) != 0)
+      return fail(set.error());
+  }
+  return needs_rules;
+}
 
 Task<Result<>> HostRules::start() {
   auto lock = co_await mutex_.lock(loop_);

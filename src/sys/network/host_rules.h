@@ -2,8 +2,7 @@
 // can restore the tables after another program has changed them. HostFirewall handles the tables of other
 // programs.
 //
-// An element is one entry of an nftables set or map. The rules of the table "inet engine" are fixed, and they
-// look up bridges, published ports and VXLAN peers in such sets.
+// The table "inet engine" has fixed rules, which look up bridges, published ports and VXLAN peers in sets.
 #pragma once
 #include "sys/firewall/host_firewall.h"
 #include "sys/network/nat_and_filter_elements.h"

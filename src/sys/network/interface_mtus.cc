@@ -9,7 +9,7 @@
 #include "sys/netlink/message.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/data_device.h"
+#include "sys/network/host_addresses.h"
 
 namespace panal {
 namespace {

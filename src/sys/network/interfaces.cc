@@ -1,6 +1,7 @@
 #include "sys/network/interfaces.h"
 
 #include <fcntl.h>
+#include <linux/if_link.h>
 
 #include <algorithm>
 
@@ -9,8 +10,7 @@
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/neighbors.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/host_addresses.h"
-#include "sys/network/subinterfaces.h"
+#include "sys/nft/nat_and_filter_tables.h"
 #include "sys/process/user_namespace.h"
 
 namespace panal {
@@ -23,8 +23,7 @@ Result<> create_container_namespace(const std::string& path, const std::optional
   if (!is_namespace(path))
     TRYV(owner ? create_user_namespace(owner->ids, owner->joined_path, user_namespace_of(path), path)
                : create_net_namespace(path));
-  TRY(auto ns, NamespaceGuard::enter(path));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(path));
   // As in Docker, any user may bind low ports and send pings. The container also works without that.
   (void)sysctl("net/ipv4/ip_unprivileged_port_start", "0");
   (void)sysctl("net/ipv4/ping_group_range", "0 2147483647");
@@ -37,11 +36,23 @@ Result<> remove_container_namespace(const std::string& path) {
   return unpin_namespace(path);
 }
 
+// Configures the bridge's end of a container's veth pair, with the same result whether or not br_netfilter is
+// active. With br_netfilter, a connection to a published port of a container on the same bridge is translated
+// and then bridged, not routed. The kernel's port isolation would drop it, and so would the rule that a frame
+// never leaves through the port on which it arrived.
+static Result<> configure_bridge_port(Rtnl& rtnl, const AttachPlan& plan, PortIsolation isolation) {
+  // Hairpin mode lets a container reach itself through its published port.
+  if (plan.publishes_ports) TRYV(rtnl.set_hairpin(plan.host_interface));
+  if (!plan.isolated) return {};
+  // The nftables rules recognize an isolated port by its interface group.
+  TRYV(rtnl.set_group(plan.host_interface, nft::kIsolatedGroup));
+  return isolation == PortIsolation::kFlag ? rtnl.set_isolated(plan.host_interface) : Result<>{};
+}
+
 // Creates a veth pair between the bridge and the container. `plan.host_interface` is the interface name of
 // the bridge's end, and `container_ns` is a descriptor of the container's network namespace.
 static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortIsolation isolation) {
-  TRY(auto bridge_ns, NamespaceGuard::enter(plan.bridge_ns));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(plan.bridge_ns));
   if (rtnl.index(plan.bridge) == 0)  // The kernel would take index 0 as "no master".
     return fail(Code::kInternal,
                 "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
@@ -58,6 +69,44 @@ static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortI
   // After a failure, the pair is removed, because a running container could bring it up without isolation.
   if (!configured) TRYV(rtnl.remove(plan.host_interface));
   return configured;
+}
+
+static Result<> add_subinterface(Rtnl& rtnl, const AttachPlan& plan, int container_ns) {
+  static const std::map<std::string, uint32_t> kMacvlanModes = {{"private", MACVLAN_MODE_PRIVATE},
+                                                                {"vepa", MACVLAN_MODE_VEPA},
+                                                                {"bridge", MACVLAN_MODE_BRIDGE},
+                                                                {"passthru", MACVLAN_MODE_PASSTHRU}};
+  static const std::map<std::string, uint16_t> kIpvlanModes = {
+      {"l2", IPVLAN_MODE_L2}, {"l3", IPVLAN_MODE_L3}, {"l3s", IPVLAN_MODE_L3S}};
+  static const std::map<std::string, uint16_t> kIpvlanFlags = {
+      {"bridge", 0}, {"private", IPVLAN_F_PRIVATE}, {"vepa", IPVLAN_F_VEPA}};
+  const ParentPlan& parent = plan.parent;
+  if (parent.kind == "macvlan")
+    return netlink::add_macvlan(rtnl, plan.host_interface, parent.name, container_ns,
+                                kMacvlanModes.at(parent.mode), plan.mac, plan.mtu);
+  return netlink::add_ipvlan(rtnl, plan.host_interface, parent.name, container_ns,
+                             kIpvlanModes.at(parent.mode), kIpvlanFlags.at(parent.flag), plan.mtu);
+}
+
+// Creates a macvlan or ipvlan interface, which shares a parent interface of the host.
+static Result<> attach_to_parent(const AttachPlan& plan, int container_ns) {
+  {
+    TRY(auto rtnl, Rtnl::enter(plan.ns_path));
+    for (const auto& name : {plan.name, plan.host_interface})  // A daemon crash may have left them behind.
+      TRYV(rtnl.remove(name));
+  }
+  TRY(auto rtnl, Rtnl::open());
+  if (rtnl.index(plan.parent.name) == 0)
+    return fail(Code::kInternal,
+                "the requested parent interface " + plan.parent.name + " was not found on the Docker host");
+  // The interface starts under the temporary `host_interface`, because the kernel may reject a name such as
+  // eth0 that also exists on the host.
+  TRYV(add_subinterface(rtnl, plan, container_ns));
+  TRY(auto container_rtnl, Rtnl::enter(plan.ns_path));
+  TRYV(container_rtnl.rename(plan.host_interface, plan.name));
+  // A passthru interface starts with its parent's MAC address, and the parent shares the new one until the
+  // container exits.
+  return plan.parent.mode == "passthru" ? container_rtnl.set_mac(plan.name, plan.mac) : Result<>{};
 }
 
 // An all-zero gateway means a route without a gateway.
@@ -104,25 +153,40 @@ Result<> attach_interface(const AttachPlan& plan, PortIsolation isolation) {
 }
 
 Result<> delete_interface(const std::string& ns_path, const std::string& name) {
-  TRY(auto ns, NamespaceGuard::enter(ns_path));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(ns_path));
   return rtnl.remove(name);
 }
 
 Result<> set_default_routes(const std::string& ns_path, const std::string& name,
                             const std::vector<std::string>& gateways) {
-  TRY(auto ns, NamespaceGuard::enter(ns_path));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(ns_path));
   for (const auto& gateway : gateways) TRYV(rtnl.add_route(default_route(gateway, name)));
   return {};
 }
 
-Result<std::vector<std::pair<std::string, std::string>>> list_host_addresses() {
-  TRY(const auto addresses, list_interface_addresses());
-  std::vector<std::pair<std::string, std::string>> out;
-  out.reserve(addresses.size());
-  for (const InterfaceAddress& entry : addresses) out.emplace_back(entry.interface, entry.address);
+Result<std::vector<std::string>> subinterfaces_in(const std::string& ns_path) {
+  TRY(auto rtnl, Rtnl::enter(ns_path));
+  TRY(const auto links, rtnl.list_links());
+  std::vector<std::string> out;
+  for (const LinkInfo& link : links)
+    if (link.kind == "macvlan" || link.kind == "ipvlan") out.push_back(link.name);
   return out;
+}
+
+Result<> create_vlan_parent(const std::string& name, const std::string& parent, int id) {
+  TRY(auto rtnl, Rtnl::open());
+  if (rtnl.index(name) != 0) return {};
+  if (rtnl.index(parent) == 0)
+    return fail(Code::kInvalid, "-o parent interface was not found on the host: " + parent);
+  TRYV(netlink::add_vlan(rtnl, name, parent, id));
+  return rtnl.set_up(name);
+}
+
+Result<> create_dummy_parent(const std::string& name) {
+  TRY(auto rtnl, Rtnl::open());
+  if (rtnl.index(name) != 0) return {};
+  TRYV(netlink::add_dummy(rtnl, name));
+  return rtnl.set_up(name);
 }
 
 }  // namespace panal

@@ -1,14 +1,16 @@
-// Creates the network namespaces and interfaces of containers, and inspects the host's interfaces. The
-// functions have no state. They block, and must be called in the host's namespace.
+// Creates the network namespaces and interfaces of containers. The functions have no state. They block, and
+// must be called in the host's namespace.
 #pragma once
 #include "io/kernel_network.h"
-#include "sys/network/bridge_interface_settings.h"
 
 namespace panal {
 
 Result<> create_container_namespace(const std::string& path, const std::optional<NamespaceOwner>& owner);
 // Also removes the user namespace that owns it.
 Result<> remove_container_namespace(const std::string& path);
+
+// The kernel isolates two ports if both have the flag. A port without it relies on nft::isolation_table().
+enum class PortIsolation { kFlag, kRules };
 
 // Creates and configures a container's interface. If the configuration fails, it removes the interface again.
 Result<> attach_interface(const AttachPlan& plan, PortIsolation isolation);
@@ -17,9 +19,11 @@ Result<> delete_interface(const std::string& ns_path, const std::string& name);
 Result<> set_default_routes(const std::string& ns_path, const std::string& name,
                             const std::vector<std::string>& gateways);
 
-// Returns the {interface, address} pairs of the interfaces that are up, without the loopback interface and
-// IPv6 link-local addresses. Unlike the other functions, it may be called in any namespace, and lists that
-// one.
-Result<std::vector<std::pair<std::string, std::string>>> list_host_addresses();
+// Returns the names of the macvlan and ipvlan interfaces in a namespace.
+Result<std::vector<std::string>> subinterfaces_in(const std::string& ns_path);
+
+// These create a parent interface for macvlan or ipvlan unless it exists.
+Result<> create_vlan_parent(const std::string& name, const std::string& parent, int id);
+Result<> create_dummy_parent(const std::string& name);
 
 }  // namespace panal

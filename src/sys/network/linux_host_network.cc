@@ -3,10 +3,8 @@
 #include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 
-#include <array>
-
 #include "base/log.h"
-#include "sys/network/data_device.h"
+#include "sys/netlink/rtnl.h"
 #include "sys/network/host_addresses.h"
 
 namespace panal {
@@ -53,13 +51,10 @@ void LinuxHostNetwork::publish_ports() {
 // come up, because it keeps its IPv4 addresses while it is down.
 void LinuxHostNetwork::subscribe() {
   if (notifications_) return;
-  Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
-  const sockaddr_nl groups{.nl_family = AF_NETLINK,
-                           .nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE};
-  if (!socket || ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&groups), sizeof groups) != 0)
-    return log::warn("failed to watch the host's addresses",
-                     {{"error", sys_error(errno, "netlink").message}});
-  notifications_ = std::make_unique<AsyncFd>(loop_, std::move(socket));
+  auto socket =
+      subscribe_to_rtnetlink(RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE, "netlink");
+  if (!socket) return log::warn("failed to watch the host's addresses", {{"error", socket.error().message}});
+  notifications_ = std::make_unique<AsyncFd>(loop_, std::move(*socket));
   scope_.spawn(receive_notifications());
 }
 
@@ -70,25 +65,9 @@ static bool is_relevant(const nlmsghdr* message) {
   return body->ifa_family != AF_INET6 || body->ifa_scope < RT_SCOPE_LINK;
 }
 
-// Reads all pending notifications, and returns whether the host's addresses may have changed.
-static bool drain_notifications(int socket) {
-  bool changed = false;
-  alignas(nlmsghdr) std::array<char, 16384> buffer;
-  for (;;) {
-    int left = static_cast<int>(::recv(socket, buffer.data(), buffer.size(), MSG_DONTWAIT));
-    if (left < 0 && errno == ENOBUFS)  // The kernel has dropped notifications.
-      changed = true;
-    else if (left <= 0)
-      return changed;
-    for (const auto* h = reinterpret_cast<const nlmsghdr*>(buffer.data()); left > 0 && mnl_nlmsg_ok(h, left);
-         h = mnl_nlmsg_next(h, &left))
-      changed |= is_relevant(h);
-  }
-}
-
 Task<void> LinuxHostNetwork::receive_notifications() {
   while (co_await notifications_->readable() != AsyncFd::Ready::kClosed) {
-    if (!drain_notifications(notifications_->get())) continue;
+    if (!drain_notifications(notifications_->get(), is_relevant)) continue;
     for (const auto& [port, socket] : sockets_) socket->on_addresses_changed();
     if (on_change_) on_change_();
   }

@@ -6,9 +6,10 @@
 #include <filesystem>
 
 #include "sys/netlink/rtnl.h"
+#include "sys/network/address_announcer.h"
 #include "sys/network/dns_forwarder.h"
+#include "sys/network/host_addresses.h"
 #include "sys/network/interfaces.h"
-#include "sys/network/subinterfaces.h"
 
 namespace panal {
 
@@ -25,15 +26,14 @@ Task<Result<>> LinuxNetwork::setup() {
   CO_TRYV(co_await host_rules_.start());
   CO_TRYV(firewall_.start());
   co_await firewall_.sync();
-  scope_.spawn(drift_monitor_.run());
+  scope_.spawn(drift_monitor_.run(stop_));
   co_return Result<>{};
 }
 
 void LinuxNetwork::stop() {
-  drift_monitor_.stop();
+  stop_.cancel();
   dns_servers_.stop_all();
   host_ports_.stop();
-  announcer_.stop();
   firewall_.stop();
   // The name docker0 is released, because a dockerd that starts later would adopt the bridge.
   docker0_.assign("");
@@ -71,7 +71,7 @@ Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
     isolation = PortIsolation::kRules;
   auto work = [=] { return attach_interface(plan, isolation); };
   CO_TRYV(co_await blocking(loop_, work));
-  announcer_.announce(std::move(plan));
+  scope_.spawn(announce_addresses(loop_, std::move(plan), stop_));
   co_return Result<>{};
 }
 
@@ -102,7 +102,11 @@ bool LinuxNetwork::interface_exists(const std::string& name) { return ::if_namet
 
 Result<std::vector<std::string>> LinuxNetwork::list_interfaces(const std::string& prefix) {
   TRY(auto rtnl, Rtnl::open());
-  return rtnl.link_names(prefix);
+  TRY(const auto links, rtnl.list_links());
+  std::vector<std::string> out;
+  for (const LinkInfo& link : links)
+    if (link.name.starts_with(prefix)) out.push_back(link.name);
+  return out;
 }
 
 Result<std::vector<std::string>> LinuxNetwork::host_routes() {
@@ -111,7 +115,11 @@ Result<std::vector<std::string>> LinuxNetwork::host_routes() {
 }
 
 Result<std::vector<std::pair<std::string, std::string>>> LinuxNetwork::host_addresses() {
-  return list_host_addresses();
+  TRY(const auto addresses, list_interface_addresses());
+  std::vector<std::pair<std::string, std::string>> out;
+  out.reserve(addresses.size());
+  for (const InterfaceAddress& entry : addresses) out.emplace_back(entry.interface, entry.address);
+  return out;
 }
 
 bool LinuxNetwork::has_ipv6() { return exists("/proc/net/if_inet6"); }

@@ -2,7 +2,6 @@
 // All forwarding state is in the kernel, so traffic continues while the daemon is down, and the next daemon
 // adopts it.
 #pragma once
-#include "sys/network/address_announcer.h"
 #include "sys/network/bridges.h"
 #include "sys/network/dns_servers.h"
 #include "sys/network/docker0_alias.h"
@@ -117,25 +116,24 @@ class LinuxNetwork final : public KernelNetwork {
  private:
   AsioLoop& loop_;
   const std::string namespaces_dir_;
+  CancelToken stop_;
   Scope scope_;
   firewall::HostFirewall firewall_;
   HostRules host_rules_{loop_, scope_, firewall_};
   Bridges bridges_{loop_, host_rules_, firewall_};
-  AddressAnnouncer announcer_{loop_, scope_};
   HostPorts host_ports_{loop_, scope_};
   Docker0Alias docker0_{loop_, scope_};
   OverlaySandboxes overlays_{loop_};
-  OverlayIpsec ipsec_{loop_, firewall_};
   RoutingMesh mesh_{loop_, scope_, host_rules_, firewall_, namespaces_dir_ + "/ingress"};
   TunnelSandbox tunnel_sandbox_{loop_, namespaces_dir_};
   LinuxTunnel tunnel_{loop_, scope_, firewall_, tunnel_sandbox_};
   Underlays underlays_{
-      {loop_, namespaces_dir_, host_rules_, overlays_, mesh_, ipsec_, tunnel_sandbox_, tunnel_}};
+      {loop_, namespaces_dir_, host_rules_, overlays_, mesh_, firewall_, tunnel_sandbox_, tunnel_}};
   LinuxPathProber prober_{loop_, host_rules_, namespaces_dir_};
   LinuxInterfaceMtus interface_mtus_{loop_};
   ContainerRules container_rules_{loop_, scope_};
   DnsServers dns_servers_{loop_, scope_, container_rules_, namespaces_dir_ + "/../dns-holder"};
-  DriftMonitor drift_monitor_{{loop_, tunnel_, overlays_, ipsec_, mesh_, container_rules_}};
+  DriftMonitor drift_monitor_{{loop_, tunnel_, overlays_, underlays_, mesh_, container_rules_}};
 };
 
 }  // namespace panal

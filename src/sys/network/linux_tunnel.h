@@ -1,9 +1,6 @@
 // Implements Tunnel with the kernel's WireGuard module, or else with wireguard-go. It remembers the device's
 // whole configuration, so that it can restore a device that was removed or whose process has died. One mutex
 // orders all changes of the device and of its filter.
-//
-// The sandbox is the network namespace that holds the device. The filter is the nftables table in it, which
-// restricts each encrypted overlay network to its own nodes.
 #pragma once
 #include "io/network_plans.h"
 #include "sys/firewall/host_firewall.h"

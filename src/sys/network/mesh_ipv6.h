@@ -1,9 +1,7 @@
 // The IPv6 configuration of the routing mesh, in which each IPv6 address is derived from an IPv4 address. The
 // functions do nothing in a namespace without IPv6. Blocking, in the calling thread's namespace.
 //
-// The sandbox is the node's network namespace for the mesh (mesh_sandbox.h). Its interface gw0 leads to
-// panal-gw on the host, and mesh0 is the VXLAN device to the other nodes. The parameters `hop`, `task` and
-// `gateway` are IPv4 addresses, and `device` is an interface name.
+// The parameters `hop`, `task` and `gateway` are IPv4 addresses, and `device` is an interface name.
 #pragma once
 #include "io/kernel_network.h"
 #include "sys/netlink/rtnl.h"

@@ -125,12 +125,10 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
   if (!is_namespace(sandbox)) TRYV(create_net_namespace(sandbox));
   Fd sandbox_fd(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
   if (!sandbox_fd) return fail(sys_error(errno, "open", sandbox));
-  // In the sandbox, gw0 is the veth end that leads to the host, and mesh0 is the VXLAN device. Packets keep
-  // the client's source address, so the reverse path filter must be off.
+  // In the sandbox, gw0 is the veth end that leads to the host, and mesh0 is the VXLAN device.
   bool has_gateway = false;
   {
-    TRY(auto ns, NamespaceGuard::enter(sandbox));
-    TRY(auto rtnl, Rtnl::open());
+    TRY(auto rtnl, Rtnl::enter(sandbox));
     has_gateway = rtnl.index("gw0") != 0;
     TRYV(rtnl.set_up("lo"));
     TRYV(sysctl("net/ipv4/ip_forward", "1"));
@@ -138,19 +136,18 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
       TRYV(sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0"));
   }
 
-  TRY(auto node, Rtnl::open());
-  // Create the veth pair, after removing a leftover end on the host. Here, `node` is the host's netlink
-  // socket.
+  TRY(auto host, Rtnl::open());
+  // Create the veth pair, after removing a leftover end on the host.
   if (!has_gateway) {
-    TRYV(node.remove(kMeshGatewayInterface));
-    TRYV(netlink::add_veth(node, kMeshGatewayInterface, "gw0", sandbox_fd.get(), /*peer_mac=*/"",
+    TRYV(host.remove(kMeshGatewayInterface));
+    TRYV(netlink::add_veth(host, kMeshGatewayInterface, "gw0", sandbox_fd.get(), /*peer_mac=*/"",
                            /*mtu=*/1500, /*master=*/""));
-    TRYV(node.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
-    TRYV(node.add_address(kMeshGatewayInterface, std::string(kGateway) + "/30"));
+    TRYV(host.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
+    TRYV(host.add_address(kMeshGatewayInterface, std::string(kGateway) + "/30"));
     // This lets connections to published ports on 127.0.0.1 be routed into the sandbox.
     TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
   }
-  TRYV(mesh6::configure_node(node));
+  TRYV(mesh6::configure_node(host));
   TRY(const bool has_mesh, ensure_vxlan(mesh_device(sandbox, table)));
 
   // A table's comment is a hash of its rules, so a table of another version counts as missing.
@@ -167,11 +164,8 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
 Result<> delete_mesh_sandbox(const std::string& sandbox) {
   TRY(auto rtnl, Rtnl::open());
   TRYV(rtnl.remove(kMeshGatewayInterface));
-  if (auto ns = NamespaceGuard::enter(sandbox)) {
-    // This frees the VXLAN port at once. Otherwise the device disappears with the namespace.
-    auto sandbox_rtnl = Rtnl::open();
-    if (sandbox_rtnl) (void)sandbox_rtnl->remove("mesh0");
-  }
+  // This frees the VXLAN port at once. Otherwise the device disappears with the namespace.
+  if (auto sandbox_rtnl = Rtnl::enter(sandbox)) (void)sandbox_rtnl->remove("mesh0");
   return unpin_namespace(sandbox);
 }
 
@@ -337,8 +331,7 @@ Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const 
   TRYV(program_node_ports(table));
   (void)nft::purge_udp_ports(stale.new_udp_ports);
 
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(sandbox));
   TRYV(rtnl.set_mtu("mesh0", mesh_device_mtu(table)));
   TRYV(program_mesh_routes(rtnl, table));
   Transaction transaction;
@@ -360,8 +353,7 @@ Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& tabl
 Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table) {
   TRY(MeshStatus status, ensure_mesh_sandbox(sandbox, table));
   status.rules &= status.links;  // The kernel deletes some rules together with their interface.
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(sandbox));
   TRY(const bool is_current, are_mesh_routes_current(rtnl, table));
   status.links &= is_current;
   if (!status.links) TRYV(program_mesh_routes(rtnl, table));

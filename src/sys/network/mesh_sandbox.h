@@ -4,8 +4,7 @@
 // The functions have no state. They block, and must be called in the host's namespace.
 //
 // A connection's ingress node is the node at which it entered the swarm, and through which its replies must
-// return. A target is a task that serves a published port. Elements are the entries of nftables sets and
-// maps.
+// return. A target is a task that serves a published port.
 #pragma once
 #include "io/network_plans.h"
 #include "sys/network/vxlan_device.h"

@@ -40,8 +40,7 @@ static Result<> route_datagram_responses(Rtnl& rtnl, const MeshAttachPlan& plan,
 static Result<> configure_task_end(const MeshAttachPlan& plan, const std::string& subnet,
                                    const std::string& gateway) {
   const std::string& device = plan.task_interface;
-  TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(plan.ns_path));
   TRYV(rtnl.add_address(device, plan.task_ip + "/32"));
   TRYV(rtnl.set_up(device));
   TRYV(netlink::set_neighbor(rtnl, device, gateway, netlink::mesh_mac(gateway)));
@@ -66,8 +65,7 @@ Result<> connect_task_to_mesh(const std::string& sandbox, const MeshAttachPlan& 
   // A task's gateway is the address .1 of its /24.
   const std::string gateway = plan.task_ip.substr(0, plan.task_ip.rfind('.')) + ".1";
   {
-    TRY(auto ns, NamespaceGuard::enter(sandbox));
-    TRY(auto rtnl, Rtnl::open());
+    TRY(auto rtnl, Rtnl::enter(sandbox));
     TRYV(rtnl.remove(device));
     TRYV(netlink::add_veth(rtnl, device, plan.task_interface, container.get(), task_mac, mtu, /*master=*/""));
     TRYV(sysctl("net/ipv4/conf/" + device + "/rp_filter", "0"));

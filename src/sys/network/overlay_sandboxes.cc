@@ -32,8 +32,7 @@ static Result<bool> ensure_overlay(const OverlayPlan& plan) {
                                         .port = plan.port,
                                         .local_address = plan.underlay_address,
                                         .answers_arp = true}));
-  TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(plan.sandbox));
   // These settings belong to the sandbox. They are missing without br_netfilter, and only save time.
   for (const char* table : {"iptables", "ip6tables", "arptables"})
     (void)sysctl(std::string("net/bridge/bridge-nf-call-") + table, "0");
@@ -51,8 +50,7 @@ static Result<bool> ensure_overlay(const OverlayPlan& plan) {
 // Returns true if it changed anything.
 static Result<bool> program_peers(const OverlayPlan& plan, const std::vector<OverlayPeer>& peers) {
   const Underlay underlay = underlay_of(plan.underlay_address);
-  TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(plan.sandbox));
   TRY(const auto fdb, netlink::list_fdb(rtnl, "vxlan0"));
   TRY(auto neighbors, netlink::list_neighbors(rtnl, "vxlan0"));
   bool changed = false;
@@ -110,8 +108,7 @@ Task<Result<>> OverlaySandboxes::remove(OverlayPlan plan) {
   auto work = [plan]() -> Result<> {
     if (is_namespace(plan.sandbox)) {
       // The VXLAN socket is in another namespace, so the device is removed before its sandbox.
-      TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
-      TRY(auto rtnl, Rtnl::open());
+      TRY(auto rtnl, Rtnl::enter(plan.sandbox));
       TRYV(rtnl.remove("vxlan0"));
     }
     return unpin_namespace(plan.sandbox);

@@ -2,8 +2,7 @@
 // device, whose socket is in the host's namespace or in the tunnel's. The FDB and neighbor entries are
 // static, so no traffic is flooded.
 //
-// The underlay is what carries the VXLAN packets: the host's network or the WireGuard tunnel. A peer is a
-// container on another node.
+// A peer is a container on another node.
 #pragma once
 #include <map>
 

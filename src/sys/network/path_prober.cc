@@ -15,7 +15,7 @@
 #include "sys/netlink/message.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/data_device.h"
+#include "sys/network/host_addresses.h"
 #include "sys/network/vxlan_device.h"
 #include "sys/nft/elements.h"
 #include "sys/nft/nat_and_filter_tables.h"
@@ -124,8 +124,7 @@ Result<> enable_learning(Rtnl& rtnl) {
 Result<> remove_spare_device(const std::string& sandbox) {
   if (!exists(sandbox)) return {};
   if (is_namespace(sandbox)) {
-    TRY(auto ns, NamespaceGuard::enter(sandbox));
-    TRY(auto rtnl, Rtnl::open());
+    TRY(auto rtnl, Rtnl::enter(sandbox));
     TRYV(rtnl.remove(kSpareDevice));
   }
   return unpin_namespace(sandbox);
@@ -141,8 +140,7 @@ Result<> ensure_spare_device(const std::string& sandbox, const ProbePlan& plan) 
                            .local_address = plan.data_address,
                            .mac = netlink::mesh_mac(plan.spare_address)};
   TRYV(ensure_vxlan(device));
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(sandbox));
   // A probe's ARP sender address holds a tag instead of a routable address, so the reverse path filter would
   // drop it.
   for (const char* name : {"all", kSpareDevice})

@@ -5,9 +5,6 @@
 // A probe is an ARP request inside VXLAN, to which the other node's kernel responds. The routing mesh's
 // device normally does that. The spare device takes its place for nodes without an address in the ingress
 // network.
-//
-// The data address is the local address from which this node sends VXLAN packets, and the underlay is the
-// network that carries them. A sandbox is a network namespace, identified by its path.
 #pragma once
 #include "io/path_prober.h"
 #include "sys/network/host_rules.h"

@@ -4,10 +4,10 @@
 
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/conntrack_purge.h"
 #include "sys/network/mesh_ipv6.h"
 #include "sys/network/mesh_sandbox.h"
 #include "sys/network/mesh_task_link.h"
+#include "sys/nft/conntrack.h"
 #include "sys/nft/nat_and_filter_tables.h"
 
 namespace panal {
@@ -79,7 +79,7 @@ Task<Result<>> RoutingMesh::set_table(MeshTable table) {
   auto programmed = co_await blocking(loop_, work);
   is_programmed_ = programmed.has_value();
   if (!stale.removed_targets.empty())
-    scope_.spawn(purge_conntrack_later(loop_, sandbox_, stale.removed_targets));
+    scope_.spawn(nft::purge_conntrack_later(loop_, sandbox_, stale.removed_targets));
   co_return programmed;
 }
 

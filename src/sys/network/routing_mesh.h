@@ -1,10 +1,6 @@
 // Owns this node's part of the routing mesh. It remembers the latest table, so that it can restore the mesh
 // after another program has changed it. The mesh has a table on the host, so all changes hold the mutex of
 // HostRules.
-//
-// The sandbox is the network namespace in which the mesh runs, and `sandbox` is its path. A MeshTable lists
-// the nodes, tasks and published ports; other tables are those of nftables. The underlay carries the VXLAN
-// packets: either the host's network or the WireGuard tunnel.
 #pragma once
 #include "sys/network/host_rules.h"
 #include "sys/network/vxlan_device.h"

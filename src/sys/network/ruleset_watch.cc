@@ -72,29 +72,29 @@ Task<bool> RulesetWatch::tables_exist() {
   co_return co_await blocking(loop_, check);
 }
 
-// Runs the repair whenever a watched table was changed or notifications were lost, until close().
+// Runs until close().
 Task<void> RulesetWatch::watch_loop() {
-  bool needs_repair = false;
-  while (!socket_.is_closed()) {
-    if (!needs_repair && co_await socket_.readable() == AsyncFd::Ready::kClosed) co_return;
+  while (co_await socket_.readable() != AsyncFd::Ready::kClosed) {
     const nft::RulesetChanges changes = read_changes();
     // While load() runs, the notifications come from this daemon's own nft process.
-    needs_repair |= (changes.own_tables_changed || changes.overflowed) && pending_loads_ == 0;
+    if ((changes.own_tables_changed || changes.overflowed) && pending_loads_ == 0)
+      co_await repair_until_intact();
+    co_await loop_.sleep(kRepairInterval);
+  }
+}
 
-    Duration delay = kRepairInterval;
-    if (needs_repair) {
-      auto lock = co_await mutex_.lock(loop_);
-      if (socket_.is_closed()) co_return;
-      const Result<> repaired = co_await options_.repair();
-      log_repair(repaired);
-      if (!repaired) delay = kRepairRetryDelay;
-      // An overflow here is caused by the reload itself. Treating it as damage would reload forever.
-      needs_repair = read_changes().own_tables_changed || !repaired;
-      // A table that was deleted again during the reload went unnoticed, because load() discards its
-      // notifications.
-      needs_repair |= !co_await tables_exist();
-    }
-    co_await loop_.sleep(delay);
+Task<void> RulesetWatch::repair_until_intact() {
+  for (;;) {
+    auto lock = co_await mutex_.lock(loop_);
+    if (socket_.is_closed()) co_return;
+    const Result<> repaired = co_await options_.repair();
+    log_repair(repaired);
+    // An overflow here is caused by the reload itself. Treating it as damage would reload forever.
+    const bool was_changed_again = read_changes().own_tables_changed;
+    // A table that was deleted during the reload went unnoticed, because load() discards its notifications.
+    if (repaired && !was_changed_again && co_await tables_exist()) co_return;
+    lock.release();
+    co_await loop_.sleep(repaired ? kRepairInterval : kRepairRetryDelay);
   }
 }
 

@@ -35,6 +35,7 @@ class RulesetWatch {
  private:
   static Task<void> run(std::shared_ptr<RulesetWatch> self);
   Task<void> watch_loop();
+  Task<void> repair_until_intact();
   nft::RulesetChanges read_changes();
   void log_repair(const Result<>& repaired);
   Task<bool> tables_exist();

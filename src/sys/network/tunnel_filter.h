@@ -2,8 +2,8 @@
 // passes a network's packets only to and from its own nodes, and only while no relay outside the network
 // would decrypt them. The caller serializes the calls.
 //
-// The sandbox is the network namespace of the WireGuard device. The table has two sets: `encrypted` holds the
-// VXLAN ports of the networks, and `permitted` the pairs of a port and a node's tunnel address that may pass.
+// The table has two sets: `encrypted` holds the VXLAN ports of the networks, and `permitted` the pairs of a
+// port and a node's tunnel address that may pass.
 #pragma once
 #include "network/tunnel_peers.h"
 #include "sys/loop/asio_loop.h"

@@ -17,8 +17,7 @@ static Result<> create_sandbox(const std::string& namespaces_dir, const std::str
     TRYV(remove_vxlan_devices(namespaces_dir, Underlay::kTunnel));
     TRYV(create_net_namespace(path));
   }
-  TRY(auto ns, NamespaceGuard::enter(path));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(path));
   TRY(const auto loopback, rtnl.find_link("lo"));
   if (loopback && loopback->is_up) return {};  // Setting it up is the last step.
 
@@ -86,8 +85,7 @@ Result<> program_path_mtu(Rtnl& rtnl, const std::string& self, const std::string
 // Brings the WireGuard device up with the addresses and routes of `routes`, and removes its other addresses.
 // The addresses have the length 32, because the last node's would otherwise be a broadcast address.
 Result<> program_device(const std::string& sandbox, const TunnelRoutes& routes) {
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(sandbox));
   TRYV(rtnl.set_mtu(kTunnelInterface, kTunnelMtu));
   TRYV(rtnl.set_up(kTunnelInterface));
 
@@ -106,8 +104,7 @@ Result<> program_device(const std::string& sandbox, const TunnelRoutes& routes) 
 // The kernel deletes the routes together with their device or source address, and when the device goes down.
 Result<bool> has_routes(const std::string& sandbox, const TunnelRoutes& routes) {
   if (!is_namespace(sandbox)) return false;
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(sandbox));
   TRY(const auto destinations, rtnl.routes());
   const std::set<std::string> present(destinations.begin(), destinations.end());
   return present.contains(kTunnelSubnet) && present.contains(kLinkSubnet) &&
@@ -120,8 +117,7 @@ Result<bool> has_routes(const std::string& sandbox, const TunnelRoutes& routes) 
 Task<Result<std::optional<LinkInfo>>> TunnelSandbox::find_device() {
   return blocking(loop_, [path = path_]() -> Result<std::optional<LinkInfo>> {
     if (!is_namespace(path)) return std::nullopt;
-    TRY(auto ns, NamespaceGuard::enter(path));
-    TRY(auto rtnl, Rtnl::open());
+    TRY(auto rtnl, Rtnl::enter(path));
     return rtnl.find_link(kTunnelInterface);
   });
 }
@@ -136,8 +132,7 @@ Task<Result<bool>> TunnelSandbox::is_device_configured(TunnelRoutes routes) {
 
 Task<Result<>> TunnelSandbox::set_path_mtu(std::string self, std::string address, int mtu) {
   return blocking(loop_, [=, path = path_]() -> Result<> {
-    TRY(auto ns, NamespaceGuard::enter(path));
-    TRY(auto rtnl, Rtnl::open());
+    TRY(auto rtnl, Rtnl::enter(path));
     return program_path_mtu(rtnl, self, address, mtu);
   });
 }

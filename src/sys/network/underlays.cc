@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "network/tunnel_address.h"
+#include "sys/ipsec/xfrm.h"
 
 namespace panal {
 
@@ -44,10 +45,10 @@ Task<Result<>> Underlays::set_vxlan_peers(VxlanPeers peers) {
 
 Task<Result<>> Underlays::encrypt(OverlayEncryption encryption) {
   CO_TRYV(co_await prepare(encryption.self.address));
-  if (!is_in_tunnel_) co_return co_await deps_.ipsec.encrypt(std::move(encryption));
+  if (!is_in_tunnel_) co_return co_await add_ipsec(std::move(encryption));
   // WireGuard encrypts the traffic, so the network's IPsec configuration on the host is obsolete. The result
   // is ignored, because the removal fails if the kernel has no IPsec.
-  (void)co_await deps_.ipsec.remove(encryption.port);
+  (void)co_await remove_ipsec(encryption.port);
   co_return co_await deps_.tunnel.restrict_network(std::move(encryption));
 }
 
@@ -56,7 +57,32 @@ Task<Result<>> Underlays::remove_encryption(uint16_t port) {
   // configured no IPsec, so nothing else is left.
   CO_TRYV(co_await deps_.tunnel.forget_network(port));
   if (is_in_tunnel_) co_return Result<>{};
-  co_return co_await deps_.ipsec.remove(port);
+  co_return co_await remove_ipsec(port);
+}
+
+Task<Result<>> Underlays::add_ipsec(OverlayEncryption encryption) {
+  auto lock = co_await ipsec_mutex_.lock(deps_.loop);
+  ipsec_networks_[encryption.port] = encryption;
+  CO_TRYV(co_await blocking(deps_.loop, [encryption] { return ipsec::reconcile(encryption); }));
+  deps_.firewall.add_encrypted_port(encryption.port);
+  co_return Result<>{};
+}
+
+Task<Result<>> Underlays::remove_ipsec(uint16_t port) {
+  auto lock = co_await ipsec_mutex_.lock(deps_.loop);
+  ipsec_networks_.erase(port);
+  deps_.firewall.remove_encrypted_port(port);
+  co_return co_await blocking(deps_.loop, [port] { return ipsec::remove_all(port); });
+}
+
+Task<Result<bool>> Underlays::repair_next_ipsec() {
+  auto lock = co_await ipsec_mutex_.lock(deps_.loop);
+  auto next = ipsec_networks_.upper_bound(last_checked_port_);
+  if (next == ipsec_networks_.end()) next = ipsec_networks_.begin();
+  if (next == ipsec_networks_.end()) co_return false;
+  last_checked_port_ = next->first;
+  co_return co_await blocking(deps_.loop,
+                              [encryption = next->second] { return ipsec::reconcile(encryption); });
 }
 
 }  // namespace panal

@@ -2,12 +2,8 @@
 // WireGuard tunnel with the tunnel's filter. Once the node has entered the tunnel, it has no VXLAN device on
 // the host and cannot create one, until set_vxlan_peers() receives an empty list or a peer outside the
 // tunnel.
-//
-// The underlay is the network that carries the VXLAN packets between nodes. A tunnel address is a node's
-// address inside the WireGuard tunnel.
 #pragma once
 #include "sys/network/linux_tunnel.h"
-#include "sys/network/overlay_ipsec.h"
 #include "sys/network/overlay_sandboxes.h"
 #include "sys/network/routing_mesh.h"
 
@@ -21,7 +17,7 @@ class Underlays {
     HostRules& host_rules;
     OverlaySandboxes& overlays;
     RoutingMesh& mesh;
-    OverlayIpsec& ipsec;
+    firewall::HostFirewall& firewall;
     TunnelSandbox& tunnel_sandbox;
     LinuxTunnel& tunnel;
   };
@@ -34,13 +30,21 @@ class Underlays {
   Task<Result<>> set_vxlan_peers(VxlanPeers peers);
   Task<Result<>> encrypt(OverlayEncryption encryption);
   Task<Result<>> remove_encryption(uint16_t port);
+  // Checks the IPsec state of one network per call, in turn. Returns true if it changed anything.
+  Task<Result<bool>> repair_next_ipsec();
 
  private:
   Task<Result<>> enter_tunnel();
+  // Each encrypted network has its own VXLAN port, which these also open and close in the host's firewall.
+  Task<Result<>> add_ipsec(OverlayEncryption encryption);
+  Task<Result<>> remove_ipsec(uint16_t port);
 
   const Deps deps_;
   bool is_in_tunnel_ = false;
   bool has_left_host_ = false;  // Whether the devices on the host were removed since the node entered.
+  AsyncMutex ipsec_mutex_;
+  std::map<uint16_t, OverlayEncryption> ipsec_networks_;  // By port.
+  uint16_t last_checked_port_ = 0;
 };
 
 }  // namespace panal

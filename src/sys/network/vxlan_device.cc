@@ -29,8 +29,7 @@ static bool is_same_address(const std::string& a, const std::string& b) {
 }
 
 Result<bool> is_vxlan_current(const VxlanDevice& device) {
-  TRY(auto ns, NamespaceGuard::enter(device.sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(device.sandbox));
   TRY(const auto link, rtnl.find_link(device.name));
   if (!link) return false;
   // A node that does not know its address yet must not take a device out of the tunnel.
@@ -42,8 +41,7 @@ Result<bool> ensure_vxlan(const VxlanDevice& device) {
   TRY(const bool is_current, is_vxlan_current(device));
   if (is_current) return true;
   {
-    TRY(auto ns, NamespaceGuard::enter(device.sandbox));
-    TRY(auto rtnl, Rtnl::open());
+    TRY(auto rtnl, Rtnl::enter(device.sandbox));
     TRYV(rtnl.remove(device.name));
   }
 
@@ -51,8 +49,7 @@ Result<bool> ensure_vxlan(const VxlanDevice& device) {
   if (!sandbox) return fail(sys_error(errno, "open", device.sandbox));
   const std::string namespaces_dir = std::filesystem::path(device.sandbox).parent_path();
   // The device is created in its underlay, where its socket stays when the device moves into the sandbox.
-  TRY(auto ns, NamespaceGuard::enter(underlay_namespace(namespaces_dir, device.local_address)));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(underlay_namespace(namespaces_dir, device.local_address)));
   // Until it moves, the device has a name derived from its VNI, in hex to fit the limit of 15 characters. An
   // interrupted attempt may have left a device of that name behind.
   const std::string temporary = fmt::format("panal-vx{:x}", device.vni);
@@ -71,8 +68,7 @@ Result<> remove_vxlan_devices(const std::string& namespaces_dir, Underlay underl
     const std::string sandbox = namespaces_dir + "/" + name;
     if (!is_namespace(sandbox)) continue;
 
-    TRY(auto ns, NamespaceGuard::enter(sandbox));
-    TRY(auto rtnl, Rtnl::open());
+    TRY(auto rtnl, Rtnl::enter(sandbox));
     TRY(const auto links, rtnl.list_links());
     for (const LinkInfo& link : links)
       if (link.kind == "vxlan" && underlay_of(link.vxlan_local) == underlay) TRYV(rtnl.remove(link.name));

@@ -1,9 +1,10 @@
-// Finds attributes in the messages of nftables. A missing parent has no attributes.
+// Reads attributes in the messages of nftables. A missing attribute is null, and has no content.
 #pragma once
 #include <endian.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 
+#include <optional>
 #include <string>
 
 #include "sys/netlink/attributes.h"
@@ -21,6 +22,21 @@ inline const nlattr* find_attribute(const nlmsghdr* message, int type) {
   each_attribute(message, sizeof(nfgenmsg),
                  [&](const nlattr* a) { out = mnl_attr_get_type(a) == type ? a : out; });
   return out;
+}
+
+inline std::string_view payload_of(const nlattr* a) {
+  if (!a) return {};
+  return {static_cast<const char*>(mnl_attr_get_payload(a)), mnl_attr_get_payload_len(a)};
+}
+
+inline std::string text_of(const nlattr* a) {
+  const std::string_view bytes = payload_of(a);
+  return std::string(bytes.substr(0, bytes.find('\0')));
+}
+
+inline std::optional<uint32_t> number_of(const nlattr* a) {
+  if (payload_of(a).size() != sizeof(uint32_t)) return std::nullopt;
+  return ntohl(mnl_attr_get_u32(a));
 }
 
 // The handle of a table, chain or rule; 0 if the message has none.

@@ -9,6 +9,7 @@
 #include <array>
 #include <vector>
 
+#include "sys/netlink/namespaces.h"
 #include "sys/nft/batch.h"
 
 namespace panal::nft {
@@ -141,6 +142,15 @@ Result<> purge_udp_ports(const std::set<uint16_t>& ports) {
   return purge(Family::kAny, [&](const Flow& f) {
     return f.original_tuple.protocol == IPPROTO_UDP && ports.contains(f.original_tuple.destination_port);
   });
+}
+
+Task<void> purge_conntrack_later(Loop& loop, std::string ns_path, std::set<std::string> addresses) {
+  co_await loop.sleep(300ms);
+  auto work = [ns_path, addresses]() -> Result<> {
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
+    return purge_conntrack(addresses);
+  };
+  (void)co_await blocking(loop, work);  // The namespace may be gone, and entries also expire.
 }
 
 }  // namespace panal::nft

@@ -1,9 +1,12 @@
 #include "sys/nft/dns_rules.h"
 
 #include <arpa/inet.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netlink.h>
+#include <linux/netfilter/nf_nat.h>
+#include <linux/netfilter/nf_tables_compat.h>
+#include <linux/netfilter/xt_tcpudp.h>
+
+#include <cstring>
+#include <vector>
 
 #include "sys/nft/rule.h"
 
@@ -11,33 +14,31 @@ namespace panal::nft {
 
 namespace {
 
-constexpr const char* kTable = "panal-dns";
-// In the IPv4 header.
-constexpr uint32_t kSourceAddressOffset = 12;
-constexpr uint32_t kDestinationAddressOffset = 16;
+constexpr uint32_t kIpv4ProtocolOffset = 9;
+// Offsets in the transport header.
+constexpr uint32_t kUdpChecksum = 6;
+constexpr uint32_t kTcpChecksum = 16;
+constexpr uint32_t kIcmpChecksum = 2;
+constexpr uint32_t kIcmpQuotedPort = 8 + 20 + 2;  // After the ICMP header, an IP header and the source port.
+constexpr uint8_t kIcmpUnreachable = 3;
+
+in_addr resolver_address() {
+  in_addr out{};
+  ::inet_pton(AF_INET, "127.0.0.11", &out);
+  return out;
+}
 
 class DnsRule : public Rule {
  public:
-  explicit DnsRule(nlmsghdr* h) : Rule(h, kTable, "output") {}
+  using Rule::Rule;
 
   // Matches 127.0.0.11 at `offset` of the IP header.
-  DnsRule& address(uint32_t offset) {
-    in_addr resolver{};
-    ::inet_pton(AF_INET, "127.0.0.11", &resolver);
-    load(NFT_PAYLOAD_NETWORK_HEADER, offset, 4).equals(&resolver, 4);
-    return *this;
-  }
-  DnsRule& protocol(uint8_t number) {
-    Rule::protocol(number);
-    return *this;
-  }
-  // Matches `value` at `offset` of the transport header.
-  DnsRule& byte(uint32_t offset, uint8_t value) {
-    load(NFT_PAYLOAD_TRANSPORT_HEADER, offset, 1).equals(&value, 1);
-    return *this;
+  Rule& resolver_at(uint32_t offset) {
+    const in_addr resolver = resolver_address();
+    return load(NFT_PAYLOAD_NETWORK_HEADER, offset, sizeof resolver).equals(&resolver, sizeof resolver);
   }
   // Replaces the port `from` at `offset` with `to`, and corrects the checksum at the offset `checksum`.
-  DnsRule& rewrite(uint32_t offset, uint16_t from, uint16_t to, uint32_t checksum) {
+  void rewrite(uint32_t offset, uint16_t from, uint16_t to, uint32_t checksum) {
     const uint16_t old_port = htons(from);
     const uint16_t new_port = htons(to);
     load(NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2).equals(&old_port, 2);
@@ -54,8 +55,73 @@ class DnsRule : public Rule {
       u32(NFTA_PAYLOAD_CSUM_OFFSET, checksum);
       u32(NFTA_PAYLOAD_CSUM_FLAGS, 0);
     });
-    return *this;
   }
+};
+
+// iptables understands NAT only as an xtables extension, and its older versions need one for ports too.
+class IptablesRule : public DnsRule {
+ public:
+  // Every rule starts by matching packets to 127.0.0.11.
+  IptablesRule(nlmsghdr* h, const char* table, const char* chain) : DnsRule(h, table, chain) {
+    resolver_at(kDestinationAddressOffset);
+  }
+
+  // Completes the rule as `-j CHAIN`. Like the rules that iptables writes, it has a counter.
+  void jump(const char* chain) {
+    expression("counter", [] {});
+    verdict(NFT_JUMP, chain);
+  }
+
+  // Completes the rule as `-p PROTOCOL --dport 53 -j DNAT` to kIptablesDnsPort on 127.0.0.11.
+  void redirect_port_53(uint8_t protocol) {
+    protocol_ = protocol;
+    load(NFT_PAYLOAD_NETWORK_HEADER, kIpv4ProtocolOffset, 1).equals(&protocol, 1);
+    if (protocol == IPPROTO_TCP)
+      match("tcp", xt_tcp{.spts = {0, UINT16_MAX}, .dpts = {53, 53}});
+    else
+      match("udp", xt_udp{.spts = {0, UINT16_MAX}, .dpts = {53, 53}});
+    expression("counter", [] {});
+
+    nf_nat_range2 target{};
+    target.flags = NF_NAT_RANGE_MAP_IPS | NF_NAT_RANGE_PROTO_SPECIFIED;
+    target.min_addr.in = target.max_addr.in = resolver_address();
+    target.min_proto.all = target.max_proto.all = htons(kIptablesDnsPort);
+    expression("target", [&] {
+      text(NFTA_TARGET_NAME, "DNAT");
+      u32(NFTA_TARGET_REV, 2);
+      info(NFTA_TARGET_INFO, target);
+    });
+  }
+
+  void end() {
+    Rule::end();
+    if (protocol_ == 0) return;
+    // The xtables extensions check the rule's protocol, which the kernel takes from this attribute.
+    nlattr* compat = mnl_attr_nest_start(h_, NFTA_RULE_COMPAT);
+    u32(NFTA_RULE_COMPAT_PROTO, protocol_);
+    u32(NFTA_RULE_COMPAT_FLAGS, 0);
+    mnl_attr_nest_end(h_, compat);
+  }
+
+ private:
+  template <class T>
+  void match(const char* name, const T& options) {
+    expression("match", [&] {
+      text(NFTA_MATCH_NAME, name);
+      u32(NFTA_MATCH_REV, 0);
+      info(NFTA_MATCH_INFO, options);
+    });
+  }
+
+  // xtables pads an extension's options to 8 bytes.
+  template <class T>
+  void info(uint16_t attribute, const T& options) {
+    std::vector<char> bytes((sizeof options + 7) / 8 * 8);
+    std::memcpy(bytes.data(), &options, sizeof options);
+    mnl_attr_put(h_, attribute, bytes.size(), bytes.data());
+  }
+
+  uint8_t protocol_ = 0;
 };
 
 }  // namespace
@@ -64,66 +130,33 @@ class DnsRule : public Rule {
 // Without `replace`, the first message fails if the table exists. With it, the table is deleted and
 // recreated.
 static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_t tcp_port, bool replace) {
-  Batch batch;
-  const auto table = [&](int type, int flags) {
-    batch.add(type, flags, Family::kIp, 64,
-              [](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); });
-  };
-  // Creating the table first keeps the deletion from failing if it does not exist.
+  Ipv4Table table("panal-dns");
   if (replace) {
-    table(NFT_MSG_NEWTABLE, NLM_F_CREATE);
-    table(NFT_MSG_DELTABLE, 0);
-    table(NFT_MSG_NEWTABLE, NLM_F_CREATE);
-  } else
-    table(NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_EXCL);
-  batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE, Family::kIp, 256, [](nlmsghdr* h) {
-    mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);
-    mnl_attr_put_strz(h, NFTA_CHAIN_NAME, "output");
-    mnl_attr_put_strz(h, NFTA_CHAIN_TYPE, "filter");
-    nlattr* hook = mnl_attr_nest_start(h, NFTA_CHAIN_HOOK);
-    mnl_attr_put_u32(h, NFTA_HOOK_HOOKNUM, htonl(NF_INET_LOCAL_OUT));
-    mnl_attr_put_u32(h, NFTA_HOOK_PRIORITY,
-                     htonl(static_cast<uint32_t>(-350)));  // Before any conntrack rules of the container.
-    mnl_attr_nest_end(h, hook);
-  });
-  const auto rule = [&](auto fill) {
-    batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, Family::kIp, 1400, [&](nlmsghdr* h) {
-      DnsRule r(h);
-      fill(r);
-      r.end();
+    table.create(/*flags=*/0);  // This keeps the deletion from failing if the table does not exist.
+    table.remove();
+  }
+  table.create(replace ? 0 : NLM_F_EXCL);
+  table.add_chain("output", Hook{"filter", -350});  // Before any conntrack rules of the container.
+
+  for (const auto& [protocol, port, checksum] :
+       {std::tuple{IPPROTO_UDP, udp_port, kUdpChecksum}, {IPPROTO_TCP, tcp_port, kTcpChecksum}}) {
+    table.add_rule<DnsRule>("output", [&](DnsRule& rule) {
+      rule.resolver_at(kDestinationAddressOffset).protocol(protocol);
+      rule.rewrite(kDestinationPortOffset, 53, port, checksum);
     });
-  };
-  // These are offsets in the transport header, where the source port is at 0 and the destination port at 2.
-  constexpr uint32_t kUdpChecksum = 6;
-  constexpr uint32_t kTcpChecksum = 16;
-  constexpr uint32_t kIcmpChecksum = 2;
-  rule([&](DnsRule& r) {
-    r.address(kDestinationAddressOffset)
-        .protocol(IPPROTO_UDP)
-        .rewrite(/*offset=*/2, 53, udp_port, kUdpChecksum);
-  });
-  rule([&](DnsRule& r) {
-    r.address(kDestinationAddressOffset)
-        .protocol(IPPROTO_TCP)
-        .rewrite(/*offset=*/2, 53, tcp_port, kTcpChecksum);
-  });
-  rule([&](DnsRule& r) {
-    r.address(kSourceAddressOffset).protocol(IPPROTO_UDP).rewrite(/*offset=*/0, udp_port, 53, kUdpChecksum);
-  });
-  rule([&](DnsRule& r) {
-    r.address(kSourceAddressOffset).protocol(IPPROTO_TCP).rewrite(/*offset=*/0, tcp_port, 53, kTcpChecksum);
-  });
+    table.add_rule<DnsRule>("output", [&](DnsRule& rule) {
+      rule.resolver_at(kSourceAddressOffset).protocol(protocol);
+      rule.rewrite(kSourcePortOffset, port, 53, checksum);
+    });
+  }
   // An ICMP port unreachable error quotes the datagram. The quoted port is rewritten too, so that the client
   // fails fast while no daemon is running.
-  // The port follows the ICMP header, the quoted IP header and the source port. ICMP type 3 is "unreachable".
-  constexpr uint32_t kQuotedPort = 8 + 20 + 2;
-  rule([&](DnsRule& r) {
-    r.address(kSourceAddressOffset)
-        .protocol(IPPROTO_ICMP)
-        .byte(/*offset=*/0, /*value=*/3)
-        .rewrite(kQuotedPort, udp_port, 53, kIcmpChecksum);
+  table.add_rule<DnsRule>("output", [&](DnsRule& rule) {
+    rule.resolver_at(kSourceAddressOffset).protocol(IPPROTO_ICMP);
+    rule.load(NFT_PAYLOAD_TRANSPORT_HEADER, /*offset=*/0, 1).equals(&kIcmpUnreachable, 1);
+    rule.rewrite(kIcmpQuotedPort, udp_port, 53, kIcmpChecksum);
   });
-  return batch.commit();
+  return table.batch.commit();
 }
 
 // Deleting a table costs an RCU grace period of 10 to 20 ms, so the first attempt assumes that there is none.
@@ -133,6 +166,21 @@ Result<> redirect_dns(uint16_t udp_port, uint16_t tcp_port) {
   if (!done && done.error().message_index == 0) done = load_rules(udp_port, tcp_port, /*replace=*/true);
   if (!done) return fail(wrap("redirect 127.0.0.11:53", done.error().error));
   return {};
+}
+
+Result<> add_dns_iptables_rules() {
+  Ipv4Table table("nat");
+  table.create();
+  table.add_chain("OUTPUT", Hook{"nat", kDnatPriority});
+  table.add_chain("DOCKER_OUTPUT");
+  table.add_rule<IptablesRule>("OUTPUT", [](IptablesRule& rule) { rule.jump("DOCKER_OUTPUT"); });
+  for (const uint8_t protocol : {IPPROTO_TCP, IPPROTO_UDP})
+    table.add_rule<IptablesRule>("DOCKER_OUTPUT",
+                                 [&](IptablesRule& rule) { rule.redirect_port_53(protocol); });
+
+  const auto done = table.batch.commit();
+  if (done || done.error().message_index == 0) return {};  // the first message fails if the table exists
+  return fail(wrap("add iptables rules for 127.0.0.11", done.error().error));
 }
 
 }  // namespace panal::nft

@@ -5,9 +5,8 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 
-#include <array>
-
 #include "sys/netlink/message.h"
+#include "sys/nft/attributes.h"
 
 namespace panal::nft {
 
@@ -61,17 +60,12 @@ Bytes& Bytes::pad() {
 Result<std::vector<std::string>> list_set_keys(Family family, const std::string& table,
                                                const std::string& set) {
   std::vector<std::string> out;
-  const auto read_key = [&out](const nlattr* part) {
-    if (mnl_attr_get_type(part) != NFTA_SET_ELEM_KEY) return;
-    each_nested(part, [&](const nlattr* value) {
-      out.emplace_back(static_cast<const char*>(mnl_attr_get_payload(value)),
-                       mnl_attr_get_payload_len(value));
-    });
-  };
-  const auto read_message = [&](const nlmsghdr* h) {
-    each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) != NFTA_SET_ELEM_LIST_ELEMENTS) return;
-      each_nested(a, [&](const nlattr* element) { each_nested(element, read_key); });
+  const auto read_message = [&out](const nlmsghdr* h) {
+    const nlattr* elements = find_attribute(h, NFTA_SET_ELEM_LIST_ELEMENTS);
+    if (!elements) return;
+    each_nested(elements, [&](const nlattr* element) {
+      if (const nlattr* key = find_attribute(element, NFTA_SET_ELEM_KEY))
+        out.emplace_back(payload_of(find_attribute(key, NFTA_DATA_VALUE)));
     });
   };
   const auto name = [&](nlmsghdr* h) {

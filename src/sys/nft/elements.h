@@ -1,6 +1,6 @@
-// Changes the elements of nftables sets and maps through netlink, in atomic transactions. The rules
-// themselves are static (sys/nft/nat_and_filter_tables.h), so only elements change at run time. Blocking, in
-// the calling thread's namespace.
+// Changes elements, which are the entries of nftables sets and maps, through netlink in atomic transactions.
+// The rules themselves are static (sys/nft/nat_and_filter_tables.h), so only elements change at run time.
+// Blocking, in the calling thread's namespace.
 #pragma once
 #include <cstdint>
 #include <string>

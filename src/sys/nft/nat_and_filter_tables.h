@@ -1,9 +1,6 @@
 // The static nftables rules, as text that is loaded once per namespace. At run time only set elements change
 // (sys/nft/elements.h), so the rules do not grow with the number of services. Loading replaces a whole table,
 // so it happens only if the table is missing, damaged or from another version.
-//
-// A sandbox is a network namespace that the daemon owns. The ingress node of a connection is the node at
-// whose published port the client arrived.
 #pragma once
 #include <cstdint>
 #include <functional>

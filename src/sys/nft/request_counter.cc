@@ -1,11 +1,6 @@
 #include "sys/nft/request_counter.h"
 
-#include <endian.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
-
-#include <cstring>
-
+#include "sys/nft/attributes.h"
 #include "sys/nft/batch.h"
 
 namespace panal::nft {
@@ -32,25 +27,12 @@ table inet requests {
 )";
 }
 
-// Returns the packet count in the NFTA_OBJ_DATA attribute of a counter object.
-static uint64_t packets_of(const nlattr* data) {
-  uint64_t packets = 0;
-  each_nested(data, [&](const nlattr* a) {
-    if (mnl_attr_get_type(a) == NFTA_COUNTER_PACKETS) packets = be64toh(mnl_attr_get_u64(a));
-  });
-  return packets;
-}
-
 Result<std::optional<uint64_t>> read_request_counter() {
   std::optional<uint64_t> count;
   const auto read_message = [&](const nlmsghdr* h) {
-    bool is_own = false;
-    const nlattr* data = nullptr;
-    each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NFTA_OBJ_TABLE) is_own = mnl_attr_get_str(a) == kTable;
-      if (mnl_attr_get_type(a) == NFTA_OBJ_DATA) data = a;
-    });
-    if (is_own && data) count = packets_of(data);
+    const nlattr* packets = find_attribute(find_attribute(h, NFTA_OBJ_DATA), NFTA_COUNTER_PACKETS);
+    if (packets && text_of(find_attribute(h, NFTA_OBJ_TABLE)) == kTable)
+      count = be64toh(mnl_attr_get_u64(packets));
   };
   TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETOBJ, Family::kInet, read_message));
   return count;

@@ -46,24 +46,19 @@ std::optional<std::string> table_comment(const TableName& table) {
   (void)dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, table.first, [&](const nlmsghdr* h) {
     if (table_of(h) != table) return;
     out = "";
-    each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) != NFTA_TABLE_USERDATA || mnl_attr_get_payload_len(a) < 3) return;
-      // Type (0 for a comment), length and NUL-terminated text.
-      const auto* data = static_cast<const char*>(mnl_attr_get_payload(a));
-      const size_t length = std::min<size_t>(static_cast<uint8_t>(data[1]), mnl_attr_get_payload_len(a) - 2u);
-      if (data[0] == 0 && length > 0) out = std::string(data + 2, length - 1);
-    });
+    // Type (0 for a comment), length and NUL-terminated text.
+    const std::string_view data = payload_of(find_attribute(h, NFTA_TABLE_USERDATA));
+    if (data.size() < 3 || data[0] != 0) return;
+    const std::string_view text = data.substr(2, static_cast<uint8_t>(data[1]));
+    out = text.substr(0, text.size() - 1);
   });
   return out;
 }
 
 Result<uint32_t> generation() {
   uint32_t out = 0;
-  TRYV(query(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, Family::kAny, [&](const nlmsghdr* h) {
-    each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NFTA_GEN_ID) out = ntohl(mnl_attr_get_u32(a));
-    });
-  }));
+  TRYV(query(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, Family::kAny,
+             [&](const nlmsghdr* h) { out = number_of(find_attribute(h, NFTA_GEN_ID)).value_or(out); }));
   return out;
 }
 
@@ -134,29 +129,24 @@ RuleEffect effect_of(const nlattr* expressions) {
     if (name == "reject") {
       stops = true;
     } else if (name == "immediate") {
-      const nlattr* code = find_attribute(
-          find_attribute(find_attribute(content, NFTA_IMMEDIATE_DATA), NFTA_DATA_VERDICT), NFTA_VERDICT_CODE);
-      stops |= code && ntohl(mnl_attr_get_u32(code)) == NF_DROP;
-      accepts |= code && ntohl(mnl_attr_get_u32(code)) == NF_ACCEPT;
+      const nlattr* verdict = find_attribute(find_attribute(content, NFTA_IMMEDIATE_DATA), NFTA_DATA_VERDICT);
+      const auto code = number_of(find_attribute(verdict, NFTA_VERDICT_CODE));
+      stops |= code == NF_DROP;
+      accepts |= code == NF_ACCEPT;
     } else {
       conditions = true;
       if (name == "meta") {
-        const nlattr* key = find_attribute(content, NFTA_META_KEY);
-        const uint32_t meta_key = key ? ntohl(mnl_attr_get_u32(key)) : 0;
-        side = meta_key == NFT_META_IIFGROUP ? kInSide : meta_key == NFT_META_OIFGROUP ? kOutSide : 0;
+        const auto key = number_of(find_attribute(content, NFTA_META_KEY));
+        side = key == NFT_META_IIFGROUP ? kInSide : key == NFT_META_OIFGROUP ? kOutSide : 0;
       } else if (name == "cmp") {
         const nlattr* value = find_attribute(find_attribute(content, NFTA_CMP_DATA), NFTA_DATA_VALUE);
-        if (value && mnl_attr_get_payload_len(value) == 4 && mnl_attr_get_u32(value) == kBridgeGroup)
-          own_sides |= side;
+        if (payload_of(value).size() == 4 && mnl_attr_get_u32(value) == kBridgeGroup) own_sides |= side;
       } else if (name == "match") {
-        const nlattr *match = find_attribute(content, NFTA_MATCH_NAME),
-                     *info = find_attribute(content, NFTA_MATCH_INFO);
-        if (!match || !info || std::string_view(mnl_attr_get_str(match)) != "devgroup" ||
-            mnl_attr_get_payload_len(info) < 20)
-          return;
-        std::array<uint32_t, 5>
-            v;  // struct xt_devgroup_info: flags, source group and mask, destination group and mask
-        std::memcpy(v.data(), mnl_attr_get_payload(info), sizeof v);
+        // struct xt_devgroup_info: flags, source group and mask, destination group and mask
+        std::array<uint32_t, 5> v;
+        const std::string_view info = payload_of(find_attribute(content, NFTA_MATCH_INFO));
+        if (text_of(find_attribute(content, NFTA_MATCH_NAME)) != "devgroup" || info.size() < sizeof v) return;
+        std::memcpy(v.data(), info.data(), sizeof v);
         // Flag 1 selects the source group, and flag 4 the destination group.
         if ((v[0] & 1) && v[1] == kBridgeGroup) own_sides |= kInSide;
         if ((v[0] & 4) && v[3] == kBridgeGroup) own_sides |= kOutSide;
@@ -174,15 +164,11 @@ Result<std::vector<ClosedChain>> closed_forward_chains() {
   // The first dump collects the other programs' chains on the forward hook, and the second reads their rules.
   std::vector<ForwardChain> chains;
   TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETCHAIN, Family::kAny, [&](const nlmsghdr* h) {
-    ForwardChain c{table_of(h), "", false, false};
-    bool forwards = false;
-    each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NFTA_CHAIN_NAME) c.name = mnl_attr_get_str(a);
-      if (mnl_attr_get_type(a) == NFTA_CHAIN_POLICY) c.drops = ntohl(mnl_attr_get_u32(a)) == NF_DROP;
-      const nlattr* number =
-          mnl_attr_get_type(a) == NFTA_CHAIN_HOOK ? find_attribute(a, NFTA_HOOK_HOOKNUM) : nullptr;
-      forwards |= number && ntohl(mnl_attr_get_u32(number)) == NF_INET_FORWARD;
-    });
+    ForwardChain c{.table = table_of(h),
+                   .name = text_of(find_attribute(h, NFTA_CHAIN_NAME)),
+                   .drops = number_of(find_attribute(h, NFTA_CHAIN_POLICY)) == NF_DROP};
+    const nlattr* hook = find_attribute(h, NFTA_CHAIN_HOOK);
+    const bool forwards = number_of(find_attribute(hook, NFTA_HOOK_HOOKNUM)) == NF_INET_FORWARD;
     const bool routed =
         c.table.first == Family::kInet || c.table.first == Family::kIp || c.table.first == Family::kIp6;
     // The table "inet engine" is Panal's own.
@@ -191,12 +177,8 @@ Result<std::vector<ClosedChain>> closed_forward_chains() {
   if (chains.empty()) return std::vector<ClosedChain>{};
   TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, Family::kAny, [&](const nlmsghdr* h) {
     const TableName table = table_of(h);
-    std::string chain;
-    RuleEffect effect;
-    each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NFTA_RULE_CHAIN) chain = mnl_attr_get_str(a);
-      if (mnl_attr_get_type(a) == NFTA_RULE_EXPRESSIONS) effect = effect_of(a);
-    });
+    const std::string chain = text_of(find_attribute(h, NFTA_RULE_CHAIN));
+    const RuleEffect effect = effect_of(find_attribute(h, NFTA_RULE_EXPRESSIONS));
     for (auto& c : chains)
       if (c.table == table && c.name == chain) {
         // The rules arrive in order, so the value of the chain's last rule remains.

@@ -267,17 +267,10 @@ Result<Fd> GrpcTransport::dial_self() {
 }
 
 Task<void> GrpcTransport::accept_loop(std::shared_ptr<AsyncFd> listener) {
-  for (;;) {
-    std::string address;
-    auto fd = co_await accept_fd(*listener, &address);
-    if (!fd) {
-      if (fd.error().code == Code::kCancelled) co_return;  // The listener was closed.
-      co_await loop_.sleep(100ms);                         // The process is probably out of file descriptors.
-      continue;
-    }
-    // Without a certificate, the node closes the connection.
-    if (context_) scope_.spawn(serve_connection(std::move(*fd), std::move(address)));
-  }
+  std::string address;
+  // Without a certificate, the node closes the connection.
+  while (Fd fd = co_await accept_fd(loop_, *listener, &address))
+    if (context_) scope_.spawn(serve_connection(std::move(fd), address));
 }
 
 // Performs the TLS handshake on an incoming connection from the IP `address`, and serves its calls within the
@@ -387,12 +380,9 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connection_to(std::st
   if (first) slot = std::make_shared<DialAttempt>();
   const auto dial_attempt = slot;
   if (first) scope_.spawn(run_dial_attempt(address, dial_attempt));
-  const MonoTime deadline = loop_.now() + timeout;
-  while (!dial_attempt->result) {
-    if (loop_.now() >= deadline)
-      co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
-    (void)co_await dial_attempt->finished.wait(loop_, deadline - loop_.now());
-  }
+  if (!co_await dial_attempt->finished.wait_until(
+          loop_, [&] { return dial_attempt->result.has_value(); }, timeout))
+    co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
   co_return *dial_attempt->result;
 }
 

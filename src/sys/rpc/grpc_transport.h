@@ -1,8 +1,5 @@
 // Implements Transport with gRPC over mutual TLS 1.3. It keeps one connection per peer address, which is
 // opened on first use.
-//
-// The roster gives each peer's current role in the swarm. The tunnel is the optional WireGuard network
-// between the nodes, which has its own network namespace.
 #pragma once
 #include <list>
 #include <map>

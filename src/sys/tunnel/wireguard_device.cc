@@ -23,8 +23,7 @@ Result<> remove_tunnel_interface(const std::string& host_name, const std::string
   TRY(auto host, Rtnl::open());
   TRYV(host.remove(host_name));
   if (!is_namespace(sandbox)) return {};
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
-  TRY(auto rtnl, Rtnl::open());
+  TRY(auto rtnl, Rtnl::enter(sandbox));
   return rtnl.remove(kTunnelInterface);
 }
 
