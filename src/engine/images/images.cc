@@ -232,14 +232,14 @@ Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<s
 }
 
 Task<Result<std::string>> Images::add(Image image, std::vector<ArchiveFile> blobs,
-                                      std::vector<std::string> tags) {
+                                      std::vector<std::string> tags, std::set<std::string> hashed_blobs) {
   const std::vector<std::string> digests = blob_digests(image);
   const std::vector<std::string> chain_ids = image.chain_ids;
   // The pins end with this lambda, so that remove_unreferenced() can remove what a failed attempt has stored.
   const auto add_pinned = [&]() -> Task<Result<std::string>> {
     const Pin blob_pin(*this, digests);
     const Pin layer_pin(*this, chain_ids);
-    std::set<std::string> new_blobs;
+    std::set<std::string> new_blobs = std::move(hashed_blobs);
     for (const auto& blob : blobs) {
       // A file is missing if an earlier image of the same archive has moved it.
       if (!exists(blob.file)) continue;
@@ -280,7 +280,7 @@ Task<Result<std::string>> Images::add_incoming(IncomingImage incoming) {
     image.pushed_digest = files_.sha256(incoming.pushed);
     image.pushed_manifest = std::move(incoming.pushed);
   }
-  co_return co_await add(std::move(image), {}, std::move(incoming.tags));
+  co_return co_await add(std::move(image), {}, std::move(incoming.tags), std::move(incoming.hashed_blobs));
 }
 
 void Images::publish_event(std::string action, const std::string& id, std::string name) {

@@ -41,7 +41,8 @@ class Images {
     std::string pushed;       // see Image::pushed_manifest
     bool for_builds = false;  // it becomes part of the build cache
     bool from_peer = false;
-    bool for_tasks = false;  // it is pulled for a swarm task
+    bool for_tasks = false;              // it is pulled for a swarm task
+    std::set<std::string> hashed_blobs;  // the digests for which ingest_blob() has just returned kSkip
   };
 
   enum class TaggedBy { kUser, kSwarm };  // only a user's tag protects the image from automatic removal
@@ -84,7 +85,8 @@ class Images {
   // Moves `blobs` into the content store, unpacks the missing layers and stores the record. The other layer
   // blobs must be in the content store already. The digests of `blobs` must have been computed from their
   // files. Returns the image ID.
-  Task<Result<std::string>> add(Image image, std::vector<ArchiveFile> blobs, std::vector<std::string> tags);
+  Task<Result<std::string>> add(Image image, std::vector<ArchiveFile> blobs, std::vector<std::string> tags,
+                                std::set<std::string> hashed_blobs = {});
   // Verifies the documents and adds the image. Its layer blobs must be in the content store.
   Task<Result<std::string>> add_incoming(IncomingImage incoming);
   // Removes those of these layers and blobs that no image or Pin refers to. It removes nothing if load() has

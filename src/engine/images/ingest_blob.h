@@ -7,7 +7,9 @@
 
 namespace panal {
 
-// `sender` names the origin in the error message.
-Task<Result<>> ingest_blob(LayerStore& layers, Source data, std::string digest, std::string sender);
+// `sender` names the origin in the error message. Returns kSkip if the store has the file that this call has
+// hashed, and kVerify if another operation has stored the blob first.
+Task<Result<BlobVerification>> ingest_blob(LayerStore& layers, Source data, std::string digest,
+                                           std::string sender);
 
 }  // namespace panal

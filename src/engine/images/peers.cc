@@ -228,34 +228,36 @@ Task<Result<ImagePeers::Location>> ImagePeers::find(std::string reference, PeerS
                      (peers_.empty() ? "" : " (asked " + std::to_string(peers_.size()) + " other nodes)"));
 }
 
-Task<Result<>> ImagePeers::fetch_blob(std::string address, std::string digest,
-                                      std::shared_ptr<CancelToken> cancel) {
+Task<Result<BlobVerification>> ImagePeers::fetch_blob(std::string address, std::string digest,
+                                                      std::shared_ptr<CancelToken> cancel) {
   CO_TRY(auto stream, co_await transport_.open(address, "/panal.Images/Blob"));
   auto* raw = stream.get();
-  cancel->on_cancel(raw, [raw] { raw->cancel(); });
-  const Source source = [raw]() -> Task<Result<std::string>> {
-    CO_TRY(auto chunk, co_await raw->read());
-    co_return chunk ? std::move(*chunk) : std::string();
-  };
-  Result<> result = co_await raw->write(digest);
-  if (result) {
+  const auto transfer = [&]() -> Task<Result<BlobVerification>> {
+    CO_TRYV(co_await raw->write(digest));
     raw->finish();
-    result = co_await ingest_blob(layers_, source, digest, address);
-  }
+    const Source source = [raw]() -> Task<Result<std::string>> {
+      CO_TRY(auto chunk, co_await raw->read());
+      co_return chunk ? std::move(*chunk) : std::string();
+    };
+    co_return co_await ingest_blob(layers_, source, digest, address);
+  };
+  cancel->on_cancel(raw, [raw] { raw->cancel(); });
+  const auto result = co_await transfer();
   cancel->remove_callback(raw);
   co_return result;
 }
 
 // Downloads a blob into the content store from the first of `addresses` that supplies it. Concurrent requests
 // for a blob share one transfer. When it ends, the waiters check the store and retry if it failed.
-Task<Result<>> ImagePeers::fetch_blob_from_any(std::vector<std::string> addresses, std::string digest,
-                                               std::shared_ptr<CancelToken> cancel) {
+Task<Result<BlobVerification>> ImagePeers::fetch_blob_from_any(std::vector<std::string> addresses,
+                                                               std::string digest,
+                                                               std::shared_ptr<CancelToken> cancel) {
   while (fetching_.contains(digest) && !cancel->is_cancelled()) {
     const auto event = fetching_[digest];
-    (void)co_await event->wait(loop_, 1s);
+    co_await event->wait(loop_, std::nullopt, cancel.get());
   }
-  if (layers_.has_blob(digest)) co_return Result<>{};
-  Result<> result = fail(Code::kNotFound, "blob " + digest + ": no node has it");
+  if (layers_.has_blob(digest)) co_return BlobVerification::kVerify;
+  Result<BlobVerification> result = fail(Code::kNotFound, "blob " + digest + ": no node has it");
   if (cancel->is_cancelled()) co_return result;
   const auto event = fetching_[digest] = std::make_shared<Event>();
   for (const auto& address : addresses) {
@@ -281,8 +283,10 @@ Result<> ImagePeers::verify_digest(const ImageRef& ref, const Location& found) c
                                   " does not match its digest");
 }
 
-Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector<std::string> layers,
-                                       std::shared_ptr<CancelToken> cancel) {
+// Returns the digests of the blobs that were hashed on arrival, and need not be hashed again.
+Task<Result<std::set<std::string>>> ImagePeers::fetch_blobs(ImageRef ref, Location found,
+                                                            std::vector<std::string> layers,
+                                                            std::shared_ptr<CancelToken> cancel) {
   log::info("fetching image from a peer",
             {{"image", ref.familiar()}, {"peer", found.address}, {"layers", layers.size()}});
   // A blob is verified by its digest, so any other node may supply it if the first one fails.
@@ -290,7 +294,7 @@ Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector
   for (const auto& p : peers_)
     if (p != found.address) addresses.push_back(p);
   Scope scope;
-  std::vector<Result<>> results(layers.size());
+  std::vector<Result<BlobVerification>> results(layers.size());
   auto fetch_layer = [&](size_t i) -> Task<void> {
     results[i] = co_await fetch_blob_from_any(addresses, layers[i], cancel);
   };
@@ -298,9 +302,12 @@ Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector
   co_await scope.join();
   if (cancel->is_cancelled())
     co_return fail(Code::kCancelled, "image " + ref.familiar() + ": the download was canceled");
-  for (auto& r : results)
-    if (!r) co_return std::unexpected(wrap("image " + ref.familiar(), r.error()));
-  co_return Result<>{};
+  std::set<std::string> hashed;
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (!results[i]) co_return fail(wrap("image " + ref.familiar(), results[i].error()));
+    if (*results[i] == BlobVerification::kSkip) hashed.insert(layers[i]);
+  }
+  co_return hashed;
 }
 
 // Returns whether `tag` names an image that a user has built or tagged here after the image in `found` was
@@ -315,7 +322,8 @@ static bool has_newer_build(const Images& images, const ImageRef& tag, const Ima
 }
 
 // Adds the image, whose blobs have been downloaded, and returns its ID.
-Task<Result<std::string>> ImagePeers::add_fetched(ImageRef ref, Location found) {
+Task<Result<std::string>> ImagePeers::add_fetched(ImageRef ref, Location found,
+                                                  std::set<std::string> hashed_blobs) {
   MultiPlatformStore::Source source{.index = found.index, .from_peer = true, .for_tasks = true};
   // Without a repository digest, the copy would count as an image that was built on this node.
   if (found.from_registry) {
@@ -333,6 +341,7 @@ Task<Result<std::string>> ImagePeers::add_fetched(ImageRef ref, Location found) 
   Images::IncomingImage incoming{found.manifest, found.config, found.index, {}, {}, found.pushed};
   incoming.from_peer = true;
   incoming.for_tasks = true;
+  incoming.hashed_blobs = std::move(hashed_blobs);
   if (!is_variant) {
     incoming.tags = source.tags;
     incoming.repo_digests = source.repo_digests;
@@ -353,11 +362,11 @@ Task<Result<std::string>> ImagePeers::fetch(ImageRef ref, Location found,
   CO_TRY(const ManifestInfo manifest_info, parse_manifest(found.manifest));
   std::vector<std::string> digests = manifest_info.layer_digests;
   digests.push_back(manifest_info.config_digest);
-  Result<> fetched;
+  Result<std::set<std::string>> fetched;
   {
     const Images::Pin pin(images_, digests);
     fetched = co_await fetch_blobs(ref, found, manifest_info.layer_digests, cancel);
-    if (fetched) co_return co_await add_fetched(std::move(ref), std::move(found));
+    if (fetched) co_return co_await add_fetched(std::move(ref), std::move(found), std::move(*fetched));
   }
   // The pin has been released, so this deletes the blobs of the failed download that nothing else uses.
   co_await images_.remove_unreferenced(/*chain_ids=*/{}, digests);

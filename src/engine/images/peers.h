@@ -2,8 +2,7 @@
 // and blob by digest. A manager may fetch any image, and a worker only the images of its own tasks
 // and those that the leader asks it to keep.
 //
-// A variant is the image for one platform of a multi-platform image. A copy is an image that a node has
-// fetched from another node.
+// A copy is an image that a node has fetched from another node.
 #pragma once
 #include "engine/images/images.h"
 #include "engine/images/platform_cache.h"
@@ -89,7 +88,7 @@ class ImagePeers {
   Task<Result<std::string>> fetch(ImageRef ref, Location found, std::shared_ptr<CancelToken> cancel);
   Result<> verify_digest(const ImageRef& ref, const Location& found) const;
   void record_worker_warning(const std::string& reference, const Location& found);
-  Task<Result<std::string>> add_fetched(ImageRef ref, Location found);
+  Task<Result<std::string>> add_fetched(ImageRef ref, Location found, std::set<std::string> hashed_blobs);
   Task<Result<std::string>> on_find(Peer peer, std::string request);
   Task<Result<std::string>> on_find_variant(Peer peer, std::string request);
   Task<Result<Location>> offer(Peer peer, std::string reference, ImagePlatform platform);
@@ -99,11 +98,13 @@ class ImagePeers {
   std::vector<std::string> peer_addresses(PeerScope scope) const;
   Task<Result<std::string>> find_and_fetch(ImageRef ref, std::string reference, PeerScope scope,
                                            std::shared_ptr<CancelToken> cancel);
-  Task<Result<>> fetch_blobs(ImageRef ref, Location found, std::vector<std::string> layers,
-                             std::shared_ptr<CancelToken> cancel);
-  Task<Result<>> fetch_blob(std::string address, std::string digest, std::shared_ptr<CancelToken> cancel);
-  Task<Result<>> fetch_blob_from_any(std::vector<std::string> addresses, std::string digest,
-                                     std::shared_ptr<CancelToken> cancel);
+  Task<Result<std::set<std::string>>> fetch_blobs(ImageRef ref, Location found,
+                                                  std::vector<std::string> layers,
+                                                  std::shared_ptr<CancelToken> cancel);
+  Task<Result<BlobVerification>> fetch_blob(std::string address, std::string digest,
+                                            std::shared_ptr<CancelToken> cancel);
+  Task<Result<BlobVerification>> fetch_blob_from_any(std::vector<std::string> addresses, std::string digest,
+                                                     std::shared_ptr<CancelToken> cancel);
 
   Loop& loop_;
   Transport& transport_;
