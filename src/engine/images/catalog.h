@@ -1,9 +1,6 @@
 // The records of a node's single-platform and multi-platform images, in memory and in the database. The
 // catalog resolves names to images, and guarantees that every variant of a multi-platform image has an image
 // record. It never touches layers or blobs, and no method suspends.
-//
-// A variant is the image for one platform within a multi-platform image. A NamedImage is an image together
-// with the multi-platform image, if any, through which it was selected.
 #pragma once
 #include <functional>
 #include <map>

@@ -1,6 +1,6 @@
 // Creates, extends and removes the multi-platform images of the image store. Each variant is stored as an
 // image before the record that lists it, and is removed after it, so a crash leaves at most an untagged
-// image. A variant is the image for one platform of an index.
+// image.
 //
 // An image from a registry or an archive stays a single-platform image until a second variant of its index
 // arrives under the same name.
@@ -28,8 +28,8 @@ class MultiPlatformStore {
     std::vector<std::string> tags, repo_digests;  // short references
     bool from_peer = false;
     bool for_tasks = false;  // see Image::pulled_for_tasks
-    bool selects_variant =
-        false;  // a user has requested this one variant; see MultiPlatformImage::last_pulled
+    // A user has requested this one variant; see MultiPlatformImage::last_pulled.
+    bool selects_variant = false;
   };
   // Whether `source` lists the manifest, in its stored or its pushed form.
   bool lists(const Source& source, const std::string& manifest, const std::string& pushed_manifest) const;

@@ -1,5 +1,6 @@
 // What a name or an ID refers to: a single-platform image, or a multi-platform image with one of its variants
-// selected. It points into the catalog, so it is valid only until the next suspension or change.
+// selected. A variant is the image for one platform. A NamedImage points into the catalog, so it is valid
+// only until the next suspension or change.
 #pragma once
 #include "image/multi_platform_record.h"
 

@@ -1,8 +1,5 @@
 // Describes a local image to other nodes, and reads their descriptions. A description covers one variant, so
 // that a node downloads only its own. It carries the whole index, whose digest names the image in the swarm.
-//
-// A variant is the image for one platform, and the index is the manifest list that names all variants. A
-// Location holds the description: the manifest, the config and the index.
 #pragma once
 #include "engine/images/peers.h"
 

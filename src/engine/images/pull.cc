@@ -9,7 +9,6 @@
 #include "engine/images/for_each_layer.h"
 #include "engine/images/multi_platform_store.h"
 #include "engine/images/pull_attestations.h"
-#include "engine/images/pull_error.h"
 #include "engine/images/registry/request.h"
 #include "image/config.h"
 #include "image/reference.h"
@@ -273,8 +272,7 @@ Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t l
   while (!layers_.has_blob(digest) && job.is_active()) {
     if (auto other = fetching_.find(digest); other != fetching_.end()) {
       const auto event = other->second;
-      // The timeout lets the loop notice that this pull was cancelled.
-      (void)co_await event->wait(loop_, 1s);
+      co_await event->wait(loop_, std::nullopt, job.cancel.get());
       continue;
     }
     const auto event = fetching_[digest] = std::make_shared<Event>();

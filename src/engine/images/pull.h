@@ -2,7 +2,7 @@
 // unpacked while others are still downloading. An image appears only when it is complete, and a
 // failed pull removes the data that nothing else uses.
 //
-// An endpoint is a registry or one of its mirrors. A variant is the image for one platform of an index.
+// An endpoint is a registry or one of its mirrors.
 #pragma once
 #include "engine/images/images.h"
 #include "engine/images/registry/client.h"

@@ -2,8 +2,7 @@
 // uncompressed ones are compressed with gzip during the upload. The resulting digests are recorded, so that
 // the next push uploads nothing and produces the same manifest.
 //
-// A variant is the image for one platform of a multi-platform image. To mount a blob is to have the registry
-// take it from another of its repositories, which avoids the upload.
+// To mount a blob is to have the registry take it from another of its repositories, which avoids the upload.
 #pragma once
 #include "engine/images/pull.h"
 #include "engine/images/registry/uploader.h"

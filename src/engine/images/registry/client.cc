@@ -72,11 +72,9 @@ Result<Duration> RegistryClient::retry_delay(const Result<HttpResponse>& respons
 }
 
 Task<Result<>> RegistryClient::sleep_before_retry(const RegistrySession& session, Duration delay) {
-  const MonoTime end = loop_.now() + delay;
   const auto cancel = session.cancel;
-  while (!cancel->is_cancelled() && loop_.now() < end)
-    co_await loop_.sleep(std::min<Duration>(1s, end - loop_.now()));
-  if (cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
+  if (!co_await sleep_unless_cancelled(loop_, delay, *cancel))
+    co_return fail(Code::kCancelled, "context canceled");
   co_return Result<>{};
 }
 

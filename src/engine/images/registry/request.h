@@ -46,4 +46,7 @@ std::string basic_authorization(const RegistryAuth& auth);
 // request.
 Error response_error(const HttpResponse& response, const std::string& method, const std::string& url);
 
+// Converts a registry's error to the one that dockerd reports for a pull, because clients match on its text.
+Error to_pull_error(const ImageRef& ref, Error error, const RegistryAuth& auth);
+
 }  // namespace panal
