@@ -25,6 +25,9 @@ static constexpr size_t kMaxRetainedBytes = 256;
 static constexpr size_t kIdleReadBytes = 256;
 static constexpr size_t kFrameHeaderBytes = 9;
 static constexpr size_t kMaxFramePayloadBytes = 16 << 10;
+// The output for one write stops growing at this size, which fits the CPU's cache and the allocator's free
+// lists. Without a limit, it would take the windows of all streams at once.
+static constexpr size_t kOutputBatchBytes = 64 << 10;
 
 static void clear_buffer(std::string& buffer) {
   if (buffer.capacity() > kMaxRetainedBytes)
@@ -247,20 +250,25 @@ struct Callbacks {
     }
     return static_cast<ssize_t>(n);
   }
-  // Copies a DATA frame directly from the stream to the connection's output.
+  // Copies a DATA frame directly from the stream to the connection's output. After a pause, write_loop()
+  // flushes again. nghttp2 sends other frames first, so a pause never delays a reset.
   static int send_data(nghttp2_session*, nghttp2_frame*, const uint8_t* frame_header, size_t length,
                        nghttp2_data_source* source, void* user_data) {
     auto& connection = self(user_data);
     auto& stream = *static_cast<H2Stream*>(source->ptr);
-    connection.outgoing_.frames.append(reinterpret_cast<const char*>(frame_header), kFrameHeaderBytes);
-    connection.outgoing_.frames.append(stream.out, stream.out_offset, length);
+    std::string& frames = connection.outgoing_.frames;
+    if (stream.out.size() - stream.out_offset >= kOutputBatchBytes)
+      frames.reserve(kOutputBatchBytes + kFrameHeaderBytes + length);
+    frames.append(reinterpret_cast<const char*>(frame_header), kFrameHeaderBytes);
+    frames.append(stream.out, stream.out_offset, length);
     connection.outgoing_.payloads.emplace_back(stream.id, length);
     stream.out_offset += length;
-    if (stream.out_offset < stream.out.size()) return 0;
-    clear_buffer(stream.out);
-    stream.out_offset = 0;
-    stream.event.notify(connection.loop_);
-    return 0;
+    if (stream.out_offset == stream.out.size()) {
+      clear_buffer(stream.out);
+      stream.out_offset = 0;
+      stream.event.notify(connection.loop_);
+    }
+    return frames.size() < kOutputBatchBytes ? 0 : NGHTTP2_ERR_PAUSE;
   }
 };
 
@@ -510,6 +518,11 @@ Task<void> H2Connection::wait_closed(std::shared_ptr<H2Stream> stream) {
     (void)co_await stream->event.wait(loop_);
 }
 void H2Connection::cancel(H2Stream& stream) {
+  // The reset discards the stream's queued messages, so those that only wait for a batch are sent first.
+  for (size_t previous = SIZE_MAX; !stream.closed && previous != outgoing_.frames.size();) {
+    previous = outgoing_.frames.size();
+    flush();
+  }
   if (closed_ || stream.closed) return;
   nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream.id, NGHTTP2_CANCEL);
   flush();

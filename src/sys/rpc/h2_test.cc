@@ -152,6 +152,18 @@ TEST_CASE_FIXTURE(H2Fixture, "an idle HTTP/2 connection keeps no buffer of its e
   });
 }
 
+TEST_CASE_FIXTURE(H2Fixture, "a message of several output batches arrives before a later reset") {
+  run([&]() -> Task<void> {
+    OpenH2Call* call = co_await open();
+    co_await settle();
+    const std::string message(200 << 10, 'x');
+    const auto sent = co_await call->client->write(call->client_stream, message);
+    call->client->cancel(*call->client_stream);
+    const auto received = co_await call->server->read(call->server_stream);
+    CHECK((sent && received && *received == message));
+  });
+}
+
 TEST_CASE_FIXTURE(H2Fixture, "a writer waits until the socket has accepted its earlier data") {
   enum class Outcome { kSocketDrains, kCallCancelled, kConnectionClosed };
   run([&]() -> Task<void> {
