@@ -373,7 +373,14 @@ def swarm(engines, rounds):
                 if cell.word:
                     setattr(row, side, Cell(word=cell.word, note=cell.note if row is measured[0] and cell.word != "not yet" else ""))
         rows += measured
-    return rows
+    return rows + [Row("routing mesh, share of the requests of mode=host", "%", *both(mesh_share, min(WRK_ROUNDS, rounds)))]
+
+
+def mesh_share(engine):
+    """The two rates are taken back to back, because the machine's speed drifts between the rows above."""
+    if not answers(engine, MESH_PORT):
+        raise Failed("the routing mesh does not answer")
+    return wrk(engine, MESH_PORT, WRK_CONNECTIONS, 1)[0] / wrk(engine, HOST_MODE_PORT, WRK_CONNECTIONS, 1)[0]
 
 
 def alone(working, rounds, port, title):

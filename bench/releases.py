@@ -61,7 +61,7 @@ def verdict(row: Row) -> str:
     if min(p_value(before.samples, after.samples), paired_p_value(before.samples, after.samples)) > SIGNIFICANCE:
         return "no difference"
     change = statistics.median(b - a for a, b in zip(before.samples, after.samples))
-    return "better" if (change > 0) == (row.unit == "/s") else "WORSE"
+    return "better" if (change > 0) == (row.unit in ("/s", "%")) else "WORSE"
 
 
 def lines(rows: list[Row]) -> list[list[str]]:

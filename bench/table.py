@@ -3,7 +3,7 @@
 import statistics
 from dataclasses import dataclass, field
 
-UNITS = {"ms": 1e-3, "s": 1.0, "us": 1e-6, "MB": 1e6, "/s": 1.0}
+UNITS = {"ms": 1e-3, "s": 1.0, "us": 1e-6, "MB": 1e6, "/s": 1.0, "%": 1e-2}
 
 
 @dataclass
