@@ -5,6 +5,7 @@ has a new swarm of five nodes, which share this machine's CPUs and disk.
 """
 
 import os
+from typing import Any
 
 from engines import Engine, lab  # first: it extends the module path
 from archive import NAME, runnable_archive
@@ -18,6 +19,14 @@ TIMEOUT_SECONDS = 300
 POLL_SECONDS = 0.025
 
 
+class PullingEngine(Engine):
+    """Unlike on other test hosts, Docker pulls the images of its tasks."""
+
+    def _ask(self, request: dict[str, Any]) -> Any:
+        request.get("env", {}).pop("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE", None)
+        return super()._ask(request)
+
+
 def is_docker(engine: lab.Host) -> bool:
     return os.path.basename(engine.engine) == "dockerd"
 
@@ -26,9 +35,7 @@ def new_cluster(engine: Engine) -> Cluster:
     """Returns a cluster whose nodes run the same program as `engine`."""
     cluster = Cluster(managers=1, workers=WORKERS)
     flags = ["--insecure-registry", REGISTRY] if is_docker(engine) else []
-    cluster.hosts = [Engine(engine=engine.engine, engine_flags=flags, name=host.name, wired=False) for host in cluster.hosts]
-    for host in cluster.hosts:
-        host.engine_environment["DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"] = "0"  # Docker's workers must pull.
+    cluster.hosts = [PullingEngine(engine=engine.engine, engine_flags=flags, name=host.name, wired=False) for host in cluster.hosts]
     return cluster
 
 

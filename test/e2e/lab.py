@@ -204,8 +204,8 @@ class Host:
             flags += ["--pidfile", "/run/dockerd.pid", "--userland-proxy-path", oracle + "/usr/sbin/docker-proxy", "--init-path", "/usr/bin/tini-static"]
             environment.update(PATH=f"{oracle}/bin:{oracle}/usr/sbin:{oracle}/usr/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                                LD_LIBRARY_PATH=oracle + "/usr/lib/x86_64-linux-gnu", DOCKER_RAMDISK="yes",
+                               DOCKER_SERVICE_PREFER_OFFLINE_IMAGE="1",  # a test host reaches no registry
                                XTABLES_LIBDIR=oracle + "/usr/lib/x86_64-linux-gnu/xtables")
-            environment.setdefault("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE", "1")  # a test host reaches no registry
         request = {"op": "spawn", "argv": [self.engine] + flags + self.engine_flags, "env": environment, "log": self.log}
         self.engine_pid = self._ask(request)["pid"]
         until(self._answers, f"{self.engine} does not answer; its log ends with:\n" + self._tail("engine.log"), 60)
