@@ -1,6 +1,6 @@
 // Moves the files of cluster volumes: between nodes, into backups and out of them. The work runs in sandboxed
 // panal-unpack processes, which keep owners as containers see them, modes, times, extended attributes, ACLs,
-// hard links, holes and special files. docs/internals/volume-streams.md describes the formats.
+// hard links, holes and special files. docs/internals/volume-storage.md describes the formats.
 //
 // `id` names an existing volume of the pool. A full disk is reported as kPoolFull. Cancelling is safe at any
 // moment, like a crash.

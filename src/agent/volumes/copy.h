@@ -1,5 +1,5 @@
 // This node's copy of one `panal` volume: the record that survives a reboot, and the state in memory that the
-// components of this directory share. docs/internals/volume-copies.md describes its life.
+// components of this directory share. docs/internals/volumes.md describes its life.
 //
 // A term is the time for which a copy keeps one role in one epoch; see model/cluster_volume.h for both.
 // A tree is the directory tree of one snapshot in the node's storage pool. A namesake is an unassigned copy

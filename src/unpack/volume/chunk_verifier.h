@@ -1,6 +1,6 @@
 // Checks the data that a sender reads against its snapshot's checksums, and decides which side of a differing
 // chunk is right. It never lets data that may be the only good copy be overwritten, unless it is asked to
-// trust the sender. docs/internals/volume-streams.md has the table of outcomes.
+// trust the sender. docs/internals/volume-storage.md has the table of outcomes.
 #pragma once
 #include <functional>
 

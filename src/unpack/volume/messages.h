@@ -1,5 +1,5 @@
 // The messages of a replication stream, in the order of a transfer, and their encoding as records. A
-// receiver's journal holds the same messages. docs/internals/volume-streams.md describes the protocol.
+// receiver's journal holds the same messages. docs/internals/volume-storage.md describes the protocol.
 //
 // Decoding is pure. It guarantees that every path stays below the root, and that no range overflows.
 #pragma once
