@@ -127,9 +127,7 @@ TEST_CASE("an address from an older release is adopted conservatively") {
 TEST_CASE("init and join record how the advertised address was chosen") {
   const auto source = [](const std::string& option, const NetworkFacts& facts,
                          const std::string& observed = "") {
-    Membership membership;
-    REQUIRE(choose_addresses(advertise_option(option), facts, observed, membership).has_value());
-    return membership.sources.advertise;
+    return choose_addresses(advertise_option(option), facts, observed).value().sources.advertise;
   };
   const NetworkFacts facts{{kBridge, {"eth0", "192.168.1.5"}}};
   CHECK(source("", facts) == AddressSource{Kind::kDetected, "eth0"});
@@ -142,35 +140,28 @@ TEST_CASE("init and join record how the advertised address was chosen") {
 }
 
 TEST_CASE("an update keeps the ports, and moves the addresses that equaled the advertised one") {
-  Membership membership;
   AddressOptions options = advertise_option("192.168.1.5", "192.168.1.5:4000");
   options.data_path = "192.168.1.5";
-  REQUIRE(choose_addresses(options, {{{"eth0", "192.168.1.5"}}}, "", membership).has_value());
+  const NodeAddresses chosen = choose_addresses(options, {{{"eth0", "192.168.1.5"}}}, "").value();
 
   const NetworkFacts moved{{{"eth0", "192.168.1.9"}}};
-  REQUIRE(change_addresses(advertise_option("eth0", ""), moved, membership).has_value());
-  CHECK(membership.manager_address() == "192.168.1.9:4000");
-  CHECK(membership.listen == "192.168.1.9:4000");
-  CHECK(membership.data_address.empty());
-  CHECK(!change_addresses(advertise_option("eth9", ""), moved, membership).has_value());
+  const NodeAddresses changed = change_addresses(advertise_option("eth0", ""), moved, chosen).value();
+  CHECK(changed.manager_address() == "192.168.1.9:4000");
+  CHECK(changed.listen == "192.168.1.9:4000");
+  CHECK(changed.data_address.empty());
+  CHECK(!change_addresses(advertise_option("eth9", ""), moved, changed).has_value());
 }
 
-TEST_CASE("a manager address is validated, and the newest join hosts are kept") {
-  Membership membership;
+TEST_CASE("a manager address is validated, and gets the default port") {
   for (const char* invalid :
        {"", ":2377", "0.0.0.0", "240.80.0.1", "10.77.0", "a b", "a..b", "host:0", "a\x1b"})
-    CHECK_MESSAGE(!add_join_host(invalid, membership).has_value(), invalid);
-  CHECK(!add_join_host(std::string(300, 'a'), membership).has_value());
-  CHECK(membership.join_hosts.empty());
+    CHECK_MESSAGE(!parse_manager_address(invalid).has_value(), invalid);
+  CHECK(!parse_manager_address(std::string(300, 'a')).has_value());
 
-  for (const char* valid : {"192.0.2.1", "2001:db8::1", "vps.example.org.:99", "192.0.2.1:2377"})
-    CHECK_MESSAGE(add_join_host(valid, membership).has_value(), valid);
-  CHECK(membership.join_hosts ==
-        std::vector<std::string>{"192.0.2.1:2377", "vps.example.org.:99", "[2001:db8::1]:2377"});
-
-  for (int i = 0; i < 20; ++i) CHECK(add_join_host("host" + std::to_string(i), membership).has_value());
-  CHECK(membership.join_hosts.size() == 8);
-  CHECK(membership.join_hosts.front() == "host19:2377");
+  CHECK(parse_manager_address("192.0.2.1").value() == "192.0.2.1:2377");
+  CHECK(parse_manager_address("192.0.2.1:2377").value() == "192.0.2.1:2377");
+  CHECK(parse_manager_address("2001:db8::1").value() == "[2001:db8::1]:2377");
+  CHECK(parse_manager_address("vps.example.org.:99").value() == "vps.example.org.:99");
 }
 
 }  // namespace panal
