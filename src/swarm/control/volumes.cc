@@ -264,12 +264,13 @@ static VolumeStatus status_of(const ClusterVolume& volume, const std::vector<Vol
 
 // Returns true if the primary is ready, reports no error and is not outdated. It is outdated after the swarm
 // was restored from an old backup: a member or the failover's `target` then reports a newer epoch than the
-// store.
+// store. After its own disk was restored, it may serve older data than a replica has.
 static bool has_working_primary(const Store& store, const VolumeStatus& status, const std::string& target) {
   const Node* primary = store.node(status.volume.primary);
   const auto report = status.reports.find(status.volume.primary);
   return primary && primary->state == NodeState::kReady &&
-         (report == status.reports.end() || report->second.error.empty()) &&
+         (report == status.reports.end() ||
+          (report->second.error.empty() && !find_problem(report->second, "stale"))) &&
          find_member_ahead_of_store(status).empty() && !has_unlisted_copy(status, target);
 }
 

@@ -337,7 +337,6 @@ class Scenario {
     faults_.heal();
     if (world_.run_until([&] { return !are_replicas_warned(); }, 15s))
       return world_.violate("the offer of a stale primary has cleared a replica's warning about damage");
-    write_for(20s);  // The replicas follow a primary that serves only once it has data of its own.
     converge();
   }
 

@@ -131,7 +131,9 @@ Task<void> Workload::fail_over_stale(sim::SimNode* manager_node) {
   const auto statuses = co_await manager_node->manager()->volumes().statuses("");
   if (manager_node->process->dying || world_.leader() != manager_node) co_return;
   for (const VolumeStatus& status : statuses) {
-    const VolumeProblem* stale = find_stale_primary(status);
+    const auto report = status.reports.find(status.volume.primary);
+    const VolumeProblem* stale =
+        report == status.reports.end() ? nullptr : find_problem(report->second, "stale");
     if (!stale || !status.volume.failover_target.empty()) continue;
     co_return submit(stale->fix, [&](const control::Context& context) {
       return control::fail_over_volume(context, status.volume.name, split(stale->fix, ' ').back(), statuses);
