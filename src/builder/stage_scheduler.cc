@@ -10,10 +10,7 @@ Task<std::optional<BuildFailure>> StageScheduler::run() {
       // A stage that is not needed never runs, and counts as finished at once.
       reporter_.on_stage_finished(i);
   }
-  // Cancellation wakes the stages that wait for their dependencies.
-  cancel_->on_cancel(this, [this] { changed_.notify(loop_); });
   co_await scope_.join();
-  cancel_->remove_callback(this);
   co_return failure_;
 }
 
@@ -26,7 +23,7 @@ void StageScheduler::extend(const BuildPlan& extension) {
 }
 
 Task<Result<>> StageScheduler::wait_for(size_t index) {
-  while (!results_[index] && !cancel_->is_cancelled()) (void)co_await changed_.wait(loop_);
+  co_await changed_.wait_until(loop_, [&] { return results_[index].has_value(); }, {}, cancel_.get());
   if (cancel_->is_cancelled()) co_return fail(build_cancelled());
   co_return Result<>{};
 }

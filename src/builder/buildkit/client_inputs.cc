@@ -15,9 +15,8 @@ Task<Result<std::string>> ClientInputs::wait_for_input(std::string input) {
   const auto it = shared_.inputs.find(input);
   if (it == shared_.inputs.end()) co_return fail(Code::kInvalid, "unknown build input " + input);
   const auto outcome = it->second;
-  // Cancellation does not notify the event, so the wait has a timeout.
-  while (!outcome->finished && !shared_.cancel.is_cancelled())
-    (void)co_await outcome->changed.wait(shared_.deps.loop, 1s);
+  co_await outcome->changed.wait_until(
+      shared_.deps.loop, [&] { return outcome->finished; }, {}, &shared_.cancel);
   if (shared_.cancel.is_cancelled()) co_return fail(build_cancelled());
   if (outcome->images.empty()) co_return std::unexpected(outcome->error);
   // A build with a single result serves every platform.

@@ -33,7 +33,7 @@ class ClientInputs final : public BuildClient {
     ClientDirectories& directories;
     RemoteCaches& caches;
     const std::vector<RemoteCacheOptions>& cache_imports;
-    const CancelToken& cancel;
+    CancelToken& cancel;
   };
   ClientInputs(Shared shared, ImagePlatform platform)
       : shared_(std::move(shared)), platform_(std::move(platform)) {}

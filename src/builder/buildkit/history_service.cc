@@ -15,11 +15,6 @@ static buildkit::HistoryEvent make_history_event(const buildkit::BuildRecord& re
 Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCall& call) {
   const auto request = co_await read_message<buildkit::HistoryRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
-  const auto cancelled = std::make_shared<bool>(false);
-  call.cancel->on_cancel(cancelled.get(), [&loop, &history, cancelled] {
-    *cancelled = true;
-    history.changed().notify(loop);
-  });
   // This holds the last event for each reference, so that only changes and deletions are sent.
   std::map<std::string, std::string> sent_events;
   do {
@@ -33,7 +28,7 @@ Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCa
       const std::string text = make_history_event(record).SerializeAsString();
       if (std::exchange(sent_events[ref], text) == text) continue;
       has_written = true;
-      if (!co_await call.stream.write(text)) *cancelled = true;
+      if (!co_await call.stream.write(text)) co_return RpcStatus{};
     }
     for (auto it = sent_events.begin(); it != sent_events.end();) {
       if (records.contains(it->first)) {
@@ -45,12 +40,11 @@ Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCa
       deleted_event.mutable_record()->set_ref(it->first);
       it = sent_events.erase(it);
       has_written = true;
-      if (!co_await call.stream.write(deleted_event.SerializeAsString())) *cancelled = true;
+      if (!co_await call.stream.write(deleted_event.SerializeAsString())) co_return RpcStatus{};
     }
     // A change during a write has notified no waiter, so the records are compared again before waiting.
-    if (!has_written && !request->early_exit() && !*cancelled) (void)co_await history.changed().wait(loop);
-  } while (!request->early_exit() && !*cancelled);
-  call.cancel->remove_callback(cancelled.get());
+    if (!has_written && !request->early_exit()) co_await history.changed().wait(loop, {}, &*call.cancel);
+  } while (!request->early_exit() && !call.cancel->is_cancelled());
   co_return RpcStatus{};
 }
 

@@ -40,9 +40,7 @@ void BuildKitProgress::abandon() {
 Task<void> BuildKitProgress::close() {
   closed_ = true;
   changed_.notify(loop_);
-  const MonoTime deadline = loop_.now() + kReaderTimeout;
-  while (!reader_finished_ && loop_.now() < deadline)
-    (void)co_await changed_.wait(loop_, deadline - loop_.now());
+  co_await changed_.wait_until(loop_, [this] { return reader_finished_; }, kReaderTimeout);
   // Messages that the reader has not received are still recorded for the build history.
   if (pending_bytes_ > 0) (void)take_pending();
 }

@@ -259,9 +259,8 @@ Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const Inco
   const std::string ref = call.header("buildkit-controlapi-buildid");
   if (ref.empty()) co_return fail(Code::kInvalid, call.method + ": the request has no build ID");
   const SolvePtr solve = find_or_create_solve(ref);
-  const MonoTime deadline = deps_.loop.now() + kSolveStartTimeout;
-  while (!solve->request && deps_.loop.now() < deadline)
-    (void)co_await solve->changed.wait(deps_.loop, deadline - deps_.loop.now());
+  co_await solve->changed.wait_until(
+      deps_.loop, [&] { return solve->request.has_value(); }, kSolveStartTimeout);
   // Control.Solve has not arrived, so the entry that this call has created is dropped again.
   if (!solve->request) {
     solves_.erase(ref);

@@ -6,7 +6,6 @@ namespace panal {
 
 Task<Result<CacheDirectory>> CacheMounts::acquire(std::string key, RunMount::Sharing sharing,
                                                   std::shared_ptr<CancelToken> cancel) {
-  // The loop's wait has a timeout, because cancellation does not notify `released_`.
   const bool exclusive = sharing != RunMount::Sharing::kShared;
   for (int number = 0;;) {
     if (cancel->is_cancelled()) co_return fail(Code::kCancelled, "the build was cancelled");
@@ -16,7 +15,7 @@ Task<Result<CacheDirectory>> CacheMounts::acquire(std::string key, RunMount::Sha
       if (sharing == RunMount::Sharing::kPrivate)
         ++number;
       else
-        (void)co_await released_.wait(loop_, 1s);
+        co_await released_.wait(loop_, {}, cancel.get());
       continue;
     }
     CO_TRYV(make_dirs(dir_, 0700));

@@ -95,18 +95,16 @@ Result<int> spawn(const SpawnOptions& options) {
 
 // Returns false if the timeout expires first. The child is not reaped.
 static Task<bool> wait_for_exit(AsioLoop& loop, int pid, std::optional<Duration> timeout) {
-  const MonoTime start = loop.now();
   const auto exited = co_await wait_pid(loop, pid, timeout);
   if (exited || exited.error().code == Code::kTimeout) co_return exited.has_value();
 
   // No descriptor is left for a pidfd, so poll.
-  for (;;) {
+  const auto has_exited = [pid] {
     siginfo_t info{};
-    if (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0)
-      co_return true;
-    if (timeout && loop.now() - start >= *timeout) co_return false;
-    co_await loop.sleep(20ms);
-  }
+    return ::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+           info.si_pid != 0;
+  };
+  co_return co_await poll_until(loop, 20ms, has_exited, timeout);
 }
 
 Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> timeout) {

@@ -28,12 +28,9 @@ Task<void> BuildKitSessions::run(Stream& stream, std::string id, std::string sha
 Task<Result<std::shared_ptr<BuildKitSession>>> BuildKitSessions::find(std::string id) {
   // An empty ID means that the client has opened no session.
   if (id.empty()) co_return std::make_shared<BuildKitSession>();
-  const MonoTime deadline = loop_.now() + kSessionTimeout;
-  for (;;) {
-    if (const auto it = sessions_.find(id); it != sessions_.end()) co_return it->second;
-    if (loop_.now() >= deadline) co_return fail(Code::kNotFound, "no active session for " + id.substr(0, 64));
-    (void)co_await session_added_.wait(loop_, deadline - loop_.now());
-  }
+  if (!co_await session_added_.wait_until(loop_, [&] { return sessions_.contains(id); }, kSessionTimeout))
+    co_return fail(Code::kNotFound, "no active session for " + id.substr(0, 64));
+  co_return sessions_.at(id);
 }
 
 }  // namespace panal
