@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "builder/builder.h"
+#include "builder/build.h"
 #include "engine/containers/containers.h"
 #include "engine/images/push.h"
 #include "io/file_watch.h"

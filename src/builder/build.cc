@@ -1,5 +1,6 @@
 #include "builder/build.h"
 
+#include "base/fd.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
@@ -228,6 +229,14 @@ Task<void> Build::close() {
   stages_.reset();
   squashed_pin_.reset();
   co_await workspace_.remove();
+}
+
+Task<void> Builder::remove_stale_dirs() {
+  const auto entries = list_dir(deps_.dir);
+  for (const auto& name : entries)
+    // These three directories persist across builds. Every other entry is the workspace of one build.
+    if (name != "cache" && name != "contexts" && name != "history")
+      co_await remove_build_dir(deps_, deps_.dir + "/" + name);
 }
 
 }  // namespace panal

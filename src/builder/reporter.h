@@ -4,11 +4,22 @@
 #include <string>
 
 #include "base/task.h"
-#include "builder/failure.h"
 #include "dockerfile/plan.h"
 #include "image/progress.h"
 
 namespace panal {
+
+// The classic API and BuildKit clients word the same failure differently, so its parts are kept separate.
+struct BuildFailure {
+  Error error;         // as the classic API reports it, with any "Dockerfile:7: " prefix
+  std::string detail;  // the message without that prefix
+  int line = 0;        // in the Dockerfile; 0 if the failure has no line
+  bool is_syntax_error = false;
+  int exit_code = 0;    // nonzero if a RUN command failed
+  std::string command;  // that command
+};
+
+inline Error build_cancelled() { return {Code::kCancelled, "the build was cancelled"}; }
 
 class BuildReporter {
  public:

@@ -1,7 +1,7 @@
 // The state of a build that all of its stages share. Build owns it, and it outlives the stages.
 #pragma once
-#include "builder/cache/copy_digests.h"
 #include "builder/cache/mounts.h"
+#include "builder/cache/step_cache.h"
 #include "builder/contexts.h"
 #include "builder/stage_scheduler.h"
 

@@ -7,7 +7,7 @@
 #include "api/body.h"
 #include "api/images/buildkit_builds.h"
 #include "base/text.h"
-#include "builder/builder.h"
+#include "builder/build.h"
 #include "builder/buildkit/server.h"
 #include "builder/cache/filter.h"
 #include "builder/classic_progress.h"

@@ -3,8 +3,31 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
+#include "filesync/receive.h"
 
 namespace panal {
+
+static bool is_ascii(const std::vector<std::string>& values) {
+  for (const auto& value : values)
+    for (const char c : value)
+      if (c < ' ' || c > '~') return false;
+  return true;
+}
+
+// Starts the transfer of a directory through the client's FileSync service.
+static Result<std::unique_ptr<RpcStream>> request_directory(BuildKitSession& session,
+                                                            const DirectoryRequest& request) {
+  RpcHeaders headers{{"dir-name", request.name}};
+  // gRPC metadata must be printable ASCII. Other values are URL-encoded, which "KEY-encoded" announces.
+  const auto add = [&headers](const std::string& key, const std::vector<std::string>& values) {
+    const bool ascii = is_ascii(values);
+    for (const auto& value : values) headers.emplace(key, ascii ? value : url_encode(value));
+    if (!ascii) headers.emplace(key + "-encoded", "1");
+  };
+  if (request.paths) add("followpaths", *request.paths);
+  add("exclude-patterns", request.exclude);
+  return session.open("/moby.filesync.v1.FileSync/DiffCopy", std::move(headers));
+}
 
 Task<Result<std::shared_ptr<BuildKitSession>>> ClientDirectories::session_for(std::string dir) {
   // If several builds share the directory, it has a session of its own.
@@ -20,7 +43,8 @@ Task<Result<std::map<std::string, std::string>>> ClientDirectories::receive_file
   int64_t bytes = 0;
   const auto receive = [&]() -> Task<Result<std::map<std::string, std::string>>> {
     CO_TRY(const auto session, co_await session_for(request.name));
-    co_return co_await receive_small_files(*session, request, [&](int64_t total) { bytes = total; });
+    CO_TRY(const auto stream, request_directory(*session, request));
+    co_return co_await receive_small_files(*stream, [&](int64_t total) { bytes = total; });
   };
   auto files = co_await receive();
   deps_.progress.report_status(vertex, status, bytes, /*total=*/0, /*completed=*/true);
@@ -125,8 +149,12 @@ Task<Result<BuildContext>> ClientDirectories::sync(std::string name,
   auto known_entries = directory.entries ? *std::exchange(directory.entries, std::nullopt)
                                          : std::exchange(directory.copy.entries, {});
   const bool is_first_transfer = known_entries.empty();
-  auto received = co_await receive_directory(deps_.loop, *session, request, directory.copy.path,
-                                             std::move(known_entries), on_progress);
+  const auto receive = [&]() -> Task<Result<ReceivedDirectory>> {
+    CO_TRY(const auto stream, request_directory(*session, request));
+    co_return co_await receive_directory(deps_.loop, *stream, directory.copy.path, std::move(known_entries),
+                                         on_progress);
+  };
+  auto received = co_await receive();
   deps_.progress.report_status(vertex, "transferring context:", bytes, /*total=*/0, /*completed=*/true);
   deps_.progress.finish_vertex(vertex, received ? "" : received.error().message);
   if (!received) co_return std::unexpected(received.error());

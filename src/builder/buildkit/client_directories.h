@@ -5,12 +5,18 @@
 #include "builder/build_client.h"
 #include "builder/buildkit/frontend_options.h"
 #include "builder/buildkit/progress.h"
-#include "builder/buildkit/session/receive_files.h"
+#include "builder/buildkit/session/session.h"
 #include "builder/cache/context_cache.h"
 #include "io/async_mutex.h"
 #include "io/layer_store.h"
 
 namespace panal {
+
+struct DirectoryRequest {
+  std::string name;                               // "context", "dockerfile" or a named context
+  std::optional<std::vector<std::string>> paths;  // symlinks are followed; nullopt selects all
+  std::vector<std::string> exclude;               // lines of .dockerignore
+};
 
 class ClientDirectories {
  public:

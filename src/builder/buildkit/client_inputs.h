@@ -1,8 +1,7 @@
 // The BuildClient for one platform of a solve. It maps each request of the build to a service of the client's
 // session, and resolves the forms of --build-context.
 //
-// A solve is one BuildKit build request. A bake is a run of `buildx bake`, whose builds can use each other's
-// results.
+// A bake is a run of `buildx bake`, whose builds can use each other's results.
 #pragma once
 #include "builder/buildkit/client_directories.h"
 #include "builder/buildkit/deps.h"

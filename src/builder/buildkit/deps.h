@@ -1,6 +1,6 @@
 // The components that the BuildKit server and its solves use. They outlive the server.
 #pragma once
-#include "builder/builder.h"
+#include "builder/build.h"
 #include "engine/images/push.h"
 #include "io/rpc/grpc.h"
 

@@ -2,7 +2,7 @@
 // the source around the failed instruction, which the client prints.
 #pragma once
 #include "builder/buildkit/subrequests.h"
-#include "builder/failure.h"
+#include "builder/reporter.h"
 #include "io/rpc/grpc.h"
 
 namespace panal {

@@ -2,7 +2,7 @@
 // URL`, and the policy file of a remote context. buildx describes these sources in LLB, and they are the only
 // LLB definitions that the builder evaluates.
 #pragma once
-#include "builder/builder.h"
+#include "builder/build.h"
 #include "buildkit.pb.h"
 #include "io/async_mutex.h"
 

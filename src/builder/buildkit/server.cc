@@ -3,9 +3,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "builder/buildkit/cache_service.h"
-#include "builder/buildkit/capabilities.h"
 #include "builder/buildkit/errors.h"
-#include "builder/buildkit/history_service.h"
 #include "builder/buildkit/messages.h"
 #include "builder/buildkit/session/tunnel.h"
 #include "engine/images/emulation.h"
@@ -38,6 +36,27 @@ buildkit::Definition make_result_definition(LayerStore& layers, const std::strin
     out.add_ops(op);
     (*out.mutable_metadata())[layers.sha256(op)] = {};
   }
+  return out;
+}
+
+// Returns the features that the builder announces in its response to LLBBridge.Ping.
+buildkit::Pong builder_capabilities() {
+  buildkit::Pong out;
+  const auto enable = [](buildkit::Capability& capability, const char* name) {
+    capability.set_id(name);
+    capability.set_enabled(true);
+  };
+  for (const char* name : {"return", "proto.refarray", "reference.output", "gateway.evaluate",
+                           "gateway.solve.metadata", "frontend.inputs", "readfile", "statfile"})
+    enable(*out.add_frontend(), name);
+  // Clients check these before they send several outputs or the definition of a remote source. They skip
+  // caches of the types gha and s3 because those are missing here.
+  for (const char* name :
+       {"exporter.multiple", "constraints", "platform", "meta.description", "meta.exportcache",
+        "meta.ignorecache", "file.base", "source.http", "source.git", "source.git.checksum",
+        "source.git.fullurl", "source.git.httpauth", "source.git.keepgitdir", "source.git.knownsshhosts",
+        "source.git.mountsshsock", "source.git.skipsubmodules", "source.git.subdir"})
+    enable(*out.add_definitions(), name);
   return out;
 }
 

@@ -6,7 +6,7 @@
 // LLBBridge.Return, the pending Control.Solve runs the build and returns last. Control.Status streams the
 // progress meanwhile.
 //
-// A solve is one build, which the client identifies by a random build reference (`ref`). LLB is BuildKit's
+// LLB is BuildKit's
 // low-level build graph, a definition is a serialized LLB graph, and a frontend turns a Dockerfile into one.
 #pragma once
 #include "builder/buildkit/history.h"

@@ -1,9 +1,8 @@
-// A solve is one build that a BuildKit client has requested, identified by its reference. It parses the
-// request, runs a Build for each platform and exports the results. The calls that belong to it arrive on
-// several connections, and BuildKitServer (server.h) handles them.
+// A solve is one build that a BuildKit client has requested, identified by a random reference (`ref`). It
+// parses the request, runs a Build for each platform and exports the results. The calls that belong to it
+// arrive on several connections, and BuildKitServer (server.h) handles them.
 //
-// A subrequest asks for information about the Dockerfile, such as lint results, instead of a build. A vertex
-// is one step in the client's progress output.
+// A subrequest asks for information about the Dockerfile, such as lint results, instead of a build.
 #pragma once
 #include "builder/buildkit/client_inputs.h"
 #include "builder/buildkit/remote_sources.h"

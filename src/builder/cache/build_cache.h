@@ -2,8 +2,8 @@
 // contexts. Pruning never removes an entry that is in use.
 #pragma once
 #include "builder/cache/context_cache.h"
+#include "builder/cache/filter.h"
 #include "builder/cache/step_cache.h"
-#include "builder/cache/usage.h"
 #include "engine/containers/containers.h"
 
 namespace panal {

@@ -4,7 +4,10 @@
 // A hidden image is an intermediate image without a tag, which the image list omits. All other images are
 // listed.
 #pragma once
+#include <deque>
+
 #include "engine/images/images.h"
+#include "io/rootfs_files.h"
 
 namespace panal {
 
@@ -39,6 +42,18 @@ class StepCache {
 
   Loop& loop_;
   Images& images_;
+};
+
+// Caches the digests of COPY sources that have a stable identity (an image ID or a context digest), so that
+// later builds do not read those files again. It keeps the most recently added entries, in memory only.
+class CopyDigestCache {
+ public:
+  const CopyDigest* find(const std::string& key) const;
+  void insert(std::string key, CopyDigest digest);
+
+ private:
+  std::map<std::string, CopyDigest> digests_;
+  std::deque<std::string> order_;  // insertion order, for eviction
 };
 
 }  // namespace panal
