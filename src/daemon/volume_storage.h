@@ -6,7 +6,7 @@
 #include "engine/volumes/volumes.h"
 #include "sys/crun/crun_runtime.h"
 #include "sys/disk/directory_quota.h"
-#include "sys/disk/directory_wait.h"
+#include "sys/disk/inotify.h"
 #include "sys/http/plugin_socket.h"
 #include "sys/volumes/linux_volume_pool.h"
 

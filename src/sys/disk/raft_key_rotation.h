@@ -6,7 +6,7 @@
 // of one file, whose header names it.
 #pragma once
 #include "sys/disk/raft_log.h"
-#include "sys/disk/raft_snapshots.h"
+#include "sys/disk/raft_snapshot_file.h"
 
 namespace panal {
 

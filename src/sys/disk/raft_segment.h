@@ -1,6 +1,4 @@
 // Operations on single segment files of the Raft log.
-//
-// A seal encrypts the records of one file. An encrypted file starts with a record that holds the seal's name.
 #pragma once
 #include "sys/disk/raft_records.h"
 

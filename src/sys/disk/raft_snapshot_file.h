@@ -1,9 +1,6 @@
 // The file of a Raft snapshot: one record with the metadata (RaftSnapshot), one for each chunk of the state,
 // and an end marker. Releases up to 0.3.0 stored the state in the first record, which is read as a single
 // chunk. Reads decrypt transparently.
-//
-// A seal encrypts the records of one file. An encrypted file begins with an additional plain record that
-// holds the seal's name, by which the vault finds the key.
 #pragma once
 #include "io/durable_files.h"
 #include "io/vault.h"
@@ -54,5 +51,34 @@ Result<std::shared_ptr<const raft::SnapshotFile>> copy_snapshot(const raft::Snap
 std::shared_ptr<raft::SnapshotWriter> create_snapshot_writer(std::shared_ptr<DurableFiles> files,
                                                              SealPtr seal, std::string path,
                                                              const raft::Snapshot& metadata);
+
+// The current Raft snapshot, in the file `snapshot`, and the temporary files of its possible successors. A
+// successor replaces the current snapshot atomically, by a rename.
+class RaftSnapshots {
+ public:
+  RaftSnapshots(std::shared_ptr<DurableFiles> files, std::string dir, Vault* vault)
+      : files_(std::move(files)), dir_(std::move(dir)), vault_(vault) {}
+
+  // Opens the current snapshot and fills in its `metadata`.
+  Result<std::shared_ptr<const RaftSnapshotFile>> open_current(raft::Snapshot& metadata) const;
+  // Starts a temporary file that is encrypted with the newest key.
+  std::shared_ptr<raft::SnapshotWriter> create_writer(const raft::Snapshot& metadata);
+  // Returns true while a writer exists, because its file may need an older key.
+  bool has_writers() const;
+  // Makes a writer's finished file the current snapshot. That is durable once the directory is synced.
+  Result<> replace_current(const raft::SnapshotFile& file);
+  // Changes whenever the current snapshot is replaced.
+  uint64_t generation() const { return generation_; }
+  // Returns true if the file is plain or uses an older key although there is a vault.
+  bool needs_reencryption(const raft::SnapshotFile& file) const;
+
+ private:
+  const std::shared_ptr<DurableFiles> files_;
+  const std::string dir_;
+  Vault* const vault_;
+  uint64_t generation_ = 0;
+  uint64_t writer_count_ = 0;  // Makes temporary file names unique.
+  std::vector<std::weak_ptr<raft::SnapshotWriter>> writers_;
+};
 
 }  // namespace panal

@@ -4,7 +4,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-#include <array>
 #include <filesystem>
 
 #include "base/in_root.h"
@@ -359,6 +358,34 @@ Task<Result<>> DiskLayerStore::copy_directory(std::string root, std::string path
 }
 
 std::string DiskLayerStore::sha256(std::string_view data) const { return "sha256:" + sha256_hex(data); }
+
+namespace {
+
+class Sha256Hasher final : public Hasher {
+ public:
+  void update(std::string_view data) override { digest_.add(data); }
+  std::string finish() override { return digest_.finish(); }
+
+ private:
+  Sha256Digest digest_;
+};
+
+}  // namespace
+
+std::unique_ptr<Hasher> DiskLayerStore::hasher() const { return std::make_unique<Sha256Hasher>(); }
+
+Task<bool> DiskLayerStore::verify_blob(std::string digest) {
+  auto work = [file = blob_path(digest), digest] {
+    const Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+    Sha256Digest hasher;
+    std::string chunk(1 << 18, '\0');
+    ssize_t n = -1;
+    while (fd && (n = ::read(fd.get(), chunk.data(), chunk.size())) > 0)
+      hasher.add({chunk.data(), static_cast<size_t>(n)});
+    return n == 0 && hasher.finish() == digest;
+  };
+  co_return co_await blocking(loop_, work);
+}
 
 // Each open level needs a file descriptor, so files that a container has nested more deeply are not counted.
 static constexpr int kMaxWalkDepth = 1000;
