@@ -6,7 +6,6 @@
 #include <cerrno>
 
 #include "base/text.h"
-#include "filetree/damage.h"
 
 namespace panal {
 

@@ -4,7 +4,6 @@
 #include <cerrno>
 
 #include "base/fd.h"
-#include "filetree/damage.h"
 
 namespace panal {
 

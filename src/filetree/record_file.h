@@ -4,6 +4,9 @@
 
 namespace panal {
 
+// Distinguishes a manifest or journal with invalid content from one that could not be read at the moment.
+inline constexpr ErrorReason kRecordFileDamaged{"the file is damaged"};
+
 class RecordFileWriter {
  public:
   explicit RecordFileWriter(int fd) : fd_(fd) {}

@@ -2,6 +2,7 @@
 #pragma once
 #include <archive.h>
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -48,5 +49,17 @@ inline Error invalid_tar_error(archive* reader) {
     return {Code::kInvalid, "unexpected EOF", &kTruncatedArchive};
   return {Code::kInvalid, "archive/tar: invalid tar header: " + text};
 }
+
+// Reads the headers of one tar stream as Go's archive/tar does, where libarchive differs: names are bytes,
+// and the stream may end without the padding after the last file.
+class TarHeaders {
+ public:
+  // Replaces archive_read_next_header() and returns the same codes. The caller must not read beyond the last
+  // byte of an entry's data, because libarchive then requires the padding.
+  int next(archive* reader, archive_entry** entry);
+
+ private:
+  int64_t data_end_ = 0;  // the end offset of the previous entry's data
+};
 
 }  // namespace panal

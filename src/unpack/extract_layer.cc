@@ -31,7 +31,6 @@
 #include "unpack/paths.h"
 #include "unpack/sandbox.h"
 #include "unpack/size_limits.h"
-#include "unpack/tar_headers.h"
 #include "unpack/threaded_digest.h"
 #include "unpack/tree_walk.h"
 

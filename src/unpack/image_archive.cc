@@ -21,7 +21,6 @@
 #include "unpack/read_buffer.h"
 #include "unpack/sandbox.h"
 #include "unpack/size_limits.h"
-#include "unpack/tar_headers.h"
 #include "unpack/threaded_digest.h"
 
 namespace panal {

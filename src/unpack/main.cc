@@ -52,6 +52,11 @@
 namespace panal {
 namespace {
 
+Result<> run_on_tree(auto command, const std::string& tree, const auto&... path) {
+  TRY(const auto job, decode_json<TreeJob>(tree));
+  return command(job, path...);
+}
+
 Result<> run(const std::vector<std::string>& args) {
   const std::string command = args.empty() ? "" : args[0];
   const size_t arg_count = args.size();
@@ -65,24 +70,19 @@ Result<> run(const std::vector<std::string>& args) {
   if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
   if (command == "fetch" && arg_count == 1) return fetch();
   if (command == "volume" && arg_count == 3) return run_volume_command(args[1], args[2]);
-  // The remaining commands take a TREE, and three of them also take a PATH.
-  const bool takes_path = (command == "stat" || command == "get" || command == "put") && arg_count == 3;
-  if (!takes_path && !((command == "export" || command == "upper" || command == "changes" ||
-                        command == "digest" || command == "copy") &&
-                       arg_count == 2))
-    return fail(
-        Code::kInternal,
-        "usage: panal-unpack archive DIR | blob FILE | layer|hashed-layer BLOB DIGEST DIR | store BLOB DIR | "
-        "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
-        "export|upper|changes|digest|copy TREE | volume COMMAND JOB | fetch");
-  TRY(const auto job, decode_json<TreeJob>(args[1]));
-  if (command == "stat") return stat_path(job, args[2]);
-  if (command == "get") return get_path(job, args[2]);
-  if (command == "put") return put_path(job, args[2]);
-  if (command == "upper") return archive_upper_dir(job);
-  if (command == "digest") return digest_sources(job);
-  if (command == "copy") return copy_sources(job);
-  return command == "export" ? export_root(job) : print_changes(job);
+  if (command == "stat" && arg_count == 3) return run_on_tree(stat_path, args[1], args[2]);
+  if (command == "get" && arg_count == 3) return run_on_tree(get_path, args[1], args[2]);
+  if (command == "put" && arg_count == 3) return run_on_tree(put_path, args[1], args[2]);
+  if (command == "export" && arg_count == 2) return run_on_tree(export_root, args[1]);
+  if (command == "upper" && arg_count == 2) return run_on_tree(archive_upper_dir, args[1]);
+  if (command == "changes" && arg_count == 2) return run_on_tree(print_changes, args[1]);
+  if (command == "digest" && arg_count == 2) return run_on_tree(digest_sources, args[1]);
+  if (command == "copy" && arg_count == 2) return run_on_tree(copy_sources, args[1]);
+  return fail(
+      Code::kInternal,
+      "usage: panal-unpack archive DIR | blob FILE | layer|hashed-layer BLOB DIGEST DIR | store BLOB DIR | "
+      "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
+      "export|upper|changes|digest|copy TREE | volume COMMAND JOB | fetch");
 }
 
 int exit_status(Code code) {

@@ -24,6 +24,7 @@
 #include "base/fd.h"
 #include "base/in_root.h"
 #include "base/scoped_fs_user.h"
+#include "base/text.h"
 #include "image/overlay.h"
 #include "unpack/size_limits.h"
 
@@ -189,6 +190,24 @@ Result<> deny_syscall(scmp_filter_ctx filter, const char* name, int error = EPER
   return {};
 }
 
+// The system calls that every sandbox denies.
+constexpr std::array kDeniedSyscalls{
+    // Mounts, and other ways out of the sandbox's root and namespaces.
+    "mount umount2 pivot_root chroot unshare setns open_by_handle_at",
+    "fsopen fsmount fspick fsconfig move_mount open_tree mount_setattr",
+    // Starting programs and servers.
+    "execve execveat fork vfork listen accept accept4",
+    // Other processes.
+    "ptrace process_vm_readv process_vm_writev process_madvise kill tkill tgkill",
+    "pidfd_open pidfd_getfd pidfd_send_signal",
+    // Kernel code, and large kernel interfaces that no command needs.
+    "init_module finit_module delete_module kexec_load kexec_file_load bpf perf_event_open",
+    "keyctl add_key request_key userfaultfd io_uring_setup io_uring_enter io_uring_register",
+    // The state of the host.
+    "reboot swapon swapoff settimeofday clock_settime sethostname setdomainname",
+    "quotactl quotactl_fd acct syslog iopl ioperm",
+};
+
 Result<> install_seccomp_filter(NetworkAccess network) {
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return fail(sys_error(errno, "prctl"));
   const std::unique_ptr<void, decltype(&seccomp_release)> owned(seccomp_init(SCMP_ACT_ALLOW),
@@ -204,66 +223,8 @@ Result<> install_seccomp_filter(NetworkAccess network) {
     TRYV(deny_syscall(filter, "clone3", ENOSYS));
     TRYV(deny_syscall(filter, "clone", EPERM, SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0)));
   }
-  // These calls could leave the sandbox, start programs, or affect other processes or the host.
-  for (const char* name : {"listen",
-                           "accept",
-                           "accept4",
-                           "mount",
-                           "umount2",
-                           "pivot_root",
-                           "chroot",
-                           "execve",
-                           "execveat",
-                           "fork",
-                           "vfork",
-                           "unshare",
-                           "setns",
-                           "ptrace",
-                           "process_vm_readv",
-                           "process_vm_writev",
-                           "kill",
-                           "tkill",
-                           "tgkill",
-                           "init_module",
-                           "finit_module",
-                           "delete_module",
-                           "kexec_load",
-                           "bpf",
-                           "perf_event_open",
-                           "keyctl",
-                           "add_key",
-                           "request_key",
-                           "open_by_handle_at",
-                           "fsopen",
-                           "fsmount",
-                           "move_mount",
-                           "open_tree",
-                           "mount_setattr",
-                           "fspick",
-                           "fsconfig",
-                           "pidfd_open",
-                           "pidfd_getfd",
-                           "pidfd_send_signal",
-                           "userfaultfd",
-                           "process_madvise",
-                           "reboot",
-                           "swapon",
-                           "swapoff",
-                           "settimeofday",
-                           "clock_settime",
-                           "sethostname",
-                           "setdomainname",
-                           "io_uring_setup",
-                           "io_uring_enter",
-                           "io_uring_register",
-                           "quotactl",
-                           "quotactl_fd",
-                           "acct",
-                           "syslog",
-                           "iopl",
-                           "ioperm",
-                           "kexec_file_load"})
-    TRYV(deny_syscall(filter, name));
+  for (const char* group : kDeniedSyscalls)
+    for (const std::string& name : split(group, ' ')) TRYV(deny_syscall(filter, name.c_str()));
   if (const int set = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1); set != 0)
     return fail(sys_error(-set, "seccomp"));
   const int loaded = seccomp_load(filter);

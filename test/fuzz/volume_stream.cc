@@ -13,7 +13,7 @@
 
 #include "fuzz.h"
 #include "io/volume_streams.h"
-#include "unpack/volume/backup_label.h"
+#include "unpack/volume/backup_format.h"
 #include "unpack/volume/chunk_responder.h"
 #include "unpack/volume/journal_player.h"
 #include "unpack/volume/staging_area.h"

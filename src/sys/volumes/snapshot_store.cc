@@ -9,8 +9,8 @@
 
 #include "base/log.h"
 #include "filetree/block_checksums.h"
-#include "filetree/damage.h"
 #include "filetree/manifest.h"
+#include "filetree/record_file.h"
 
 namespace panal {
 

@@ -1,5 +1,8 @@
 // Implements COPY, ADD and WORKDIR on open directory trees. It computes the cache digest of the sources and
 // writes the resulting layer, without modifying any tree.
+//
+// A tree is the root directory of a build context or of a stage, and is identified by its index in the job.
+// The base is the root file system that the copy is applied to.
 #pragma once
 #include <vector>
 

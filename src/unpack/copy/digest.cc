@@ -24,7 +24,7 @@ class TreeDigest {
   TreeDigest(const CopyJob& job, const std::vector<Fd>& trees) : job_(job), trees_(trees) {}
   Result<> add(const std::string& path, const CopyItem& item);
   Result<> add_archive(const std::string& name, size_t tree, const std::string& path);
-  std::string text() { return digest_.finish().substr(sizeof "sha256:" - 1); }
+  std::string text() { return digest_.finish_hex(); }
 
  private:
   void add_fields(std::initializer_list<std::string_view> fields);

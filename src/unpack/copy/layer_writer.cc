@@ -1,9 +1,5 @@
 // Writes the layer of a copy. Entries from trees and here-documents come first in sorted order, followed by
 // the entries of each archive in their own order.
-//
-// A copy is a Dockerfile's COPY or ADD step. A tree is a source directory, such as the build context or
-// another stage, and the base is the root file system that the copy is applied to. The plan (plan.h) lists
-// every path of the layer with its origin.
 #include <fcntl.h>
 
 #include <algorithm>

@@ -5,7 +5,6 @@
 
 #include "base/result.h"
 #include "unpack/archive_reader.h"
-#include "unpack/tar_headers.h"
 #include "unpack/tar_writer.h"
 
 namespace panal {

@@ -3,7 +3,7 @@
 //
 // Symlinks of the base are followed in the destination and in the paths of archive entries, as a chrooted
 // process would follow them. Symlinks that the copy itself adds are followed only if they stay inside the
-// destination. The base is the root file system that the copy is applied to.
+// destination.
 #pragma once
 #include <map>
 #include <optional>

@@ -2,8 +2,7 @@
 // symlink that is named as a source or matches a wildcard is followed. Symlinks inside a copied directory,
 // and those that --parents selects, are copied as links.
 //
-// A tree is the root directory of a build context or of a stage, and is identified by its index in the job. A
-// path is ignored if .dockerignore matches it, and excluded if --exclude does.
+// A path is ignored if .dockerignore matches it, and excluded if --exclude does.
 #pragma once
 #include <sys/stat.h>
 

@@ -3,7 +3,6 @@
 #include <ctime>
 
 #include "unpack/volume/backup_format.h"
-#include "unpack/volume/backup_label.h"
 #include "unpack/volume/path_list.h"
 #include "unpack/volume/pax_header.h"
 #include "unpack/volume/zstd_writer.h"

@@ -1,5 +1,6 @@
 // Translates the user and group IDs in a file's metadata between the host and its containers, for
-// userns-remap. Streams and backups hold the containers' IDs, so nodes with different maps can exchange them.
+// userns-remap. Streams and backups hold the IDs as containers see them, so nodes with different maps can
+// exchange them.
 //
 // The translation swaps the two ranges, so that an ID outside the map also survives a round trip.
 #pragma once

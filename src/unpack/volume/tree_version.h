@@ -1,5 +1,6 @@
 // One version of a volume, opened for reading: its manifest, an index of its inodes, and its data. Entries
-// have the containers' IDs. Only the index is in memory, with 24 bytes for each file.
+// have user and group IDs as containers see them; see owner_map.h. Only the index is in memory, with 24 bytes
+// for each file.
 #pragma once
 #include <functional>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "unpack/volume/backup_label.h"
+#include "unpack/volume/backup_format.h"
 
 #include "base/text.h"
 #include "io/volume_streams.h"

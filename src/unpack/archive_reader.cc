@@ -1,6 +1,5 @@
-#include "unpack/tar_headers.h"
+#include "unpack/archive_reader.h"
 
-#include <archive.h>
 #include <archive_entry.h>
 #include <locale.h>
 
