@@ -87,7 +87,7 @@ class Solver {
     signal_loop.spawn(handle_signals(signals));
     redraw_loop.spawn(redraw_periodically());
     calls.spawn(stream_status());
-    calls.spawn(run_frontend());
+    calls.spawn(load_dockerfile_and_start_build());
     co_await solve();
     build_finished_ = true;
     // The status stream can still deliver the last log lines. The timer ends it if the builder does not.
@@ -170,9 +170,9 @@ class Solver {
     }
   }
 
-  // Runs the Dockerfile frontend and passes its result back to the builder. The builder waits for that call,
-  // so a frontend error must be returned too.
-  Task<void> run_frontend() {
+  // Calls LLBBridge.Solve, in which the builder loads and parses the Dockerfile, and passes the outcome to
+  // LLBBridge.Return. Control.Solve waits for that second call, and then builds or reports the error.
+  Task<void> load_dockerfile_and_start_build() {
     buildkit::FrontendRequest frontend_request;
     frontend_request.set_frontend("dockerfile.v0");
     *frontend_request.mutable_options() = request_.solve_request.attributes();
