@@ -7,9 +7,9 @@
 
 #include "base/result.h"
 #include "base/task.h"
-#include "builder/cache/cache_image.h"
 #include "image/registry_auth.h"
 #include "io/stream.h"
+#include "model/image.h"
 
 namespace panal {
 
@@ -29,6 +29,13 @@ struct NamedContext {
   std::string url;
   std::string image_id, image_name;  // `image_name` may need a pull
   BuildContext files;
+};
+
+// An image named by --cache-from, whose steps a build may reuse. Its layers are fetched only when a step
+// needs them.
+struct CacheImage {
+  Image image;                                   // metadata from the image config
+  std::function<Task<Result<>>()> fetch_layers;  // empty if the layers are local
 };
 
 class BuildClient {

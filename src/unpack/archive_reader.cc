@@ -35,4 +35,15 @@ int TarHeaders::next(archive* reader, archive_entry** entry) {
   return code == ARCHIVE_FATAL && ended_in_padding ? ARCHIVE_EOF : code;
 }
 
+std::vector<std::pair<std::string, std::string>> entry_xattrs(archive_entry* entry) {
+  std::vector<std::pair<std::string, std::string>> xattrs;
+  const char* name = nullptr;
+  const void* value = nullptr;
+  size_t size = 0;
+  archive_entry_xattr_reset(entry);
+  while (archive_entry_xattr_next(entry, &name, &value, &size) == ARCHIVE_OK)
+    xattrs.emplace_back(name, std::string_view(static_cast<const char*>(value), size));
+  return xattrs;
+}
+
 }  // namespace panal

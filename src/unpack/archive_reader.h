@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 
@@ -49,6 +50,9 @@ inline Error invalid_tar_error(archive* reader) {
     return {Code::kInvalid, "unexpected EOF", &kTruncatedArchive};
   return {Code::kInvalid, "archive/tar: invalid tar header: " + text};
 }
+
+// Returns the names and values of the entry's extended attributes.
+std::vector<std::pair<std::string, std::string>> entry_xattrs(archive_entry* entry);
 
 // Reads the headers of one tar stream as Go's archive/tar does, where libarchive differs: names are bytes,
 // and the stream may end without the padding after the last file.

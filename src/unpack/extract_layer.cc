@@ -187,16 +187,11 @@ timespec modification_time(archive_entry* entry) {
 // Copies the entry's extended attributes by calling `set` for each.
 Result<> set_attributes(archive_entry* entry, const std::string& path,
                         const std::function<int(const char* key, const void* value, size_t size)>& set) {
-  archive_entry_xattr_reset(entry);
-  const char* key;
-  const void* value;
-  size_t size;
-  while (archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK) {
+  for (const auto& [name, value] : entry_xattrs(entry)) {
     // An archive must not set the attributes with which overlayfs controls how layers are merged.
-    if (is_overlay_attribute(key) || set(key, value, size) == 0) continue;
+    if (is_overlay_attribute(name) || set(name.c_str(), value.data(), value.size()) == 0) continue;
     // Docker also ignores EPERM, which results from user.* on a symlink and trusted.* in a user namespace.
-    if (errno != ENOTSUP && errno != EPERM)
-      return fail(sys_error(errno, "setxattr " + std::string(key), path));
+    if (errno != ENOTSUP && errno != EPERM) return fail(sys_error(errno, "setxattr " + name, path));
   }
   return {};
 }

@@ -168,14 +168,10 @@ Result<> TreeExtractor::create_hard_link(const std::string& target, const Locati
 // Sets the owner, attributes and mode in that order, because chown() clears capabilities and set-ID bits.
 Result<> TreeExtractor::apply_metadata(int fd, archive_entry* entry, const std::string& path) {
   if (::fchown(fd, uid(entry), gid(entry)) != 0) return fail(sys_error(errno, "chown", path));
-  archive_entry_xattr_reset(entry);
-  const char* key;
-  const void* value;
-  size_t size;
-  while (archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK)
+  for (const auto& [name, value] : entry_xattrs(entry))
     // An attribute that the sandbox may not set, such as trusted.*, is skipped.
-    if (::fsetxattr(fd, key, value, size, 0) != 0 && errno != EPERM)
-      return fail(sys_error(errno, "setxattr " + std::string(key), path));
+    if (::fsetxattr(fd, name.c_str(), value.data(), value.size(), 0) != 0 && errno != EPERM)
+      return fail(sys_error(errno, "setxattr " + name, path));
   if (::fchmod(fd, archive_entry_perm(entry)) != 0) return fail(sys_error(errno, "chmod", path));
   return {};
 }

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "builder/build_client.h"
 #include "builder/buildkit/progress.h"
 #include "builder/buildkit/session/oci_layout.h"
-#include "builder/cache/cache_image.h"
 #include "engine/images/pull.h"
 #include "engine/images/push.h"
 

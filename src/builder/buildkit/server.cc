@@ -5,7 +5,6 @@
 #include "builder/buildkit/cache_service.h"
 #include "builder/buildkit/errors.h"
 #include "builder/buildkit/messages.h"
-#include "builder/buildkit/session/tunnel.h"
 #include "engine/images/emulation.h"
 
 namespace panal {
@@ -39,8 +38,8 @@ buildkit::Definition make_result_definition(LayerStore& layers, const std::strin
   return out;
 }
 
-// Returns the features that the builder announces in its response to LLBBridge.Ping.
-buildkit::Pong builder_capabilities() {
+// Handles LLBBridge.Ping, whose response announces the builder's features.
+Task<RpcStatus> send_capabilities(IncomingCall& call) {
   buildkit::Pong out;
   const auto enable = [](buildkit::Capability& capability, const char* name) {
     capability.set_id(name);
@@ -57,7 +56,7 @@ buildkit::Pong builder_capabilities() {
         "source.git.fullurl", "source.git.httpauth", "source.git.keepgitdir", "source.git.knownsshhosts",
         "source.git.mountsshsock", "source.git.skipsubmodules", "source.git.subdir"})
     enable(*out.add_definitions(), name);
-  return out;
+  co_return co_await send_response(call, out);
 }
 
 Task<RpcStatus> reject_unknown_method(IncomingCall& call) {
@@ -79,7 +78,7 @@ Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
   if (is_control("Info")) return get_info(call);
   if (is_control("Solve")) return handle_solve(call);
   if (is_control("Status")) return stream_status(call);
-  if (is_control("Session")) return serve_shared_session(call);
+  if (is_control("Session")) return sessions_.run_tunneled(call);
   if (is_control("DiskUsage")) return serve_disk_usage(cache_, call);
   if (is_control("Prune")) return serve_prune(cache_, deps_.loop.wall_now(), call);
   if (is_control("ListenBuildHistory")) return serve_list_history(deps_.loop, history_, call);
@@ -88,7 +87,7 @@ Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
   const auto is_bridge = [&call](const char* name) {
     return call.method == std::string("/moby.buildkit.v1.frontend.LLBBridge/") + name;
   };
-  if (is_bridge("Ping")) return ping(call);
+  if (is_bridge("Ping")) return send_capabilities(call);
   if (is_bridge("Solve")) return solve_frontend(call);
   if (is_bridge("ReadFile") || is_bridge("StatFile")) return read_file(call);
   if (is_bridge("Return")) return handle_return(call);
@@ -259,20 +258,7 @@ Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   co_return RpcStatus{};
 }
 
-// Handles Control.Session. When several builds share a directory, the client opens one session for all of
-// them, tunneled through this call.
-Task<RpcStatus> BuildKitServer::serve_shared_session(IncomingCall& call) {
-  GrpcTunnel tunnel(call.stream);
-  co_await sessions_.run(tunnel, call.header("x-docker-expose-session-uuid"),
-                         call.header("x-docker-expose-session-sharedkey"));
-  co_return RpcStatus{};
-}
-
 // ---- LLBBridge
-
-Task<RpcStatus> BuildKitServer::ping(IncomingCall& call) {
-  co_return co_await send_response(call, builder_capabilities());
-}
 
 Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const IncomingCall& call) {
   const std::string ref = call.header("buildkit-controlapi-buildid");

@@ -6,8 +6,8 @@
 // LLBBridge.Return, the pending Control.Solve runs the build and returns last. Control.Status streams the
 // progress meanwhile.
 //
-// LLB is BuildKit's
-// low-level build graph, a definition is a serialized LLB graph, and a frontend turns a Dockerfile into one.
+// LLB is BuildKit's low-level build graph, a definition is a serialized LLB graph, and a frontend turns a
+// Dockerfile into one.
 #pragma once
 #include "builder/buildkit/history.h"
 #include "builder/buildkit/solve.h"
@@ -50,8 +50,6 @@ class BuildKitServer {
   Task<RpcStatus> get_info(IncomingCall& call);
   Task<RpcStatus> handle_solve(IncomingCall& call);
   Task<RpcStatus> stream_status(IncomingCall& call);
-  Task<RpcStatus> serve_shared_session(IncomingCall& call);
-  Task<RpcStatus> ping(IncomingCall& call);
   Task<RpcStatus> solve_frontend(IncomingCall& call);
   Task<RpcStatus> read_file(IncomingCall& call);
   Task<RpcStatus> handle_return(IncomingCall& call);

@@ -5,12 +5,22 @@
 // A subrequest asks for information about the Dockerfile, such as lint results, instead of a build.
 #pragma once
 #include "builder/buildkit/client_inputs.h"
+#include "builder/buildkit/outputs.h"
 #include "builder/buildkit/remote_sources.h"
-#include "builder/buildkit/solve_spec.h"
 #include "builder/buildkit/step_reporter.h"
 #include "io/async_mutex.h"
 
 namespace panal {
+
+// The builds that a request asks for, and the destinations of their results.
+struct SolveSpec {
+  std::vector<BuildRequest> builds;  // one for each platform, at least one
+  std::vector<BuildOutput> outputs;
+  std::vector<RemoteCacheOptions> cache_exports, cache_imports;
+  std::vector<std::string> warnings;  // about options that have no effect
+
+  bool is_multi_platform() const { return builds.size() > 1; }
+};
 
 class BuildKitSolve {
  public:

@@ -152,19 +152,13 @@ Result<std::shared_ptr<const raft::SnapshotFile>> copy_snapshot(const raft::Snap
   return to.finish();
 }
 
-std::shared_ptr<raft::SnapshotWriter> create_snapshot_writer(std::shared_ptr<DurableFiles> files,
-                                                             SealPtr seal, std::string path,
-                                                             const raft::Snapshot& metadata) {
-  return std::make_shared<RaftSnapshotWriter>(std::move(files), std::move(seal), std::move(path), metadata);
-}
-
 Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshots::open_current(raft::Snapshot& metadata) const {
   return RaftSnapshotFile::open(files_, vault_, dir_ + "/snapshot", metadata);
 }
 
 std::shared_ptr<raft::SnapshotWriter> RaftSnapshots::create_writer(const raft::Snapshot& metadata) {
   const std::string path = dir_ + "/state-" + std::to_string(++writer_count_) + ".new";
-  auto writer = create_snapshot_writer(files_, create_seal(vault_), path, metadata);
+  auto writer = std::make_shared<RaftSnapshotWriter>(files_, create_seal(vault_), path, metadata);
   std::erase_if(writers_, [](const auto& other) { return other.expired(); });
   writers_.push_back(writer);
   return writer;

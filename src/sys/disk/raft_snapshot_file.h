@@ -48,9 +48,6 @@ class RaftSnapshotFile final : public raft::SnapshotFile {
 // Writes all chunks of `from` to `to`, and returns the finished copy.
 Result<std::shared_ptr<const raft::SnapshotFile>> copy_snapshot(const raft::SnapshotFile& from,
                                                                 raft::SnapshotWriter& to);
-std::shared_ptr<raft::SnapshotWriter> create_snapshot_writer(std::shared_ptr<DurableFiles> files,
-                                                             SealPtr seal, std::string path,
-                                                             const raft::Snapshot& metadata);
 
 // The current Raft snapshot, in the file `snapshot`, and the temporary files of its possible successors. A
 // successor replaces the current snapshot atomically, by a rename.

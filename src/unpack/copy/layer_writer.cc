@@ -146,12 +146,9 @@ Result<> CopyLayerWriter::write_archive_entry(LocalArchiveReader& reader, archiv
       continue;
     }
     if (S_ISLNK(info.st_mode)) archive_entry_set_symlink(entry_.get(), archive_entry_symlink(from));
-    archive_entry_xattr_reset(from);
-    const char* key;
-    const void* value;
-    size_t size;
-    while (archive_entry_xattr_next(from, &key, &value, &size) == ARCHIVE_OK)
-      if (is_preserved_attribute(key)) archive_entry_xattr_add_entry(entry_.get(), key, value, size);
+    for (const auto& [name, value] : entry_xattrs(from))
+      if (is_preserved_attribute(name))
+        archive_entry_xattr_add_entry(entry_.get(), name.c_str(), value.data(), value.size());
     TRYV(tar_.write_header(entry_.get()));
     if (S_ISREG(info.st_mode)) TRYV(reader.copy_content(tar_, info.st_size));
   }

@@ -62,14 +62,9 @@ Result<std::string> read_acl(archive_entry* member, int wanted_type) {
 // Returns the member's extended attributes sorted by name, including its ACLs in the form of attributes.
 Result<Xattrs> read_xattrs(archive_entry* member) {
   std::map<std::string, std::string> values;
-  const char* name = nullptr;
-  const void* value = nullptr;
-  size_t size = 0;
-  archive_entry_xattr_reset(member);
   // Both GNU tar and libarchive percent-encode names in SCHILY.xattr records, but libarchive does not decode
   // them.
-  while (archive_entry_xattr_next(member, &name, &value, &size) == ARCHIVE_OK)
-    values[url_decode(name)] = size == 0 ? "" : std::string(static_cast<const char*>(value), size);
+  for (const auto& [name, value] : entry_xattrs(member)) values[url_decode(name)] = value;
   for (const auto& [xattr, type] : {std::pair(kAccessAclXattr, ARCHIVE_ENTRY_ACL_TYPE_ACCESS),
                                     std::pair(kDefaultAclXattr, ARCHIVE_ENTRY_ACL_TYPE_DEFAULT)}) {
     if (values.contains(std::string(xattr))) continue;  // GNU tar's --xattrs has stored it with numeric IDs.

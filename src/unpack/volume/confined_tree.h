@@ -13,7 +13,7 @@ namespace panal {
 
 class ConfinedTree {
  public:
-  // set_metadata() translates the containers' IDs with `owners`.
+  // set_metadata() translates user and group IDs with `owners`.
   static Result<ConfinedTree> open(const std::string& path, OwnerMap owners = OwnerMap());
   int root() const { return root_.get(); }
 

@@ -1,8 +1,45 @@
 #include "builder/buildkit/session/session.h"
 
+#include "buildkit.pb.h"
+
 namespace panal {
 
 static constexpr Duration kSessionTimeout = 10s;  // matches the client's own timeout
+
+namespace {
+
+// Adapts a gRPC stream to a byte stream.
+class GrpcTunnel final : public Stream {
+ public:
+  explicit GrpcTunnel(RpcStream& stream) : stream_(stream) {}
+  Task<Result<size_t>> read(std::span<char> into) override {
+    while (buffer_.empty()) {
+      CO_TRY(const auto message, co_await stream_.read());
+      buildkit::Bytes chunk;
+      if (!message || !chunk.ParseFromString(*message)) co_return size_t{0};
+      buffer_ = std::move(*chunk.mutable_data());
+    }
+    const size_t n = std::min(into.size(), buffer_.size());
+    std::copy_n(buffer_.data(), n, into.data());
+    buffer_.erase(0, n);
+    co_return n;
+  }
+  Task<Result<>> write(std::string_view data) override {
+    buildkit::Bytes chunk;
+    chunk.set_data(std::string(data));
+    return stream_.write(chunk.SerializeAsString());
+  }
+  // These do nothing, because the gRPC call owns the stream and ends it.
+  void close_write() override {}
+  Task<void> wait_for_hangup() override { co_return; }
+  void close() override {}
+
+ private:
+  RpcStream& stream_;
+  std::string buffer_;
+};
+
+}  // namespace
 
 Task<Result<std::string>> BuildKitSession::call(std::string method, std::string request) {
   CO_TRY(const auto stream, open(std::move(method), {}));
@@ -23,6 +60,13 @@ Task<void> BuildKitSessions::run(Stream& stream, std::string id, std::string sha
   session->closed()->cancel();
   // A newer session with the same ID may have replaced this one.
   if (const auto it = sessions_.find(id); it != sessions_.end() && it->second == session) sessions_.erase(it);
+}
+
+Task<RpcStatus> BuildKitSessions::run_tunneled(IncomingCall& call) {
+  GrpcTunnel tunnel(call.stream);
+  co_await run(tunnel, call.header("x-docker-expose-session-uuid"),
+               call.header("x-docker-expose-session-sharedkey"));
+  co_return RpcStatus{};
 }
 
 Task<Result<std::shared_ptr<BuildKitSession>>> BuildKitSessions::find(std::string id) {

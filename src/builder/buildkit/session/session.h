@@ -51,6 +51,9 @@ class BuildKitSessions {
   BuildKitSessions(Loop& loop, Grpc& grpc) : loop_(loop), grpc_(grpc) {}
   // Registers a session and returns when the client has closed it.
   Task<void> run(Stream& stream, std::string id, std::string shared_key);
+  // Handles Control.Session. When several builds share a directory, the client opens one session for all of
+  // them, tunneled through this call.
+  Task<RpcStatus> run_tunneled(IncomingCall& call);
   // Returns the session with this ID, or an unconnected one if the ID is empty. It waits briefly, because a
   // session may connect after the build that refers to it.
   Task<Result<std::shared_ptr<BuildKitSession>>> find(std::string id);
