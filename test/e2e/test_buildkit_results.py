@@ -1,10 +1,13 @@
 """What becomes of a build with today's clients: archives, folders, a registry, several platforms; and what is asked of one without building it."""
 
+import hashlib
 import json
 import os
+import subprocess
 import tarfile
 
-from registry import Registry
+from lab import until
+from registry import Registry, tar_of
 from test_buildkit import APP, BuildKitCase
 
 CROSS = """FROM --platform=$BUILDPLATFORM alpine AS tools
@@ -146,3 +149,111 @@ RUN --mount=type=secret,id=key,required=true true
         left = self.docker("buildx", "du", "--verbose").check().out
         self.assertIn("regular", left)
         self.assertNotIn("source.local", left)
+
+
+class EditedContextTest(BuildKitCase):
+    """After a file has changed its size, COPY writes its layer before it knows whether the step is cached."""
+
+    STEP = "[2/2] COPY . /app"
+
+    def setUp(self) -> None:
+        super().setUp()
+        # The large file fills the pipes, so that a layer can be aborted halfway.
+        self.app = self.folder({"Dockerfile": "FROM alpine\nCOPY . /app\n", "large": os.urandom(3_000_000).hex()})
+        self.addCleanup(self.docker, "builder", "prune", "-af")
+
+    def build_with(self, text: str, name: str, expected_end: str) -> str:
+        with open(os.path.join(self.app, "edited"), "w") as file:
+            file.write(text)
+        result = self.build("-t", name, self.app).check()
+        self.assertEqual(self.steps(result)[self.STEP], expected_end, result.err)
+        return str(self.host.inspect(name, "image")["Id"])
+
+    def stored(self, directory: str) -> list[str]:
+        return sorted(os.listdir(os.path.join(self.host.data_root, directory)))
+
+    def assertContent(self, name: str, text: str) -> None:
+        with open(os.path.join(self.app, "large"), "rb") as file:
+            digest = hashlib.sha256(file.read()).hexdigest()
+        script = "sha256sum large && stat -c %h large && cat edited"
+        self.assertEqual(self.docker("run", "--rm", "-w", "/app", name, "sh", "-c", script).check().lines, [f"{digest}  large", "1", text])
+
+    def test_a_revert_is_cached_and_leaves_no_files(self) -> None:
+        first = self.build_with("one", "reverted:1", "DONE")
+        self.assertNotEqual(self.build_with("longer", "reverted:2", "DONE"), first)
+        layers, blobs = self.stored("layers"), self.stored("blobs/sha256")
+        self.assertEqual(self.build_with("one", "reverted:3", "CACHED"), first)
+        self.assertEqual((self.stored("layers"), self.stored("blobs/sha256"), self.stored("ingest")), (layers, blobs, []))
+        self.assertContent("reverted:3", "one")
+        self.build_with("longer", "reverted:4", "CACHED")
+
+    def test_the_layer_equals_that_of_a_build_without_cache(self) -> None:
+        epoch = ("--build-arg", "SOURCE_DATE_EPOCH=1000")
+        self.build(*epoch, self.app).check()
+        with open(os.path.join(self.app, "large"), "a") as file:
+            file.write("more")
+        edited = self.docker("build", "-q", *epoch, self.app).check().line
+        self.assertEqual(self.docker("build", "-q", "--no-cache", *epoch, self.app).check().line, edited)
+
+    def test_the_image_survives_prune_restart_save_and_push(self) -> None:
+        registry = Registry(self.host).start()
+        name = f"{registry.name}/edited:2"
+        self.build_with("one", "edited:1", "DONE")
+        image = self.build_with("longer", name, "DONE")
+        self.docker("rmi", "edited:1").check()
+        self.docker("builder", "prune", "-af").check()
+        self.host.restart()
+        self.assertContent(name, "longer")
+
+        archive = os.path.join(self.host.folder, "edited.tar")
+        self.docker("save", "-o", archive, name).check()
+        self.docker("push", name).check()
+        for command in (("load", "-i", archive), ("pull", name)):
+            self.docker("rmi", name).check()
+            self.docker(*command).check()
+            self.assertEqual(self.host.inspect(name, "image")["Id"], image)
+            self.assertContent(name, "longer")
+
+
+class BuildCleanupTest(BuildKitCase):
+    def test_no_container_mount_or_empty_layer_outlives_a_build(self) -> None:
+        dockerfile = "FROM alpine\nWORKDIR /etc\nCOPY file /\nRUN --mount=from=alpine,target=/base touch /made\n"
+        self.build("-t", "tidy", self.folder({"Dockerfile": dockerfile, "file": "x"})).check()
+        layers = [len(self.host.inspect(name, "image")["RootFS"]["Layers"]) for name in ("alpine", "tidy")]
+        self.assertEqual(layers[1] - layers[0], 2)
+        self.assertEqual(len(os.listdir(os.path.join(self.host.data_root, "layers"))), layers[1])
+        self.assertCode(self.build(self.folder({"Dockerfile": dockerfile + "RUN false\n", "file": "x"})), 1)
+        self.assertEqual(self.host.containers(), [])
+        self.assertLessEqual(set(os.listdir(os.path.join(self.host.data_root, "builds"))), {"cache", "contexts", "history"})
+        self.assertNotIn("/builds/", self.host.run_in("cat", "/proc/self/mountinfo").check().out)
+
+
+class UnpackerThreadsTest(BuildKitCase):
+    def test_the_hashing_thread_is_confined_like_the_first(self) -> None:
+        describe = 'echo $(grep -E "^(CapEff|NoNewPrivs|Seccomp):" $t/status; ls -A $t/root)'
+        script = f"for t in /proc/[0-9]*/task/*; do grep -qx panal-unpack $t/comm && {describe}; done"
+
+        def threads() -> list[str]:
+            lines: list[str] = self.host.run_in("sh", "-c", script).lines
+            return lines if len(lines) == 2 and all("Seccomp: 2" in line for line in lines) else []
+
+        sender = self.host.stream("load", stdin=True)
+        self.addCleanup(sender.stop)
+        sender.send(tar_of({"half": bytes(1 << 20)})[:500_000])
+        for line in until(threads, "both threads have the seccomp filter"):
+            # The root holds at most the file that is being received.
+            self.assertRegex(line, r"^CapEff: 000000008800001b NoNewPrivs: 1 Seccomp: 2( 0)?$")
+
+
+class LargeLoadTest(BuildKitCase):
+    def test_blobs_that_are_written_back_early_arrive_intact(self) -> None:
+        app = self.folder({"Dockerfile": "FROM alpine\nCOPY a /\nCOPY b /\n", "a": os.urandom(5 << 20).hex(), "b": os.urandom(5 << 20).hex()})
+        archive = os.path.join(self.host.folder, "large.tar")
+        self.build("-o", f"type=docker,dest={archive},name=large", app).check()
+        self.docker("builder", "prune", "-af").check()
+        for _ in range(2):  # The second load finds all blobs in the store.
+            self.docker("load", "-i", archive).check()
+        self.host.restart()
+        expected = subprocess.run(["sha256sum", "a", "b"], cwd=app, check=True, capture_output=True, text=True).stdout
+        self.assertEqual(self.docker("run", "--rm", "large", "sha256sum", "a", "b").check().out, expected)
+        self.assertEqual(os.listdir(os.path.join(self.host.data_root, "ingest")), [])
