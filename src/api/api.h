@@ -9,7 +9,7 @@
 
 #include "api/query_parameters.h"
 #include "base/json.h"
-#include "builder/builder.h"
+#include "builder/build.h"
 #include "engine/containers/containers.h"
 #include "engine/images/push.h"
 #include "io/file_watch.h"

@@ -3,11 +3,8 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "builder/buildkit/cache_service.h"
-#include "builder/buildkit/capabilities.h"
 #include "builder/buildkit/errors.h"
-#include "builder/buildkit/history_service.h"
 #include "builder/buildkit/messages.h"
-#include "builder/buildkit/session/tunnel.h"
 #include "engine/images/emulation.h"
 
 namespace panal {
@@ -41,6 +38,27 @@ buildkit::Definition make_result_definition(LayerStore& layers, const std::strin
   return out;
 }
 
+// Handles LLBBridge.Ping, whose response announces the builder's features.
+Task<RpcStatus> send_capabilities(IncomingCall& call) {
+  buildkit::Pong out;
+  const auto enable = [](buildkit::Capability& capability, const char* name) {
+    capability.set_id(name);
+    capability.set_enabled(true);
+  };
+  for (const char* name : {"return", "proto.refarray", "reference.output", "gateway.evaluate",
+                           "gateway.solve.metadata", "frontend.inputs", "readfile", "statfile"})
+    enable(*out.add_frontend(), name);
+  // Clients check these before they send several outputs or the definition of a remote source. They skip
+  // caches of the types gha and s3 because those are missing here.
+  for (const char* name :
+       {"exporter.multiple", "constraints", "platform", "meta.description", "meta.exportcache",
+        "meta.ignorecache", "file.base", "source.http", "source.git", "source.git.checksum",
+        "source.git.fullurl", "source.git.httpauth", "source.git.keepgitdir", "source.git.knownsshhosts",
+        "source.git.mountsshsock", "source.git.skipsubmodules", "source.git.subdir"})
+    enable(*out.add_definitions(), name);
+  co_return co_await send_response(call, out);
+}
+
 Task<RpcStatus> reject_unknown_method(IncomingCall& call) {
   constexpr int kUnimplementedCode = 12;
   co_return RpcStatus{kUnimplementedCode, call.method + " is not supported yet", ""};
@@ -60,7 +78,7 @@ Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
   if (is_control("Info")) return get_info(call);
   if (is_control("Solve")) return handle_solve(call);
   if (is_control("Status")) return stream_status(call);
-  if (is_control("Session")) return serve_shared_session(call);
+  if (is_control("Session")) return sessions_.run_tunneled(call);
   if (is_control("DiskUsage")) return serve_disk_usage(cache_, call);
   if (is_control("Prune")) return serve_prune(cache_, deps_.loop.wall_now(), call);
   if (is_control("ListenBuildHistory")) return serve_list_history(deps_.loop, history_, call);
@@ -69,7 +87,7 @@ Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
   const auto is_bridge = [&call](const char* name) {
     return call.method == std::string("/moby.buildkit.v1.frontend.LLBBridge/") + name;
   };
-  if (is_bridge("Ping")) return ping(call);
+  if (is_bridge("Ping")) return send_capabilities(call);
   if (is_bridge("Solve")) return solve_frontend(call);
   if (is_bridge("ReadFile") || is_bridge("StatFile")) return read_file(call);
   if (is_bridge("Return")) return handle_return(call);
@@ -240,28 +258,14 @@ Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   co_return RpcStatus{};
 }
 
-// Handles Control.Session. When several builds share a directory, the client opens one session for all of
-// them, tunneled through this call.
-Task<RpcStatus> BuildKitServer::serve_shared_session(IncomingCall& call) {
-  GrpcTunnel tunnel(call.stream);
-  co_await sessions_.run(tunnel, call.header("x-docker-expose-session-uuid"),
-                         call.header("x-docker-expose-session-sharedkey"));
-  co_return RpcStatus{};
-}
-
 // ---- LLBBridge
-
-Task<RpcStatus> BuildKitServer::ping(IncomingCall& call) {
-  co_return co_await send_response(call, builder_capabilities());
-}
 
 Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const IncomingCall& call) {
   const std::string ref = call.header("buildkit-controlapi-buildid");
   if (ref.empty()) co_return fail(Code::kInvalid, call.method + ": the request has no build ID");
   const SolvePtr solve = find_or_create_solve(ref);
-  const MonoTime deadline = deps_.loop.now() + kSolveStartTimeout;
-  while (!solve->request && deps_.loop.now() < deadline)
-    (void)co_await solve->changed.wait(deps_.loop, deadline - deps_.loop.now());
+  co_await solve->changed.wait_until(
+      deps_.loop, [&] { return solve->request.has_value(); }, kSolveStartTimeout);
   // Control.Solve has not arrived, so the entry that this call has created is dropped again.
   if (!solve->request) {
     solves_.erase(ref);

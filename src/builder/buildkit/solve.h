@@ -1,17 +1,26 @@
-// A solve is one build that a BuildKit client has requested, identified by its reference. It parses the
-// request, runs a Build for each platform and exports the results. The calls that belong to it arrive on
-// several connections, and BuildKitServer (server.h) handles them.
+// A solve is one build that a BuildKit client has requested, identified by a random reference (`ref`). It
+// parses the request, runs a Build for each platform and exports the results. The calls that belong to it
+// arrive on several connections, and BuildKitServer (server.h) handles them.
 //
-// A subrequest asks for information about the Dockerfile, such as lint results, instead of a build. A vertex
-// is one step in the client's progress output.
+// A subrequest asks for information about the Dockerfile, such as lint results, instead of a build.
 #pragma once
 #include "builder/buildkit/client_inputs.h"
+#include "builder/buildkit/outputs.h"
 #include "builder/buildkit/remote_sources.h"
-#include "builder/buildkit/solve_spec.h"
 #include "builder/buildkit/step_reporter.h"
 #include "io/async_mutex.h"
 
 namespace panal {
+
+// The builds that a request asks for, and the destinations of their results.
+struct SolveSpec {
+  std::vector<BuildRequest> builds;  // one for each platform, at least one
+  std::vector<BuildOutput> outputs;
+  std::vector<RemoteCacheOptions> cache_exports, cache_imports;
+  std::vector<std::string> warnings;  // about options that have no effect
+
+  bool is_multi_platform() const { return builds.size() > 1; }
+};
 
 class BuildKitSolve {
  public:

@@ -1,6 +1,5 @@
-#include "unpack/tar_headers.h"
+#include "unpack/archive_reader.h"
 
-#include <archive.h>
 #include <archive_entry.h>
 #include <locale.h>
 
@@ -34,6 +33,17 @@ int TarHeaders::next(archive* reader, archive_entry** entry) {
   const int64_t padded_end = (data_end_ + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
   const bool ended_in_padding = position >= data_end_ && position < padded_end;
   return code == ARCHIVE_FATAL && ended_in_padding ? ARCHIVE_EOF : code;
+}
+
+std::vector<std::pair<std::string, std::string>> entry_xattrs(archive_entry* entry) {
+  std::vector<std::pair<std::string, std::string>> xattrs;
+  const char* name = nullptr;
+  const void* value = nullptr;
+  size_t size = 0;
+  archive_entry_xattr_reset(entry);
+  while (archive_entry_xattr_next(entry, &name, &value, &size) == ARCHIVE_OK)
+    xattrs.emplace_back(name, std::string_view(static_cast<const char*>(value), size));
+  return xattrs;
 }
 
 }  // namespace panal
