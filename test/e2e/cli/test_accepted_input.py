@@ -62,7 +62,7 @@ class EngineInputTest(EngineCase):
         self.docker("rmi", image).check()
 
     def test_a_quiet_push_prints_nothing(self) -> None:
-        registry = Registry(self.host).start()
+        registry = Registry(self.host, name="push-registry").start()
         self.addCleanup(registry.stop)
         for number, command in enumerate(("--progress quiet push", "push --quiet")):
             image = f"{registry.name}/quiet{number}"
