@@ -14,7 +14,7 @@ static bool has_attachment(const Container& container) {
                              [](const auto& entry) { return !entry.second.attachment.empty(); });
 }
 
-ContainerAttachments::ContainerAttachments(Deps deps) : deps_(std::move(deps)) {
+ContainerAttachments::ContainerAttachments(Deps deps) : deps_(deps) {
   for (const auto& [id, live] : deps_.containers.all())
     if (has_attachment(live->record)) attached_containers_.insert(id);
 }

@@ -78,6 +78,7 @@ TEST_CASE("mount resolver: the modes of -v and the options of --tmpfs reach the 
   REQUIRE(f.run(resolver.resolve(c)));
 
   std::vector<std::string> modes;
+  modes.reserve(c.mounts.size());
   for (const MountPoint& point : c.mounts) modes.push_back(point.destination + " " + point.mode);
   CHECK(modes ==
         std::vector<std::string>{"/bind ro,Z", "/named z", "/anonymous ", "/mount ", "/tmp size=1m"});

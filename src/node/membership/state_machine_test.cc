@@ -98,7 +98,7 @@ TEST_CASE("membership: no sequence of inputs overlaps operations or leaves state
                                                  UnlockFailed{},
                                                  Erased{},
                                                  Finished{}};
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(cert-msc51-cpp): the test must be reproducible.
   std::set<Phase> phases;
   State state;
   for (int step = 0; step < 20'000; ++step) {
