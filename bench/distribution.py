@@ -23,7 +23,8 @@ class PullingEngine(Engine):
     """Unlike on other test hosts, Docker pulls the images of its tasks."""
 
     def _ask(self, request: dict[str, Any]) -> Any:
-        request.get("env", {}).pop("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE", None)
+        if "env" in request:
+            request["env"]["DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"] = "0"
         return super()._ask(request)
 
 
