@@ -236,6 +236,7 @@ std::string Story::lose_power() {
            !node_.files->list("/swarm/raft")->empty();
   };
   if (keeps_raft_state()) return "a worker keeps the Raft state";
+  if (leaves() && node_.files->errors > 0) return "";  // The disk may have kept identity.json.
   const std::string node_id = node_.node_id();
   world_.crash(node_.index, SimWorld::Crash::kMachine);
   if (!wait_until_done() || node_.node_id() != node_id) return "the result has not survived a power loss";
