@@ -38,7 +38,7 @@ class Event {
 //   while (co_await sleep_unless_cancelled(loop, backoff.next_delay(), stop)) ...
 Task<bool> sleep_unless_cancelled(Loop& loop, Duration duration, CancelToken& cancel);
 
-// Works like Event::wait_until(), for a condition whose changes nobody announces.
+// Works like Event::wait_until(), for a condition that has no Event.
 Task<bool> poll_until(Loop& loop, Duration interval, std::function<bool()> condition,
                       std::optional<Duration> timeout = std::nullopt, CancelToken* cancel = nullptr);
 

@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(WaitFixture, "wait: a cancellation ends a sleep at once, and p
   CHECK(result == false);
 }
 
-TEST_CASE_FIXTURE(WaitFixture, "wait: polling sees a change that nobody announces, until the timeout") {
+TEST_CASE_FIXTURE(WaitFixture, "wait: polling sees a change without a notification, until the timeout") {
   start(poll_until(loop, 1s, [this] { return is_ready; }, 1500ms));
   loop.advance(1500ms);
   CHECK(result == false);

@@ -14,7 +14,7 @@ class RebalancingTest(SwarmCase):
         return sorted(row["Node"] for row in self.cluster.tasks(name))
 
     def test_tasks_spread_again(self):
-        """By the label, and by hand without it. Nobody who asks notices."""
+        """By the label, and by hand without it. No request fails."""
         self.docker("node", "update", "--availability", "drain", "node5").check()
         on_workers = ("--replicas", "4", "--constraint", "node.role==worker", "--update-monitor", "1s")
         self.create("web", "--label", "panal.rebalance=yes after=1s", *on_workers, "-p", "8080:3000")
