@@ -8,8 +8,6 @@ namespace panal {
 
 static constexpr Duration kBundleUpdateDelay = 50ms;
 static constexpr Duration kRotationPollInterval = 200ms;
-static constexpr Duration kRotationBackoffStep = 500ms;
-static constexpr Duration kMaxRotationBackoff = 30s;
 
 std::optional<ClusterSettings> next_rotation_phase(const Store& store, Crypto& crypto) {
   const RotationStatus status = rotation_status(store, crypto);
@@ -35,7 +33,7 @@ void RootRotation::schedule() {
   const bool is_outdated = is_bundle_outdated();
   // A current bundle with a single root means that no rotation is in progress.
   if (!is_outdated && split_certificates(deps_.identity.credentials().ca_bundle).size() < 2) return;
-  timer_.start((is_outdated ? kBundleUpdateDelay : kRotationPollInterval) + backoff_,
+  timer_.start((is_outdated ? kBundleUpdateDelay : kRotationPollInterval) + retry_delay_,
                [this] { deps_.background.spawn(reconcile()); });
 }
 
@@ -105,7 +103,8 @@ Task<Result<>> RootRotation::advance() {
 // Without a backoff, every node would retry several times a second against a full disk or an unreachable
 // external CA.
 void RootRotation::update_backoff(bool succeeded) {
-  backoff_ = succeeded ? 0s : std::min<Duration>(backoff_ * 2 + kRotationBackoffStep, kMaxRotationBackoff);
+  if (succeeded) backoff_.reset();
+  retry_delay_ = succeeded ? 0s : backoff_.next_delay();
 }
 
 }  // namespace panal

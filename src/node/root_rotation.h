@@ -8,6 +8,7 @@
 // the next phase once all nodes have reported the current one. As in SwarmKit, a node that is down blocks the
 // rotation.
 #pragma once
+#include "base/backoff.h"
 #include "ca/rotation_status.h"
 #include "node/agent_host.h"
 #include "node/certificate_renewer.h"
@@ -40,7 +41,8 @@ class RootRotation {
   Deps deps_;
   std::string desired_bundle_;  // Empty until the leader has sent one.
   Timer timer_;
-  Duration backoff_{};
+  Backoff backoff_{500ms, 30s};
+  Duration retry_delay_{};  // Zero after a success.
 };
 
 }  // namespace panal
