@@ -87,11 +87,8 @@ HostFacts read_host_facts(const DaemonOptions& options) {
   facts.config_file = options.config_file;
   struct stat info{};
   if (::stat("/proc/self/exe", &info) == 0) facts.installed = WallTime(std::chrono::seconds(info.st_mtime));
-  for (const char* program : {"conmon", "crun"})
-    if (find_program(program).empty()) facts.missing_programs.emplace_back(program);
-  // The PATH of users other than root lacks the sbin directories.
-  if (find_program("nft").empty() && find_program("/usr/sbin/nft").empty())
-    facts.missing_programs.emplace_back("nft");
+  for (const char* program : {"conmon", "crun", "nft"})
+    if (find_program(required_program_path(program)).empty()) facts.missing_programs.emplace_back(program);
   if (find_program(own_executable().parent_path() / "panal-unpack").empty())
     facts.missing_programs.emplace_back("panal-unpack");
   return facts;

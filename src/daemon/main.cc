@@ -47,6 +47,7 @@
 #include "sys/loop/unix_listener.h"
 #include "sys/network/linux_host_network.h"
 #include "sys/network/linux_network.h"
+#include "sys/process/find_program.h"
 #include "sys/process/git_cli.h"
 #include "sys/raft/libraft_core.h"
 #include "sys/rpc/grpc_transport.h"
@@ -243,6 +244,7 @@ Result<ContainerSettings> prepare_container_settings(AsioLoop& loop, const Daemo
       .volumes_view = docker_volumes_view(options.data_root),
       .boot_id = boot_id(),
       .execs_dir = options.exec_root + "/execs",
+      .init_path = required_program_path("tini-static"),
       .cgroup_v2 = info.cgroup_v2,
       .machine = limits,
       .seccomp = std::move(seccomp),
@@ -356,8 +358,9 @@ Result<> run(DaemonOptions options) {
                        .ip6tables = options.ip6tables,
                        .ip_forward = options.ip_forward,
                        .ip_forward_no_drop = options.ip_forward_no_drop});
-  CrunRuntime runtime(loop, {options.exec_root + "/crun", options.exec_root + "/exits",
-                             options.exec_root + "/runtimes", program_dir + "/panal-slim.so"});
+  CrunRuntime runtime(
+      loop, {options.exec_root + "/crun", options.exec_root + "/exits", options.exec_root + "/runtimes",
+             program_dir + "/panal-slim.so", required_program_path("conmon"), required_program_path("crun")});
   LinuxHostFiles host_files;
   Events events(loop);
   Images images(loop, layers, *db, events, boot_id());

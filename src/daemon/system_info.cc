@@ -175,8 +175,9 @@ static Task<std::vector<Component>> query_components(AsioLoop& loop,
                                                      std::shared_ptr<std::vector<Component>> cache) {
   if (!cache->empty()) co_return *cache;
   std::vector<Component> found;
-  for (const char* name : {"crun", "conmon", "tini"}) {
-    auto out = co_await run_program(loop, {name, "--version"}, {}, 5s);
+  for (const std::string name : {"crun", "conmon", "tini"}) {
+    const std::string program = required_program_path(name == "tini" ? "tini-static" : name);
+    auto out = co_await run_program(loop, {program, "--version"}, {}, 5s);
     found.push_back(parse_component_version(name, out ? out->out : ""));
   }
   *cache = found;

@@ -64,8 +64,7 @@ Result<> add_site_bridge(Rtnl& rtnl, const LabSite& site) {
 
 // Loads nftables rules into the calling thread's namespace.
 Result<> load_rules(const std::string& rules) {
-  // PATH may lack /usr/sbin, where nft is usually installed.
-  const std::string nft = find_program("nft").empty() ? "/usr/sbin/nft" : "nft";
+  const std::string nft = required_program_path("nft");
   TRY(const auto result, client::capture_output({.argv = {nft, "-f", "-"}}, rules));
   if (result.exit.code == 0) return {};
   return fail(Code::kInternal,

@@ -116,7 +116,7 @@ class FileLoader {
     const int file = sources_.add(path == "-" ? "(standard input)" : path);
     auto documents = parse_yaml_tree(*text, file);
     if (!documents) return fail(Code::kInvalid, sources_.path_of(file) + ":" + documents.error().message);
-    std::erase_if(*documents, &YamlNode::is_null);
+    std::erase_if(*documents, [](const YamlNode& document) { return document.is_null(); });
     // Files that are reached through `extends` and `include` can be loaded any number of times, so they count
     // toward the expansion limit.
     if (!include_chain_.empty() || extended_file_dirs_.contains(path)) {

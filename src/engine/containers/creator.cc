@@ -152,8 +152,10 @@ Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlat
   set_command(c);
   fill_host_defaults(c.host);
   if (c.host.init.value_or(settings.defaults.init) && !host_.files.exists(settings.init_path))
-    return fail(Code::kInvalid,
-                "--init requires " + settings.init_path + ", which is missing: install the tini package");
+    return fail(
+        Code::kInvalid,
+        "--init requires " + settings.init_path +
+            ", which is missing: install the tini package, or tini-static if that is a separate package");
   return {};
 }
 

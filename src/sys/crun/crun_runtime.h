@@ -25,7 +25,7 @@ struct CrunPaths {
   std::string exits;            // conmon's --exit-dir
   std::string custom_runtimes;  // the state of containers with a custom runtime
   std::string slim;             // panal-slim.so; unused if empty or missing
-  std::string conmon = "/usr/bin/conmon", crun = "/usr/bin/crun";
+  std::string conmon, crun;
 };
 
 class CrunRuntime final : public Runtime {

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "sys/netlink/namespaces.h"
+#include "sys/process/find_program.h"
 #include "sys/process/spawn.h"
 
 namespace panal {
@@ -15,7 +16,7 @@ static constexpr Duration kRepairRetryDelay = 1s;
 static constexpr Duration kNftTimeout = 60s;
 
 Task<Result<>> run_nft(AsioLoop& loop, std::string ns_path, std::string ruleset) {
-  std::vector<std::string> argv = {"nft", "-f", "-"};
+  std::vector<std::string> argv = {required_program_path("nft"), "-f", "-"};
   if (!ns_path.empty()) argv.insert(argv.begin(), {"nsenter", "--net=" + ns_path});
   CO_TRY(const auto output, co_await run_program(loop, std::move(argv), std::move(ruleset), kNftTimeout));
   if (output.status != 0) co_return fail(Code::kInternal, "nft: " + std::string(trim(output.err)));
