@@ -1,6 +1,9 @@
 #include "sys/network/ruleset_watch.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cstring>
 
 #include "base/log.h"
 #include "base/text.h"
@@ -19,6 +22,13 @@ Task<Result<>> run_nft(AsioLoop& loop, std::string ns_path, std::string ruleset)
   std::vector<std::string> argv = {required_program_path("nft"), "-f", "-"};
   if (!ns_path.empty()) argv.insert(argv.begin(), {"nsenter", "--net=" + ns_path});
   CO_TRY(const auto output, co_await run_program(loop, std::move(argv), std::move(ruleset), kNftTimeout));
+  // An old nft crashes when it reads a set that a newer one has created, even in another table.
+  if (const int signal = output.status - 128; signal > 0)
+    co_return fail(
+        Code::kInternal,
+        fmt::format("nft was terminated by signal {} ({}). A newer nft, such as one in a container on "
+                    "the host's network, may have created rules that it cannot read; upgrade nftables",
+                    signal, ::strsignal(signal)));
   if (output.status != 0) co_return fail(Code::kInternal, "nft: " + std::string(trim(output.err)));
   co_return Result<>{};
 }
