@@ -105,25 +105,28 @@ Result<ConmonResponse> parse_conmon_line(const std::string& line) {
 // Docker CLI derives the exit codes 126 and 127 of `docker run` from the text of this error.
 static Error translate_runtime_error(const std::string& text, const std::string& program) {
   const auto mentions = [&text](std::string_view phrase) { return text.find(phrase) != std::string::npos; };
-  // These are the messages of crun 1.8 about the executable, mapped to runc's.
+  // crun 1.21 has changed its messages about the executable. Both forms are mapped to runc's.
+  const bool cannot_open = mentions("open executable: ") || mentions("open `" + program + "`: ");
   std::string reason;
-  if (mentions("not found in $PATH"))
-    reason = program.find('/') == std::string::npos ? "executable file not found in $PATH"
-                                                    : "stat " + program + ": no such file or directory";
-  else if (mentions("open executable: No such file"))
+  if (mentions("in $PATH") && !program.contains('/'))
+    reason = "executable file not found in $PATH";
+  else if ((mentions("executable file `") && mentions("` not found")) ||
+           (cannot_open && mentions("No such file")))
     reason = "stat " + program + ": no such file or directory";
-  else if (mentions("open executable: Not a directory"))
+  else if (cannot_open && mentions("Not a directory"))
     reason = "stat " + program + ": not a directory";
-  else if (mentions("open executable: Operation not permitted") ||
-           mentions("open executable: Is a directory"))
+  else if (mentions("` is not a regular file") ||
+           (cannot_open && (mentions("Operation not permitted") || mentions("Is a directory"))))
     reason = "is a directory";  // or another kind of non-regular file
-  else if (mentions("open executable: Permission denied"))
+  else if (mentions("` exists but it is not executable") || (cannot_open && mentions("Permission denied")))
     reason = "permission denied";
   if (!reason.empty()) return {Code::kInvalid, "exec: \"" + program + "\": " + reason + ": unknown"};
-  // Other messages quote a path, as in "exec container process `/x`: Exec format error".
+  // These messages quote a path, as in "exec container process `/x`: Exec format error". In the others, the
+  // path is that of a mount, a device or a cgroup.
   const size_t open = text.find('`'), close = text.find('`', open + 1);
-  const std::string name =
-      open != std::string::npos && close != std::string::npos ? text.substr(open + 1, close - open - 1) : "";
+  const bool names_command = (mentions("exec container process") || mentions("chdir to")) &&
+                             open != std::string::npos && close != std::string::npos;
+  const std::string name = names_command ? text.substr(open + 1, close - open - 1) : "";
   if (mentions("No such file or directory"))
     return {Code::kInvalid, (name.empty() ? text : "exec: \"" + name + "\": stat " + name) +
                                 ": no such file or directory: unknown"};

@@ -4,11 +4,12 @@
 
 namespace panal {
 
+static std::string translated(const char* crun, const char* program) {
+  const std::string text = runtime_error(crun, program).message;
+  return text.substr(text.find("OCI runtime create failed: ") + 27);
+}
+
 TEST_CASE("crun's errors are translated to Docker's messages") {
-  const auto translated = [](const char* crun, const char* program) {
-    const std::string text = runtime_error(crun, program).message;
-    return text.substr(text.find("OCI runtime create failed: ") + 27);
-  };
   CHECK(translated("executable file `nosuch` not found in $PATH: No such file or directory", "nosuch") ==
         "exec: \"nosuch\": executable file not found in $PATH: unknown");
   CHECK(translated("executable file `/no/such` not found in $PATH: No such file or directory", "/no/such") ==
@@ -23,6 +24,24 @@ TEST_CASE("crun's errors are translated to Docker's messages") {
         "exec: \"/no\": stat /no: no such file or directory: unknown");
   CHECK(translated("writing file `cpuset.cpus`: Numerical result out of range", "sh") ==
         "writing file `cpuset.cpus`: Numerical result out of range: unknown");
+}
+
+TEST_CASE("the errors of crun 1.21 and later are translated to the same messages") {
+  CHECK(translated("executable file `/no/such` not found: No such file or directory", "/no/such") ==
+        "exec: \"/no/such\": stat /no/such: no such file or directory: unknown");
+  CHECK(translated("the path `/etc/passwd` exists but it is not executable: Operation not permitted",
+                   "/etc/passwd") == "exec: \"/etc/passwd\": permission denied: unknown");
+  CHECK(translated("the path `/etc` is not a regular file: Operation not permitted", "/etc") ==
+        "exec: \"/etc\": is a directory: unknown");
+  CHECK(translated("cannot open `/etc/passwd/x`: Not a directory", "/etc/passwd/x") ==
+        "exec: \"/etc/passwd/x\": stat /etc/passwd/x: not a directory: unknown");
+  CHECK(translated("cannot find `` in $PATH: No such file or directory", "") ==
+        "exec: \"\": executable file not found in $PATH: unknown");
+}
+
+TEST_CASE("a missing file of the host is not reported as a missing command") {
+  const std::string text = translated("open `/sys/fs/cgroup/a/memory.max`: No such file or directory", "sh");
+  CHECK(text.starts_with("open `/sys/fs/cgroup/a/memory.max`: "));
 }
 
 TEST_CASE("runtime errors about the command have a typed reason") {
