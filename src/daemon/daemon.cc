@@ -43,7 +43,7 @@ static acme::NameServers::Deps host_dns(ApiDeps& deps) {
     return deps.networks.kernel().forward_dns(std::move(query), std::move(servers),
                                               KernelNetwork::DnsTransport::kUdp);
   };
-  return {deps.entropy, exchange, [] { return host_resolver().servers; }};
+  return {deps.entropy, exchange, [] { return host_resolver().direct.servers; }};
 }
 
 static IngressCertificates::Deps certificate_deps(ApiDeps& deps, WebCrypto& crypto) {
@@ -173,10 +173,10 @@ Task<void> Daemon::handle_signals() {
 // Updates the containers whenever the host's resolver configuration changes, and once at startup. It polls,
 // because the file may be rewritten, replaced, a link that is redirected, or a bind mount.
 Task<void> Daemon::watch_host_resolver() {
-  for (ResolvConf applied;; co_await deps_.loop.sleep(kHostResolverPollInterval)) {
-    ResolvConf current = host_resolver();
+  for (HostResolver applied;; co_await deps_.loop.sleep(kHostResolverPollInterval)) {
+    HostResolver current = host_resolver();
     // A host without servers is between two networks, or its file is being written.
-    if (current == applied || current.servers.empty()) continue;
+    if (current == applied || current.direct.servers.empty()) continue;
     applied = std::move(current);
     for (const LivePtr& live : deps_.containers.records().snapshot())
       scope_.spawn(deps_.containers.networking().follow_host_resolver(live));

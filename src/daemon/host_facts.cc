@@ -120,7 +120,8 @@ Task<void> probe_into(AsioLoop& loop, std::string address, DnsProbe& result) {
 Task<DnsFacts> dns_facts(AsioLoop& loop, std::vector<std::string> configured) {
   constexpr size_t kMaxServers = 3;  // as in the C library
   DnsFacts facts{.from_settings = !configured.empty()};
-  std::vector<std::string> servers = facts.from_settings ? std::move(configured) : host_resolver().servers;
+  std::vector<std::string> servers =
+      facts.from_settings ? std::move(configured) : host_resolver().direct.servers;
   servers.resize(std::min(servers.size(), kMaxServers));
 
   std::vector<DnsProbe> results(servers.size());

@@ -151,13 +151,14 @@ DeviceDrivers find_device_drivers(const DaemonOptions& options) {
   return out;
 }
 
-ResolvConf host_resolver() {
-  auto conf = parse_resolv_conf(read_file("/etc/resolv.conf", 1 << 20).value_or(""));
-  // This is the systemd-resolved stub, which a container cannot reach from its own network namespace.
-  if (conf.servers == std::vector<std::string>{"127.0.0.53"})
-    if (auto upstream = read_file("/run/systemd/resolve/resolv.conf", 1 << 20))
-      conf = parse_resolv_conf(*upstream);
-  return conf;
+HostResolver host_resolver() {
+  constexpr size_t kMaxBytes = 1 << 20;
+  const ResolvConf own = parse_resolv_conf(read_file("/etc/resolv.conf", kMaxBytes).value_or(""));
+  const bool is_systemd_stub = own.servers == std::vector<std::string>{"127.0.0.53"};
+  if (is_systemd_stub)
+    if (const auto upstream = read_file("/run/systemd/resolve/resolv.conf", kMaxBytes))
+      return {own, parse_resolv_conf(*upstream)};
+  return {own, own};
 }
 
 // Parses --version output, which has a line such as "crun version 1.8.1" and may have a "commit: " line.

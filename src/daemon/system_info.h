@@ -17,9 +17,8 @@ std::string file_system_of(const std::string& path);
 DeviceDrivers find_device_drivers(const DaemonOptions& options);
 // Copies the settings that a configuration reload can change.
 void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options);
-// Reads the host's resolver configuration, which can change at any time. If the only server is the
-// systemd-resolved stub, its upstream servers are returned.
-ResolvConf host_resolver();
+// Reads the host's resolver configuration, which can change at any time.
+HostResolver host_resolver();
 // Returns a function that queries the versions of crun, conmon and tini on first use and caches them.
 std::function<Task<std::vector<Component>>()> make_component_lookup(AsioLoop& loop);
 // Returns the kernel's architecture under Go's name, such as "amd64". Unlike SystemInfo::architecture, it

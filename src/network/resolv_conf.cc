@@ -36,6 +36,13 @@ ResolvConf parse_resolv_conf(std::string_view text) {
   return out;
 }
 
+std::vector<std::string> HostResolver::all_servers() const {
+  std::vector<std::string> out = own.servers;
+  for (const auto& server : direct.servers)
+    if (std::ranges::find(out, server) == out.end()) out.push_back(server);
+  return out;
+}
+
 std::vector<std::string> non_loopback_servers(const std::vector<std::string>& servers) {
   std::vector<std::string> out;
   for (const auto& s : servers)

@@ -13,6 +13,18 @@ struct ResolvConf {
 
 // Skips comments and unknown lines. The last `search` or `domain` line wins.
 ResolvConf parse_resolv_conf(std::string_view text);
+
+struct HostResolver {
+  ResolvConf own;  // /etc/resolv.conf
+  // For queries that do not start in the host's network namespace. If `own` names only the stub of
+  // systemd-resolved, this has its upstream servers, which may not know the names of a VPN.
+  ResolvConf direct;
+  bool operator==(const HostResolver&) const = default;
+
+  // Returns the servers of `own`, followed by the others, which apply while the stub is down.
+  std::vector<std::string> all_servers() const;
+};
+
 // Returns the servers that a container can reach directly, which excludes the host's loopback addresses.
 std::vector<std::string> non_loopback_servers(const std::vector<std::string>& servers);
 

@@ -39,7 +39,7 @@ struct SimulatedHost {
   Images images{loop, layers, db, events, "boot"};
   Networks networks{loop,   entropy,
                     kernel, db,
-                    events, {.namespaces = "/run/netns", .host_resolver = [] { return ResolvConf{}; }}};
+                    events, {.namespaces = "/run/netns", .host_resolver = [] { return HostResolver{}; }}};
   Volumes volumes{loop, entropy, db, events, layers, machine.files, engine_sim::kVolumesDir, {}, nullptr};
   Records records{loop, db};
   Signal<const Container&> changed;

@@ -12,16 +12,18 @@ namespace panal {
 static constexpr uint32_t kDnsTtlSeconds = 600;  // As in Docker.
 
 std::string EmbeddedResolver::resolv_conf(const Container& container) const {
-  return container_resolv_conf(options_.host_resolver(), options_.defaults.resolv,
-                               {container.host.dns, container.host.dns_search, container.host.dns_options},
-                               mode_of(container));
+  const HostResolver host = options_.host_resolver();
+  const ResolverMode mode = mode_of(container);
+  return container_resolv_conf(
+      mode == ResolverMode::kDirect ? host.direct : host.own, options_.defaults.resolv,
+      {container.host.dns, container.host.dns_search, container.host.dns_options}, mode);
 }
 
 ResolverMode EmbeddedResolver::mode_of(const Container& container) const {
   if (network_mode(container) == "host") return ResolverMode::kHostNetwork;
   // Every network except the default bridge has DNS names.
   if (container.networks.size() > container.networks.count("bridge")) return ResolverMode::kEmbedded;
-  return default_bridge_resolver_mode(options_.host_resolver(), options_.defaults.resolv,
+  return default_bridge_resolver_mode(options_.host_resolver().direct, options_.defaults.resolv,
                                       {container.host.dns, {}, {}});
 }
 
@@ -191,7 +193,7 @@ std::vector<KernelNetwork::DnsUpstream> EmbeddedResolver::upstreams(const std::s
     for (const auto& server : daemon)
       non_loopback_servers({server}).empty() ? from_host(server) : from_container(server);
   } else {
-    std::ranges::for_each(options_.host_resolver().servers, from_host);
+    std::ranges::for_each(options_.host_resolver().all_servers(), from_host);
   }
   return out;
 }

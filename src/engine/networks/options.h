@@ -28,7 +28,7 @@ struct NetworkDefaults {
 
 struct NetworksOptions {
   std::string namespaces;  // The directory of the namespace files.
-  std::function<ResolvConf()> host_resolver;
+  std::function<HostResolver()> host_resolver;
   NetworkDefaults defaults;
   std::string bridge_name = "panal0";
 };

@@ -7,6 +7,29 @@ from case import EngineCase
 RECORDS = {"registry.example": "192.0.2.77"}
 
 
+class SystemdResolvedTest(EngineCase):
+    """Only the stub knows the names of a VPN. As in Docker, only the default bridge bypasses it."""
+
+    images = ("alpine",)
+
+    @classmethod
+    def setUpClass(cls):
+        cls.host = lab.Host(cls.images, cls.engine_flags, name_server="127.0.0.53")
+        cls.addClassCleanup(cls.host.close)
+        cls.host.__enter__()
+        cls.host.run_in("sh", "-ec", f"mkdir -p /run/systemd/resolve; echo nameserver {lab.CLIENT_ADDRESS} > /run/systemd/resolve/resolv.conf").check()
+        if lab.IS_DOCKERD:
+            cls.host.restart()  # it looks for the stub only once
+
+    def test_which_server_each_network_uses(self):
+        self.docker("network", "create", "own").check()
+        self.enterContext(net.name_server(self.host, {"db.corp.test": "192.0.2.77"}, netns="host", address="127.0.0.53"))
+        self.enterContext(net.name_server(self.host, {"db.corp.test": "192.0.2.88"}))
+        for network, address in ("own", "192.0.2.77"), ("host", "192.0.2.77"), ("bridge", "192.0.2.88"):
+            with self.subTest(network):
+                self.assertIn(address, self.docker("run", "--rm", "--network", network, "alpine", "nslookup", "db.corp.test").out)
+
+
 class LocalResolverTest(EngineCase):
     images = ("alpine",)
 

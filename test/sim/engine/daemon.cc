@@ -18,7 +18,7 @@ Daemon::Daemon(Machine& machine, uint64_t crash_at)
       events(loop),
       images(loop, layers, db, events, settings().boot_id),
       networks(loop, entropy, kernel, db, events,
-               {.namespaces = "/run/netns", .host_resolver = [] { return ResolvConf{}; }}),
+               {.namespaces = "/run/netns", .host_resolver = [] { return HostResolver{}; }}),
       volumes(loop, entropy, db, events, layers, machine.files, kVolumesDir, {}, nullptr),
       containers({loop, entropy, runtime, machine.files, layers, rootfs_files, db, events, images, networks,
                   volumes},
