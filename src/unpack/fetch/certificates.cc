@@ -2,10 +2,9 @@
 
 #include "base/fd.h"
 #include "base/text_encoding.h"
+#include "unpack/fetch/system_cas.h"
 
 namespace panal {
-
-static constexpr const char* kSystemCas = "/etc/ssl/certs/ca-certificates.crt";
 
 // Reads a PEM file so that it can be concatenated with others. It removes a byte order mark, because OpenSSL
 // would skip a certificate that follows one.
@@ -50,16 +49,17 @@ Result<Certificates> load_certificates(const FetchJob& job) {
   const bool server_uses_cas = job.url.starts_with("https:") && !has_own_cas;
   const bool proxy_uses_cas = job.proxy.starts_with("https:");
 
+  Certificates certificates;
   std::string cas;
   if (server_uses_cas || proxy_uses_cas) {
-    // Without the system's bundle, only the CAs in certs.d are trusted.
-    cas = read_file(kSystemCas).value_or("") + "\n";
+    cas = read_system_cas();
+    certificates.lacks_system_cas = cas.empty();
+    cas += "\n";
     TRYV(add_cas(job.certs_dir, cas));
     // A request that is sent to another host than the registry also trusts the CAs in that host's directory.
     TRYV(add_cas(job.host_certs_dir, cas));
   }
 
-  Certificates certificates;
   if (proxy_uses_cas) certificates.proxy_cas = cas;
   if (has_own_cas) {
     certificates.server_cas = job.ca_certificates;

@@ -8,12 +8,13 @@
 
 namespace panal {
 
-// All members are PEM.
+// All strings are PEM.
 struct Certificates {
   std::string server_cas;
   std::string proxy_cas;
   std::string client_certificate;
   std::string client_key;
+  bool lacks_system_cas = false;
 };
 
 Result<Certificates> load_certificates(const FetchJob& job);

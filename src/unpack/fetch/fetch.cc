@@ -461,6 +461,8 @@ Result<> fetch() {
     record_curl_error(exchange, code, detail, *peer);
   else if (!exchange.body_started)
     (void)exchange.begin_body();  // for an empty body; a failure is recorded in `failure`
+  if (exchange.failure_kind == "verify" && certificates.lacks_system_cas)
+    exchange.failure += " (this host has no CA certificates; install the ca-certificates package)";
   if (!exchange.failure.empty()) {
     exchange.response.error = exchange.failure;
     exchange.response.error_kind = exchange.failure_kind;
