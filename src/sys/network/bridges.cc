@@ -57,6 +57,7 @@ Task<Result<>> Bridges::ensure(BridgePlan plan) {
   const bool has_ipv6_gateway = std::ranges::any_of(plan.gateways, is_ipv6_address);
   auto work = [plan, has_ipv6_gateway] { return configure_bridge(plan, has_ipv6_gateway); };
   CO_TRYV(co_await blocking(loop_, work));
+  if (!plan.is_external) addresses_.add(plan.name, plan.gateways);
   CO_TRYV(co_await rules_.add_bridge(plan));
 
   using Ownership = firewall::HostFirewall::Ownership;
@@ -80,6 +81,7 @@ static Task<void> delete_bridge(Loop& loop, std::string name, Result<>& result) 
 // Deletes the bridge and its rules concurrently, because each waits for several RCU grace periods in the
 // kernel. No container is attached any more, so their order does not matter.
 Task<Result<>> Bridges::remove(std::string name) {
+  co_await addresses_.remove(name);
   Result<> bridge_deleted;
   Scope deletion;
   deletion.spawn(delete_bridge(loop_, name, bridge_deleted));

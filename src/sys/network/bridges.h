@@ -1,14 +1,15 @@
 // Creates and removes the bridges of local networks, together with their nftables elements and their openings
 // in the host's firewall.
 #pragma once
+#include "sys/network/bridge_address_watch.h"
 #include "sys/network/host_rules.h"
 
 namespace panal {
 
 class Bridges {
  public:
-  Bridges(AsioLoop& loop, HostRules& rules, firewall::HostFirewall& firewall)
-      : loop_(loop), rules_(rules), firewall_(firewall) {}
+  Bridges(AsioLoop& loop, HostRules& rules, firewall::HostFirewall& firewall, BridgeAddressWatch& addresses)
+      : loop_(loop), rules_(rules), firewall_(firewall), addresses_(addresses) {}
 
   // Creates or configures the bridge, and adds its rules. It does not wait for the firewall, so that a daemon
   // with many networks opens them all at once. Call HostFirewall::sync() before attaching a container.
@@ -24,6 +25,7 @@ class Bridges {
   AsioLoop& loop_;
   HostRules& rules_;
   firewall::HostFirewall& firewall_;
+  BridgeAddressWatch& addresses_;
 };
 
 // Returns a bridge's addresses in CIDR form, or none if it does not exist. Fails for other kinds of

@@ -24,6 +24,7 @@ Task<Result<>> LinuxNetwork::setup() {
   CO_TRYV(make_dirs(namespaces_dir_, 0700));
   if (::chmod(namespaces_dir_.c_str(), 0700) != 0) co_return fail(sys_error(errno, "chmod", namespaces_dir_));
   CO_TRYV(co_await host_rules_.start());
+  CO_TRYV(bridge_address_watch_.start());
   CO_TRYV(firewall_.start());
   co_await firewall_.sync();
   scope_.spawn(drift_monitor_.run(stop_));
@@ -37,6 +38,7 @@ void LinuxNetwork::stop() {
   firewall_.stop();
   // The name docker0 is released, because a dockerd that starts later would adopt the bridge.
   docker0_.assign("");
+  bridge_address_watch_.stop();
   host_rules_.stop();
   mesh_.stop();
   tunnel_.stop();

@@ -120,7 +120,8 @@ class LinuxNetwork final : public KernelNetwork {
   Scope scope_;
   firewall::HostFirewall firewall_;
   HostRules host_rules_{loop_, scope_, firewall_};
-  Bridges bridges_{loop_, host_rules_, firewall_};
+  BridgeAddressWatch bridge_address_watch_{loop_, scope_};
+  Bridges bridges_{loop_, host_rules_, firewall_, bridge_address_watch_};
   HostPorts host_ports_{loop_, scope_};
   Docker0Alias docker0_{loop_, scope_};
   OverlaySandboxes overlays_{loop_};

@@ -121,6 +121,15 @@ static Result<> configure_sandbox(const MeshTable& table) {
   return mesh6::configure_sandbox(rtnl, table, hop, kDummyHopMac);
 }
 
+// Another program, such as NetworkManager, may have removed the address from an existing interface.
+static Result<> ensure_gateway_address(Rtnl& host) {
+  const std::string address = std::string(kGateway) + "/30";
+  TRY(const auto present, host.addresses(kMeshGatewayInterface));
+  if (std::ranges::find(present, address) != present.end()) return {};
+  TRYV(host.set_up(kMeshGatewayInterface));
+  return host.add_address(kMeshGatewayInterface, address);
+}
+
 Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTable& table) {
   if (!is_namespace(sandbox)) TRYV(create_net_namespace(sandbox));
   Fd sandbox_fd(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
@@ -143,10 +152,10 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
     TRYV(netlink::add_veth(host, kMeshGatewayInterface, "gw0", sandbox_fd.get(), /*peer_mac=*/"",
                            /*mtu=*/1500, /*master=*/""));
     TRYV(host.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
-    TRYV(host.add_address(kMeshGatewayInterface, std::string(kGateway) + "/30"));
     // This lets connections to published ports on 127.0.0.1 be routed into the sandbox.
     TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
   }
+  TRYV(ensure_gateway_address(host));
   TRYV(mesh6::configure_node(host));
   TRY(const bool has_mesh, ensure_vxlan(mesh_device(sandbox, table)));
 
