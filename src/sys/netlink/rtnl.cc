@@ -398,9 +398,8 @@ Result<> Rtnl::add_rule(const PolicyRule& rule) {
                                    .action = FR_ACT_TO_TBL};
   if (source.prefix > 0) mnl_attr_put(message.header, FRA_SRC, source.size(), source.bytes.data());
   if (rule.mark != 0) {
-    // The mask equals the mark, so the rule matches whatever other bits a packet's mark has.
     mnl_attr_put_u32(message.header, FRA_FWMARK, rule.mark);
-    mnl_attr_put_u32(message.header, FRA_FWMASK, rule.mark);
+    mnl_attr_put_u32(message.header, FRA_FWMASK, rule.is_exact_mark ? UINT32_MAX : rule.mark);
   }
   mnl_attr_put_u32(message.header, FRA_TABLE, rule.table);
   mnl_attr_put_u32(message.header, FRA_PRIORITY, rule.priority);

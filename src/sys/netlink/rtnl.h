@@ -37,6 +37,7 @@ constexpr uint32_t kDefaultRulePriority = 100;  // Before the lookup in the main
 struct PolicyRule {
   std::string source;
   uint32_t mark = 0, table = 0;
+  bool is_exact_mark = false;  // Otherwise a packet's mark may have further bits.
   uint32_t priority = kDefaultRulePriority;
   uint8_t protocol = 0;  // 0 for any.
   // 0 for any. So is a range that ends at 65535, which the kernel does not support.

@@ -53,17 +53,12 @@ std::string mesh_host_elements(const MeshTable& table) {
   return out;
 }
 
-std::string mesh_sandbox_ruleset(const MeshTable& table) {
-  return nft::mesh_sandbox_tables(table.subnet, kGateway);
-}
-
-std::string mesh_connection_elements(const MeshTable& table) {
+static std::string connection_elements(const MeshTable& table) {
   std::map<std::string, std::string> elements;  // A comma-separated list for each set or map.
   for (const MeshNode& node : table.nodes) {
     const std::string mac = mesh_mac(node.mesh_address);
     elements["inet mesh zones"] += fmt::format("{} : {},", mac, node.index);
     elements["inet mesh node"] += fmt::format("{} : {},", mac, kMarkBase + node.index);
-    elements["netdev steer mac"] += fmt::format("{} : {},", kMarkBase + node.index, mac);
   }
   for (const MeshTask& task : table.tasks) {
     // The address becomes part of nft's input, so only a valid one may pass.
@@ -76,6 +71,21 @@ std::string mesh_connection_elements(const MeshTable& table) {
   std::string out;
   for (const auto& [set, list] : elements) out += fmt::format("add element {} {{ {} }}\n", set, list);
   return out;
+}
+
+std::string mesh_sandbox_ruleset(const MeshTable& table) {
+  std::string out = nft::mesh_sandbox_tables(table.subnet, kGateway) + connection_elements(table);
+  std::string macs;
+  for (const MeshNode& node : table.nodes)
+    macs += fmt::format("{} : {},", kMarkBase + node.index, mesh_mac(node.mesh_address));
+  if (!macs.empty()) out += "add element netdev steer mac { " + macs + " }\n";
+  return out;
+}
+
+std::vector<std::string> mesh_sandbox_ruleset_parts(const MeshTable& table) {
+  std::vector<std::string> parts = nft::mesh_sandbox_table_parts(table.subnet, kGateway);
+  parts.front() += connection_elements(table) + kDeleteSteeringTable;
+  return parts;
 }
 
 // ---- The sandbox
@@ -163,9 +173,9 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
   const bool node_rules = nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_host_ruleset(table));
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRYV(configure_sandbox(table));
-  const bool sandbox_rules =
-      nft::table_exists(kMeshSteeringTable) &&
-      nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_sandbox_ruleset(table));
+  const bool sandbox_rules = nft::table_exists(kMeshSteeringTable) &&
+                             nft::table_comment(kMeshTable) ==
+                                 nft::version_comment_of(nft::mesh_sandbox_tables(table.subnet, kGateway));
   return MeshStatus{
       .rules = node_rules && sandbox_rules, .links = has_gateway && has_mesh, .sandbox_rules = sandbox_rules};
 }
@@ -246,6 +256,28 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
   }
 }
 
+// With nft::mesh_routed_steering_tables(), each ingress node has a routing table, whose number is its mark.
+// Every packet is compared with a rule for each node, so this variant is only a fallback. The rule of a node
+// that has left is harmless, because no packet gets its mark. Call it in the sandbox.
+static Result<> program_reply_routes(Rtnl& rtnl, const MeshTable& table) {
+  if (!nft::table_exists({Family::kInet, "steer"})) return {};
+  const auto add = [&rtnl](uint32_t mark, const std::string& all_sources,
+                           const std::string& via) -> Result<> {
+    TRYV(rtnl.add_route({.via = via, .device = "mesh0", .table = mark, .onlink = true}));
+    return rtnl.add_rule({.source = all_sources,
+                          .mark = mark,
+                          .table = mark,
+                          .is_exact_mark = true,
+                          .priority = kDefaultRulePriority - 1});
+  };
+  const bool has_ipv6 = mesh6::is_available();
+  for (const auto& node : table.nodes) {
+    TRYV(add(kMarkBase + node.index, "0.0.0.0/0", node.mesh_address));
+    if (has_ipv6) TRYV(add(kMarkBase + node.index, "::/0", mesh6::ipv6_of(node.mesh_address)));
+  }
+  return {};
+}
+
 // Programs the FDB and neighbor entries of the other nodes and the routes to their tasks, and removes stale
 // FDB entries and routes. Call it in the sandbox. There may be thousands of nodes, so only missing FDB and
 // neighbor entries are added.
@@ -277,6 +309,7 @@ static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   }
   for (const auto& destination : stale)
     TRYV(rtnl.remove_route({.destination = destination, .device = "mesh0"}));
+  TRYV(program_reply_routes(rtnl, table));
   return mesh6::program_routes(rtnl, table, known);
 }
 
@@ -353,7 +386,8 @@ Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const 
 
 Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& table) {
   TRYV(program_node_ports(table));
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
+  TRY(auto rtnl, Rtnl::enter(sandbox));
+  TRYV(program_reply_routes(rtnl, table));
   Transaction transaction;
   add_mesh_elements(transaction, table);
   return transaction.commit();

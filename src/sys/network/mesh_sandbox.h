@@ -18,13 +18,16 @@ constexpr const char* kMeshGatewayInterface = "panal-gw";
 inline const nft::TableName kMeshTable{nft::Family::kInet, "mesh"};
 inline const nft::TableName kMeshSteeringTable{nft::Family::kNetdev, "steer"};
 
-// These return input for nft: the host's table, the published ports in it, and the sandbox's tables.
+// These return input for nft: the host's table, and the published ports in it.
 std::string mesh_host_ruleset(const MeshTable& table);
 std::string mesh_host_elements(const MeshTable& table);
+// Returns the sandbox's tables, with the elements on which established connections depend. Without them, the
+// tables would reset every connection until they are programmed.
 std::string mesh_sandbox_ruleset(const MeshTable& table);
-// Returns nft input that adds the sandbox's elements on which established connections depend. Load it in the
-// same transaction as the tables, which would otherwise reset every connection until they are programmed.
-std::string mesh_connection_elements(const MeshTable& table);
+// The same in several smaller inputs, of which the first deletes the steering table. Load that table last,
+// because its presence shows that the rules are complete.
+std::vector<std::string> mesh_sandbox_ruleset_parts(const MeshTable& table);
+constexpr const char* kDeleteSteeringTable = "table netdev steer { }\ndelete table netdev steer\n";
 
 VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table);
 
@@ -50,7 +53,7 @@ struct StaleMeshFlows {
 StaleMeshFlows stale_mesh_flows(const MeshTable& before, const MeshTable& after);
 // Programs the routes and all nftables elements, and purges the stale flows.
 Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const StaleMeshFlows& stale);
-// Programs only the nftables elements, after the rules were reloaded.
+// Programs only what belongs to the nftables rules, after they were reloaded.
 Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& table);
 
 }  // namespace panal

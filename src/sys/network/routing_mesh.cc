@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/log.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/network/mesh_ipv6.h"
@@ -95,7 +96,7 @@ Task<Result<bool>> RoutingMesh::replace_stale_device(MeshTable table) {
   CO_TRYV(co_await release_device());
   CO_TRYV(
       co_await blocking(loop_, [sandbox = sandbox_, table] { return ensure_mesh_sandbox(sandbox, table); }));
-  CO_TRYV(co_await load_in_sandbox(nft::mesh_steering_table()));
+  CO_TRYV(co_await load_steering_table());
   is_replacing_device_ = false;
   co_return true;
 }
@@ -105,7 +106,7 @@ Task<Result<bool>> RoutingMesh::replace_stale_device(MeshTable table) {
 Task<Result<>> RoutingMesh::release_device() {
   is_programmed_ = false;
   is_replacing_device_ = true;
-  co_return co_await load_in_sandbox("table netdev steer { }\ndelete table netdev steer\n");
+  co_return co_await load_in_sandbox(kDeleteSteeringTable);
 }
 
 Task<Result<>> RoutingMesh::stop_repairing(Underlay underlay) {
@@ -144,7 +145,18 @@ void RoutingMesh::stop() {
 
 Task<Result<>> RoutingMesh::load_rules(MeshTable table) {
   CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table)));
-  co_return co_await load_in_sandbox(mesh_sandbox_ruleset(table) + mesh_connection_elements(table));
+  if (co_await load_in_sandbox(mesh_sandbox_ruleset(table))) co_return Result<>{};
+  // One transaction is too large for a user namespace, and not every kernel accepts its steering table.
+  for (const std::string& part : mesh_sandbox_ruleset_parts(table)) CO_TRYV(co_await load_in_sandbox(part));
+  co_return co_await load_steering_table();
+}
+
+Task<Result<>> RoutingMesh::load_steering_table() {
+  const auto loaded = co_await load_in_sandbox(nft::mesh_steering_table());
+  if (loaded) co_return loaded;
+  log::info("the routing mesh uses policy routing, because the kernel rejects its egress rule",
+            {{"error", loaded.error().message}});
+  co_return co_await load_in_sandbox(nft::mesh_routed_steering_tables());
 }
 
 // Once there is a watch, the load goes through it, so that it is not taken for another program's change.

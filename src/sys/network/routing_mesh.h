@@ -42,6 +42,7 @@ class RoutingMesh {
   Task<Result<bool>> replace_stale_device(MeshTable table);
   Task<Result<>> release_device();
   Task<Result<>> load_rules(MeshTable table);
+  Task<Result<>> load_steering_table();
   Task<Result<>> load_in_sandbox(std::string ruleset);
   Task<Result<>> repair_rules();
 

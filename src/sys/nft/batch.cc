@@ -16,8 +16,10 @@ Result<Fd> netfilter_socket(uint32_t groups) {
   Fd fd(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
   if (!fd) return fail(sys_error(errno, "netfilter socket"));
   const int size = 16 << 20;  // For tables with tens of thousands of elements.
-  ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size);
-  ::setsockopt(fd.get(), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size);
+  // In a user namespace, the size cannot be forced, and the kernel reduces it to the host's maximum.
+  for (const auto& [forced, plain] : {std::pair{SO_SNDBUFFORCE, SO_SNDBUF}, {SO_RCVBUFFORCE, SO_RCVBUF}})
+    if (::setsockopt(fd.get(), SOL_SOCKET, forced, &size, sizeof size) != 0)
+      ::setsockopt(fd.get(), SOL_SOCKET, plain, &size, sizeof size);
   if (groups) {
     const sockaddr_nl self{.nl_family = AF_NETLINK, .nl_groups = groups};
     if (::bind(fd.get(), reinterpret_cast<const sockaddr*>(&self), sizeof self) != 0)

@@ -23,15 +23,24 @@ void for_each_slot_count(const std::function<void(int slots)>& fn) {
   for (const int n : {256, 1024, 4096}) fn(n);
 }
 
-// Returns nft input that replaces `table` with `body`. The table's comment is a hash of its text, so that the
-// daemon can replace another version's table at startup.
-static std::string versioned(std::string_view table, const std::string& body) {
+// A table's comment is a hash of its text, so that the daemon can replace another version's table at startup.
+static std::string version_of(const std::string& body) {
   uint64_t hash = 14695981039346656037ull;  // FNV-1a
   for (const char c : body) hash = (hash ^ static_cast<uint8_t>(c)) * 1099511628211ull;
-  // The table is declared before it is deleted, so that the deletion cannot fail if it does not exist.
-  return fmt::format("table {0} {{ }}\ndelete table {0}\ntable {0} {{\n  comment \"{1}{2:016x}\"\n{3}}}\n",
-                     table, kCommentPrefix, hash, body);
+  return fmt::format("{}{:016x}", kCommentPrefix, hash);
 }
+
+// Returns nft input that replaces `table` with `body`.
+static std::string replacement(std::string_view table, const std::string& version, const std::string& body) {
+  // The table is declared before it is deleted, so that the deletion cannot fail if it does not exist.
+  return fmt::format("table {0} {{ }}\ndelete table {0}\ntable {0} {{\n  comment \"{1}\"\n{2}}}\n", table,
+                     version, body);
+}
+
+static std::string versioned(std::string_view table, const std::string& body) {
+  return replacement(table, version_of(body), body);
+}
+
 std::string version_comment_of(const std::string& text) {
   const size_t at = text.find(kCommentPrefix);
   return text.substr(at, kCommentPrefix.size() + 16);
@@ -264,6 +273,10 @@ static std::string mesh_endpoint_rules(int slots) {
   return out;
 }
 
+static std::string mesh_endpoint_chain(int slots) {
+  return fmt::format("  chain n{} {{\n{}  }}\n", slots, mesh_endpoint_rules(slots));
+}
+
 // gw0 leads to the host, mesh0 to the other nodes, and each "t-*" interface to a local task. A connection
 // mark from 0x10000 on identifies the ingress node, and a lower one is the slot that this node chose.
 //   raw            selects the conntrack zone by the source MAC address
@@ -273,7 +286,8 @@ static std::string mesh_endpoint_rules(int slots) {
 //   dead           rejects packets for mesh addresses that are not in the `live` sets
 //   classify       selects the mark by the source MAC address, copies it to replies, and calls `refusals` and
 //                  `dead`. They share one hook, because each hook costs CPU time for every packet.
-std::string mesh_sandbox_tables(const std::string& subnet, const std::string& node_side) {
+static std::string mesh_sandbox_body(const std::string& subnet, const std::string& node_side,
+                                     const std::string& endpoint_chains) {
   std::string out = R"(  map zones { typeof ether saddr : ct zone; }
   map node { type ether_addr : mark; }
   map svc  { type inet_proto . inet_service : verdict; }
@@ -292,8 +306,7 @@ std::string mesh_sandbox_tables(const std::string& subnet, const std::string& no
         "  set refusing{} {{ typeof tcp dport . meta mark; flags dynamic,timeout; timeout 5s; size 65535; "
         "}}\n",
         family);
-  for_each_slot_count(
-      [&](int slots) { out += fmt::format("  chain n{} {{\n{}  }}\n", slots, mesh_endpoint_rules(slots)); });
+  out += endpoint_chains;
   out += fmt::format(R"(  chain raw {{
     type filter hook prerouting priority -300; policy accept;
     iifname "mesh0" ct original zone set ether saddr map @zones
@@ -331,7 +344,30 @@ std::string mesh_sandbox_tables(const std::string& subnet, const std::string& no
   }}
 )",
                      subnet, kMeshPrefix, node_side);
-  return versioned("inet mesh", out) + mesh_steering_table();
+  return out;
+}
+
+static std::string complete_mesh_sandbox_body(const std::string& subnet, const std::string& node_side) {
+  std::string chains;
+  for_each_slot_count([&chains](int slots) { chains += mesh_endpoint_chain(slots); });
+  return mesh_sandbox_body(subnet, node_side, chains);
+}
+
+std::string mesh_sandbox_tables(const std::string& subnet, const std::string& node_side) {
+  return versioned("inet mesh", complete_mesh_sandbox_body(subnet, node_side)) + mesh_steering_table();
+}
+
+std::vector<std::string> mesh_sandbox_table_parts(const std::string& subnet, const std::string& node_side) {
+  constexpr int kChainsPerPart = 12;  // A chain takes about 8 KB of a message.
+  const std::string version = version_of(complete_mesh_sandbox_body(subnet, node_side));
+  std::vector<std::string> parts = {
+      replacement("inet mesh", version, mesh_sandbox_body(subnet, node_side, ""))};
+  int count = 0;
+  for_each_slot_count([&](int slots) {
+    if (count++ % kChainsPerPart == 0) parts.emplace_back();
+    parts.back() += "table inet mesh {\n" + mesh_endpoint_chain(slots) + "}\n";
+  });
+  return parts;
 }
 
 // The rule replaces a reply's destination MAC address with that of the ingress node in its mark. It then
@@ -344,6 +380,24 @@ table netdev steer {
   chain egress {
     type filter hook egress device "mesh0" priority 0; policy accept;
     meta mark != 0 ether daddr set meta mark map @mac meta mark set 0
+  }
+}
+)";
+}
+
+// The map is unused, but lets the daemon program and watch the same table in both variants.
+std::string mesh_routed_steering_tables() {
+  return R"(table netdev steer { }
+delete table netdev steer
+table netdev steer {
+  map mac { type mark : ether_addr; }
+}
+table inet steer { }
+delete table inet steer
+table inet steer {
+  chain postrouting {
+    type filter hook postrouting priority 200; policy accept;
+    oifname "mesh0" meta mark set 0
   }
 }
 )";

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace panal::nft {
 
@@ -45,9 +46,16 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
 // UDP clients with an address in one of the node's overlay subnets are masqueraded, because a socket bound to
 // 0.0.0.0 would send its response into that overlay network.
 std::string mesh_sandbox_tables(const std::string& subnet, const std::string& node_side);
+// The same without the steering table, as inputs to load in order. In a user namespace, nft cannot enlarge
+// its socket's buffer for the whole table.
+std::vector<std::string> mesh_sandbox_table_parts(const std::string& subnet, const std::string& node_side);
 // The sandbox's table that addresses replies to their ingress node. mesh_sandbox_tables() includes it. It
 // belongs to the VXLAN device, so it must be loaded again when the device is replaced.
 std::string mesh_steering_table();
+// Replaces mesh_steering_table() where the kernel rejects it: the egress hook needs Linux 5.16, and recent
+// kernels forbid changing a MAC address in a user namespace. Routes then take replies to their ingress node,
+// and these tables only clear the mark.
+std::string mesh_routed_steering_tables();
 // The table in the WireGuard tunnel's sandbox. Packets to the ports in `encrypted` pass only to and from the
 // nodes in `permitted`. A relay forwards only between tunnel addresses.
 std::string tunnel_table();
