@@ -1,7 +1,10 @@
 cmake_minimum_required(VERSION 3.25)
-if(NOT CMAKE_CXX_COMPILER)
-  set(CMAKE_C_COMPILER clang-19)
-  set(CMAKE_CXX_COMPILER clang++-19)
+# CC and CXX take precedence, as in other projects.
+if(NOT CMAKE_C_COMPILER AND "$ENV{CC}" STREQUAL "")
+  find_program(CMAKE_C_COMPILER NAMES clang-19 clang REQUIRED)
+endif()
+if(NOT CMAKE_CXX_COMPILER AND "$ENV{CXX}" STREQUAL "")
+  find_program(CMAKE_CXX_COMPILER NAMES clang++-19 clang++ REQUIRED)
 endif()
 file(STRINGS VERSION panal_version LIMIT_COUNT 1)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS VERSION)

@@ -1,8 +1,13 @@
 # The compiler and the flags of all targets.
 
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
-  message(FATAL_ERROR "Panal needs clang 19 or newer (GCC 12 miscompiles coroutines); run scripts/setup")
+  message(FATAL_ERROR "Panal needs clang 19 or newer, but the compiler is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. GCC 12 "
+                      "miscompiles coroutines, and later versions are untested. Run scripts/setup, or set CC and CXX, and remove the build directory.")
 endif()
+# Debian names the linker after its version.
+string(REGEX MATCH "^[0-9]+" clang_major ${CMAKE_CXX_COMPILER_VERSION})
+find_program(PANAL_LLD NAMES ld.lld-${clang_major} ld.lld REQUIRED)
+string(REGEX REPLACE ".*/ld\\." "-fuse-ld=" use_lld ${PANAL_LLD})
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -26,7 +31,7 @@ if(PANAL_WERROR)
   add_compile_options(-Werror)
 endif()
 add_compile_options(-fno-omit-frame-pointer -ffunction-sections -fdata-sections)
-add_link_options(-fuse-ld=lld-19 -Wl,--gc-sections,--as-needed)
+add_link_options(${use_lld} -Wl,--gc-sections,--as-needed)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED)
 include_directories(${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/gen)
 

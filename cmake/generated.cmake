@@ -26,7 +26,7 @@ add_library(panal_ui_files STATIC ${gen}/ui_files.cc)
 
 # The web server in the lab's demo images. It is a static program that the client embeds.
 add_executable(lab-greeter src/lab/image/greeter.c)
-set_target_properties(lab-greeter PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${gen} COMPILE_OPTIONS -Os LINK_OPTIONS "-fuse-ld=lld-19;-static;-s")
+set_target_properties(lab-greeter PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${gen} COMPILE_OPTIONS -Os LINK_OPTIONS "${use_lld};-static;-s")
 file(CONFIGURE OUTPUT gen/lab-greeter.cc CONTENT [[
 asm(".section .rodata\n"
     ".global panal_greeter, panal_greeter_end\n"
