@@ -14,6 +14,12 @@ namespace panal {
 
 // The Status.Message with which the leader marks a node that has announced its departure.
 static constexpr std::string_view kLeftSwarmMessage = "left the swarm";
+// The one with which a restore marks the managers of the backup.
+static constexpr std::string_view kFormerManagerMessage = "restored from a backup";
+
+bool has_left_swarm(const Node& node) {
+  return node.state == NodeState::kDown && node.message == kLeftSwarmMessage;
+}
 
 static Problem problem_of_node(const Node& node, std::string check, std::string kind) {
   return {.check = std::move(check),
@@ -54,8 +60,7 @@ static Problem replaced_node(const Store& store, const Node& node, const Node& s
   problem.fix = "If the machine was reinstalled or restored, remove its old entry.";
   advise_removal(store, node, problem);
   // Two machines may merely share a name.
-  if (node.address != successor.address && node.message != kLeftSwarmMessage)
-    problem.remedy = Remedy::kManual;
+  if (node.address != successor.address && !has_left_swarm(node)) problem.remedy = Remedy::kManual;
   return problem;
 }
 
@@ -68,8 +73,23 @@ static Problem departed_node(const Store& store, const Node& node) {
   return problem;
 }
 
+// Its Raft log and its certificate are still valid, so the other nodes would accept it as a manager.
+static Problem former_manager(const Store& store, const Node& node) {
+  Problem problem = problem_of_node(node, "node-down", "node-down");
+  problem.message = fmt::format(
+      "The node {} is down: it was a manager before the swarm was restored from a backup.", problem.node);
+  problem.fix =
+      "If that machine still has its data, keep it off the network until you have run `panal swarm leave "
+      "--force` "
+      "there, or it can lead a second swarm and take nodes from this one. Then remove its entry.";
+  advise_removal(store, node, problem);
+  problem.remedy = Remedy::kManual;
+  return problem;
+}
+
 static Problem down_node(const Store& store, const Node& node) {
-  if (node.message == kLeftSwarmMessage) return departed_node(store, node);
+  if (has_left_swarm(node)) return departed_node(store, node);
+  if (node.message == kFormerManagerMessage) return former_manager(store, node);
   Problem problem = problem_of_node(node, "node-down", "node-down");
   // The leader's message names the cause. With WireGuard, it also has the remedy for managers behind NAT.
   const std::string_view cause =

@@ -8,6 +8,8 @@ namespace panal {
 
 void check_nodes(const Store& store, DoctorReport& report);
 
+bool has_left_swarm(const Node& node);
+
 // Returns the sorted names of the first few nodes, and the number of the others.
 std::string list_node_names(const Store& store, const std::set<std::string>& ids);
 

@@ -102,6 +102,7 @@ void check_manager_count(const Store& store, const SwarmFacts& facts, Problems& 
   const Node* to_demote = nullptr;
   const Node* to_promote = nullptr;
   for (const auto& [id, node] : store.nodes) {
+    if (has_left_swarm(node)) continue;
     if (node.spec.role == NodeRole::kManager) {
       ++managers;
       if (!to_demote || rank(node) > rank(*to_demote)) to_demote = &node;

@@ -114,6 +114,30 @@ TEST_CASE(
   CHECK(problem().remedy == Remedy::kManual);
 }
 
+TEST_CASE("doctor: a manager that has left is not counted") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kManager, NodeState::kDown);
+  CHECK(swarm.summary() == "node-down@b managers@");
+  Node departed = *swarm.store.node("b");
+  departed.message = "left the swarm";
+  swarm.put(Kind::kNode, departed);
+  CHECK(swarm.summary() == "node-down@b");
+}
+
+TEST_CASE("doctor: a manager of the swarm before a restore must not be started") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kWorker, NodeState::kDown);
+  Node former = *swarm.store.node("b");
+  former.message = "restored from a backup";
+  swarm.put(Kind::kNode, former);
+  const Problem problem = check_swarm(swarm.store, swarm.facts).problems.at(0);
+  CHECK(problem.remedy == Remedy::kManual);
+  CHECK(problem.fix.contains("panal swarm leave --force"));
+  CHECK(swarm.last_command() == "panal node rm b");
+}
+
 TEST_CASE("doctor: a CA rotation is a problem when a node that is down or slow blocks it") {
   SurveyedSwarm swarm;
   swarm.add("a", NodeRole::kManager);
