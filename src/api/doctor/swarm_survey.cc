@@ -32,8 +32,16 @@ class Survey {
         inspector_(inspector),
         run_id_(deps.entropy.swarm_id()),
         uses_tunnel_(store.cluster.transport.uses_tunnel()) {
+    std::set<std::string> ready_addresses;
     for (const auto& [id, node] : store.nodes)
-      if (!node.address.empty() || id == deps.swarm.node_id())
+      if (node.state == NodeState::kReady) ready_addresses.insert(rpc_host(store.cluster.transport, node));
+    // A machine that has joined again would also respond for its old entry.
+    const auto is_replaced = [&](const Node& node) {
+      return node.state == NodeState::kDown &&
+             ready_addresses.contains(rpc_host(store.cluster.transport, node));
+    };
+    for (const auto& [id, node] : store.nodes)
+      if ((!node.address.empty() && !is_replaced(node)) || id == deps.swarm.node_id())
         // Only a manager has a Raft ID. The other members get no manager address.
         members_.push_back({id, rpc_host(store.cluster.transport, node), data_address(node),
                             node.raft_id ? node.manager_address : "", id == deps.swarm.node_id(),

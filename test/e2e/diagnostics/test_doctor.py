@@ -261,6 +261,13 @@ class FailedNodeDoctorTest(DoctorAssertions, OwnClusterCase):
         self.run_fix(self.manager, self.assertNamed(self.manager, "node-down", "is down", "node3"))
         self.assertHealthy(self.manager)
 
+    def test_a_node_has_joined_again(self):
+        self.docker("swarm", "leave", node=3).check()
+        self.cluster.join(3, "worker")
+        until(lambda: sorted(node["Status"]["State"] for node in self.manager.api("GET", "/nodes").json) == ["down"] + ["ready"] * 3, "node3 is back")
+        self.run_fix(self.manager, self.assertNamed(self.manager, "node-down", "a newer node has its name", "node3"))
+        self.assertHealthy(self.manager)
+
     def test_an_address_has_changed(self):
         self.cluster.host(3).api("POST", "/swarm/addresses", {"AdvertiseAddr": "10.77.0.3"}).expect()  # A detected address would follow.
         self.break_host(self.cluster.host(3), "ip address del 10.77.0.3/24 dev eth0; ip address add 10.77.0.33/24 dev eth0",
