@@ -39,7 +39,10 @@ static bool is_busy(const State& state) {
   return state.is_changing_membership() || state.is_changing_certificate();
 }
 
-static std::unexpected<Error> operation_in_progress() {
+static std::unexpected<Error> operation_in_progress(const State& state) {
+  if (state.is_changing_certificate())
+    return fail(Code::kUnavailable,
+                "this node is changing its role or renewing its certificate: try again in a few seconds");
   return fail(Code::kUnavailable,
               "another swarm init, join, leave or restore is in progress on this node: try again when it has "
               "finished");
@@ -51,7 +54,7 @@ static std::unexpected<Error> not_in_swarm() {
 
 static Result<Phase> begin_entering(const State& state, Request request) {
   const bool is_join = request == Request::kJoin;
-  if (is_join ? state.is_changing_membership() : is_busy(state)) return operation_in_progress();
+  if (is_join ? state.is_changing_membership() : is_busy(state)) return operation_in_progress(state);
   if (is_in(state, {kInactive, kJoinFailed})) return is_join ? kJoining : kEntering;
   const std::string purpose =
       request == Request::kRestore ? "to leave it first." : "to leave this swarm and join another one.";
@@ -60,7 +63,7 @@ static Result<Phase> begin_entering(const State& state, Request request) {
 }
 
 static Result<Phase> begin_recovery(const State& state) {
-  if (is_busy(state)) return operation_in_progress();
+  if (is_busy(state)) return operation_in_progress(state);
   if (state.phase == kLocked) return fail(swarm_locked_error());
   // A node without a Raft ID has no Raft log from which to recover.
   if (state.membership.raft_id == 0)
@@ -75,7 +78,7 @@ static Result<Phase> begin_leaving(const State& state, Request request) {
     return fail(Code::kUnavailable,
                 "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this "
                 "message.");
-  if (is_busy(state)) return operation_in_progress();
+  if (is_busy(state)) return operation_in_progress(state);
   return kLeaving;
 }
 
@@ -91,17 +94,17 @@ static Result<Phase> next_phase(const State& state, Request request) {
     case Request::kForceLeave:
       return begin_leaving(state, request);
     case Request::kUnlock:
-      if (state.is_changing_membership()) return operation_in_progress();
+      if (state.is_changing_membership()) return operation_in_progress(state);
       if (state.phase != kLocked) return fail(Code::kConflict, "swarm is not locked");
       return kUnlocking;
     case Request::kChangeAddresses:
       if (!state.is_member()) return not_in_swarm();
       if (state.phase == kLocked) return fail(swarm_locked_error());
-      if (state.is_changing_membership()) return operation_in_progress();
+      if (state.is_changing_membership()) return operation_in_progress(state);
       return state.phase;
     case Request::kRenew:
     case Request::kChangeRole:
-      if (state.phase != kActive) return operation_in_progress();
+      if (state.phase != kActive) return operation_in_progress(state);
       return request == Request::kRenew ? kRenewing : kChangingRole;
   }
   std::unreachable();

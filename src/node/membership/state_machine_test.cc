@@ -64,6 +64,11 @@ TEST_CASE("membership: after an interrupted role change, the node starts as a wo
   CHECK(next(demoted, CertificateLoaded{.is_for_manager = true}) == demoted);
 }
 
+TEST_CASE("membership: a leave during a role change names that as the cause") {
+  const State changing = next(active_manager(), Request::kChangeRole).value();
+  CHECK(refusal(changing, Request::kLeave).contains("changing its role"));
+}
+
 TEST_CASE("membership: a manager that moves updates its own entry, and remembers the move") {
   NodeAddresses addresses = manager_membership();
   addresses.data_address = "10.9.0.1";
