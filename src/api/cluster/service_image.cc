@@ -113,21 +113,42 @@ static bool replaces_all_tasks(const Service& service, const ServiceSpec& next) 
   return !produce_same_tasks(before.task, before.ports, task, next.ports);
 }
 
-// Returns when the image got its tag, as far as this node knows.
+// Returns when the image got its tag. A copy from another node has only its build time.
 static WallTime tag_time(ApiDeps& deps, const Found& found) {
   const std::string id = deps.layers.sha256(found.config);
   const auto image = image_from_config(found.config, id, deps.layers);
   const WallTime built = image ? parse_rfc3339(image->created).value_or(WallTime{}) : WallTime{};
-  // An empty address means this node. For another node's image, the build time is used.
-  return found.address.empty() ? std::max(built, found.tagged_at) : built;
+  return std::max(built, found.tagged_at);
 }
 
-// Returns true if the image that the tag names is older than the one that the service is pinned to. If the
+// A build for more platforms has a new index, although this node's variant may be the same.
+static bool is_same_image(const Found& a, const Found& b) {
+  return a.config == b.config && a.index == b.index;
+}
+
+static std::vector<std::string> other_ready_managers(ApiDeps& deps) {
+  std::vector<std::string> addresses;
+  const ManagerPtr manager = deps.swarm.manager();
+  if (!manager) return addresses;
+  for (const auto& [id, node] : manager->store().nodes)
+    if (node.spec.role == NodeRole::kManager && node.state == NodeState::kReady && id != deps.swarm.node_id())
+      addresses.push_back(peer_address(manager->store().cluster.transport, node));
+  return addresses;
+}
+
+// Returns true if the image that `tag` names is older than the one that the service is pinned to. If the
 // pinned image was built on another node, this node's tag may be left over from an earlier build.
-static bool is_outdated(ApiDeps& deps, const Found& tagged, const Found& pinned) {
+static Task<bool> is_outdated(ApiDeps& deps, std::string tag, Found tagged, Found pinned) {
   // A user tagged the pinned image on this node (a copy has no tag time), so the tag has moved on since.
-  if (pinned.address.empty() && pinned.tagged_at != WallTime{}) return false;
-  return tag_time(deps, tagged) < tag_time(deps, pinned);
+  if (pinned.address.empty() && pinned.tagged_at != WallTime{}) co_return false;
+  const WallTime time = tag_time(deps, tagged);
+  if (time < tag_time(deps, pinned)) co_return true;
+  // A build that reverts a change tags an old image again, which only the manager that built it knows.
+  for (const std::string& address : other_ready_managers(deps)) {
+    const auto there = co_await deps.swarm.images().ask_peer(address, tag);
+    if (there && is_same_image(*there, pinned) && time < there->tagged_at) co_return true;
+  }
+  co_return false;
 }
 
 // Also returns false if the registry is unreachable or rejects the credentials.
@@ -162,9 +183,8 @@ static Task<std::string> current_local_image(ApiDeps& deps, Service service, Ser
   if (!tagged) co_return requested;
 
   if (pinned) {
-    // A build for more platforms has a new index, although this node's variant may be the same.
-    const bool is_same = pinned->config == tagged->config && pinned->index == tagged->index;
-    if (is_same || is_outdated(deps, *tagged, *pinned)) co_return requested;
+    if (is_same_image(*pinned, *tagged)) co_return requested;
+    if (co_await is_outdated(deps, moved.familiar(), *tagged, *pinned)) co_return requested;
   } else {
     // Either the earlier build was pruned, or the image is in a registry and no node has pulled it yet.
     if (tagged->from_registry) co_return requested;
