@@ -154,6 +154,8 @@ Result<> update_ulimits(const Args& args, std::vector<Ulimit>& ulimits) {
   for (const auto& text : values_to_add(args, "ulimit")) {
     TRY(Ulimit ulimit, parse_ulimit(text));
     replace_by_key(ulimits, &Ulimit::name, std::move(ulimit));
+    // Docker's client sorts them in every update, which would otherwise replace the tasks.
+    std::ranges::sort(ulimits, {}, &Ulimit::name);
   }
   return {};
 }

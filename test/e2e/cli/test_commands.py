@@ -269,7 +269,7 @@ class SentRequestsTest(_Case):
         "service create --no-resolve-image --restart-max-attempts 3 --rollback-order start-first --health-cmd true --hostname h --host a:1.2.3.4 alpine",
         "service create --no-resolve-image --dns 1.1.1.1 --dns-search x --dns-option y --group 5 --user 5 --workdir /x --stop-grace-period 3s alpine",
         "service create --no-resolve-image --stop-signal INT --tty --read-only --init --cap-add NET_ADMIN --cap-drop KILL --sysctl a=5 alpine",
-        "service create --no-resolve-image --ulimit nofile=5 --log-driver x --log-opt y=z --entrypoint 'sh -c \"a b\"' --replicas-max-per-node 2 alpine",
+        "service create --no-resolve-image --ulimit nofile=5 --ulimit core=0 --log-driver x --log-opt y=z --entrypoint 'sh -c \"a b\"' --replicas-max-per-node 2 alpine",
         "service create --no-resolve-image --mode replicated-job --replicas 3 --max-concurrent 2 alpine",
         "service create --no-resolve-image --mode global --endpoint-mode dnsrr --update-parallelism 0 --update-max-failure-ratio 0.25 alpine",
         "network create --subnet 10.9.0.0/16 --gateway 10.9.0.1 --ip-range 10.9.1.0/24 --aux-address a=10.9.0.5 -o x=y --label a=b --internal --ipv6 n",
