@@ -204,6 +204,9 @@ class ComposeValues(ValueSuite):
     def case_space_before_a_unit(self, check: Check) -> None:
         self.compare_values(check, "file", [("shm_size", "512 MB")])
 
+    def case_invalid_restart_count(self, check: Check) -> None:
+        self.compare_values(check, "file", [("restart", "on-failure:5x")])
+
 
 class StackValues(ValueSuite):
     name = "stack-values"
