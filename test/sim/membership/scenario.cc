@@ -235,12 +235,13 @@ std::string Story::lose_power() {
     return node_.is_member() && node_.role() == NodeRole::kWorker &&
            !node_.files->list("/swarm/raft")->empty();
   };
-  if (keeps_raft_state()) return "a worker keeps the Raft state";
-  if (leaves() && node_.files->errors > 0) return "";  // The disk may have kept identity.json.
+  const bool disk_has_failed = node_.files->errors > 0;
+  if (keeps_raft_state() && !disk_has_failed) return "a worker keeps the Raft state";
+  if (leaves() && disk_has_failed) return "";  // The disk may have kept identity.json.
   const std::string node_id = node_.node_id();
   world_.crash(node_.index, SimWorld::Crash::kMachine);
   if (!wait_until_done() || node_.node_id() != node_id) return "the result has not survived a power loss";
-  return keeps_raft_state() ? "a worker has its Raft state again" : "";
+  return keeps_raft_state() ? "a worker has Raft state after a restart" : "";
 }
 
 std::string Story::leave() {

@@ -5,7 +5,7 @@
 // - A role change finishes by itself, and any other operation when the user repeats it. Before repeating an
 //   init, a join or a restore, the user may have to leave.
 // - The result survives a power loss, unless the disk has failed during a leave.
-// - A worker keeps no Raft state.
+// - A worker keeps no Raft state. If the disk has failed to delete it, the next start does.
 // - Afterwards, `swarm leave --force` leaves the swarm and removes all its files.
 #pragma once
 #include "sim/scenario.h"
