@@ -4,6 +4,7 @@
 
 #include "node/unlock_key.h"
 #include "sim/world.h"
+#include "store/rules.h"
 #include "swarm/control/swarm_settings.h"
 
 namespace panal::membership_sim {
@@ -129,12 +130,16 @@ Task<Result<>> Story::create_swarm() {
   co_return Result<>{};
 }
 
+// Like a user, this repeats an update that has raced with another change of the node.
 Task<Result<>> Story::change_role(ManagerPtr leader) {
-  Node node = *leader->store().node(node_.node_id());
-  node.spec.role = final_role();
-  Command command;
-  command.put(Kind::kNode, node, node.meta.version);
-  return leader->propose(std::move(command));
+  for (int repetitions = 0;; ++repetitions) {
+    Node node = *leader->store().node(node_.node_id());
+    node.spec.role = final_role();
+    Command command;
+    command.put(Kind::kNode, node, node.meta.version);
+    const Result<> result = co_await leader->propose(std::move(command));
+    if (result || !result.error().is(kOutOfSequence) || repetitions == kMaxRepetitions) co_return result;
+  }
 }
 
 Task<Result<>> Story::enable_autolock(SimNode& leader) {
