@@ -20,8 +20,8 @@ static constexpr Duration kNftTimeout = 60s;
 
 Task<Result<>> run_nft(AsioLoop& loop, std::string ns_path, std::string ruleset) {
   std::vector<std::string> argv = {required_program_path("nft"), "-f", "-"};
-  if (!ns_path.empty()) argv.insert(argv.begin(), {"nsenter", "--net=" + ns_path});
-  CO_TRY(const auto output, co_await run_program(loop, std::move(argv), std::move(ruleset), kNftTimeout));
+  CO_TRY(const auto output,
+         co_await run_program(loop, std::move(argv), std::move(ruleset), kNftTimeout, std::move(ns_path)));
   // An old nft crashes when it reads a set that a newer one has created, even in another table.
   if (const int signal = output.status - 128; signal > 0)
     co_return fail(

@@ -19,12 +19,13 @@ namespace panal {
 
 // Calls posix_spawnp() with the umask 022, and returns 0 or an errno. Child processes create mount points and
 // files that containers see, so they need the usual umask instead of the daemon's restrictive one. The umask
-// is per process, except in a thread that has called unshare(CLONE_FS).
+// is per process, except in a thread that has called unshare(CLONE_FS). `net_namespace` may be invalid.
 static int start_program(pid_t& pid, const posix_spawn_file_actions_t& actions,
-                         const posix_spawnattr_t& attributes, char* const* argv, char* const* env) {
+                         const posix_spawnattr_t& attributes, const Fd& net_namespace, char* const* argv,
+                         char* const* env) {
   int error = 0;
   std::thread([&] {
-    if (::unshare(CLONE_FS) != 0) {
+    if (::unshare(CLONE_FS) != 0 || (net_namespace && ::setns(net_namespace.get(), CLONE_NEWNET) != 0)) {
       error = errno;
       return;
     }
@@ -35,6 +36,11 @@ static int start_program(pid_t& pid, const posix_spawn_file_actions_t& actions,
 }
 
 Result<int> spawn(const SpawnOptions& options) {
+  Fd net_namespace;
+  if (!options.net_namespace.empty()) {
+    net_namespace = Fd(::open(options.net_namespace.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!net_namespace) return fail(sys_error(errno, "open", options.net_namespace));
+  }
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   // The standard streams that the options do not list are connected to /dev/null.
@@ -86,7 +92,7 @@ Result<int> spawn(const SpawnOptions& options) {
   for (const auto& e : options.env) env.push_back(const_cast<char*>(e.c_str()));
   env.push_back(nullptr);
   pid_t pid = 0;
-  const int error = start_program(pid, actions, attributes, argv.data(), env.data());
+  const int error = start_program(pid, actions, attributes, net_namespace, argv.data(), env.data());
   posix_spawn_file_actions_destroy(&actions);
   posix_spawnattr_destroy(&attributes);
   if (error) return fail(sys_error(error, "exec", options.argv[0]));
@@ -136,12 +142,13 @@ static Task<void> write_input(AsioLoop& loop, Fd fd, std::string data) {
 }
 
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input,
-                                        Duration timeout) {
+                                        Duration timeout, std::string net_namespace) {
   CO_TRY(auto in, make_pipe());
   CO_TRY(auto out, make_pipe());
   CO_TRY(auto err, make_pipe());
   SpawnOptions options;
   options.argv = std::move(argv);
+  options.net_namespace = std::move(net_namespace);
   options.new_process_group = true;
   const std::string name = options.argv[0];
   options.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};

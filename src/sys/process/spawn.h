@@ -14,6 +14,7 @@ struct SpawnOptions {
   std::vector<std::string> argv;  // argv[0] is a path or a name in PATH.
   std::vector<std::string> env;   // Overrides variables of the daemon's environment.
   std::string cwd;
+  std::string net_namespace;             // The path of a namespace; by default, the caller's is used.
   bool new_process_group = false;        // The group's ID is the child's PID.
   std::vector<std::pair<int, int>> fds;  // {parent's, child's} descriptor; 0 to 2 default to /dev/null.
   std::vector<int> inherited_fds;        // These keep their numbers, which `fds` must not assign.
@@ -35,6 +36,6 @@ struct ProgramOutput {
 // discarded. After the program has exited, the call waits without a timeout for any children that hold its
 // pipes open.
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input = {},
-                                        Duration timeout = 60s);
+                                        Duration timeout = 60s, std::string net_namespace = {});
 
 }  // namespace panal
