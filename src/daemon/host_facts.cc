@@ -18,6 +18,7 @@
 #include "sys/diagnostics/kernel_features.h"
 #include "sys/diagnostics/socket_probes.h"
 #include "sys/process/find_program.h"
+#include "sys/process/program_version.h"
 #include "sys/process/spawn.h"
 
 namespace panal {
@@ -89,8 +90,10 @@ HostFacts read_host_facts(const DaemonOptions& options) {
   if (::stat("/proc/self/exe", &info) == 0) facts.installed = WallTime(std::chrono::seconds(info.st_mtime));
   for (const char* program : {"conmon", "crun", "nft"})
     if (find_program(required_program_path(program)).empty()) facts.missing_programs.emplace_back(program);
-  if (find_program(own_executable().parent_path() / "panal-unpack").empty())
-    facts.missing_programs.emplace_back("panal-unpack");
+  if (find_bundled_program("panal-unpack").empty()) facts.missing_programs.emplace_back("panal-unpack");
+  for (const char* program : {"conmon", "haproxy", "nft"})
+    if (std::string problem = version_problem(required_program_path(program)); !problem.empty())
+      facts.outdated_programs.emplace(program, std::move(problem));
   return facts;
 }
 
@@ -195,7 +198,8 @@ Task<InputFilters> collect_input_filters(AsioLoop& loop) {
   InputFilters filters;
   filters.ufw = ("\n" + read_trimmed("/etc/ufw/ufw.conf")).contains("\nENABLED=yes");
   filters.legacy_iptables = read_trimmed("/proc/self/net/ip_tables_names").contains("filter");
-  const auto listed = co_await run_program(loop, {"nft", "--json", "list", "chains"}, {}, 5s);
+  std::vector<std::string> argv = {required_program_path("nft"), "--json", "list", "chains"};
+  const auto listed = co_await run_program(loop, std::move(argv), {}, 5s);
   const auto json = parse_json(listed ? listed->out : "");
   if (!json) co_return filters;
 

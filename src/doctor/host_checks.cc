@@ -102,6 +102,14 @@ void check_installation(const HostFacts& facts, Problems& out) {
          {is_panal_program ? "apt-get install --reinstall ./panal_*.deb"
                            : "apt-get install --reinstall " + (program == "nft" ? "nftables" : program)}}));
   }
+  for (const auto& [program, message] : facts.outdated_programs)
+    out.push_back(
+        typed("program-version", program, Remedy::kManual,
+              {"programs",
+               "The installed " + message + ".",
+               program == "nft" ? "Upgrade nftables."
+                                : "Upgrade it, or install Panal from the archive, which has its own.",
+               {"command -v " + program}}));
   if (facts.daemon.lacks_apparmor_parser)
     out.push_back(
         {"apparmor",

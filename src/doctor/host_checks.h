@@ -95,6 +95,7 @@ struct HostFacts {
   StorageFacts storage;
   std::optional<DnsFacts> dns;
   std::vector<std::string> missing_programs;
+  std::map<std::string, std::string> outdated_programs;  // The values are messages.
   std::string config_file, config_error;
   DaemonFacts daemon;
   MembershipFacts swarm;

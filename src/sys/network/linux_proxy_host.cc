@@ -41,7 +41,7 @@ table inet proxy {
 )";
 
 std::string LinuxProxyHost::find_haproxy() {
-  const std::string path = find_program("haproxy");
+  const std::string path = find_program(required_program_path("haproxy"));
   std::error_code error;
   return path.empty() ? "" : std::filesystem::canonical(path, error).string();
 }

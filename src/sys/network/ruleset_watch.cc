@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/process/find_program.h"
+#include "sys/process/program_version.h"
 #include "sys/process/spawn.h"
 
 namespace panal {
@@ -19,18 +20,24 @@ static constexpr Duration kRepairRetryDelay = 1s;
 static constexpr Duration kNftTimeout = 60s;
 
 Task<Result<>> run_nft(AsioLoop& loop, std::string ns_path, std::string ruleset) {
-  std::vector<std::string> argv = {required_program_path("nft"), "-f", "-"};
-  CO_TRY(const auto output,
-         co_await run_program(loop, std::move(argv), std::move(ruleset), kNftTimeout, std::move(ns_path)));
+  const auto run = [&](const std::string& program) {
+    return run_program(loop, {program, "-f", "-"}, ruleset, kNftTimeout, ns_path);
+  };
+  const std::string nft = required_program_path("nft");
+  CO_TRY(auto output, co_await run(nft));
   // An old nft crashes when it reads a set that a newer one has created, even in another table.
+  if (const std::string spare = find_bundled_program("nft"); output.status > 128 && !spare.empty()) {
+    CO_TRY(output, co_await run(spare));
+  }
+  if (output.status == 0) co_return Result<>{};
   if (const int signal = output.status - 128; signal > 0)
     co_return fail(
         Code::kInternal,
         fmt::format("nft was terminated by signal {} ({}). A newer nft, such as one in a container on "
                     "the host's network, may have created rules that it cannot read; upgrade nftables",
                     signal, ::strsignal(signal)));
-  if (output.status != 0) co_return fail(Code::kInternal, "nft: " + std::string(trim(output.err)));
-  co_return Result<>{};
+  const std::string too_old = co_await blocking(loop, [&nft] { return version_problem(nft); });
+  co_return fail(Code::kInternal, too_old.empty() ? "nft: " + std::string(trim(output.err)) : too_old);
 }
 
 Task<Result<std::shared_ptr<RulesetWatch>>> RulesetWatch::start(AsioLoop& loop, Scope& scope,

@@ -4,8 +4,10 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include "base/text.h"
+#include "sys/process/program_version.h"
 
 namespace panal {
 
@@ -22,11 +24,26 @@ std::string find_program(const std::string& program) {
   return "";
 }
 
-std::string required_program_path(const std::string& name) {
+std::string find_bundled_program(const std::string& name) {
+  std::error_code error;
+  const auto own_executable = std::filesystem::read_symlink("/proc/self/exe", error);
+  return error ? "" : find_program(own_executable.parent_path() / name);
+}
+
+static std::string find_host_program(const std::string& name) {
   // The PATH of users other than root lacks /usr/sbin.
   for (const std::string& candidate : {"/usr/bin/" + name, name, "/usr/sbin/" + name})
     if (std::string path = find_program(candidate); !path.empty()) return path;
-  return "/usr/bin/" + name;
+  return "";
+}
+
+std::string required_program_path(const std::string& name) {
+  const std::string bundled = find_bundled_program(name);
+  const std::string host = find_host_program(name);
+  if (host.empty()) return bundled.empty() ? "/usr/bin/" + name : bundled;
+  const bool uses_host_copy =
+      bundled.empty() || name == "nft" || (name == "haproxy" && version_problem(host).empty());
+  return uses_host_copy ? host : bundled;
 }
 
 }  // namespace panal

@@ -8,9 +8,16 @@ namespace panal {
 // if there is none.
 std::string find_program(const std::string& program);
 
-// Returns the path at which Panal runs one of the programs that it needs, such as crun or nft. The
-// distribution's copy in /usr/bin precedes those in PATH. For a program that is missing, the result is the
-// path in /usr/bin, where it may still be installed.
+// Returns the path of a program beside Panal's executables, where the archive has its own copies, or an empty
+// string.
+std::string find_bundled_program(const std::string& name);
+
+// Returns the path at which Panal runs one of the programs that it needs, such as crun or nft. A bundled copy
+// comes first, then the one in /usr/bin, and then those in PATH. For a program that is missing, the result is
+// the path in /usr/bin, where it may still be installed. The host's copy of two programs precedes a bundled
+// one:
+// - nft, because the host's firewall tools may crash on the tables of a newer version.
+// - HAProxy, unless it is too old, because it faces the internet and gets the distribution's fixes.
 std::string required_program_path(const std::string& name);
 
 }  // namespace panal
