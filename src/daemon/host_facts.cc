@@ -90,7 +90,8 @@ HostFacts read_host_facts(const DaemonOptions& options) {
   if (::stat("/proc/self/exe", &info) == 0) facts.installed = WallTime(std::chrono::seconds(info.st_mtime));
   for (const char* program : {"conmon", "crun", "nft"})
     if (find_program(required_program_path(program)).empty()) facts.missing_programs.emplace_back(program);
-  if (find_bundled_program("panal-unpack").empty()) facts.missing_programs.emplace_back("panal-unpack");
+  if (find_program(own_executable().parent_path() / "panal-unpack").empty())
+    facts.missing_programs.emplace_back("panal-unpack");
   for (const char* program : {"conmon", "haproxy", "nft"})
     if (std::string problem = version_problem(required_program_path(program)); !problem.empty())
       facts.outdated_programs.emplace(program, std::move(problem));

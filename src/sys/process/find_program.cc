@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/fd.h"
 #include "base/text.h"
 #include "sys/process/program_version.h"
 
@@ -26,8 +27,9 @@ std::string find_program(const std::string& program) {
 
 std::string find_bundled_program(const std::string& name) {
   std::error_code error;
-  const auto own_executable = std::filesystem::read_symlink("/proc/self/exe", error);
-  return error ? "" : find_program(own_executable.parent_path() / name);
+  const auto directory = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+  const bool is_archive = !error && exists(directory.parent_path() / "PACKAGES");
+  return is_archive ? find_program(directory / name) : "";
 }
 
 static std::string find_host_program(const std::string& name) {

@@ -8,8 +8,8 @@ namespace panal {
 // if there is none.
 std::string find_program(const std::string& program);
 
-// Returns the path of a program beside Panal's executables, where the archive has its own copies, or an empty
-// string.
+// Returns the path of the archive's copy of a program, or an empty string if Panal is not installed from the
+// archive.
 std::string find_bundled_program(const std::string& name);
 
 // Returns the path at which Panal runs one of the programs that it needs, such as crun or nft. A bundled copy

@@ -49,3 +49,15 @@ class RequiredProgramsTest(OwnHostCase):
         self.write_script("nft", "kill -SEGV $$")
         with self.assertRaisesRegex(lab.LabError, "terminated by signal 11 .*upgrade nftables"):
             self.host.start()
+
+    def test_an_old_nft_is_named(self):
+        self.host.restart()  # The daemon gets the new PATH.
+        self.write_script("nft", '[ "$1" != --version ] || echo "nftables v0.9.8 (E.D.S.)"; exit 1')
+        self.write_script("haproxy", "echo HA-Proxy version 2.2.9-2+deb11u6 2023/12/23")
+        report = self.host.run_in(os.path.join(lab.BIN, "panal"), "-H", "unix://" + self.host.socket, "doctor").out
+        self.assertIn("nft 0.9 is too old; Panal needs 1.0 or later", report)
+        self.assertIn("haproxy 2.2 is too old; Panal needs 2.6 or later", report)
+        self.host.stop()
+        self.host.run_in("nft", "flush", "ruleset").check()
+        with self.assertRaisesRegex(lab.LabError, "nft 0.9 is too old"):
+            self.host.start()
