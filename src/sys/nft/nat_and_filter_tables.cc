@@ -151,7 +151,7 @@ std::string engine_table() {
     ip daddr . meta l4proto . th dport @open4 accept
     ip6 daddr . meta l4proto . th dport @open6 accept
     meta nfproto ipv4 meta l4proto icmp oifname @routed4 accept
-    meta nfproto ipv6 meta l4proto ipv6-icmp oifname @routed6 accept
+    meta nfproto ipv6 meta l4proto icmpv6 oifname @routed6 accept
     iifgroup != {0} jump unprotected
     iifname . oifname @trusted jump direct
     oifname @trusting jump direct
