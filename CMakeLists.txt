@@ -62,6 +62,10 @@ foreach(program panald panal panal-unpack)
   target_precompile_headers(${program} REUSE_FROM pch)
 endforeach()
 
+# The client runs the scripts for `install`, `uninstall` and `node add` from this directory.
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+file(CREATE_LINK ${CMAKE_SOURCE_DIR}/packaging/setup ${CMAKE_BINARY_DIR}/bin/setup SYMBOLIC)
+
 if(NOT PANAL_SANITIZE)
   # Both programs are short-lived, and loading shared libraries would take half of their run time.
   target_link_options(panal PRIVATE -static-libstdc++ -static-libgcc)

@@ -47,6 +47,8 @@ constexpr Example kExamples[] = {
     {"swarm init", "Create a swarm that other nodes reach at this address", "--advertise-addr 192.168.1.10"},
     {"swarm join-token", "Print the command that adds a worker", "worker"},
     {"swarm join", "Join the swarm of the manager at this address", "--token TOKEN 192.168.1.10:2377"},
+    {"node add", "Add two machines as workers", "pi@raspberrypi.local me@server"},
+    {"node add", "Add a machine of another architecture", "--release ~/Downloads pi@raspberrypi.local"},
     {"node paths", "Show how node2 reaches the other nodes, and how they reach it", "node2"},
     {"node update", "Move all tasks off a node before maintenance", "--availability drain node2"},
     {"service create", "Run three replicas on port 8080 of every node",
@@ -70,6 +72,10 @@ constexpr Example kExamples[] = {
 constexpr std::pair<std::string_view, std::string_view> kNotes[] = {
     {"container update",
      "Options that you omit keep their current values. The defaults apply to new containers."},
+    {"node add",
+     "Without a swarm, this creates one: on this machine, or on the first host if Panal is not installed "
+     "here. "
+     "After an interruption, run the same command again."},
     {"service update",
      "Options that you omit keep their current values. The defaults apply to new services."},
     {"volume failover",

@@ -10,6 +10,7 @@
 #include "cli/options/key_values.h"
 #include "cli/service/list.h"
 #include "cli/swarm/paths.h"
+#include "cli/system/setup_scripts.h"
 #include "cli/volume/failover_loss.h"
 #include "model/battery_warning.h"
 
@@ -17,6 +18,12 @@ namespace panal::cli {
 
 namespace {
 
+constexpr Flag kAddFlags[] = {
+    {"name", 0, FlagType::kString, "Name of the new node, if there is only one (default: its hostname)"},
+    {"release", 0, FlagType::kStringList,
+     "Archive to install, or a directory of archives (default: this installation, for its architecture)"},
+    {"role", 0, FlagType::kString, "Role of the new nodes: worker or manager", "worker"},
+};
 constexpr Flag kListFlags[] = {
     {"filter", 'f', FlagType::kFilter, "Filter the list (KEY=VALUE), such as name=NAME or label=KEY"},
     {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
@@ -242,6 +249,12 @@ Result<int> inspect_nodes(Session& session) {
 
 CommandTable node_commands() {
   static const Command kCommands[] = {
+      {"node add",
+       "",
+       "[USER@]HOST [HOST...]",
+       "Install Panal on machines over SSH, and join them to the swarm",
+       {kAddFlags},
+       run_setup_script},
       {"node ls", "node list", "", "List nodes", {kListFlags}, list_nodes},
       {"node ps",
        "",

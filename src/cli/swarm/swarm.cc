@@ -65,7 +65,8 @@ constexpr Flag kInitFlags[] = {
      "Recover from a lost quorum by making this node the only manager, keeping the swarm's state"},
 };
 constexpr Flag kJoinFlags[] = {
-    {"token", 0, FlagType::kString, "Join token, which \"swarm join-token\" prints on a manager"}};
+    {"token", 0, FlagType::kString,
+     "Join token, which \"swarm join-token\" prints on a manager, or - to read it from stdin"}};
 constexpr Flag kLeaveFlags[] = {
     {"force", 'f', FlagType::kBool, "Leave the swarm even if this node is a manager"}};
 constexpr Flag kJoinTokenFlags[] = {
@@ -227,11 +228,13 @@ Result<int> init_swarm(Session& session) {
 
 Result<int> join_swarm(Session& session) {
   const Args& args = session.args;
+  std::string token = args.get("token");
+  if (token == "-") token = prompt_line(::isatty(0) ? "Enter join token: " : "", /*hide_input=*/true);
   TRYV(session.client.swarm().join(JsonObject{{"ListenAddr", args.get("listen-addr")},
                                               {"AdvertiseAddr", args.get("advertise-addr")},
                                               {"DataPathAddr", args.get("data-path-addr")},
                                               {"RemoteAddrs", to_json_array({args.positional[0]})},
-                                              {"JoinToken", args.get("token")},
+                                              {"JoinToken", token},
                                               {"Availability", lower(args.get("availability"))}}));
   TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
   std::printf("This node joined a swarm as a %s.\n", local.is_manager ? "manager" : "worker");

@@ -2,6 +2,7 @@
 #include "cli/command/tables.h"
 #include "cli/system/commands.h"
 #include "cli/system/prune.h"
+#include "cli/system/setup_scripts.h"
 
 namespace panal::cli {
 
@@ -28,6 +29,15 @@ constexpr Flag kEventsFlags[] = {
 constexpr Flag kPruneFlags[] = {
     {"all", 'a', FlagType::kBool, "Also remove tagged images that no container uses, and all build cache"},
     {"volumes", 0, FlagType::kBool, "Also remove unused anonymous volumes"},
+};
+constexpr Flag kInstallFlags[] = {
+    {"node-name", 0, FlagType::kString, "Name of a new node in the swarm (default: the hostname)"},
+    {"replace-docker", 0, FlagType::kBool,
+     "Provide the docker and docker-compose commands, and read /etc/docker/daemon.json"},
+};
+constexpr Flag kUninstallFlags[] = {
+    {"force", 'f', FlagType::kBool, "Do not ask for confirmation, and uninstall even a member of a swarm"},
+    {"purge", 0, FlagType::kBool, "Also delete the settings and /var/lib/panal, including all volumes"},
 };
 
 }  // namespace
@@ -67,6 +77,18 @@ CommandTable system_commands() {
        "Connect stdin and stdout to the daemon's API (used by ssh:// connections)",
        {},
        dial_stdio},
+      {"install",
+       "",
+       "",
+       "Install or upgrade Panal from this archive, and start the daemon",
+       {kInstallFlags},
+       run_setup_script},
+      {"uninstall",
+       "",
+       "",
+       "Stop all containers and remove Panal from this machine",
+       {kUninstallFlags},
+       run_setup_script},
   };
   return kCommands;
 }
