@@ -89,8 +89,7 @@ class DockerRootTest(_Case):
         self.assertNotIn("daemon.json", str(info["Warnings"]))
 
     def test_the_removal_of_the_package_undoes_it(self):
-        function = f"sed -n '/^remove_docker_mounts()/,/^}}/p' {lab.REPO}/packaging/deb/postrm"
-        self.shell(f'set -e; eval "$({function})"; remove_docker_mounts').check()
+        self.shell(f"set -e; . {lab.REPO}/packaging/setup/functions; remove_docker_mounts").check()
         self.assertEqual((self.mounts(), self.shell("ls /var/lib").lines), ([], ["panal"]))
 
 
