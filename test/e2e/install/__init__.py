@@ -1,0 +1,1 @@
+"""The archive and the package, on other systems than this machine's."""

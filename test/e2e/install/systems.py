@@ -1,0 +1,123 @@
+"""Test hosts that run another system: a root from test/roots, with its own init, cgroup v2, and no Panal."""
+
+import fcntl
+import functools
+import os
+import re
+import subprocess
+
+import cluster
+import lab
+from talk import LONGEST_WAIT, SLOW, Result, until
+
+BOOT = os.path.join(os.path.dirname(__file__), "boot")
+ENVIRONMENT = ["env", "-i", "HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
+UNPACK = "cd /root && rm -rf panal-* && tar -xzf /downloads/panal-*.tar.gz && cd panal-*/"
+
+
+def run_script(script, *arguments):
+    done = subprocess.run([os.path.join(lab.REPO, script), *arguments], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise lab.LabError(f"{script} failed:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+    return done.stdout.strip()
+
+
+def build_archive(directory):
+    arch = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+    run_script("packaging/archive", arch, lab.BIN, os.path.join(lab.BIN, "panal"), directory)
+
+
+@functools.cache
+def downloads():
+    """Returns a directory with the archive of the programs under test. Test processes share it until one of its inputs changes."""
+    directory = os.path.join(lab.REPO, "build", "test-archive")
+    os.makedirs(directory, exist_ok=True)
+    find = ["find", "-L", lab.BIN, *(os.path.join(lab.REPO, name) for name in ("packaging", "VERSION")), "-type", "f", "-printf", "%p %T@\n"]
+    inputs = subprocess.check_output(find, text=True)
+    with open(directory + ".inputs", "a+") as stamp:
+        fcntl.flock(stamp, fcntl.LOCK_EX)
+        stamp.seek(0)
+        if stamp.read() != inputs:
+            stamp.truncate(0)
+            for name in os.listdir(directory):
+                os.unlink(os.path.join(directory, name))
+            build_archive(directory)
+            stamp.write(inputs)
+    return directory
+
+
+class System(lab.Host):
+    """The archive is in /downloads. Once Panal is installed, the methods of lab.Host that use the API reach it."""
+
+    def __init__(self, root, **options):
+        super().__init__(**options)
+        self.root, self.downloads = run_script("test/roots", root), downloads()
+        self.booter = None
+
+    def _start_init(self):
+        super()._start_init()
+        if lab.cgroup_controllers():
+            self.group = os.path.join("/sys/fs/cgroup/unified", self.id)
+            self.cgroups.append(self.group)
+            self._write_state()
+        else:
+            self.group = os.path.join(self.cgroups[0], "system")
+        os.mkdir(self.group)
+
+    def start(self):
+        join = ["sh", "-c", 'echo $$ > "$0/cgroup.procs" && exec "$@"', self.group]
+        enter = ["nsenter", "-t", str(self.init_pid), "-m", "-n", "-u", "-i", "-p", "unshare", "--pid", "--mount", "--cgroup", "--fork"]
+        with open(self.log, "a") as log:
+            self.booter = subprocess.Popen([*join, *enter, BOOT, self.root, self.folder + "/disk", self.downloads], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.pid = until(self._booted_init, f"{self.name} has booted")
+        self.socket = self.path("/run/panal.sock")
+        self.sh("[ ! -d /run/systemd/system ] || until systemctl is-system-running --wait | grep -qE 'running|degraded'; do sleep 0.2; done").check()
+
+    def _booted_init(self):
+        if self.booter.poll() is not None:
+            raise lab.LabError(f"{self.name} has not booted:\n{self.engine_log()}")
+        for parent in lab.children_of(self.booter.pid):
+            for pid in lab.children_of(parent):
+                if os.path.exists(f"/proc/{pid}/root/run/booted") or os.path.exists(f"/proc/{pid}/root/run/systemd/private"):
+                    return pid
+        return None
+
+    def power_off(self):
+        super().power_off()
+        if self.booter:
+            self.booter.wait()
+            self.booter = None
+
+    def path(self, path):
+        return f"/proc/{self.pid}/root{path}"
+
+    def command(self, script):
+        join = ["sh", "-c", 'echo $$ > "$0/init.scope/cgroup.procs" && exec "$@"', self.group]
+        return [*join, "nsenter", "-t", str(self.pid), "-m", "-n", "-u", "-i", "-p", "-C", *ENVIRONMENT, "sh", "-c", script]
+
+    def sh(self, script, input="", timeout=LONGEST_WAIT):
+        """Runs a shell script as root, without a terminal."""
+        done = subprocess.run(self.command(script), input=input, capture_output=True, text=True, timeout=timeout * SLOW, start_new_session=True, check=False)
+        return Result([script], done.returncode, done.stdout, done.stderr)
+
+    def problems(self):
+        """Returns the kinds of problems that doctor reports. Test hosts have no name server, and with hybrid cgroups no controllers."""
+        result = self.sh("panal doctor")
+        kinds = set(re.findall(r"^\[([a-z-]+)\]", result.out, re.M))
+        assert kinds or result.code == 0, result
+        return kinds - {"dns"} - ({"cgroup"} if lab.cgroup_controllers() else set())
+
+    def install(self, *options):
+        return self.sh(f"{UNPACK} && ./panal install {' '.join(options)}")
+
+
+class Systems(cluster.Cluster):
+    """One system for each root, named node1, node2 and so on."""
+
+    def __init__(self, *roots):
+        super().__init__(managers=0, workers=0)
+        self.hosts = [System(root, name=f"node{number}", wired=False, name_server=cluster.CLIENT) for number, root in enumerate(roots, 1)]
+
+    def _plug_in(self, number):
+        super()._plug_in(number)
+        self.host(number).run_in("ip", "route", "add", "default", "via", cluster.CLIENT).check()

@@ -1,0 +1,204 @@
+"""`panal install` and `panal uninstall` from the archive."""
+
+import glob
+import hashlib
+import os
+import socket
+import ssl
+import tempfile
+import unittest
+
+import lab
+import net
+from case import _Case
+from talk import until
+
+from install import systems
+
+STACK = """
+services:
+  web:
+    image: built:1
+    init: true
+    ports: ["8080:3000"]
+    healthcheck: {test: [CMD, cat, /built], interval: 1s}
+    deploy:
+      labels:
+        panal.ingress: site.test tls=internal port=3000
+  peer:
+    image: built:1
+"""
+DAEMON_PID = "for exe in /proc/[0-9]*/exe; do case $(readlink $exe) in */panald) echo $exe;; esac; done"
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Docker has no such archive")
+class _SystemCase(_Case):
+    root = "busybox"
+    deadline = 240
+
+    def setUp(self):
+        self.systems = systems.Systems(self.root)
+        self.addCleanup(self.systems.close)
+        self.system = self.systems.__enter__().host(1)
+        self.sh = self.system.sh
+
+    def assertRefused(self, result, text):
+        self.assertFails(result, "nothing was changed", text)
+        self.assertEqual(self.sh("ls -d /usr/lib/panal /usr/bin/panal /var/lib/panal").out, "")
+
+
+class _Lifecycle:
+    """The life of an installation, which is the same on every system."""
+    service_status = "systemctl is-active panal"
+
+    def get_https(self):
+        context = ssl.create_default_context(cadata=self.sh("panal ingress ca").check().out)
+        try:
+            with net.connect(self.systems.switch, self.systems.address(1), 443, netns="host") as plain:
+                with context.wrap_socket(plain, server_hostname="site.test") as connection:
+                    connection.sendall(b"GET / HTTP/1.0\r\nHost: site.test\r\n\r\n")
+                    return b" 200 " in connection.recv(100)
+        except (OSError, socket.timeout):
+            return False
+
+    def deploy(self):
+        self.system.load("hostname")
+        self.sh("panal build -q -t built:1 -", input="FROM hostname\nRUN echo yes > /built\n").check()
+        self.sh("panal swarm init && panal stack deploy --wait -c - shop", input=STACK).check()
+
+    def assertServes(self):
+        self.systems.get_when_up(1, 8080)
+        until(self.get_https, "the HTTPS route responds")
+        until(lambda: self.sh("panal exec $(panal ps -qf name=shop_peer) wget -qO- http://web:3000/").code == 0, "the overlay network works")
+
+    def upgrade(self):
+        """Installs an archive that differs in one file and lacks another."""
+        change = "echo >> licenses/panal && rm licenses/crun && sha256sum $(cut -c67- SHA256SUMS | grep -v licenses/crun) > sums && mv sums SHA256SUMS"
+        self.sh(f"cd /root/panal-*/ && {change} && ./panal install && [ ! -e /usr/lib/panal/licenses/crun ]").check()
+
+    def test_install_upgrade_reboot_and_uninstall(self):
+        self.assertRegex(self.system.install().check().out, f"^Panal {self.sh('cat /root/panal-*/VERSION').line} is installed and running")
+        self.assertEqual(self.system.problems(), set())
+        self.assertEqual(self.sh("panal info -f '{{.CgroupVersion}}' && readlink /run/docker.sock").lines, ["2", "/run/panal.sock"])
+        self.deploy()
+        self.assertServes()
+
+        daemon, containers = self.sh(DAEMON_PID).line, self.sh("panal ps -q").lines
+        self.system.install().check()
+        self.assertEqual(self.sh(DAEMON_PID).line, daemon, "installing the same archive must not restart the daemon")
+        self.upgrade()
+        self.assertNotEqual(self.sh(DAEMON_PID).line, daemon)
+        self.assertServes()
+        self.assertEqual(self.sh("panal ps -q").lines, containers)
+
+        self.systems.power_off(1)
+        self.systems.power_on(1)
+        if self.service_status:
+            until(lambda: self.sh(self.service_status).code == 0, "the service has started")
+        else:
+            self.assertIn("neither systemd nor OpenRC", self.sh("panal install").check().err)
+        until(lambda: self.sh("panal node ls").code == 0, "the manager is back")
+        self.assertServes()
+
+        self.sh("panal run -d --name saver -v data:/data hostname sh -c 'trap \"echo kept > /data/file; exit\" TERM; echo ready; sleep 999 & wait'").check()
+        self.system.wait_logs("saver", "ready")
+        self.assertFails(self.sh("panal uninstall", input="y\n"), "is in a swarm")
+        self.assertEqual(self.sh("panal uninstall --force").check().err, "")
+        left = "ls -d /usr/lib/panal /usr/bin/panal* /run/panal /run/*.sock /usr/lib/systemd/system/panal* /etc/init.d/panal /sys/fs/cgroup/panal"
+        self.assertEqual(self.sh(f"{left}; grep /panal/ /proc/self/mounts | grep -v ' / '; grep -lE 'conmon|haproxy|panald' /proc/[0-9]*/comm").out, "")
+        until(lambda: self.sh("ls /sys/class/net").lines == ["eth0", "lo"], "the interfaces are gone")
+        self.assertEqual(self.system.run_in("nft", "list", "ruleset").check().out, "")
+
+        self.system.install().check()
+        self.assertEqual(self.sh("panal run --rm -v data:/data hostname cat /data/file").line, "kept", "containers must be stopped gracefully")
+        self.sh("panal swarm leave --force").check()
+        self.assertFails(self.sh("panal uninstall --purge", input="\n"), "nothing was changed")
+        self.sh("panal uninstall --purge", input="y\n").check()
+        self.assertEqual(self.sh("ls -d /var/lib/panal /etc/panal").out, "")
+
+
+class Debian13Test(_Lifecycle, _SystemCase):
+    root = "debian-13"
+
+
+class BusyboxTest(_Lifecycle, _SystemCase):
+    service_status = None
+
+
+class Debian11Test(_Lifecycle, _SystemCase):
+    root = "debian-11"
+    long = True
+
+
+class DebianUnstableTest(_Lifecycle, _SystemCase):
+    root = "debian-unstable"
+    long = True
+
+
+class OpenRcTest(_Lifecycle, _SystemCase):
+    root = "openrc"
+    service_status = "rc-service panal status"
+    long = True
+
+
+class HostVariantTest(_SystemCase):
+    def fake(self, program, script):
+        self.sh(f"cat > /usr/bin/{program} && chmod +x /usr/bin/{program}", input=f"#!/bin/sh\n{script}\n").check()
+
+    def test_an_unsuitable_host_or_archive_is_refused(self):
+        self.sh(systems.UNPACK).check()
+        install = "/root/panal-*/bin/setup/install"
+        self.fake("uname", 'case $1 in -r) echo 5.10.0-8;; -m) echo armv7l;; *) echo Linux;; esac')
+        self.fake("nft", "echo nftables v0.9.8")
+        # BusyBox's shell may prefer its own uname to the one in PATH.
+        result = self.sh("sed 's|uname|/usr/bin/uname|' /root/panal-*/bin/setup/check-host | sh").check()
+        self.assertRegex(result.out, "armv7l is not supported.*\nLinux 5.10 is too old.*\nnftables 0.9.8 is too old")
+        self.assertRefused(self.sh(install), "nftables 0.9.8 is too old")
+        self.sh("rm /usr/bin/uname /usr/bin/nft && mount -t tmpfs -o ro tmpfs /usr/lib").check()
+        self.assertRefused(self.sh(install), "/usr/lib is on a read-only file system")
+        self.sh("umount /usr/lib && echo >> $(ls /root/panal-*/lib/libz.so.1)").check()
+        self.assertRefused(self.sh(install), "do not match their checksums")
+
+    def test_a_downgrade_is_refused(self):
+        self.sh("mkdir /usr/lib/panal && echo 10.0.0 > /usr/lib/panal/VERSION").check()
+        self.assertFails(self.system.install(), "downgrades are not supported")
+
+    def test_the_hosts_programs_are_old_or_broken(self):
+        self.fake("nft", '[ "$1" = -f ] || exec /usr/lib/panal/bin/nft "$@"; kill -SEGV $$')
+        self.fake("haproxy", "echo HAProxy version 2.4.22; exit 1")
+        self.fake("conmon", "echo conmon version 2.0.25; exit 1")
+        self.system.install().check()
+        self.assertEqual(self.system.problems(), set())
+        self.system.load("hostname")
+        self.sh("panal run -d -p 8080:3000 --label 'panal.ingress=site.test tls=internal' hostname").check()
+        self.systems.get_when_up(1, 8080)
+        until(lambda: self.sh("grep -l haproxy /proc/[0-9]*/comm").out, "the archive's HAProxy runs")
+
+    def test_replacing_docker(self):
+        self.sh("mkdir /etc/docker && cat > /etc/docker/daemon.json", input='{"data-root": "/srv/docker", "nosuch": 1}').check()
+        result = self.system.install("--replace-docker")
+        self.assertRefused(result, "sets data-root")
+        self.assertIn("nosuch", result.err)
+        self.sh("cat > /etc/docker/daemon.json", input='{"labels": ["from=docker"]}').check()
+        self.system.install("--replace-docker").check()
+        self.assertEqual(self.sh("docker info -f '{{.Labels}}' && docker-compose version --short > /dev/null").check().line, "[from=docker]")
+        self.sh("panal swarm init").check()
+        self.assertIn("allow-backup-get", self.system.api("GET", "/swarm/backup").message)
+        self.sh("panal uninstall --force --purge").check()
+        self.assertEqual(self.sh("ls /usr/bin /etc/docker").out.split(), ["/etc/docker:", "daemon.json", "/usr/bin:"])
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Docker has no such archive")
+class ReproducibleArchiveTest(_Case):
+    long = True
+
+    def test_the_same_programs_give_the_same_archive(self):
+        def digest(directory):
+            with open(glob.glob(directory + "/*.tar.gz")[0], "rb") as file:
+                return hashlib.sha256(file.read()).hexdigest()
+
+        with tempfile.TemporaryDirectory() as first, tempfile.TemporaryDirectory() as second:
+            systems.build_archive(first)
+            self.addCleanup(os.umask, os.umask(0o077))
+            systems.build_archive(second)
+            self.assertEqual(digest(first), digest(second))

@@ -1,0 +1,115 @@
+"""`panal node add`, over real SSH connections."""
+
+import os
+import subprocess
+import unittest
+
+import lab
+from case import _Case
+from talk import Terminal, until
+
+from install import systems
+
+ADD_USER = """
+useradd -m -G sudo me && echo 'me:pass word' | chpasswd
+for home in /root /home/me; do mkdir -p $home/.ssh && cp /key.pub $home/.ssh/authorized_keys && cp /key $home/.ssh/id_ed25519; done
+echo 'StrictHostKeyChecking accept-new' | tee /root/.ssh/config > /home/me/.ssh/config
+chown -R me /home/me
+"""
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Docker has no such command")
+class _NodeAddCase(_Case):
+    """node1 is the user's machine. All machines accept its key, for root and for the user "me", who needs a password for sudo."""
+    deadline = 300
+    machines = 3
+
+    def setUp(self):
+        self.systems = systems.Systems(*["debian-13"] * self.machines)
+        self.addCleanup(self.systems.close)
+        self.laptop = self.systems.__enter__().host(1)
+        self.laptop.sh("ssh-keygen -q -t ed25519 -N '' -f /key").check()
+        for system in self.systems.hosts:
+            for name in ("/key", "/key.pub"):
+                system.sh(f"umask 077 && cat > {name}.new && mv {name}.new {name}", input=self.laptop.sh("cat " + name).out).check()
+            system.sh(ADD_USER).check()
+
+    def add(self, arguments, program="panal"):
+        return self.laptop.sh(f"{program} node add {arguments}", timeout=200)
+
+    def nodes(self, program="panal"):
+        return self.laptop.sh(program + " node ls --format '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'").check().out.split()
+
+    def is_installed(self, number):
+        return os.path.exists(self.systems.host(number).path("/usr/lib/panal"))
+
+
+class NodeAddTest(_NodeAddCase):
+    def test_two_commands_give_a_swarm(self):
+        self.laptop.install().check()
+        self.systems.host(3).sh("hostname node2").check()
+        result = self.add("10.77.0.2 me@10.77.0.2 10.77.0.3 root@10.77.0.2 10.77.0.100")
+        self.assertFails(result, "nothing was changed", "me@10.77.0.2: sudo needs a password", "10.77.0.3: another node has the name node2",
+                         "root@10.77.0.2: this machine is named twice", "10.77.0.100: ssh failed")
+        self.assertEqual([self.is_installed(2), self.is_installed(3)], [False, False])
+        self.systems.host(3).sh("hostname node3").check()
+
+        # An ordinary user who is not in the docker group yet.
+        self.laptop.sh("echo 'me ALL=NOPASSWD: ALL' > /etc/sudoers.d/me").check()
+        terminal = Terminal(self.laptop.command("exec setpriv --reuid me --regid me --init-groups --reset-env panal node add root@10.77.0.2 me@10.77.0.3"), os.environ, 24, 200)
+        self.addCleanup(terminal.stop)
+        terminal.read_until("password for me@10.77.0.3")
+        terminal.send("wrong\n")
+        terminal.read_until("password for me@10.77.0.3")
+        terminal.send("pass word\n")
+        self.assertNotIn("pass word", terminal.read_until("node3 is ready, as a worker", timeout=200))
+        self.assertEqual(self.nodes(), ["node1", "Ready", "Leader", "node2", "Ready", "node3", "Ready"])
+
+        self.laptop.load("hostname")
+        self.laptop.sh("panal service create -q --name web --mode global -p 8080:3000 hostname").check()
+        self.systems.get_when_up(3, 8080)
+        result = self.add("--role manager 10.77.0.2 10.77.0.3").check()
+        self.assertNotIn("installing", result.out)
+        self.assertEqual(self.nodes().count("Reachable"), 2)
+
+        # Neither mistake may restart a manager.
+        self.assertFails(self.add("--name other 10.77.0.2"), "nothing was changed", "--name does not rename")
+        self.laptop.sh("panal swarm update --autolock").check()
+        until(lambda: self.systems.host(3).sh("systemctl reset-failed; systemctl restart panal; panal info -f '{{.Swarm.LocalNodeState}}'").line == "locked", "node3 is locked")
+        self.assertFails(self.add("10.77.0.3"), "panal swarm unlock")
+
+
+class NodeAddFaultTest(_NodeAddCase):
+    long = True
+
+    def test_a_client_without_a_daemon_resumes_after_each_step(self):
+        self.laptop.sh(systems.UNPACK).check()
+        program = "/root/panal-*/panal"
+        for step in ("10.77.0.2: installing", "Creating a swarm", "10.77.0.3: installing", "10.77.0.3: joining"):
+            command = self.laptop.command(f"exec {program} node add 10.77.0.2 10.77.0.3")
+            with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, start_new_session=True) as client:
+                self.assertTrue(any(step in line for line in client.stdout), step)
+                os.killpg(client.pid, 9)
+        self.assertIn("uses the context node2", self.add("10.77.0.2 10.77.0.3", program).check().out)
+        self.assertEqual(self.nodes(program), ["node2", "Ready", "Leader", "node3", "Ready"])
+        self.assertFalse(self.is_installed(1))
+
+    def test_hosts_that_cannot_join(self):
+        self.laptop.install().check()
+        self.laptop.sh("panal swarm init").check()
+        other = self.systems.host(2)
+        other.install().check()
+        other.sh("panal swarm init").check()
+        self.assertFails(self.add("10.77.0.2"), "it is in another swarm")
+        self.assertFails(self.add("--release /etc/passwd 10.77.0.3"), "is not an archive")
+
+        def block(rule):
+            self.laptop.run_in("nft", f"add table inet test; flush table inet test; add chain inet test in {{ type filter hook input priority -10; {rule} }}").check()
+
+        block("tcp dport 2377 reject;")
+        self.assertFails(self.add("10.77.0.3"), "cannot connect to the manager at 10.77.0.1, port 2377")
+        block("udp dport 4789 drop;")
+        self.assertFails(self.add("--name pi --release /downloads 10.77.0.3"), "containers cannot reach it", "--transport wireguard")
+        block("")
+        self.assertIn("pi is ready", self.add("--name pi --release /downloads 10.77.0.3").check().out)
+        until(lambda: not self.laptop.problems(), "doctor finds no problem")
