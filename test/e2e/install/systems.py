@@ -32,8 +32,8 @@ def downloads():
     """Returns a directory with the archive of the programs under test. Test processes share it until one of its inputs changes."""
     directory = os.path.join(lab.REPO, "build", "test-archive")
     os.makedirs(directory, exist_ok=True)
-    find = ["find", "-L", lab.BIN, *(os.path.join(lab.REPO, name) for name in ("packaging", "VERSION")), "-type", "f", "-printf", "%p %T@\n"]
-    inputs = subprocess.check_output(find, text=True)
+    programs = [os.path.join(lab.BIN, name) for name in ("panal", "panald", "panal-unpack", "panal-slim.so")]
+    inputs = subprocess.check_output(["find", *programs, "packaging", "VERSION", "-type", "f", "-printf", "%p %T@\n"], cwd=lab.REPO, text=True)
     with open(directory + ".inputs", "a+") as stamp:
         fcntl.flock(stamp, fcntl.LOCK_EX)
         stamp.seek(0)
