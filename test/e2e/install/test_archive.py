@@ -159,6 +159,11 @@ class HostVariantTest(_SystemCase):
         self.sh("umount /usr/lib && echo >> $(ls /root/panal-*/lib/libz.so.1)").check()
         self.assertRefused(self.sh(install), "do not match their checksums")
 
+    def test_a_purge_spares_the_data_of_another_installation(self):
+        self.sh("mkdir /var/lib/panal && touch /var/lib/panal/file /run/panal.sock").check()
+        self.assertFails(self.sh(systems.UNPACK + " && ./panal uninstall --force --purge"), "installed in another way")
+        self.assertEqual(self.sh("ls /var/lib/panal").lines, ["file"])
+
     def test_a_downgrade_is_refused(self):
         self.sh("mkdir /usr/lib/panal && echo 10.0.0 > /usr/lib/panal/VERSION").check()
         self.assertFails(self.system.install(), "downgrades are not supported")

@@ -46,3 +46,9 @@ class PackageTest(_Case):
             self.assertEqual(sh("ls /var/lib/panal/volumes").lines, ["data"])
             sh("dpkg -P panal").check()
             self.assertEqual(sh("find /var/lib/panal /etc/panal").out, "")
+
+            # A user switches to the archive, and later purges the removed package.
+            sh(install + " && panal volume create kept && dpkg -r panal").check()
+            system.install().check()
+            sh("dpkg -P panal").check()
+            self.assertEqual(sh("ls /var/lib/panal/volumes && systemctl is-enabled panal").lines, ["kept", "enabled"])
