@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import pathlib
 import signal
 import subprocess
 import tempfile
@@ -53,9 +54,9 @@ class PackageSettingsTest(unittest.TestCase):
             path = os.path.join(directory, "daemon.json")
             with open(path, "w") as file:
                 file.write(before)
-            with open(os.path.join(lab.REPO, "packaging", "deb", "postinst")) as file:
-                script = file.read().replace("/etc/panal/daemon.json", path).replace("/run/systemd/system", directory + "/absent")
-            os.symlink("/bin/cat", os.path.join(directory, "cat"))
+            packaging = pathlib.Path(lab.REPO, "packaging")
+            script = (packaging / "deb/postinst").read_text().replace(". /usr/lib/panal/setup/functions", (packaging / "setup/functions").read_text())
+            script = script.replace("/etc/panal/daemon.json", path).replace("/run/systemd/system", directory + "/absent")
             for program in ("getent", "deb-systemd-helper"):
                 os.symlink("/bin/true", os.path.join(directory, program))
             subprocess.run(["/bin/sh", "-c", script, "postinst", *arguments], env={"PATH": directory}, check=True)
