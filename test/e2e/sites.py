@@ -147,6 +147,12 @@ class SiteCluster(Cluster):
             raise lab.LabError(done.stderr)
         self._connect(number)
 
+    def power_off(self, number):
+        """Cuts the link first. While the kernel removes the namespaces, a container's socket could retransmit by its default route."""
+        if self.is_on(number):
+            self.cut(number)
+        super().power_off(number)
+
     def _connect(self, number):
         place = self.places[number]
         self.switch.ip(f"link set n{number} master {'lan0' if place == PUBLIC else 's-' + place} up")
