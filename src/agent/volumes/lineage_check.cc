@@ -83,12 +83,13 @@ void LineageCheck::on_first_assignments() {
   }
 }
 
+// The fix names no node, because only the leader knows which one has the other volumes of the services.
 VolumeProblem stale_primary_problem(const VolumeContext& context, const VolumeCopy& copy,
                                     const std::string& node_id) {
   return {.kind = "stale",
           .message = "the replica on " + context.swarm.hostname_of(node_id) +
                      " has newer data than the primary, whose disk seems to have been restored from a backup",
-          .fix = "panal volume failover " + copy.volume.name + " " + node_id};
+          .fix = "panal volume failover " + copy.volume.name};
 }
 
 }  // namespace panal

@@ -136,7 +136,7 @@ Task<void> Workload::fail_over_stale(sim::SimNode* manager_node) {
         report == status.reports.end() ? nullptr : find_problem(report->second, "stale");
     if (!stale || !status.volume.failover_target.empty()) continue;
     co_return submit(stale->fix, [&](const control::Context& context) {
-      return control::fail_over_volume(context, status.volume.name, split(stale->fix, ' ').back(), statuses);
+      return control::fail_over_volume(context, status.volume.name, "", statuses);
     });
   }
 }
