@@ -117,7 +117,11 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   CO_TRYV(co_await prepare_directory(copy, offer));
   // A primary before 0.9.0 does not say what it has.
   const bool has_lineage = offer.latest.snapshot.is_set();
-  const bool is_ahead = has_lineage && is_replica_ahead(copy->version(), offer.latest, offer.epoch);
+  // A user has chosen this replica's data over the primary's, and the failover may still wait for a lease.
+  const bool is_chosen =
+      copy->volume.failover_target == copy->node_id && !is_ancestor(copy->version(), offer.latest);
+  const bool is_ahead =
+      has_lineage && (is_chosen || is_replica_ahead(copy->version(), offer.latest, offer.epoch));
   if (!is_ahead) {
     if (has_lineage) CO_TRYV(co_await divergence_.save_unless_contained(copy, offer.latest));
     // Only now does the replica follow this primary. One that is ahead keeps its data, and so its warning.
