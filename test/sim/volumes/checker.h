@@ -36,6 +36,7 @@ class Checker {
   std::string explain_unconverged(const Store& store) const;
   // Whether every replica has all rows that were written before `time`.
   bool is_replicated(const Store& store, WallTime time) const;
+  bool has_rows(const std::string& volume_id) const { return lineages_.at(volume_id).content != kNoRows; }
   void check_no_row_is_lost(const Store& store) const;
 
   std::set<int> removed_nodes;

@@ -96,7 +96,8 @@ std::string DataCommands::explain_backups(const Store& store) {
       ++counts[id];
     }
     for (const auto& [id, volume] : store.volumes)
-      if (volume.primary == node->node_id() && !volume.options.backup_keep.empty() && counts[id] == 0)
+      if (volume.primary == node->node_id() && !volume.options.backup_keep.empty() && counts[id] == 0 &&
+          checker_.has_rows(id))
         return volume.name + " has no backup";
   }
   return "";

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "agent/volumes/copy_json.h"
 #include "model/cluster_state.h"
 #include "sim/volumes/commands.h"
@@ -269,6 +271,13 @@ class Scenario {
     converge();
   }
 
+  // A restore would bring back the copy of a volume that has left the node since, and only a user removes it.
+  bool can_restore(const Faults::DiskImage& image) {
+    const Host* primary = find_replicated_primary();
+    return primary && primary->index == image.node &&
+           std::ranges::equal(std::views::keys(image.volumes), std::views::keys(primary->disk.volumes));
+  }
+
   enum class Replicas { kRunning, kOff };
 
   // Boots a primary from an older copy of its disk. Without its replicas, it may serve the older data.
@@ -293,7 +302,7 @@ class Scenario {
     const Faults::DiskImage image = faults_.copy_disk(primary->index);
     write_for(random_.between(Duration(1s), Duration(20s)));
     converge();
-    if (find_replicated_primary() != primary) return;
+    if (!can_restore(image)) return;
     const auto volumes = store().volumes;
     restore_disk(image, volumes, random_.chance(0.5) ? Replicas::kOff : Replicas::kRunning);
     write_for(random_.between(Duration(10s), Duration(60s)));
@@ -302,21 +311,24 @@ class Scenario {
     if (random_.chance(0.5)) check_dead_primary();  // The restored node may become the primary again.
   }
 
-  bool has_recorded_damage(const std::string& node_id, const std::string& volume_id) {
+  // A replica that has saved its data as a diverged volume has none until the primary sends its own.
+  bool is_warned_of_damage(const std::string& node_id, const std::string& volume_id, RowId content) {
+    const Disk& disk = host_of(node_id).disk;
+    if (std::ranges::count(std::views::values(disk.local_volumes), content) > 0) return true;
     const std::string path = fmt::format("{}/{}.json", kRecordDirectory, volume_id);
     const auto text = world_.node(host_of(node_id).index).files->read(path, SIZE_MAX);
     return !decode_json<CopyRecord>(text.value_or("")).value_or(CopyRecord{}).damage.empty();
   }
 
   // The primary's disk returns to a time before it found damage. The replicas are off when it boots, so it
-  // makes offers to them later. They keep their newer data, and must keep the warning about it, too.
+  // makes offers to them later. While they keep their newer data, they must keep the warning about it.
   void check_stale_offer() {
     Host* primary = find_replicated_primary();
     if (!primary) return;
     const Faults::DiskImage image = faults_.copy_disk(primary->index);
     write_for(2s);
     converge();
-    if (find_replicated_primary() != primary) return;
+    if (!can_restore(image)) return;
     const auto volumes = store().volumes;
     const ClusterVolume& damaged = volumes.begin()->second;
     primary->disk.volumes.at(damaged.meta.id).has_bad_sector = true;
@@ -324,9 +336,10 @@ class Scenario {
     for (int attempt = 0; attempt < 2; ++attempt)
       if (commands_.run({VolumeCommand::Kind::kBackup, damaged.name}))
         return world_.violate("a backup of damaged data has succeeded");
+    const RowId content = primary->disk.volumes.at(damaged.meta.id).data;
     const auto are_replicas_warned = [&] {
       return std::ranges::all_of(damaged.replicas, [&](const std::string& node_id) {
-        return has_recorded_damage(node_id, damaged.meta.id);
+        return is_warned_of_damage(node_id, damaged.meta.id, content);
       });
     };
     if (!world_.run_until(are_replicas_warned, 2min))
