@@ -15,6 +15,35 @@ inline constexpr Flag kPrettyInspectFlags[] = {
     {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
     {"pretty", 0, FlagType::kBool, "Print a human-readable summary instead of JSON"},
 };
+inline constexpr Flag kAttachFlags[] = {
+    {"detach-keys", 0, FlagType::kString,
+     "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
+    {"no-stdin", 0, FlagType::kBool, "Do not forward stdin to the container"},
+    {"sig-proxy", 0, FlagType::kBool, "Forward signals, such as Ctrl+C, to the container's main process",
+     "true"},
+};
+inline constexpr Flag kStatsFlags[] = {
+    {"all", 'a', FlagType::kBool, "Include stopped containers"},
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"no-stream", 0, FlagType::kBool, "Print one sample and exit"},
+    {"no-trunc", 0, FlagType::kBool, "Show full IDs instead of truncating them"},
+};
+inline constexpr Flag kArchiveOutputFlags[] = {
+    {"output", 'o', FlagType::kString, "Write the archive to this file instead of stdout"}};
+inline constexpr Flag kHealthFlags[] = {
+    {"health-cmd", 0, FlagType::kString,
+     "Health check command; exit code 0 means healthy (default: the image's HEALTHCHECK)"},
+    {"health-interval", 0, FlagType::kDuration, "Time between health checks (default 30s)"},
+    {"health-retries", 0, FlagType::kInt,
+     "Number of failed health checks in a row that mark the container unhealthy (default 3)"},
+    {"health-start-interval", 0, FlagType::kDuration,
+     "Time between health checks during --health-start-period (default 5s)"},
+    {"health-start-period", 0, FlagType::kDuration,
+     "Time after startup during which failed health checks are not counted (default 0s)"},
+    {"health-timeout", 0, FlagType::kDuration,
+     "Time after which a running health check counts as failed (default 30s)"},
+    {"no-healthcheck", 0, FlagType::kBool, "Disable the image's health check"},
+};
 
 CommandTable container_commands();
 // Returns run, create, start, attach and exec. container_commands() has the other container commands.

@@ -46,12 +46,6 @@ constexpr Flag kLogsFlags[] = {
     {"timestamps", 't', FlagType::kBool, "Prefix each log line with its timestamp"},
     {"until", 0, FlagType::kString, "Show logs before this timestamp or relative time, such as 42m"},
 };
-constexpr Flag kStatsFlags[] = {
-    {"all", 'a', FlagType::kBool, "Include stopped containers"},
-    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
-    {"no-stream", 0, FlagType::kBool, "Print one sample and exit"},
-    {"no-trunc", 0, FlagType::kBool, "Show full IDs instead of truncating them"},
-};
 constexpr Flag kCopyFlags[] = {
     {"archive", 'a', FlagType::kBool, "Preserve the user and group IDs of the copied files"},
     {"follow-link", 'L', FlagType::kBool, "If the source is a symbolic link, copy its target"},
@@ -65,8 +59,6 @@ constexpr Flag kCommitFlags[] = {
     {"no-pause", 0, FlagType::kBool, "Do not pause the container during the commit"},
     {"pause", 'p', FlagType::kBool, "Pause the container while the image is created", "true"},
 };
-constexpr Flag kExportFlags[] = {
-    {"output", 'o', FlagType::kString, "Write the archive to this file instead of stdout"}};
 constexpr Flag kUpdateFlags[] = {{"restart", 0, FlagType::kString,
                                   "Restart policy: no, always, unless-stopped or on-failure[:MAX_RETRIES]"}};
 
@@ -180,7 +172,7 @@ CommandTable container_commands() {
        "export",
        "CONTAINER",
        "Save a container's filesystem as a tar archive",
-       {kExportFlags},
+       {kArchiveOutputFlags},
        export_container},
       {"container commit",
        "commit",
@@ -212,13 +204,6 @@ constexpr Flag kStartFlags[] = {
      "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
     {"interactive", 'i', FlagType::kBool, "Forward stdin to the container"},
 };
-constexpr Flag kAttachFlags[] = {
-    {"detach-keys", 0, FlagType::kString,
-     "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
-    {"no-stdin", 0, FlagType::kBool, "Do not forward stdin to the container"},
-    {"sig-proxy", 0, FlagType::kBool, "Forward signals, such as Ctrl+C, to the container's main process",
-     "true"},
-};
 constexpr Flag kExecFlags[] = {
     {"detach", 'd', FlagType::kBool, "Run the command in the background"},
     {"detach-keys", 0, FlagType::kString,
@@ -241,14 +226,14 @@ CommandTable container_stream_commands() {
        "run",
        "IMAGE [COMMAND] [ARG...]",
        "Create a container from an image and start it",
-       {create_flags(), resource_flags(), kRunFlags},
+       {kHealthFlags, create_flags(), resource_flags(), kRunFlags},
        run_container,
        true},
       {"container create",
        "create",
        "IMAGE [COMMAND] [ARG...]",
        "Create a container without starting it",
-       {create_flags(), resource_flags()},
+       {kHealthFlags, create_flags(), resource_flags()},
        create_container,
        true},
       {"container start",

@@ -42,8 +42,6 @@ constexpr Flag kTransferFlags[] = {
     {"platform", 0, FlagType::kString, "Platform of the image, such as linux/arm64"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
 };
-constexpr Flag kSaveFlags[] = {
-    {"output", 'o', FlagType::kString, "Write the archive to this file instead of stdout"}};
 constexpr Flag kLoadFlags[] = {
     {"input", 'i', FlagType::kString, "Read the archive from this file instead of stdin"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
@@ -121,7 +119,7 @@ CommandTable image_commands() {
        "save",
        "IMAGE [IMAGE...]",
        "Save images to a tar archive",
-       {kSaveFlags, kArchivePlatformFlags},
+       {kArchiveOutputFlags, kArchivePlatformFlags},
        save_images},
       {"image load",
        "load",

@@ -1,4 +1,5 @@
 // The subcommands of `panal compose`, with their flags and help texts.
+#include "cli/command/tables.h"
 #include "cli/compose/commands/commands.h"
 
 namespace panal::compose {
@@ -105,13 +106,6 @@ constexpr Flag kConfig[] = {
 };
 constexpr Flag kIndex[] = {
     {"index", 0, FlagType::kUint, "Replica number of the container to use, if the service has several"}};
-constexpr Flag kAttach[] = {
-    {"detach-keys", 0, FlagType::kString,
-     "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
-    {"no-stdin", 0, FlagType::kBool, "Do not forward stdin to the container"},
-    {"sig-proxy", 0, FlagType::kBool, "Forward signals, such as Ctrl+C, to the container's main process",
-     "true"},
-};
 constexpr Flag kCommit[] = {
     {"author", 'a', FlagType::kString, "Author to record in the image"},
     {"change", 'c', FlagType::kStringList,
@@ -149,8 +143,6 @@ constexpr Flag kExec[] = {
     {"user", 'u', FlagType::kString, "Run the command as this user (USER[:GROUP], by name or ID)"},
     {"workdir", 'w', FlagType::kString, "Run the command in this directory of the container"},
 };
-constexpr Flag kExport[] = {
-    {"output", 'o', FlagType::kString, "Write the archive to this file instead of stdout"}};
 constexpr Flag kListFormat[] = {
     {"format", 0, FlagType::kString, "Output format: table or json; ps and volumes also accept a Go template",
      "table"},
@@ -245,12 +237,6 @@ constexpr Flag kStart[] = {
     {"wait-timeout", 0, FlagType::kUint,
      "Maximum time in seconds to wait for the services to become healthy (default: no limit)"},
 };
-constexpr Flag kStats[] = {
-    {"all", 'a', FlagType::kBool, "Include stopped containers"},
-    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
-    {"no-stream", 0, FlagType::kBool, "Print one sample and exit"},
-    {"no-trunc", 0, FlagType::kBool, "Show full IDs instead of truncating them"},
-};
 constexpr Flag kTimeout[] = {
     {"timeout", 't', FlagType::kInt,
      "Seconds to wait for a container to stop before killing it (default: stop_grace_period, or 10)"}};
@@ -276,7 +262,7 @@ const std::vector<Subcommand>& subcommands() {
       {"attach",
        "SERVICE",
        "Attach the terminal to a running container of a service",
-       {kAttach, kIndex},
+       {cli::kAttachFlags, kIndex},
        attach_command},
       {"build", kServices, "Build the images of services", {kBuild}, build_command},
       {"commit",
@@ -310,7 +296,7 @@ const std::vector<Subcommand>& subcommands() {
       {"export",
        "SERVICE",
        "Save the filesystem of a service's container as a tar archive",
-       {kExport, kIndex},
+       {cli::kArchiveOutputFlags, kIndex},
        export_command},
       {"images",
        kServices,
@@ -342,7 +328,7 @@ const std::vector<Subcommand>& subcommands() {
       {"stats",
        kServices,
        "Show the live resource usage of the project's containers",
-       {kStats},
+       {cli::kStatsFlags},
        stats_command},
       {"stop", kServices, "Stop the containers of services without removing them", {kTimeout}, stop_command},
       {"top", kServices, "List the processes in the project's containers", {}, top_command},
