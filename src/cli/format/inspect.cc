@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/json_indent.h"
+#include "base/terminal_text.h"
 #include "cli/format/go_record.h"
 #include "cli/format/template_functions.h"
 
@@ -67,9 +68,19 @@ Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fall
   // Like the Docker CLI, the command prints an empty line if the template ran for no object.
   if (out.empty()) out = "\n";
   std::fwrite(out.data(), 1, out.size(), stdout);
-  std::fflush(stdout);
-  for (const auto& error : errors) print_error(error);
-  return errors.empty() ? 0 : 1;
+  return print_errors(errors);
+}
+
+Result<int> run_pretty_inspect(Session& session, const Lookup& lookup,
+                               const std::function<std::string(Json)>& summarize, RawFallback fallback) {
+  if (!session.args.get_bool("pretty")) return run_inspect(session, lookup, fallback);
+  if (session.args.has("format"))
+    return fail(Code::kInvalid, "--format is incompatible with human friendly format");
+  for (const auto& name : session.args.positional) {
+    TRY(Json object, lookup(name));
+    std::fputs(escape_control_characters(summarize(std::move(object))).c_str(), stdout);
+  }
+  return 0;
 }
 
 }  // namespace panal::cli

@@ -20,6 +20,10 @@ enum class RawFallback { kYes, kNo };
 // a lookup or a template run failed, and 64 if the template cannot be parsed.
 Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fallback = RawFallback::kYes);
 
+// Like run_inspect(), but with --pretty it prints the summary of each object and stops at the first error.
+Result<int> run_pretty_inspect(Session& session, const Lookup& lookup,
+                               const std::function<std::string(Json)>& summarize, RawFallback fallback);
+
 // Applies a template to one object.
 Result<std::string> render_inspect_template(const Template& parsed_template, const Json& object,
                                             RawFallback fallback);

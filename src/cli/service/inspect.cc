@@ -254,15 +254,11 @@ Result<int> inspect_services(Session& session) {
       return fail(Code::kNotFound, "Error: no such service: " + name);
     return service;
   };
-  if (!session.args.get_bool("pretty")) return run_inspect(session, lookup, RawFallback::kNo);
-  if (session.args.has("format"))
-    return fail(Code::kInvalid, "--format is incompatible with human friendly format");
-  for (const auto& name : session.args.positional) {
-    TRY(Json service, lookup(name));
+  const auto summarize = [&](Json service) {
     resolve_network_names(session, service);
-    std::fputs(escape_control_characters(ServiceSummary(service).render()).c_str(), stdout);
-  }
-  return 0;
+    return ServiceSummary(service).render();
+  };
+  return run_pretty_inspect(session, lookup, summarize, RawFallback::kNo);
 }
 
 }  // namespace panal::cli

@@ -56,11 +56,6 @@ Result<client::NodeInfo> find_node(const Session& session, const std::string& na
   return session.client.nodes().inspect(resolved);
 }
 
-Result<Json> find_node_raw(const Session& session, const std::string& name) {
-  TRY(const std::string resolved, resolve_self(session, name));
-  return session.client.nodes().inspect_raw(resolved);
-}
-
 // A node needs rotation while it trusts another root CA certificate than the swarm's current one.
 const char* format_tls_status(const client::NodeInfo& node, const std::string& cluster_root) {
   if (cluster_root.empty() || node.trust_root.empty()) return "Unknown";
@@ -233,16 +228,11 @@ std::string format_node_summary(const Json& node) {
 }
 
 Result<int> inspect_nodes(Session& session) {
-  if (!session.args.get_bool("pretty"))
-    return run_inspect(
-        session, [&](const std::string& name) { return find_node_raw(session, name); }, RawFallback::kNo);
-  if (session.args.has("format"))
-    return fail(Code::kInvalid, "--format is incompatible with human friendly format");
-  for (const auto& name : session.args.positional) {
-    TRY(const Json node, find_node_raw(session, name));
-    std::fputs(escape_control_characters(format_node_summary(node)).c_str(), stdout);
-  }
-  return 0;
+  const auto lookup = [&](const std::string& name) -> Result<Json> {
+    TRY(const std::string resolved, resolve_self(session, name));
+    return session.client.nodes().inspect_raw(resolved);
+  };
+  return run_pretty_inspect(session, lookup, format_node_summary, RawFallback::kNo);
 }
 
 }  // namespace

@@ -77,8 +77,8 @@ Result<int> remove_objects(Session& session) {
                            [&](const std::string& name) { return secrets_or_configs(session).remove(name); });
 }
 
-// Prints the output of `inspect --pretty`. Only a config shows its data, and only a secret its driver.
-void print_summary(const Json& object, bool is_secret) {
+// Returns the output of `inspect --pretty`. Only a config shows its data, and only a secret its driver.
+std::string format_secret_summary(const Json& object, bool is_secret) {
   // The Docker CLI aligns secrets and configs differently.
   const char* id = is_secret ? "ID:              " : "ID:\t\t\t";
   const char* name = is_secret ? "Name:              " : "Name:\t\t\t";
@@ -95,20 +95,15 @@ void print_summary(const Json& object, bool is_secret) {
     out += (is_secret ? std::string(title).substr(0, 19) : std::string(title)) + gap +
            lower(rfc3339_to_go_time(string_at(object, {key}))) + "\n";
   if (!is_secret) out += "Data:\n" + base64_decode(string_at(object, {"Spec", "Data"})).value_or("") + "\n";
-  std::fputs(escape_control_characters(out).c_str(), stdout);
+  return out;
 }
 
 Result<int> inspect_objects(Session& session) {
-  if (!session.args.get_bool("pretty"))
-    return run_inspect(
-        session, [&](const std::string& name) { return secrets_or_configs(session).inspect_raw(name); });
-  if (session.args.has("format"))
-    return fail(Code::kInvalid, "--format is incompatible with human friendly format");
-  for (const auto& name : session.args.positional) {
-    TRY(const Json object, secrets_or_configs(session).inspect_raw(name));
-    print_summary(object, is_secret_command(session));
-  }
-  return 0;
+  const auto lookup = [&](const std::string& name) { return secrets_or_configs(session).inspect_raw(name); };
+  const auto summarize = [&](const Json& object) {
+    return format_secret_summary(object, is_secret_command(session));
+  };
+  return run_pretty_inspect(session, lookup, summarize, RawFallback::kYes);
 }
 
 }  // namespace
