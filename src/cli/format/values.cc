@@ -35,7 +35,7 @@ std::string format_time_since(std::optional<WallTime> then) { return then ? form
 
 std::string format_time_since(const std::string& text) { return format_time_since(parse_rfc3339(text)); }
 
-static std::string format_local_time(WallTime time, const char* format) {
+std::string format_local_time(WallTime time, const char* format) {
   const time_t seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
   struct tm fields{};
   ::localtime_r(&seconds, &fields);

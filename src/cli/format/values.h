@@ -18,6 +18,8 @@ std::string format_time_since(WallTime then);
 // These return an empty string if the time is absent or invalid.
 std::string format_time_since(std::optional<WallTime> then);
 std::string format_time_since(const std::string& rfc3339);
+// Formats a time in the local time zone with a format of strftime().
+std::string format_local_time(WallTime time, const char* format);
 // Formats a time in the local time zone, such as "2026-12-18 16:50:45 +0000 UTC".
 std::string format_go_time(WallTime time);
 // Converts an RFC 3339 time to the same layout, keeping its fraction and its zone offset.

@@ -42,8 +42,6 @@ std::unexpected<Error> ignored_setting(const std::string& feature) {
   return fail(Code::kUnsupported, "the daemon does not support " + feature + ": upgrade it to Panal 0.9.0");
 }
 
-void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
-
 // Converts the flags of `ingress acme` to an update of the settings. Returns nullopt if no flag is given.
 Result<std::optional<AcmeSettingsUpdate>> read_acme_flags(const Args& args, const AcmeSettings& current) {
   const auto is_setting = [&args](const Flag& flag) { return flag.name != "off" && args.has(flag.name); };
@@ -93,19 +91,20 @@ Result<int> configure_acme(Session& session) {
 
   const AcmeSettings& acme = settings.acme;
   if (!acme.is_enabled()) {
-    print_line("ACME is off");
+    print_escaped_line("ACME is off");
     return 0;
   }
-  print_line("Directory: " + acme.directory);
-  print_line("Email:     " + (acme.email.empty() ? "none" : acme.email));
-  print_line("Challenge: " + (acme.dns_job.empty() ? "HTTP-01" : "DNS-01 with the job " + acme.dns_job));
-  if (!acme.eab_key_id.empty()) print_line("EAB key:   " + acme.eab_key_id);
+  print_escaped_line("Directory: " + acme.directory);
+  print_escaped_line("Email:     " + (acme.email.empty() ? "none" : acme.email));
+  print_escaped_line("Challenge: " +
+                     (acme.dns_job.empty() ? "HTTP-01" : "DNS-01 with the job " + acme.dns_job));
+  if (!acme.eab_key_id.empty()) print_escaped_line("EAB key:   " + acme.eab_key_id);
   return 0;
 }
 
 Result<int> print_internal_ca(Session& session) {
   TRY(const std::string roots, client::IngressSettingsApi(session.client).internal_roots());
-  print_line(std::string(trim(roots)));
+  print_escaped_line(std::string(trim(roots)));
   return 0;
 }
 
@@ -124,7 +123,7 @@ Result<int> configure_trust(Session& session) {
   TRY(const IngressSettings settings, session.args.positional.empty() ? api.get() : api.update(update));
   const auto& current = is_proxy_protocol ? settings.proxy_protocol_ranges : settings.trusted_ranges;
   if (current.empty() && !ranges.empty()) return ignored_setting("the PROXY protocol");
-  print_line(current.empty() ? "none" : join(current, "\n"));
+  print_escaped_line(current.empty() ? "none" : join(current, "\n"));
   return 0;
 }
 
@@ -136,7 +135,7 @@ Result<int> configure_access_log(Session& session) {
   const client::IngressSettingsApi api(session.client);
   TRY(const IngressSettings settings, words.empty() ? api.get() : api.update({.access_log = turns_on}));
   if (turns_on && !settings.access_log) return ignored_setting("the access log");
-  print_line(settings.access_log ? "on" : "off");
+  print_escaped_line(settings.access_log ? "on" : "off");
   return 0;
 }
 
@@ -146,7 +145,8 @@ Result<int> renew_certificates(Session& session) {
     const auto source = client::IngressSettingsApi(session.client).renew(host);
     // The response names the certificate's issuer. An ACME order completes in the background.
     if (source)
-      print_line(host + (*source == "acme" ? ": ordering; panal ingress ls shows the result" : ": renewed"));
+      print_escaped_line(host +
+                         (*source == "acme" ? ": ordering; panal ingress ls shows the result" : ": renewed"));
     else
       errors.push_back(source.error().message);
   }

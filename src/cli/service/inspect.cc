@@ -37,16 +37,6 @@ class ServiceSummary {
  private:
   std::string get(Path path) const { return string_at(service_, path); }
   void add_line(const std::string& line) { out_ += line + "\n"; }
-  static std::string join_with_spaces(const JsonArray& items) {
-    std::string out;
-    for (const auto& item : items) out += str(item) + " ";
-    return out;
-  }
-  static std::string format_list(const JsonArray& items) {
-    std::string out = join_with_spaces(items);
-    if (!out.empty()) out.pop_back();
-    return "[" + out + "]";
-  }
 
   void add_labels() {
     const auto& items = object_at(service_, {"Spec", "Labels"});
@@ -77,12 +67,12 @@ class ServiceSummary {
     add_line("Placement:");
     const Json* found = find_at(service_, {"Spec", "TaskTemplate", "Placement"});
     if (!found) return;
-    if (const auto& items = array_at(*found, {"Constraints"}); !items.empty())
-      add_line(" Constraints:\t" + format_list(items));
-    JsonArray spreads;
+    if (const auto& items = strings_at(*found, {"Constraints"}); !items.empty())
+      add_line(" Constraints:\t[" + join(items, " ") + "]");
+    std::vector<std::string> spreads;
     for (const auto& preference : array_at(*found, {"Preferences"}))
-      spreads.push_back(Json("spread=" + string_at(preference, {"Spread", "SpreadDescriptor"})));
-    if (!spreads.empty()) add_line(" Preferences:   " + format_list(spreads));
+      spreads.push_back("spread=" + string_at(preference, {"Spread", "SpreadDescriptor"}));
+    if (!spreads.empty()) add_line(" Preferences:   [" + join(spreads, " ") + "]");
     if (const int64_t max_per_node = int_at(*found, {"MaxReplicas"}))
       add_line(" Max Replicas Per Node:   " + std::to_string(max_per_node));
   }
@@ -109,8 +99,8 @@ class ServiceSummary {
     const Json& container_spec = *found;
     add_line("ContainerSpec:\n Image:\t\t" + string_at(container_spec, {"Image"}));
     for (const auto& [key, title] : {std::pair{"Args", " Args:\t\t"}, {"Env", " Env:\t\t"}})
-      if (const auto& items = array_at(container_spec, {key}); !items.empty())
-        add_line(title + join_with_spaces(items));
+      if (const auto& items = strings_at(container_spec, {key}); !items.empty())
+        add_line(title + join(items, " ") + " ");
     if (const std::string dir = string_at(container_spec, {"Dir"}); !dir.empty()) add_line(" Dir:\t\t" + dir);
     const std::string init = string_at(container_spec, {"Init"});
     add_line(" Init:\t\t" + (init.empty() ? "false" : init));
@@ -132,17 +122,12 @@ class ServiceSummary {
   }
 
   void add_capabilities(const Json& container_spec) {
-    const auto &added = array_at(container_spec, {"CapabilityAdd"}),
-               &dropped = array_at(container_spec, {"CapabilityDrop"});
+    const auto added = strings_at(container_spec, {"CapabilityAdd"});
+    const auto dropped = strings_at(container_spec, {"CapabilityDrop"});
     if (added.empty() && dropped.empty()) return;
-    const auto list = [](const JsonArray& items) {
-      std::vector<std::string> names;
-      for (const auto& name : items) names.push_back(str(name));
-      return join(names, ", ");
-    };
     add_line("Capabilities:");
-    if (!added.empty()) add_line(" Add: " + list(added));
-    if (!dropped.empty()) add_line(" Drop: " + list(dropped));
+    if (!added.empty()) add_line(" Add: " + join(added, ", "));
+    if (!dropped.empty()) add_line(" Drop: " + join(dropped, ", "));
   }
 
   // Adds the mounts, the configs and the secrets.

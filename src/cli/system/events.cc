@@ -28,10 +28,7 @@ static std::string format_event(const Json& event) {
   out.insert(19, decimals);
   out += " " + string_at(event, {"Type"}) + " " + string_at(event, {"Action"}) + " " +
          string_at(event, {"Actor", "ID"});
-  std::vector<std::string> attributes;
-  for (const auto& [key, value] : object_at(event, {"Actor", "Attributes"}))
-    attributes.push_back(std::string(key) + "=" + str(value));
-  std::ranges::sort(attributes);
+  const std::vector<std::string> attributes = label_entries(object_at(event, {"Actor", "Attributes"}));
   return attributes.empty() ? out : out + " (" + join(attributes, ", ") + ")";
 }
 

@@ -15,15 +15,14 @@ namespace {
 
 using Path = std::initializer_list<std::string_view>;
 
-std::string join_strings(const JsonArray& items, const char* separator = " ") {
-  std::vector<std::string> out;
-  for (const auto& item : items) out.push_back(str(item));
-  return join(out, separator);
-}
-
 void print_if_set(const Json& info, const std::string& name, Path path) {
   if (const std::string value = string_at(info, path); !value.empty())
     print_escaped_line(" " + name + ": " + value);
+}
+
+void print_list_if_set(const Json& info, const std::string& name, Path path) {
+  const std::vector<std::string> items = strings_at(info, path);
+  if (!items.empty()) print_escaped_line(" " + name + ":\n  " + join(items, "\n  "));
 }
 
 // Prints the server version, the storage, logging and cgroup drivers, the plugins and the CDI directories.
@@ -38,12 +37,9 @@ void print_version_drivers_and_plugins(const Json& info) {
   print_if_set(info, "Cgroup Version", {"CgroupVersion"});
   print_escaped_line(" Plugins:");
   for (const char* kind : {"Volume", "Network", "Authorization", "Log"})
-    if (const auto& items = array_at(info, {"Plugins", kind}); !items.empty())
-      print_escaped_line("  " + std::string(kind) + ": " + join_strings(items));
-  if (const auto& dirs = array_at(info, {"CDISpecDirs"}); !dirs.empty()) {
-    print_escaped_line(" CDI spec directories:");
-    for (const auto& dir : dirs) print_escaped_line("  " + str(dir));
-  }
+    if (const auto& items = strings_at(info, {"Plugins", kind}); !items.empty())
+      print_escaped_line("  " + std::string(kind) + ": " + join(items, " "));
+  print_list_if_set(info, "CDI spec directories", {"CDISpecDirs"});
 }
 
 void print_cluster(const Json& swarm) {
@@ -54,8 +50,8 @@ void print_cluster(const Json& swarm) {
   print_escaped_line("  ClusterID: " + string_at(cluster, {"ID"}));
   print_escaped_line("  Managers: " + string_at(swarm, {"Managers"}));
   print_escaped_line("  Nodes: " + string_at(swarm, {"Nodes"}));
-  if (const auto& pools = array_at(cluster, {"DefaultAddrPool"}); !pools.empty()) {
-    print_escaped_line("  Default Address Pool: " + join_strings(pools, "  ") + "  ");
+  if (const auto& pools = strings_at(cluster, {"DefaultAddrPool"}); !pools.empty()) {
+    print_escaped_line("  Default Address Pool: " + join(pools, "  ") + "  ");
     print_escaped_line("  SubnetSize: " + number({"SubnetSize"}));
   }
   print_escaped_line("  Data Path Port: " + number({"DataPathPort"}));
@@ -138,20 +134,14 @@ void print_host(const Json& info) {
   print_if_set(info, "HTTP Proxy", {"HttpProxy"});
   print_if_set(info, "HTTPS Proxy", {"HttpsProxy"});
   print_if_set(info, "No Proxy", {"NoProxy"});
-  if (const auto& labels = array_at(info, {"Labels"}); !labels.empty()) {
-    print_escaped_line(" Labels:");
-    for (const auto& label : labels) print_escaped_line("  " + str(label));
-  }
+  print_list_if_set(info, "Labels", {"Labels"});
   print_escaped_line(" Experimental: " + string_at(info, {"ExperimentalBuild"}));
   print_escaped_line(" Insecure Registries:");
   for (const auto& [name, index] : object_at(info, {"RegistryConfig", "IndexConfigs"}))
     if (string_at(index, {"Secure"}) == "false") print_escaped_line("  " + std::string(name));
   for (const auto& subnet : array_at(info, {"RegistryConfig", "InsecureRegistryCIDRs"}))
     print_escaped_line("  " + str(subnet));
-  if (const auto& mirrors = array_at(info, {"RegistryConfig", "Mirrors"}); !mirrors.empty()) {
-    print_escaped_line(" Registry Mirrors:");
-    for (const auto& mirror : mirrors) print_escaped_line("  " + str(mirror));
-  }
+  print_list_if_set(info, "Registry Mirrors", {"RegistryConfig", "Mirrors"});
   print_escaped_line(" Live Restore Enabled: " + string_at(info, {"LiveRestoreEnabled"}));
   print_if_set(info, "Product License", {"ProductLicense"});
   std::puts("");

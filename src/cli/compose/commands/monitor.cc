@@ -1,7 +1,6 @@
 // Implements events, wait and logs, which observe the containers of a project.
 #include <algorithm>
 #include <cstdio>
-#include <ctime>
 #include <mutex>
 #include <thread>
 
@@ -9,6 +8,7 @@
 #include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/operations/log_follower.h"
+#include "cli/format/values.h"
 #include "cli/options/filters.h"
 #include "cli/terminal/stdio.h"
 #include "client/json_lines.h"
@@ -19,17 +19,12 @@ namespace panal::compose {
 namespace {
 
 // Formats a time in the local zone, as in "2026-05-01 10:20:30.123456".
-std::string format_local_time(WallTime time) {
+std::string format_event_time(WallTime time) {
   const auto micros = std::chrono::floor<std::chrono::microseconds>(time).time_since_epoch().count();
-  const time_t seconds = micros / 1'000'000;
-  tm local{};
-  ::localtime_r(&seconds, &local);
-  char text[32];
-  std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &local);
   // Adding a million pads the microseconds to six digits. The leading 1 becomes the decimal point.
   std::string fraction = std::to_string(1'000'000 + micros % 1'000'000);
   fraction[0] = '.';
-  return text + fraction;
+  return cli::format_local_time(time, "%Y-%m-%d %H:%M:%S") + fraction;
 }
 
 // Formats a container event as one line.
@@ -53,7 +48,7 @@ std::string format_event(const Json& event, bool as_json) {
                            {"service", service},
                            {"time", rfc3339(time)},
                            {"type", "container"}});
-  return format_local_time(time) + " container " + action + " " + id + " (" + attribute_text + ")";
+  return format_event_time(time) + " container " + action + " " + id + " (" + attribute_text + ")";
 }
 
 }  // namespace
