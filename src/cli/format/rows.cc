@@ -142,4 +142,15 @@ JsonObject image_row(const client::ImageSummary& image, const client::ImageRefer
   };
 }
 
+JsonObject volume_row(const client::VolumeSummary& volume) {
+  JsonObject out{{"Driver", volume.driver},
+                 {"Labels", labels_column(volume.labels)},
+                 {"Mountpoint", volume.mountpoint},
+                 {"Name", volume.name},
+                 {"Scope", volume.scope}};
+  // Docker's templates have these fields for cluster volumes and disk usage, which a list lacks.
+  for (const char* unknown : {"Availability", "Group", "Links", "Size", "Status"}) out[unknown] = "N/A";
+  return out;
+}
+
 }  // namespace panal::cli

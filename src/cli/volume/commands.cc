@@ -3,10 +3,9 @@
 #include <cstdio>
 
 #include "cli/command/tables.h"
-#include "cli/format/go_record.h"
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
-#include "cli/format/values.h"
+#include "cli/format/rows.h"
 #include "cli/options/filters.h"
 #include "cli/options/key_values.h"
 #include "cli/system/prune.h"
@@ -39,18 +38,7 @@ constexpr Flag kPruneFlags[] = {{"all", 'a', FlagType::kBool, "Also remove unuse
 Result<int> list_volumes(Session& session) {
   TRY(const auto volumes, session.client.volumes().list(parse_filter_flags(session.args)));
   std::vector<JsonObject> rows;
-  for (const client::VolumeSummary& volume : volumes)
-    // The Docker CLI's templates have fields for cluster volumes and disk usage, which this list lacks.
-    rows.push_back({{"Availability", "N/A"},
-                    {"Driver", volume.driver},
-                    {"Group", "N/A"},
-                    {"Labels", labels_column(volume.labels)},
-                    {"Links", "N/A"},
-                    {"Mountpoint", volume.mountpoint},
-                    {"Name", volume.name},
-                    {"Scope", volume.scope},
-                    {"Size", "N/A"},
-                    {"Status", "N/A"}});
+  std::ranges::transform(volumes, std::back_inserter(rows), volume_row);
   sort_rows(rows);
   const ListSpec list_spec{.config_key = "volumesFormat",
                            .go_type = "*formatter.volumeContext",

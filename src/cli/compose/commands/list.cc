@@ -1,6 +1,5 @@
 // Implements the commands that print information: ps, ls, images, port, volumes and version.
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <set>
 
@@ -11,6 +10,7 @@
 #include "cli/compose/commands/commands.h"
 #include "cli/format/go_record.h"
 #include "cli/format/list.h"
+#include "cli/format/rows.h"
 #include "cli/format/table.h"
 #include "cli/format/values.h"
 #include "cli/system/version.h"
@@ -49,10 +49,6 @@ std::string format_command(const std::string& command, bool no_trunc = false) {
   return "\"" + (no_trunc ? command : cli::ellipsize(command, 20)) + "\"";
 }
 
-std::string format_age(WallTime created) {
-  return human_duration(std::chrono::system_clock::now() - created) + " ago";
-}
-
 // A container that `ps` shows.
 struct ListedContainer {
   ProjectContainer container;
@@ -75,23 +71,10 @@ Result<JsonObject> container_row(const Context& ctx, const ListedContainer& list
                     {"Ports", format_ports(summary.ports)},
                     {"Project", project},
                     {"Publishers", port_publishers(summary.ports)},
-                    {"RunningFor", format_age(summary.created)},
+                    {"RunningFor", cli::format_time_since(summary.created) + " ago"},
                     {"Service", container.service},
                     {"State", container.state},
                     {"Status", summary.status}};
-}
-
-const cli::ListSpec& ps_format() {
-  static const cli::ListSpec kFormat{.go_type = "*formatter.ContainerContext",
-                                     .columns = {{"NAME", "Name"},
-                                                 {"IMAGE", "Image"},
-                                                 {"COMMAND", "Command"},
-                                                 {"SERVICE", "Service"},
-                                                 {"CREATED", "RunningFor"},
-                                                 {"STATUS", "Status"},
-                                                 {"PORTS", "Ports"}},
-                                     .extra_columns = {{"CONTAINER ID", "ID"}, {"STATE", "State"}}};
-  return kFormat;
 }
 
 // Applies the service names, --status and --filter. Naming a state also shows stopped containers.
@@ -129,7 +112,7 @@ void print_ps_table(const std::vector<ListedContainer>& containers, bool no_trun
   cli::TableRows rows = {{"NAME", "IMAGE", "COMMAND", "SERVICE", "CREATED", "STATUS", "PORTS"}};
   for (const auto& [container, summary] : containers)
     rows.push_back({container.name, summary.image, format_command(summary.command, no_trunc),
-                    container.service, format_age(summary.created), summary.status,
+                    container.service, cli::format_time_since(summary.created) + " ago", summary.status,
                     format_ports(summary.ports)});
   std::fputs(cli::format_table(rows).c_str(), stdout);
 }
@@ -165,7 +148,16 @@ Result<int> ps_command(CommandContext& ctx) {
   for (const ListedContainer& listed : containers) {
     TRY(rows.emplace_back(), container_row(ctx, listed, state.project.name));
   }
-  TRY(const std::string text, cli::format_list(ps_format(), format, rows));
+  const cli::ListSpec list_spec{.go_type = "*formatter.ContainerContext",
+                                .columns = {{"NAME", "Name"},
+                                            {"IMAGE", "Image"},
+                                            {"COMMAND", "Command"},
+                                            {"SERVICE", "Service"},
+                                            {"CREATED", "RunningFor"},
+                                            {"STATUS", "Status"},
+                                            {"PORTS", "Ports"}},
+                                .extra_columns = {{"CONTAINER ID", "ID"}, {"STATE", "State"}}};
+  TRY(const std::string text, cli::format_list(list_spec, format, rows));
   std::fputs(text.c_str(), stdout);
   return 0;
 }
@@ -260,25 +252,6 @@ Result<int> port_command(CommandContext& ctx) {
   return 0;
 }
 
-// Returns the same fields as `volume ls`.
-static JsonObject volume_row(const client::VolumeSummary& volume) {
-  JsonObject out{{"Driver", volume.driver},
-                 {"Labels", cli::labels_column(volume.labels)},
-                 {"Mountpoint", volume.mountpoint},
-                 {"Name", volume.name},
-                 {"Scope", volume.scope}};
-  // Docker's templates have these fields for cluster volumes and disk usage, which this list lacks.
-  for (const char* unknown : {"Availability", "Group", "Links", "Size", "Status"}) out[unknown] = "N/A";
-  return out;
-}
-
-static const cli::ListSpec& volumes_format() {
-  static const cli::ListSpec kFormat{.go_type = "*formatter.volumeContext",
-                                     .columns = {{"DRIVER", "Driver"}, {"VOLUME NAME", "Name"}},
-                                     .extra_columns = {{"SCOPE", "Scope"}, {"MOUNTPOINT", "Mountpoint"}}};
-  return kFormat;
-}
-
 // Lists volumes by the project label, so it also works without a Compose file.
 Result<int> volumes_command(CommandContext& ctx) {
   TRY(const ProjectState project_state, load_project_state(ctx));
@@ -297,10 +270,13 @@ Result<int> volumes_command(CommandContext& ctx) {
     const std::string key = label_value(volume.labels, label::kVolume);
     if (!ctx.args.positional.empty() && std::ranges::find(selected_volumes, key) == selected_volumes.end())
       continue;
-    rows.push_back(volume_row(volume));
+    rows.push_back(cli::volume_row(volume));
   }
   const std::string format = ctx.args.get_bool("quiet") ? "{{.Name}}" : ctx.args.get("format");
-  TRY(const std::string text, cli::format_list(volumes_format(), format, rows));
+  const cli::ListSpec list_spec{.go_type = "*formatter.volumeContext",
+                                .columns = {{"DRIVER", "Driver"}, {"VOLUME NAME", "Name"}},
+                                .extra_columns = {{"SCOPE", "Scope"}, {"MOUNTPOINT", "Mountpoint"}}};
+  TRY(const std::string text, cli::format_list(list_spec, format, rows));
   std::fputs(text.c_str(), stdout);
   return 0;
 }
