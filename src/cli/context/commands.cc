@@ -1,7 +1,6 @@
 // Implements the `context` commands. A context is a named daemon connection that is stored in the
 // configuration directory.
 #include <fcntl.h>
-#include <sys/mman.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -12,6 +11,7 @@
 #include "cli/command/tables.h"
 #include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
+#include "cli/files/user_files.h"
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
@@ -125,6 +125,13 @@ Result<> write_context(Session& session, const std::string& name, JsonObject met
   return write_file_atomic(meta_file(session.config, name), dump(meta), 0644);
 }
 
+// Prints the context's name to stdout, and the message followed by the name to stderr.
+void report_context(const std::string& message, const std::string& name) {
+  std::puts(name.c_str());
+  std::fflush(stdout);
+  print_error(message + " \"" + name + "\"");
+}
+
 Result<int> create_context(Session& session) {
   const std::string name = session.args.positional[0];
   TRYV(validate_context_name(name));
@@ -143,9 +150,7 @@ Result<int> create_context(Session& session) {
     TRYV(copy_tls_files(session.config, from, name));
   }
   TRYV(write_context(session, name, meta));
-  std::puts(name.c_str());
-  std::fflush(stdout);
-  print_error("Successfully created context \"" + name + "\"");
+  report_context("Successfully created context", name);
   return 0;
 }
 
@@ -154,9 +159,7 @@ Result<int> update_context(Session& session) {
   TRYV(validate_context_name(name));
   TRY(const Json meta, read_meta(session.config, name));
   TRYV(write_context(session, name, meta.as_object()));
-  std::puts(name.c_str());
-  std::fflush(stdout);
-  print_error("Successfully updated context \"" + name + "\"");
+  report_context("Successfully updated context", name);
   return 0;
 }
 
@@ -200,17 +203,13 @@ Result<int> list_contexts(Session& session) {
 
 Result<int> use_context(Session& session) {
   const std::string name = session.args.positional[0];
-  if (name != "default") {
-    TRYV(read_meta(session.config, name));
-  }
+  if (name != "default") TRYV(read_meta(session.config, name));
   if (name == "default")
     session.config.mutable_values().erase("currentContext");
   else
     session.config.mutable_values()["currentContext"] = name;
   TRYV(session.config.save());
-  std::puts(name.c_str());
-  std::fflush(stdout);
-  print_error("Current context is now \"" + name + "\"");
+  report_context("Current context is now", name);
   if (name != "default" && !client::get_env("DOCKER_HOST").empty())
     print_error("Warning: DOCKER_HOST environment variable overrides the active context. To use \"" + name +
                 "\", either set the global --context flag, or unset DOCKER_HOST environment variable.");
@@ -252,9 +251,8 @@ Result<Json> describe_context(Session& session, const std::string& name) {
   }
   TRY(const Json meta, read_meta(session.config, name));
   JsonObject out = meta.as_object();
-  JsonArray files;
-  for (const auto& file : list_dir(tls_dir(session.config, name))) files.push_back(Json(file));
-  out["TLSMaterial"] = files.empty() ? JsonObject{} : JsonObject{{"docker", files}};
+  const std::vector<std::string> files = list_dir(tls_dir(session.config, name));
+  out["TLSMaterial"] = files.empty() ? JsonObject{} : JsonObject{{"docker", to_json_array(files)}};
   out["Storage"] = storage(client::context_dir(session.config, "meta", name),
                            client::context_dir(session.config, "tls", name));
   return Json(out);
@@ -309,11 +307,7 @@ Result<Fd> open_context_archive(const std::string& path) {
   // The padding needs at most one block of 512 bytes, and the end marker needs two.
   constexpr size_t kPaddingAndEndMarkerBytes = 1536;
   if (lacks_final_padding(archive)) archive.append(kPaddingAndEndMarkerBytes, '\0');
-  Fd copy(::memfd_create("context", MFD_CLOEXEC));
-  if (!copy) return fail(sys_error(errno, "memfd_create"));
-  TRYV(write_all(copy.get(), archive));
-  if (::lseek(copy.get(), 0, SEEK_SET) != 0) return fail(sys_error(errno, "lseek", path));
-  return copy;
+  return make_input_file(archive);
 }
 
 Result<int> import_context(Session& session) {
@@ -345,9 +339,7 @@ Result<int> import_context(Session& session) {
   }
   (void)remove_tree(temp_dir);  // A leftover directory does not affect any context.
   if (!result) return fail(result.error());
-  std::puts(name.c_str());
-  std::fflush(stdout);
-  print_error("Successfully imported context \"" + name + "\"");
+  report_context("Successfully imported context", name);
   return 0;
 }
 

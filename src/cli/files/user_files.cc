@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +21,14 @@ Result<Fd> open_input(const std::string& file) {
   Fd fd(file.empty() || file == "-" ? ::dup(0) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd) return fail(sys_error(errno, "open", file));
   return fd;
+}
+
+Result<Fd> make_input_file(const std::string& text) {
+  Fd file(::memfd_create("input", MFD_CLOEXEC));
+  if (!file) return fail(sys_error(errno, "memfd_create"));
+  TRYV(write_all(file.get(), text));
+  if (::lseek(file.get(), 0, SEEK_SET) < 0) return fail(sys_error(errno, "lseek"));
+  return file;
 }
 
 namespace {

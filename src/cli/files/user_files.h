@@ -10,6 +10,8 @@ namespace panal::cli {
 
 // An empty name and "-" stand for stdin.
 Result<Fd> open_input(const std::string& file);
+// Returns an in-memory file with the text, positioned at its start.
+Result<Fd> make_input_file(const std::string& text);
 
 // The file appears complete or not at all. This calls `write` with a temporary file beside `path` and renames
 // that file into place if `write` succeeds. Only a regular file is replaced; a symbolic link to one stays a

@@ -1,7 +1,6 @@
 #include "cli/compose/operations/delegate.h"
 
 #include <signal.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -11,20 +10,12 @@
 #include "base/fd.h"
 #include "cli/command/parse.h"
 #include "cli/command/session.h"
+#include "cli/files/user_files.h"
 #include "client/process.h"
 
 namespace panal::compose {
 
 namespace {
-
-// Returns an in-memory file with the text, positioned at its start.
-Result<Fd> make_input_file(const std::string& text) {
-  Fd file(::memfd_create("input", MFD_CLOEXEC));
-  if (!file) return fail(sys_error(errno, "memfd_create"));
-  TRYV(write_all(file.get(), text));
-  if (::lseek(file.get(), 0, SEEK_SET) < 0) return fail(sys_error(errno, "lseek"));
-  return file;
-}
 
 std::atomic<pid_t> child_pid = 0;
 
@@ -100,7 +91,7 @@ Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args, 
   options.argv.insert(options.argv.end(), args.begin(), args.end());
   Fd input_file;
   if (input) {
-    TRY(input_file, make_input_file(*input));
+    TRY(input_file, cli::make_input_file(*input));
     options.stdin_fd = input_file.get();
   }
   const ChildSignalGuard signals;
