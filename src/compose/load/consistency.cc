@@ -13,7 +13,9 @@ namespace {
 
 // Returns a "did you mean" hint for an undefined name, or "". Very short names get no suggestion, because
 // they are within a small edit distance of every other short name.
-std::string suggest_name(const std::string& name, const std::vector<std::string>& names) {
+std::string suggest_name(const std::string& name, const YamlNode& definitions) {
+  std::vector<std::string> names;
+  for (const YamlEntry& entry : definitions.entries) names.push_back(entry.key);
   return name.size() > 2 ? did_you_mean(name, names) : "";
 }
 
@@ -44,13 +46,6 @@ class ConsistencyChecker {
     return sources_.invalid(mark, reason + ": invalid compose project");
   }
 
-  static std::vector<std::string> keys_of(const YamlNode* map) {
-    std::vector<std::string> out;
-    if (!map) return out;
-    for (const YamlEntry& entry : map->entries) out.push_back(entry.key);
-    return out;
-  }
-
   // Fails if the service has no image, build or provider, or if its build has two Dockerfiles.
   Result<> check_image(const YamlEntry& entry) const {
     const YamlNode& service = entry.value;
@@ -71,10 +66,8 @@ class ConsistencyChecker {
     if (!service.text_of("network_mode").empty() && networks && !networks->entries.empty())
       return invalid(networks->mark,
                      "service " + entry.key + " declares mutually exclusive `network_mode` and `networks`");
-    const YamlNode* deploy = service.find("deploy");
     const std::string scale = service.find("scale") ? service.text_of("scale")
-                              : deploy              ? deploy->text_of("replicas")
-                                                    : "";
+                                                    : field_or_empty(service, "deploy").text_of("replicas");
     if (const YamlNode* container_name = service.find("container_name");
         container_name && !container_name->text.empty() && parse_int(scale).value_or(1) > 1)
       return invalid(container_name->mark, "services." + entry.key + ": can't set container_name and " +
@@ -93,7 +86,7 @@ class ConsistencyChecker {
       // An implicit dependency, such as one from `links`, has no position in the file.
       return invalid(dependency.mark.line ? dependency.mark : entry.mark,
                      "service \"" + entry.key + "\" depends on undefined service \"" + dependency.key + "\"" +
-                         suggest_name(dependency.key, keys_of(&services)));
+                         suggest_name(dependency.key, services));
     }
     return {};
   }
@@ -102,24 +95,21 @@ class ConsistencyChecker {
   // `kind` names the resource in the message, as in "network".
   Result<> check_reference(const YamlEntry& entry, const YamlMark& mark, std::string_view section,
                            const std::string& kind, const std::string& name) const {
-    const YamlNode* definitions = model_.find(section);
-    if (definitions && find_sorted(*definitions, name)) return {};
+    const YamlNode& definitions = field_or_empty(model_, section);
+    if (find_sorted(definitions, name)) return {};
     return invalid(mark, "service \"" + entry.key + "\" refers to undefined " + kind + " " + name +
-                             suggest_name(name, keys_of(definitions)));
+                             suggest_name(name, definitions));
   }
 
   // Fails if the service or its build uses an undefined secret or config.
   Result<> check_secret_and_config_references(const YamlEntry& entry) const {
-    const YamlNode* build = entry.value.find("build");
-    const std::pair<const YamlNode*, std::string> lists[] = {
-        {entry.value.find("secrets"), "secret"},
-        {entry.value.find("configs"), "config"},
-        {build ? build->find("secrets") : nullptr, "secret"}};
-    for (const auto& [list, kind] : lists) {
-      if (!list) continue;
-      for (const YamlNode& item : list->items)
+    const std::pair<const YamlNode*, std::string> users[] = {
+        {&entry.value, "secret"},
+        {&entry.value, "config"},
+        {&field_or_empty(entry.value, "build"), "secret"}};
+    for (const auto& [user, kind] : users)
+      for (const YamlNode& item : field_or_empty(*user, kind + "s").items)
         TRYV(check_reference(entry, item.mark, kind + "s", kind, item.text_of("source")));
-    }
     return {};
   }
 

@@ -69,18 +69,12 @@ void add_dependencies(YamlNode& service) {
     const std::string shared = service.text_of(name);
     if (shared.starts_with("service:")) add_dependency(service, shared.substr(8), /*restart=*/true);
   }
-  if (const YamlNode* links = service.find("links")) {
-    // The list is copied, because adding `depends_on` to the service may invalidate the pointer.
-    const std::vector<YamlNode> items = links->items;
-    for (const YamlNode& link : items)
-      add_dependency(service, link.text.substr(0, link.text.find(':')), /*restart=*/true);
-  }
-  if (const YamlNode* sources = service.find("volumes_from")) {
-    const std::vector<YamlNode> items = sources->items;
-    for (const YamlNode& source : items) {
-      if (!source.text.starts_with("container:"))
-        add_dependency(service, source.text.substr(0, source.text.find(':')), /*restart=*/false);
-    }
+  // The lists are copied, because adding `depends_on` to the service may invalidate a reference to them.
+  for (const YamlNode& link : std::vector(field_or_empty(service, "links").items))
+    add_dependency(service, link.text.substr(0, link.text.find(':')), /*restart=*/true);
+  for (const YamlNode& source : std::vector(field_or_empty(service, "volumes_from").items)) {
+    if (!source.text.starts_with("container:"))
+      add_dependency(service, source.text.substr(0, source.text.find(':')), /*restart=*/false);
   }
 }
 
@@ -110,21 +104,19 @@ Result<> reconcile_legacy_fields(const std::string& name, YamlNode& service, Sou
 }
 
 // Returns the keys of a top-level section that at least one service refers to.
-std::set<std::string> used_names(const YamlNode* services, std::string_view section) {
+std::set<std::string> used_names(const YamlNode& services, std::string_view section) {
   std::set<std::string> out;
-  if (!services) return out;
   // A service lists its networks in a map, and the other resources in lists of items with a `source`. The
   // source of a mount names a volume only if the mount has that type.
-  const auto add = [&](const YamlNode* uses) {
-    if (!uses) return;
-    for (const YamlEntry& entry : uses->entries) out.insert(entry.key);
-    for (const YamlNode& item : uses->items) {
+  const auto add = [&](const YamlNode& uses) {
+    for (const YamlEntry& entry : uses.entries) out.insert(entry.key);
+    for (const YamlNode& item : uses.items) {
       if (section != "volumes" || item.text_of("type") == "volume") out.insert(item.text_of("source"));
     }
   };
-  for (const YamlEntry& entry : services->entries) {
-    add(entry.value.find(section));
-    if (section == "secrets") add(find_path(entry.value, {"build", "secrets"}));
+  for (const YamlEntry& entry : services.entries) {
+    add(field_or_empty(entry.value, section));
+    if (section == "secrets") add(field_or_empty(field_or_empty(entry.value, "build"), "secrets"));
   }
   return out;
 }
@@ -197,18 +189,15 @@ Result<YamlNode> extract_disabled_services(YamlNode& model, const std::vector<st
   YamlNode* services = model.find("services");
   if (!services) return disabled;
   std::set<std::string> enabled(profiles.begin(), profiles.end());
-  const auto has_profiles = [](const YamlNode& service) {
-    const YamlNode* service_profiles = service.find("profiles");
-    return service_profiles && !service_profiles->items.empty();
-  };
   for (const std::string& name : named_services) {
     const YamlNode* service = find_sorted(*services, name);
-    if (!service || !has_profiles(*service)) continue;
-    for (const YamlNode& profile : service->find("profiles")->items) enabled.insert(profile.text);
+    if (!service) continue;
+    for (const YamlNode& profile : field_or_empty(*service, "profiles").items) enabled.insert(profile.text);
   }
   const auto is_service_enabled = [&](const YamlNode& service) {
-    if (!has_profiles(service) || enabled.contains("*")) return true;
-    return std::ranges::any_of(service.find("profiles")->items,
+    const std::vector<YamlNode>& items = field_or_empty(service, "profiles").items;
+    if (items.empty() || enabled.contains("*")) return true;
+    return std::ranges::any_of(items,
                                [&](const YamlNode& profile) { return enabled.contains(profile.text); });
   };
   const auto disabled_range =
@@ -240,7 +229,7 @@ void drop_unused(YamlNode& model, Dialect dialect, const ReadFile& read) {
   for (const std::string_view section : kSections) {
     YamlNode* resources = model.find(section);
     if (!resources) continue;
-    const std::set<std::string> used = used_names(model.find("services"), section);
+    const std::set<std::string> used = used_names(field_or_empty(model, "services"), section);
     std::erase_if(resources->entries, [&](const YamlEntry& entry) {
       if (used.contains(entry.key)) return false;
       const std::string file = entry.value.text_of("external") == "true" ? "" : entry.value.text_of("file");

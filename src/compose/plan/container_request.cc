@@ -19,11 +19,8 @@ constexpr std::pair<std::string_view, std::string_view> kUnsupportedServiceField
 
 // Returns "SERVICE:CONDITION:RESTART" for each dependency, separated by commas.
 std::string depends_on_label(const YamlNode& service) {
-  const YamlNode* dependencies = service.find("depends_on");
-  if (!dependencies) return "";
   std::vector<std::string> out;
-  out.reserve(dependencies->entries.size());
-  for (const YamlEntry& entry : dependencies->entries)
+  for (const YamlEntry& entry : field_or_empty(service, "depends_on").entries)
     out.push_back(entry.key + ":" + entry.value.text_of("condition") + ":" +
                   (is_enabled(entry.value, "restart") ? "true" : "false"));
   return join(out, ",");
@@ -87,12 +84,11 @@ JsonObject container_config(const Project& project, const YamlNode& service, con
 // NetworkMode.
 std::vector<std::string> networks_by_priority(const YamlNode& service) {
   std::vector<std::string> out;
-  const YamlNode* networks = service.find("networks");
-  if (!networks) return out;
+  const YamlNode& networks = field_or_empty(service, "networks");
   const auto priority = [&](const std::string& key) {
-    return integer_field(*networks->find(key), "priority");
+    return integer_field(*networks.find(key), "priority");
   };
-  for (const YamlEntry& entry : networks->entries) out.push_back(entry.key);
+  for (const YamlEntry& entry : networks.entries) out.push_back(entry.key);
   std::ranges::stable_sort(
       out, [&](const std::string& a, const std::string& b) { return priority(a) > priority(b); });
   return out;
@@ -102,9 +98,9 @@ std::vector<std::string> networks_by_priority(const YamlNode& service) {
 JsonArray container_links(const Project& project, const YamlNode& service, const ContainerParams& params,
                           const ContainerRefsByService& running) {
   JsonArray out;
-  for (const Json& link : to_string_array(service.find("links"))) {
+  for (const std::string& link : texts_of(service.find("links"))) {
     // A link is "SERVICE" or "SERVICE:ALIAS", so without an alias the last part is the name of the service.
-    const std::vector<std::string> parts = split(str(link), ':');
+    const std::vector<std::string> parts = split(link, ':');
     const auto linked = running.find(parts.front());
     if (linked == running.end()) continue;
     const std::string numbered = parts.front() + "-" + std::to_string(params.number);
@@ -113,8 +109,8 @@ JsonArray container_links(const Project& project, const YamlNode& service, const
         out.emplace_back(container.name + ":" + alias);
     }
   }
-  for (const Json& link : to_string_array(service.find("external_links"))) {
-    const std::vector<std::string> parts = split(str(link), ':');
+  for (const std::string& link : texts_of(service.find("external_links"))) {
+    const std::vector<std::string> parts = split(link, ':');
     out.emplace_back(parts.front() + ":" + parts.back());
   }
   return out;

@@ -255,14 +255,12 @@ void add_ports(JsonObject& config, JsonObject& host, const YamlNode& service) {
   JsonObject bindings;
   for (const YamlNode& port : field_or_empty(service, "expose").items)
     exposed[port.text.contains('/') ? port.text : port.text + "/tcp"] = JsonObject();
-  if (const YamlNode* ports = service.find("ports"); ports) {
-    for (const YamlNode& port : ports->items) {
-      const std::string key = port.text_of("target") + "/" + port.text_of("protocol");
-      exposed[key] = JsonObject();
-      if (!bindings.contains(key)) bindings[key] = JsonArray();
-      bindings[key].as_array().push_back(
-          JsonObject{{"HostIp", port.text_of("host_ip")}, {"HostPort", port.text_of("published")}});
-    }
+  for (const YamlNode& port : field_or_empty(service, "ports").items) {
+    const std::string key = port.text_of("target") + "/" + port.text_of("protocol");
+    exposed[key] = JsonObject();
+    if (!bindings.contains(key)) bindings[key] = JsonArray();
+    bindings[key].as_array().push_back(
+        JsonObject{{"HostIp", port.text_of("host_ip")}, {"HostPort", port.text_of("published")}});
   }
   config["ExposedPorts"] = std::move(exposed);
   host["PortBindings"] = std::move(bindings);

@@ -68,32 +68,36 @@ class MountBuilder {
   JsonArray mounts;
 
  private:
+  // Returns the fields that the entries of Mounts have for every type.
+  static JsonObject mount_request(const YamlNode& mount, const std::string& source) {
+    return {{"Type", mount.text_of("type")},
+            {"Source", source},
+            {"Target", mount.text_of("target")},
+            {"ReadOnly", is_enabled(mount, "read_only")}};
+  }
+
   // Adds a bind mount to Binds if a missing source should be created, and otherwise to Mounts. The daemon
   // creates a missing source for "SOURCE:TARGET:OPTIONS", but not for a mount. Docker Compose also uses that
   // notation for the long syntax without `bind`.
   void add_bind(const YamlNode& mount) {
-    const YamlNode* type_options = mount.find("bind");
+    const YamlNode& type_options = field_or_empty(mount, "bind");
     const std::string source = mount.text_of("source");
     const std::string target = mount.text_of("target");
-    const std::string recursive = type_options ? type_options->text_of("recursive") : "";
-    const bool creates_source = !type_options || is_enabled(*type_options, "create_host_path");
+    const std::string recursive = type_options.text_of("recursive");
+    const bool creates_source = !mount.find("bind") || is_enabled(type_options, "create_host_path");
     std::vector<std::string> options = {is_enabled(mount, "read_only") ? "ro" : "rw"};
     for (const std::string_view name : {"selinux", "propagation"}) {
-      if (type_options && !type_options->text_of(name).empty())
-        options.push_back(type_options->text_of(name));
+      if (!type_options.text_of(name).empty()) options.push_back(type_options.text_of(name));
     }
     // That notation cannot express `recursive` or a path with a colon.
     if (creates_source && recursive.empty() && !source.contains(':') && !target.contains(':')) {
       binds.emplace_back(source + ":" + target + ":" + join(options, ","));
       return;
     }
-    JsonObject out{{"Type", "bind"},
-                   {"Source", source},
-                   {"Target", target},
-                   {"ReadOnly", is_enabled(mount, "read_only")}};
+    JsonObject out = mount_request(mount, source);
     JsonObject bind_options;
-    if (type_options && !type_options->text_of("propagation").empty())
-      bind_options["Propagation"] = type_options->text_of("propagation");
+    if (!type_options.text_of("propagation").empty())
+      bind_options["Propagation"] = type_options.text_of("propagation");
     if (creates_source) bind_options["CreateMountpoint"] = true;
     if (recursive == "disabled") bind_options["NonRecursive"] = true;
     if (recursive == "writable") bind_options["ReadOnlyNonRecursive"] = true;
@@ -105,41 +109,34 @@ class MountBuilder {
   // Adds a named volume to Binds, unless it has options that only Mounts can express. An anonymous volume
   // reuses the one that the replaced container had at the same path.
   void add_volume(const YamlNode& mount) {
-    const YamlNode* type_options = mount.find("volume");
+    const YamlNode& type_options = field_or_empty(mount, "volume");
     const std::string target = mount.text_of("target");
     const std::string key = mount.text_of("source");
     const YamlNode* definition = find_sorted(project_.section("volumes"), key);
     std::string name = definition ? definition->text_of("name") : key;
     const auto inherited = params_.anonymous_volumes.find(target);
     if (name.empty() && inherited != params_.anonymous_volumes.end()) name = inherited->second;
-    const bool is_plain = !type_options || (!type_options->find("subpath") && !type_options->find("labels"));
+    const bool is_plain = !type_options.find("subpath") && !type_options.find("labels");
     if (!name.empty() && is_plain) {
       std::vector<std::string> options = {is_enabled(mount, "read_only") ? "ro" : "rw"};
       // The short syntax stores the options z and Z under `bind`, even for a volume.
       if (const YamlNode* label = find_path(mount, {"bind", "selinux"})) options.push_back(label->text);
-      if (type_options && is_enabled(*type_options, "nocopy")) options.emplace_back("nocopy");
+      if (is_enabled(type_options, "nocopy")) options.emplace_back("nocopy");
       binds.emplace_back(name + ":" + target + ":" + join(options, ","));
       return;
     }
-    JsonObject out{{"Type", "volume"},
-                   {"Source", name},
-                   {"Target", target},
-                   {"ReadOnly", is_enabled(mount, "read_only")}};
+    JsonObject out = mount_request(mount, name);
     JsonObject options;
-    if (type_options && type_options->find("labels"))
-      options["Labels"] = to_string_map(type_options->find("labels"));
-    if (type_options && is_enabled(*type_options, "nocopy")) options["NoCopy"] = true;
-    if (type_options && type_options->find("subpath")) options["Subpath"] = type_options->text_of("subpath");
+    if (const YamlNode* labels = type_options.find("labels")) options["Labels"] = to_string_map(labels);
+    if (is_enabled(type_options, "nocopy")) options["NoCopy"] = true;
+    if (type_options.find("subpath")) options["Subpath"] = type_options.text_of("subpath");
     if (!options.empty()) out["VolumeOptions"] = std::move(options);
     mounts.push_back(std::move(out));
   }
 
   void add_tmpfs_or_image(const YamlNode& mount, const std::string& type) {
     const YamlNode* type_options = mount.find(type);
-    JsonObject out{{"Type", type},
-                   {"Source", mount.text_of("source")},
-                   {"Target", mount.text_of("target")},
-                   {"ReadOnly", is_enabled(mount, "read_only")}};
+    JsonObject out = mount_request(mount, mount.text_of("source"));
     if (type_options && type == "tmpfs")
       out["TmpfsOptions"] = JsonObject{{"SizeBytes", integer_field(*type_options, "size")},
                                        {"Mode", integer_field(*type_options, "mode")}};
@@ -158,16 +155,11 @@ class MountBuilder {
 Result<> add_mounts(JsonObject& host, const Project& project, const YamlNode& service,
                     const ContainerParams& params) {
   MountBuilder builder(project, params);
-  const auto for_each_item = [&](std::string_view field, const auto& add) -> Result<> {
-    for (const YamlNode& item : field_or_empty(service, field).items) TRYV(add(item));
-    return {};
-  };
-  TRYV(for_each_item("volumes", [&](const YamlNode& mount) { return builder.add(mount); }));
+  for (const YamlNode& mount : field_or_empty(service, "volumes").items) TRYV(builder.add(mount));
   builder.keep_anonymous_volumes();
-  TRYV(for_each_item("secrets",
-                     [&](const YamlNode& reference) { return builder.add_file(reference, "secrets"); }));
-  TRYV(for_each_item("configs",
-                     [&](const YamlNode& reference) { return builder.add_file(reference, "configs"); }));
+  for (const std::string_view section : {"secrets", "configs"})
+    for (const YamlNode& reference : field_or_empty(service, section).items)
+      TRYV(builder.add_file(reference, section));
   host["Binds"] = std::move(builder.binds);
   host["Mounts"] = std::move(builder.mounts);
   const YamlNode* tmpfs = service.find("tmpfs");

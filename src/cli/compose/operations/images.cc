@@ -37,14 +37,10 @@ void add_secrets(BuildArgv& argv, const YamlNode& build, const Project& project)
 
 // Adds a --ulimit NAME=SOFT:HARD for each entry of `ulimits`.
 void add_limits(BuildArgv& argv, const YamlNode& build) {
-  const YamlNode* limits = build.find("ulimits");
-  if (!limits) return;
-  for (const Json& limit : to_ulimits(*limits)) {
-    const std::string soft = std::to_string(limit.at("Soft").to_number<int64_t>());
+  for (const Json& limit : to_ulimits(field_or_empty(build, "ulimits")))
     add_flag(
         argv, "--ulimit",
-        str(limit.at("Name")) + "=" + soft + ":" + std::to_string(limit.at("Hard").to_number<int64_t>()));
-  }
+        string_at(limit, {"Name"}) + "=" + string_at(limit, {"Soft"}) + ":" + string_at(limit, {"Hard"}));
 }
 
 // Converts the fields of the `build` section that map directly to flags of `panal build`.
@@ -53,10 +49,9 @@ void add_flags(BuildArgv& argv, const YamlNode& build) {
     if (const std::string text = build.text_of(field); !text.empty()) add_flag(argv, flag, text);
   };
   const auto add_list = [&](std::string_view field, const std::string& flag) {
-    const YamlNode* values = build.find(field);
-    if (!values) return;
-    for (const YamlNode& item : values->items) add_flag(argv, flag, item.text);
-    for (const YamlEntry& entry : values->entries) add_flag(argv, flag, entry.key + "=" + entry.value.text);
+    const YamlNode& values = field_or_empty(build, field);
+    for (const YamlNode& item : values.items) add_flag(argv, flag, item.text);
+    for (const YamlEntry& entry : values.entries) add_flag(argv, flag, entry.key + "=" + entry.value.text);
   };
   add_scalar("target", "--target");
   add_scalar("network", "--network");
@@ -82,10 +77,8 @@ void add_flags(BuildArgv& argv, const YamlNode& build) {
 // Adds a --build-context for each entry of `additional_contexts`. "service:NAME" stands for that service's
 // image, which is built first if the service has a `build` section.
 Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& build, BuildArgv& argv) {
-  const YamlNode* values = build.find("additional_contexts");
-  if (!values) return {};
   const bool pulls = is_enabled(build, "pull") || std::ranges::find(flags_, "--pull") != flags_.end();
-  for (const YamlEntry& entry : values->entries) {
+  for (const YamlEntry& entry : field_or_empty(build, "additional_contexts").entries) {
     std::string location = entry.value.text;
     if (location.starts_with(kServiceContextPrefix)) {
       const std::string other = location.substr(kServiceContextPrefix.size());
