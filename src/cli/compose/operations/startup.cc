@@ -249,10 +249,6 @@ Result<> wait_until_ready(const Context& ctx, const Project& project, const std:
                           int timeout_seconds) {
   if (ctx.dry_run) return {};
   const auto deadline = Clock::now() + std::chrono::seconds(timeout_seconds);
-  std::set<std::string> jobs;
-  for (const YamlEntry& service : project.section("services").entries)
-    for (const Dependency& dependency : dependencies_of(service.value))
-      if (dependency.condition == Condition::kCompleted) jobs.insert(dependency.service);
   TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
   std::vector<ProjectContainer> waiting;
   for (const std::string& name : names)
@@ -261,7 +257,7 @@ Result<> wait_until_ready(const Context& ctx, const Project& project, const std:
   for (;;) {
     std::vector<ProjectContainer> remaining;
     for (const ProjectContainer& container : waiting) {
-      const bool is_job = jobs.contains(container.service);
+      const bool is_job = project.awaited_services.contains(container.service);
       TRY(const bool ready, is_ready(ctx, container, is_job));
       if (ready)
         ctx.report("Container", container.name, is_job ? "Exited" : "Healthy");
