@@ -165,11 +165,6 @@ static std::string encode_base64url(const Json& value) {
   return text;
 }
 
-// Returns the value of an X-Registry-Auth header, which is JSON in URL-safe base64.
-static std::string encode_auth(const Credentials& credentials, const std::string& registry) {
-  return encode_base64url(auth_json(credentials, registry));
-}
-
 // Most images need no credentials, so a helper that fails or has been uninstalled causes only a warning.
 static Credentials load_credentials_or_warn(const Config& config, const std::string& registry) {
   auto credentials = load_credentials(config, registry);
@@ -187,7 +182,8 @@ static Credentials load_credentials_or_warn(const Config& config, const std::str
 Headers auth_header_for_image(const Config& config, std::string_view image) {
   const std::string registry = registry_for_image(image);
   const Credentials credentials = load_credentials_or_warn(config, registry);
-  return credentials.empty() ? Headers{} : Headers{{"X-Registry-Auth", encode_auth(credentials, registry)}};
+  if (credentials.empty()) return {};
+  return {{"X-Registry-Auth", encode_base64url(auth_json(credentials, registry))}};
 }
 
 JsonObject load_all_credentials(const Config& config) {
