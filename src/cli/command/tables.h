@@ -22,6 +22,13 @@ inline constexpr Flag kAttachFlags[] = {
     {"sig-proxy", 0, FlagType::kBool, "Forward signals, such as Ctrl+C, to the container's main process",
      "true"},
 };
+inline constexpr Flag kCommitFlags[] = {
+    {"author", 'a', FlagType::kString, "Author to record in the image"},
+    {"change", 'c', FlagType::kStringList,
+     "Apply a Dockerfile instruction to the new image, such as \"ENV DEBUG=1\""},
+    {"message", 'm', FlagType::kString, "Comment to record in the image history"},
+    {"pause", 'p', FlagType::kBool, "Pause the container while the image is created", "true"},
+};
 inline constexpr Flag kStatsFlags[] = {
     {"all", 'a', FlagType::kBool, "Include stopped containers"},
     {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},

@@ -51,14 +51,8 @@ constexpr Flag kCopyFlags[] = {
     {"follow-link", 'L', FlagType::kBool, "If the source is a symbolic link, copy its target"},
     {"quiet", 'q', FlagType::kBool, "Do not print the amount of data copied"},
 };
-constexpr Flag kCommitFlags[] = {
-    {"author", 'a', FlagType::kString, "Author to record in the image"},
-    {"change", 'c', FlagType::kStringList,
-     "Apply a Dockerfile instruction to the new image, such as \"ENV DEBUG=1\""},
-    {"message", 'm', FlagType::kString, "Comment to record in the image history"},
-    {"no-pause", 0, FlagType::kBool, "Do not pause the container during the commit"},
-    {"pause", 'p', FlagType::kBool, "Pause the container while the image is created", "true"},
-};
+constexpr Flag kNoPauseFlags[] = {
+    {"no-pause", 0, FlagType::kBool, "Do not pause the container during the commit"}};
 constexpr Flag kUpdateFlags[] = {{"restart", 0, FlagType::kString,
                                   "Restart policy: no, always, unless-stopped or on-failure[:MAX_RETRIES]"}};
 
@@ -178,7 +172,7 @@ CommandTable container_commands() {
        "commit",
        "CONTAINER [REPOSITORY[:TAG]]",
        "Create an image from a container's current files",
-       {kCommitFlags},
+       {kCommitFlags, kNoPauseFlags},
        commit_container,
        true},
       {"container prune", "", "", "Remove stopped containers", {prune_flags()}, prune_containers},

@@ -106,13 +106,6 @@ constexpr Flag kConfig[] = {
 };
 constexpr Flag kIndex[] = {
     {"index", 0, FlagType::kUint, "Replica number of the container to use, if the service has several"}};
-constexpr Flag kCommit[] = {
-    {"author", 'a', FlagType::kString, "Author to record in the image"},
-    {"change", 'c', FlagType::kStringList,
-     "Apply a Dockerfile instruction to the new image, such as \"ENV DEBUG=1\""},
-    {"message", 'm', FlagType::kString, "Comment to record in the image history"},
-    {"pause", 'p', FlagType::kBool, "Pause the container while the image is created", "true"},
-};
 constexpr Flag kCopy[] = {
     {"all", 0, FlagType::kBool, "Also copy to or from one-off containers created by \"compose run\""},
     {"archive", 'a', FlagType::kBool, "Preserve the user and group IDs of the copied files"},
@@ -268,7 +261,7 @@ const std::vector<Subcommand>& subcommands() {
       {"commit",
        "SERVICE [IMAGE]",
        "Create an image from a service's container",
-       {kCommit, kIndex},
+       {cli::kCommitFlags, kIndex},
        commit_command},
       {"config",
        kServices,
