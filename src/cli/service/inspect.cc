@@ -11,8 +11,6 @@ namespace panal::cli {
 
 namespace {
 
-using Path = std::initializer_list<std::string_view>;
-
 class ServiceSummary {
  public:
   explicit ServiceSummary(const Json& service) : service_(service) {}
@@ -35,7 +33,7 @@ class ServiceSummary {
   }
 
  private:
-  std::string get(Path path) const { return string_at(service_, path); }
+  std::string get(JsonPath path) const { return string_at(service_, path); }
   void add_line(const std::string& line) { out_ += line + "\n"; }
 
   void add_labels() {
@@ -78,7 +76,7 @@ class ServiceSummary {
   }
 
   // Adds the UpdateConfig or RollbackConfig at `path`. `order` is the label of its last line.
-  void add_update_config(Path path, const char* title, const char* order) {
+  void add_update_config(JsonPath path, const char* title, const char* order) {
     const Json* config = find_at(service_, path);
     if (!config || !config->is_object()) return;
     add_line(std::string(title) + "\n Parallelism:\t" + std::to_string(int_at(*config, {"Parallelism"})));

@@ -13,14 +13,12 @@ namespace panal::cli {
 
 namespace {
 
-using Path = std::initializer_list<std::string_view>;
-
-void print_if_set(const Json& info, const std::string& name, Path path) {
+void print_if_set(const Json& info, const std::string& name, JsonPath path) {
   if (const std::string value = string_at(info, path); !value.empty())
     print_escaped_line(" " + name + ": " + value);
 }
 
-void print_list_if_set(const Json& info, const std::string& name, Path path) {
+void print_list_if_set(const Json& info, const std::string& name, JsonPath path) {
   const std::vector<std::string> items = strings_at(info, path);
   if (!items.empty()) print_escaped_line(" " + name + ":\n  " + join(items, "\n  "));
 }
@@ -46,7 +44,7 @@ void print_cluster(const Json& swarm) {
   const Json* found = find_at(swarm, {"Cluster"});
   if (!found) return;
   const Json& cluster = *found;
-  const auto number = [&](Path path) { return std::to_string(int_at(cluster, path)); };
+  const auto number = [&](JsonPath path) { return std::to_string(int_at(cluster, path)); };
   print_escaped_line("  ClusterID: " + string_at(cluster, {"ID"}));
   print_escaped_line("  Managers: " + string_at(swarm, {"Managers"}));
   print_escaped_line("  Nodes: " + string_at(swarm, {"Nodes"}));
@@ -61,7 +59,9 @@ void print_cluster(const Json& swarm) {
   print_escaped_line("   Number of Old Snapshots to Retain: " + number({"Spec", "Raft", "KeepOldSnapshots"}));
   print_escaped_line("   Heartbeat Tick: " + number({"Spec", "Raft", "HeartbeatTick"}));
   print_escaped_line("   Election Tick: " + number({"Spec", "Raft", "ElectionTick"}));
-  const auto duration_at = [&](Path path) { return lower(human_duration(Duration(int_at(cluster, path)))); };
+  const auto duration_at = [&](JsonPath path) {
+    return lower(human_duration(Duration(int_at(cluster, path))));
+  };
   print_escaped_line("  Dispatcher:\n   Heartbeat Period: " +
                      duration_at({"Spec", "Dispatcher", "HeartbeatPeriod"}));
   print_escaped_line("  CA Configuration:\n   Expiry Duration: " +
