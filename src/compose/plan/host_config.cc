@@ -144,9 +144,8 @@ void add_devices(JsonObject& host, const YamlNode& service) {
 }
 
 void add_blkio(JsonObject& host, const YamlNode& service) {
-  const YamlNode* blkio = service.find("blkio_config");
-  if (!blkio) return;
-  if (blkio->find("weight")) host["BlkioWeight"] = integer_field(*blkio, "weight");
+  const YamlNode& blkio = field_or_empty(service, "blkio_config");
+  if (blkio.find("weight")) host["BlkioWeight"] = integer_field(blkio, "weight");
   constexpr std::pair<std::string_view, std::string_view> kLimits[] = {
       {"device_read_bps", "BlkioDeviceReadBps"},
       {"device_write_bps", "BlkioDeviceWriteBps"},
@@ -154,7 +153,7 @@ void add_blkio(JsonObject& host, const YamlNode& service) {
       {"device_write_iops", "BlkioDeviceWriteIOps"},
       {"weight_device", "BlkioWeightDevice"}};
   for (const auto& [field, name] : kLimits) {
-    const YamlNode* limits = blkio->find(field);
+    const YamlNode* limits = blkio.find(field);
     if (!limits) continue;
     const bool is_weight = field == "weight_device";
     JsonArray entries;

@@ -97,11 +97,10 @@ std::vector<std::string> unsupported_stack_field_warnings(const Project& project
     if (service.value.text_of("restart") == "no" && !find_path(service.value, {"deploy", "restart_policy"}) &&
         !project.awaited_services.contains(service.key))
       report("restart", "tasks are restarted unless deploy.restart_policy.condition is none");
-    const YamlNode* mounts = service.value.find("volumes");
     const auto has_mode = [](const YamlNode& mount) {
       return find_path(mount, {"tmpfs", "mode"}) != nullptr;
     };
-    if (mounts && std::ranges::any_of(mounts->items, has_mode))
+    if (std::ranges::any_of(field_or_empty(service.value, "volumes").items, has_mode))
       report("volumes.tmpfs.mode", "deploy with `panal compose up --swarm` to apply it");
   }
   return out;
@@ -141,9 +140,8 @@ std::vector<std::string> ignored_stack_fields(const Project& project) {
     }
     // A swarm cannot bind a port to one host address, so each such address is reported unless it is a
     // wildcard.
-    const YamlNode* ports = service.value.find("ports");
     size_t bound_count = 0;
-    for (const YamlNode& port : ports ? ports->items : std::vector<YamlNode>()) {
+    for (const YamlNode& port : field_or_empty(service.value, "ports").items) {
       const std::string address = port.text_of("host_ip");
       if (!address.empty() && address != "0.0.0.0" && address != "::" && ++bound_count <= kMaxListedPorts)
         out.push_back("services." + service.key + ".ports: " + address + " (port " +

@@ -14,6 +14,7 @@
 #include "compose/dependencies.h"
 #include "compose/load/finalize.h"
 #include "compose/load/interpolation.h"
+#include "compose/plan/requests.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
 #include "compose/spec/map_index.h"
@@ -31,10 +32,8 @@ std::string key_lines(const YamlNode& map) {
 // A service without `image` is listed with the name that its built image gets, PROJECT-SERVICE.
 std::string image_lines(const Project& project) {
   std::string out;
-  for (const YamlEntry& service : project.section("services").entries) {
-    const std::string image = service.value.text_of("image");
-    out += (image.empty() ? project.name + "-" + service.key : image) + "\n";
-  }
+  for (const YamlEntry& service : project.section("services").entries)
+    out += service_image(project, service.key) + "\n";
   return out;
 }
 

@@ -16,6 +16,7 @@
 #include "cli/compose/output/log_printer.h"
 #include "client/images.h"
 #include "compose/plan/convert.h"
+#include "compose/spec/map_index.h"
 #include "dockerfile/ignore.h"
 
 namespace panal::compose {
@@ -28,10 +29,9 @@ using FileStamps = std::map<std::string, std::pair<fs::file_time_type, uintmax_t
 constexpr auto kScanInterval = std::chrono::milliseconds(500);
 constexpr size_t kMaxSyncedFileBytes = 1 << 30;
 
-Result<PathPatterns> parse_watch_patterns(const YamlNode* list) {
+Result<PathPatterns> parse_watch_patterns(const YamlNode& rule, std::string_view field) {
   PathPatterns out;
-  if (!list) return out;
-  for (const YamlNode& item : list->items) TRYV(out.add(item.text));
+  for (const YamlNode& item : field_or_empty(rule, field).items) TRYV(out.add(item.text));
   return out;
 }
 
@@ -46,9 +46,9 @@ struct WatchFilter {
 
 Result<WatchFilter> make_watch_filter(const YamlNode& service, const YamlNode& rule) {
   WatchFilter out;
-  TRY(out.ignored, parse_watch_patterns(rule.find("ignore")));
+  TRY(out.ignored, parse_watch_patterns(rule, "ignore"));
   TRYV(out.ignored.add(".git"));
-  TRY(out.included, parse_watch_patterns(rule.find("include")));
+  TRY(out.included, parse_watch_patterns(rule, "include"));
   const YamlNode* context = find_path(service, {"build", "context"});
   // Only a local build context, whose path is absolute, has a .dockerignore file to read.
   if (!context || !context->text.starts_with('/')) return out;
@@ -173,10 +173,7 @@ class WatchActions {
   // Builds the service's image, recreates the containers that are then outdated, and starts the service.
   Result<> rebuild(const std::string& service) {
     TRYV(ImageBuilder(ctx_, project_, quiet_build_flags(options_.quiet_build)).build(service));
-    UpOptions options;
-    options.services = {service};
-    options.include_dependencies = false;
-    Converger converger(ctx_, project_, std::move(options));
+    Converger converger(ctx_, project_, {.services = {service}, .include_dependencies = false});
     TRYV(converger.create_resources());
     TRYV(converger.start());
     if (!options_.prune) return {};
