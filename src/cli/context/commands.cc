@@ -7,9 +7,7 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "base/path.h"
 #include "cli/command/tables.h"
-#include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
 #include "cli/files/user_files.h"
 #include "cli/format/inspect.h"

@@ -1,6 +1,5 @@
 #include "cli/format/inspect.h"
 
-#include <algorithm>
 #include <cstdio>
 
 #include "base/json_indent.h"

@@ -3,7 +3,6 @@
 #include <cstdio>
 
 #include "base/fd.h"
-#include "base/terminal_text.h"
 #include "base/text.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"

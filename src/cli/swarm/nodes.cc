@@ -1,5 +1,4 @@
 // Implements the `node` commands.
-#include <algorithm>
 #include <cstdio>
 
 #include "cli/command/tables.h"

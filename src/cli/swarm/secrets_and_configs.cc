@@ -1,5 +1,4 @@
 // Implements the `secret` and `config` commands, which share their handlers.
-#include <algorithm>
 #include <cstdio>
 
 #include "base/fd.h"

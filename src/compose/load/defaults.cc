@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "compose/load/finalize.h"
 #include "compose/spec/map_index.h"
-#include "compose/spec/scalars.h"
 
 namespace panal::compose {
 namespace {

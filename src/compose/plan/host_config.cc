@@ -4,7 +4,6 @@
 #include <limits>
 
 #include "base/go_number.h"
-#include "base/text.h"
 #include "compose/plan/convert.h"
 #include "compose/spec/security_option.h"
 

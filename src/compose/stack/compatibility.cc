@@ -2,7 +2,7 @@
 // rejects it, warns about it or ignores it.
 #include <algorithm>
 
-#include "compose/plan/convert.h"
+#include "compose/spec/map_index.h"
 #include "compose/stack/privileges.h"
 #include "compose/stack/stack.h"
 

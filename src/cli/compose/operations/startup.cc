@@ -2,7 +2,6 @@
 
 #include <condition_variable>
 #include <deque>
-#include <set>
 #include <thread>
 
 #include "cli/compose/operations/lifecycle.h"
