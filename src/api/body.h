@@ -14,6 +14,17 @@ Task<Result<T>> read_body_as(Call& call) {
   co_return from_json<T>(json);
 }
 
+// A nested JSON object with one field, which is decoded directly into `value`.
+template <class T>
+struct OneFieldSection {
+  const char* key;
+  T& value;
+};
+template <class A, class T>
+void fields(A& a, OneFieldSection<T>& section) {
+  a(section.key, section.value);
+}
+
 struct TerminalSize {
   int rows = 0, columns = 0;
 };

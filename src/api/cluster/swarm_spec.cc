@@ -1,26 +1,12 @@
 #include "api/cluster/swarm_spec.h"
 
+#include "api/body.h"
 #include "model/cluster_json.h"
 #include "node/swarm_info.h"
 #include "swarm/control/swarm_settings.h"
 
 namespace panal {
 
-struct OrchestrationSection {
-  ClusterSettings& settings;
-};
-template <class A>
-void fields(A& a, OrchestrationSection& section) {
-  a("TaskHistoryRetentionLimit", section.settings.task_history);
-}
-// A period of zero selects the default, whereas an absent one keeps the current value.
-struct DispatcherSection {
-  ClusterSettings& settings;
-};
-template <class A>
-void fields(A& a, DispatcherSection& section) {
-  a("HeartbeatPeriod", section.settings.heartbeat_ns);
-}
 struct CaSection {
   ClusterSettings& settings;
   CaConfig& ca_config;
@@ -32,13 +18,6 @@ void fields(A& a, CaSection& section) {
   a("SigningCACert", section.ca_config.root.certificate);
   a("SigningCAKey", section.ca_config.root.key);
   a("ForceRotate", section.settings.force_rotate);
-}
-struct EncryptionSection {
-  bool& autolock;
-};
-template <class A>
-void fields(A& a, EncryptionSection& section) {
-  a("AutoLockManagers", section.autolock);
 }
 struct RaftSection {
   std::map<std::string, std::optional<int64_t>> values;
@@ -64,10 +43,11 @@ struct SwarmSpecSection {
 };
 template <class A>
 void fields(A& a, SwarmSpecSection& section) {
-  OrchestrationSection orchestration{section.settings};
-  DispatcherSection dispatcher{section.settings};
+  OneFieldSection orchestration{"TaskHistoryRetentionLimit", section.settings.task_history};
+  // A period of zero selects the default, whereas an absent one keeps the current value.
+  OneFieldSection dispatcher{"HeartbeatPeriod", section.settings.heartbeat_ns};
   CaSection ca{section.settings, section.ca_config};
-  EncryptionSection encryption{section.autolock};
+  OneFieldSection encryption{"AutoLockManagers", section.autolock};
   TaskDefaultsSection defaults{section.settings};
   a("Name", section.settings.name);
   a("Labels", section.settings.labels);

@@ -11,24 +11,18 @@
 
 namespace panal {
 
-struct NetworkingConfig {
-  std::map<std::string, std::optional<Endpoint>> endpoints;
-};
-template <class A>
-void fields(A& a, NetworkingConfig& n) {
-  a("EndpointsConfig", n.endpoints);
-}
 struct CreateBody {
   ContainerConfig config;
   HostConfig host;
-  NetworkingConfig networking;
+  std::map<std::string, std::optional<Endpoint>> endpoints;
   std::string mac_address;
 };
 template <class A>
 void fields(A& a, CreateBody& b) {
+  OneFieldSection networking{"EndpointsConfig", b.endpoints};
   fields(a, b.config);
   a("HostConfig", b.host);
-  a("NetworkingConfig", b.networking);
+  a("NetworkingConfig", networking);
   a("MacAddress", b.mac_address);
 }
 
@@ -118,7 +112,7 @@ static Result<> apply_api_version(CreateBody& body, int minor, bool cgroup_v2) {
   if (minor < 42) host.console_size.clear();
   if (minor < 43) host.annotations.clear();
   if (minor < 44 && body.config.healthcheck) body.config.healthcheck->start_interval = 0;
-  for (auto& [name, endpoint] : body.networking.endpoints)
+  for (auto& [name, endpoint] : body.endpoints)
     if (minor < 48 && endpoint) endpoint->gateway_priority = 0;
   for (Mount& m : host.mounts) TRYV(apply_api_version(m, minor));
   return {};
@@ -185,7 +179,7 @@ static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
                                           platform + ")");
   }
   std::map<std::string, Endpoint> endpoints;
-  for (auto& [name, e] : request.networking.endpoints) endpoints[name] = e.value_or(Endpoint{});
+  for (auto& [name, e] : request.endpoints) endpoints[name] = e.value_or(Endpoint{});
   // The endpoint settings under "default" belong to the network that NetworkMode names.
   if (endpoints.contains("default") && request.host.network_mode != "default" &&
       request.host.network_mode != "") {

@@ -23,16 +23,9 @@ void fields(A& a, IpamConfig& ipam) {
   a("Options", ipam.options);
   a("Config", ipam.config);
 }
-struct ConfigSource {
-  std::string network;
-};
-template <class A>
-void fields(A& a, ConfigSource& source) {
-  a("Network", source.network);
-}
 template <class A>
 void fields(A& a, NetworkCreateOptions& request) {
-  ConfigSource source{request.network.config_from};
+  OneFieldSection source{"Network", request.network.config_from};
   a("Name", request.network.name);
   a("Driver", request.network.driver);
   a("Scope", request.scope);
@@ -45,7 +38,6 @@ void fields(A& a, NetworkCreateOptions& request) {
   a("Labels", request.network.labels);
   a("ConfigFrom", source);
   a("ConfigOnly", request.network.config_only);
-  request.network.config_from = source.network;
 }
 
 // Returns IPAM.Options, or null if the user set none. Otherwise, as in Docker, an overlay network also shows
