@@ -28,12 +28,13 @@ control::Context control_context(ApiDeps& deps, const Manager& manager) {
           .check_demotion = [&manager](const Node& node) { return manager.check_can_demote(node); }};
 }
 
-Task<Result<>> propose_with_retry(ApiDeps& deps, Manager& manager, CommandBuilder build) {
+Task<Result<Command>> propose_with_retry(ApiDeps& deps, Manager& manager, CommandBuilder build) {
   for (int retries = 0;; ++retries) {
     CO_TRY(Command command, build(control_context(deps, manager)));
-    auto result = co_await manager.propose(std::move(command));
+    const auto result = co_await manager.propose(command);
+    if (result) co_return command;
     // kOutOfSequence means that another write has changed an object since the command was built.
-    if (result || !result.error().is(kOutOfSequence) || retries == kMaxProposalRetries) co_return result;
+    if (!result.error().is(kOutOfSequence) || retries == kMaxProposalRetries) co_return fail(result.error());
     CO_TRYV(co_await manager.catch_up());
   }
 }

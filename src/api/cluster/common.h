@@ -18,8 +18,8 @@ control::Context control_context(ApiDeps& deps, const Manager& manager);
 constexpr int kMaxProposalRetries = 20;
 using CommandBuilder = std::function<Result<Command>(const control::Context&)>;
 // Proposes the command that `build` returns. If an object has changed in the meantime, it catches up with the
-// leader and builds the command again.
-Task<Result<>> propose_with_retry(ApiDeps& deps, Manager& manager, CommandBuilder build);
+// leader and builds the command again. Returns the command that was committed.
+Task<Result<Command>> propose_with_retry(ApiDeps& deps, Manager& manager, CommandBuilder build);
 
 // Parses ?version=, which updates require. `kind` names the object in the error message.
 Result<uint64_t> parse_version_param(const HttpRequest& request, std::string_view kind);

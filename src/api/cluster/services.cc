@@ -283,29 +283,24 @@ static Task<Result<>> handle_update_service(ApiDeps& deps, Call& call) {
     CO_TRYV(co_await check_rollback_image(deps, manager->store(), before));
   }
 
-  // After a rollback, only the command shows which image the service runs.
-  std::string written_image;
-  const auto build = [&](const control::Context& context) -> Result<Command> {
-    TRY(Command command, control::update_service(context, before.meta.id, update));
-    written_image = std::get<Service>(*command.changes.front().object).spec.task.container.image;
-    return command;
+  const auto build = [&](const control::Context& context) {
+    return control::update_service(context, before.meta.id, update);
   };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
-  warnings.push_back(deps.swarm.images().warning_for(written_image));
+  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, build));
+  // After a rollback, only the command shows which image the service runs.
+  const Service& written = std::get<Service>(*command.changes.front().object);
+  warnings.push_back(deps.swarm.images().warning_for(written.spec.task.container.image));
   co_return co_await call.reply_json(200, JsonObject{{"Warnings", warnings_json(std::move(warnings))}});
 }
 
 // Starts a rebalance and responds at once. Clients follow its progress by inspecting the service.
 static Task<Result<>> handle_rebalance_service(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  std::string id;
-  const auto build = [&](const control::Context& context) -> Result<Command> {
-    TRY(Command command, control::rebalance_service(context, call.arg()));
-    id = command.changes.front().id;
-    return command;
+  const auto build = [&](const control::Context& context) {
+    return control::rebalance_service(context, call.arg());
   };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
-  co_return co_await call.reply_json(200, JsonObject{{"ID", id}});
+  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, build));
+  co_return co_await call.reply_json(200, JsonObject{{"ID", command.changes.front().id}});
 }
 
 static Task<Result<>> handle_remove_service(ApiDeps& deps, Call& call) {

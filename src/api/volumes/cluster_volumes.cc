@@ -77,13 +77,11 @@ Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, control::VolumeRequest
                                         (*local)->driver + ": `panal volume adopt` converts a local volume");
   if (request.name.empty()) request.name = deps.entropy.hex_id();
   request.preferred_node_id = deps.swarm.node_id();
-  uint64_t operation_id = 0;
-  const auto build = [&](const control::Context& context) -> Result<Command> {
-    TRY(Command command, control::create_volume(context, request));
-    operation_id = control::started_operation(command, request.name);
-    return command;
+  const auto build = [&](const control::Context& context) {
+    return control::create_volume(context, request);
   };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, build));
+  const uint64_t operation_id = control::started_operation(command, request.name);
   if (operation_id != 0) CO_TRYV(co_await wait_for_creation(deps, *manager, request.name, operation_id));
   CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), request.name));
   co_return as_engine_volume(deps, *volume);
@@ -139,15 +137,10 @@ Task<Result<>> reply_with_cluster_volume(ApiDeps& deps, Call& call) {
 // Proposes an operation, waits until it has ended unless the request sets `detach`, and responds with the
 // volume. The operation continues if the client disconnects.
 static Task<Result<>> run_operation(ApiDeps& deps, Call& call, ManagerPtr manager, CommandBuilder start) {
-  uint64_t operation_id = 0;
-  std::string volume_id;  // A failed adoption frees the name, so only the ID leads to its error.
-  const auto build = [&](const control::Context& context) -> Result<Command> {
-    TRY(Command command, start(context));
-    volume_id = command.changes.front().id;
-    operation_id = control::started_operation(command, call.arg());
-    return command;
-  };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, std::move(start)));
+  // A failed adoption frees the name, so only the ID leads to its error.
+  const std::string& volume_id = command.changes.front().id;
+  const uint64_t operation_id = control::started_operation(command, call.arg());
   if (operation_id == 0 || call.request().flag("detach"))
     co_return co_await reply_with_cluster_volume(deps, call);
 

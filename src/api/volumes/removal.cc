@@ -30,7 +30,8 @@ Task<Result<>> purge_removed_volume(ApiDeps& deps, std::string name) {
                       ": remove the former first, or use the name that \"panal volume removed\" shows");
     return control::purge_volume(context, name);
   };
-  co_return co_await propose_with_retry(deps, *manager, build);
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  co_return Result<>{};
 }
 
 static JsonObject removed_volume_json(const Store& store, const VolumeStatus& status) {
