@@ -30,14 +30,14 @@ static bool has_mixed_platforms(ApiDeps& deps) {
          });
 }
 
-// Returns the addresses of up to kMaxNodesAsked other ready nodes that cannot run an image for `platforms`.
-static std::vector<std::string> unsupported_nodes(ApiDeps& deps, const std::vector<std::string>& platforms) {
+// Returns the addresses of the other ready nodes that `is_selected` accepts, or none on a worker.
+static std::vector<std::string> other_ready_nodes(ApiDeps& deps,
+                                                  const std::function<bool(const Node&)>& is_selected) {
   std::vector<std::string> addresses;
   const ManagerPtr manager = deps.swarm.manager();
   if (!manager) return addresses;
   for (const auto& [id, node] : manager->store().nodes)
-    if (addresses.size() < kMaxNodesAsked && id != deps.swarm.node_id() && node.state == NodeState::kReady &&
-        !runs_on(platforms, node.description))
+    if (id != deps.swarm.node_id() && node.state == NodeState::kReady && is_selected(node))
       addresses.push_back(peer_address(manager->store().cluster.transport, node));
   return addresses;
 }
@@ -48,7 +48,10 @@ static std::vector<std::string> unsupported_nodes(ApiDeps& deps, const std::vect
 static Task<std::vector<ImagePlatform>> with_other_sources(ApiDeps& deps, ImageRef ref,
                                                            std::string registry_auth, RegistryLookup lookup,
                                                            std::vector<ImagePlatform> platforms) {
-  const std::vector<std::string> addresses = unsupported_nodes(deps, platform_names(platforms));
+  const std::vector<std::string> names = platform_names(platforms);
+  auto addresses =
+      other_ready_nodes(deps, [&](const Node& node) { return !runs_on(names, node.description); });
+  addresses.resize(std::min(addresses.size(), kMaxNodesAsked));
   if (addresses.empty()) co_return platforms;
 
   const auto ask_node = [&](std::string address) -> Task<void> {
@@ -126,16 +129,6 @@ static bool is_same_image(const Found& a, const Found& b) {
   return a.config == b.config && a.index == b.index;
 }
 
-static std::vector<std::string> other_ready_managers(ApiDeps& deps) {
-  std::vector<std::string> addresses;
-  const ManagerPtr manager = deps.swarm.manager();
-  if (!manager) return addresses;
-  for (const auto& [id, node] : manager->store().nodes)
-    if (node.spec.role == NodeRole::kManager && node.state == NodeState::kReady && id != deps.swarm.node_id())
-      addresses.push_back(peer_address(manager->store().cluster.transport, node));
-  return addresses;
-}
-
 // Returns true if the image that `tag` names is older than the one that the service is pinned to. If the
 // pinned image was built on another node, this node's tag may be left over from an earlier build.
 static Task<bool> is_outdated(ApiDeps& deps, std::string tag, Found tagged, Found pinned) {
@@ -144,7 +137,8 @@ static Task<bool> is_outdated(ApiDeps& deps, std::string tag, Found tagged, Foun
   const WallTime time = tag_time(deps, tagged);
   if (time < tag_time(deps, pinned)) co_return true;
   // A build that reverts a change tags an old image again, which only the manager that built it knows.
-  for (const std::string& address : other_ready_managers(deps)) {
+  const auto is_manager = [](const Node& node) { return node.spec.role == NodeRole::kManager; };
+  for (const std::string& address : other_ready_nodes(deps, is_manager)) {
     const auto there = co_await deps.swarm.images().ask_peer(address, tag);
     if (there && is_same_image(*there, pinned) && time < there->tagged_at) co_return true;
   }
