@@ -1,5 +1,5 @@
 // GET /_ping, GET /version, GET /info, and the web UI's static files.
-#include <filesystem>
+#include <algorithm>
 
 #include "api/api.h"
 #include "api/containers/view.h"
@@ -116,15 +116,6 @@ static void add_proxies(JsonObject& out) {
   out["HttpProxy"] = redacted_proxy_variable("HTTP_PROXY");
   out["HttpsProxy"] = redacted_proxy_variable("HTTPS_PROXY");
   out["NoProxy"] = redacted_proxy_variable("NO_PROXY");
-}
-
-static int count_open_files() {
-  std::error_code error;
-  int count = 0;
-  for (auto it = std::filesystem::directory_iterator("/proc/self/fd", error);
-       it != std::filesystem::directory_iterator(); it.increment(error))
-    ++count;
-  return count;
 }
 
 // Returns the Warnings field of GET /info: those from the startup, `current`, and one for each missing kernel
@@ -287,7 +278,7 @@ static Task<Result<>> handle_info(ApiDeps& deps, Call& call) {
   const CdiDevices cdi = co_await blocking(deps.loop, read);
   add_cdi_devices(cdi, api_minor_version(call.request()), out);
   out["NEventsListener"] = deps.events.listeners();
-  out["NFd"] = count_open_files();
+  out["NFd"] = std::ssize(list_dir("/proc/self/fd"));
   // The daemon is not a Go program, so this is a placeholder.
   out["NGoroutines"] = 1;
   out["GenericResources"] = null_if_empty(system.generic_resources);

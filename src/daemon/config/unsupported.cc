@@ -132,11 +132,7 @@ Result<> UnsupportedSettingFilter::reject_unenforced_limits() const {
   if (const Json* nri = values_.if_contains("nri-opts"); nri && enables_nri(*nri))
     return unsupported_error("nri-opts.enable=true", "NRI plugins would not check or adjust containers");
   const Json* builder = values_.if_contains("builder");
-  const Json* entitlements =
-      builder && builder->is_object() ? builder->get_object().if_contains("entitlements") : nullptr;
-  const Json* network_host = entitlements && entitlements->is_object()
-                                 ? entitlements->get_object().if_contains("network-host")
-                                 : nullptr;
+  const Json* network_host = builder ? find_at(*builder, {"entitlements", "network-host"}) : nullptr;
   if (network_host && network_host->is_bool() && !network_host->get_bool())
     return unsupported_error("builder.entitlements.network-host=false",
                              "builds would still be able to use the host's network");
@@ -148,9 +144,7 @@ void UnsupportedSettingFilter::filter_log_driver() {
   const Json* driver = values_.if_contains("log-driver");
   if (!driver || !driver->is_string()) return;
   const std::string name = str(*driver);
-  if (std::ranges::none_of(std::initializer_list<const char*>{"awslogs", "gcplogs", "splunk"},
-                           [&](const char* unsupported) { return name == unsupported; }))
-    return;
+  if (name != "awslogs" && name != "gcplogs" && name != "splunk") return;
   warn_no_effect("log-driver=" + name, "Panal does not support this driver and uses json-file instead");
   values_.erase("log-driver");
   values_.erase("log-opts");  // The options belong to that driver.
