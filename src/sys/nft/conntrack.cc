@@ -54,29 +54,16 @@ Flow flow_of(const nlmsghdr* h) {
   Flow flow;
   flow.family = static_cast<const nfgenmsg*>(mnl_nlmsg_get_payload(h))->nfgen_family;
   each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-    const auto raw_attribute = [&] {
-      return std::string(reinterpret_cast<const char*>(a), MNL_ALIGN(a->nla_len));
-    };
-    switch (mnl_attr_get_type(a)) {
-      case CTA_TUPLE_ORIG:
-        flow.original = raw_attribute();
-        flow.original_tuple = tuple_of(a);
-        break;
-      case CTA_TUPLE_REPLY:
-        flow.reply_tuple = tuple_of(a);
-        break;
-      case CTA_ZONE:
-        flow.zone = raw_attribute();
-        break;
-      case CTA_ID:
-        flow.id = raw_attribute();
-        break;
-      case CTA_STATUS:
-        flow.status = ntohl(mnl_attr_get_u32(a));
-        break;
-      default:
-        break;
+    const int type = mnl_attr_get_type(a);
+    const std::string_view raw(reinterpret_cast<const char*>(a), MNL_ALIGN(a->nla_len));
+    if (type == CTA_TUPLE_ORIG) {
+      flow.original = raw;
+      flow.original_tuple = tuple_of(a);
     }
+    if (type == CTA_TUPLE_REPLY) flow.reply_tuple = tuple_of(a);
+    if (type == CTA_ZONE) flow.zone = raw;
+    if (type == CTA_ID) flow.id = raw;
+    if (type == CTA_STATUS) flow.status = ntohl(mnl_attr_get_u32(a));
   });
   return flow;
 }

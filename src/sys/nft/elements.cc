@@ -10,41 +10,31 @@
 
 namespace panal::nft {
 
+template <class T>
+Bytes& Bytes::append(const T& value) {
+  data_.append(reinterpret_cast<const char*>(&value), sizeof value);
+  return *this;
+}
+
 Bytes& Bytes::ip4(const std::string& address) {
   in_addr a{};
   ::inet_pton(AF_INET, address.c_str(), &a);
-  data_.append(reinterpret_cast<const char*>(&a), 4);
-  return *this;
+  return append(a);
 }
 Bytes& Bytes::ip(const std::string& address) {
   if (address.find(':') == std::string::npos) return ip4(address);
   in6_addr a{};
   ::inet_pton(AF_INET6, address.c_str(), &a);
-  data_.append(reinterpret_cast<const char*>(&a), 16);
-  return *this;
+  return append(a);
 }
-Bytes& Bytes::port(uint16_t port) {
-  const uint16_t n = htons(port);
-  data_.append(reinterpret_cast<const char*>(&n), 2);
-  return *this;
-}
+Bytes& Bytes::port(uint16_t port) { return u16(htons(port)); }
 Bytes& Bytes::protocol(const std::string& name) {
   data_ += static_cast<char>(name == "udp" ? IPPROTO_UDP : name == "sctp" ? IPPROTO_SCTP : IPPROTO_TCP);
   return *this;
 }
-Bytes& Bytes::u32(uint32_t v) {
-  data_.append(reinterpret_cast<const char*>(&v), 4);
-  return *this;
-}
-Bytes& Bytes::u16(uint16_t v) {
-  data_.append(reinterpret_cast<const char*>(&v), 2);
-  return *this;
-}
-Bytes& Bytes::mac(const std::string& text) {
-  const netlink::Mac mac = netlink::parse_mac(text);
-  data_.append(mac.bytes.begin(), mac.bytes.end());
-  return *this;
-}
+Bytes& Bytes::u32(uint32_t v) { return append(v); }
+Bytes& Bytes::u16(uint16_t v) { return append(v); }
+Bytes& Bytes::mac(const std::string& text) { return append(netlink::parse_mac(text).bytes); }
 Bytes& Bytes::ifname(const std::string& name) {
   // An interface name is a NUL-padded field of 16 bytes (IFNAMSIZ).
   std::string field = name.substr(0, 15);

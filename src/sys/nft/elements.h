@@ -28,6 +28,9 @@ class Bytes {
   const std::string& data() const { return data_; }
 
  private:
+  template <class T>
+  Bytes& append(const T& value);
+
   std::string data_;
 };
 
