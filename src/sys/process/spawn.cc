@@ -125,14 +125,13 @@ Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> t
   co_return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-// Reads `fd` to its end, so that the program never blocks on it, but keeps only about 16 MiB.
-static Task<void> read_output(AsioLoop& loop, Fd fd, std::string& output) {
+Task<void> collect_program_output(AsioLoop& loop, Fd fd, std::string& output, size_t limit_bytes) {
   FdStream stream(loop, std::move(fd));
   std::array<char, 16384> chunk;
   for (;;) {
     auto n = co_await stream.read(chunk);
     if (!n || *n == 0) co_return;
-    if (output.size() < 16u << 20) output.append(chunk.data(), *n);
+    if (output.size() < limit_bytes) output.append(chunk.data(), *n);
   }
 }
 
@@ -159,8 +158,8 @@ Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string>
   ProgramOutput result;
   Scope scope;
   scope.spawn(write_input(loop, std::move(in.second), std::move(input)));
-  scope.spawn(read_output(loop, std::move(out.first), result.out));
-  scope.spawn(read_output(loop, std::move(err.first), result.err));
+  scope.spawn(collect_program_output(loop, std::move(out.first), result.out));
+  scope.spawn(collect_program_output(loop, std::move(err.first), result.err));
   auto status = co_await wait_status(loop, pid, timeout);
   if (!status) ::kill(-pid, SIGKILL);  // Its children still hold the pipes open.
   co_await scope.join();

@@ -27,6 +27,9 @@ Result<int> spawn(const SpawnOptions& options);
 // child and fails with kTimeout.
 Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> timeout = std::nullopt);
 
+// Reads `fd` to its end, so that the program never blocks on it, but keeps only about `limit_bytes`.
+Task<void> collect_program_output(AsioLoop& loop, Fd fd, std::string& output, size_t limit_bytes = 16 << 20);
+
 struct ProgramOutput {
   int status = 0;
   std::string out, err;

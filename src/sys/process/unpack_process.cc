@@ -29,16 +29,6 @@ static Task<void> feed_stdin(AsioLoop& loop, Fd fd, Source source, std::optional
   }
 }
 
-static Task<void> collect_stderr(AsioLoop& loop, Fd fd, std::string& output) {
-  FdStream stream(loop, std::move(fd));
-  std::array<char, 4096> chunk;
-  for (;;) {
-    auto n = co_await stream.read(chunk);
-    if (!n || *n == 0) co_return;
-    if (output.size() < 65536) output.append(chunk.data(), *n);
-  }
-}
-
 // Passes the program's output to `sink` until it ends or the sink fails. `sent` receives the sink's error.
 static Task<void> drain_stdout(AsioLoop& loop, Fd fd, Sink sink, Result<>& sent,
                                std::function<void()> on_end) {
@@ -110,7 +100,7 @@ Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source 
     scope.spawn(feed_stdin(loop, std::move(in.second), std::move(source), source_error));
   else
     in.second.reset();
-  scope.spawn(collect_stderr(loop, std::move(err.first), errors));
+  scope.spawn(collect_program_output(loop, std::move(err.first), errors, /*limit_bytes=*/65536));
   scope.spawn(
       drain_stdout(loop, std::move(out.first), std::move(sink), sent, std::move(hooks.on_output_end)));
   if (sockets.first) scope.spawn(serve_socket(loop, std::move(sockets.first), std::move(hooks.serve_socket)));
