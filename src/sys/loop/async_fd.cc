@@ -144,14 +144,9 @@ Task<Result<>> FdStream::write(std::string_view data) {
   while (!data.empty()) {
     if (fd_.is_closed()) co_return fail(Code::kCancelled, "write: closed");
     // send() avoids SIGPIPE, but works only on sockets. Pipes and terminals need write().
-    const ssize_t n = ::send(fd_.get(), data.data(), data.size(), MSG_NOSIGNAL);
-    if (n < 0 && errno == ENOTSOCK) {
-      const ssize_t w = ::write(fd_.get(), data.data(), data.size());
-      if (w >= 0) {
-        data.remove_prefix(static_cast<size_t>(w));
-        continue;
-      }
-    } else if (n >= 0) {
+    ssize_t n = ::send(fd_.get(), data.data(), data.size(), MSG_NOSIGNAL);
+    if (n < 0 && errno == ENOTSOCK) n = ::write(fd_.get(), data.data(), data.size());
+    if (n >= 0) {
       data.remove_prefix(static_cast<size_t>(n));
       continue;
     }

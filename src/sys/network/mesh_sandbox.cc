@@ -321,8 +321,7 @@ static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) 
   TRY(const auto routes, rtnl.routes_through("mesh0"));
   for (const auto& node : table.nodes) {
     const std::string mac = mesh_mac(node.mesh_address);
-    const auto known = neighbors.find(node.mesh_address);
-    if (!fdb.contains({mac, node.node_address}) || known == neighbors.end() || known->second != mac)
+    if (!fdb.contains({mac, node.node_address}) || !mesh6::has_neighbor(neighbors, node.mesh_address, mac))
       return false;
   }
   const std::set<std::string> routed(routes.begin(), routes.end());

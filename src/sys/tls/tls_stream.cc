@@ -87,8 +87,7 @@ Result<TlsContext> make_tls_context(const std::string& certificate, const std::s
   SSL_CTX_set_app_data(context.get(), const_cast<std::function<bool()>*>(accepts_expired));
   const auto leaf = openssl::read_certificate(certificate);
   const auto secret = openssl::read_private_key(key);
-  if (!leaf || !secret) return std::unexpected(tls_error("node certificate"));
-  if (SSL_CTX_use_certificate(context.get(), leaf.get()) != 1 ||
+  if (!leaf || !secret || SSL_CTX_use_certificate(context.get(), leaf.get()) != 1 ||
       SSL_CTX_use_PrivateKey(context.get(), secret.get()) != 1)
     return std::unexpected(tls_error("node certificate"));
   // A user-supplied CA may be an intermediate, which is trusted without its root.
