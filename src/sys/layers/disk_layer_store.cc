@@ -172,10 +172,7 @@ Task<Result<>> DiskLayerStore::write_archive(std::vector<ArchiveFile> files, Sin
     list += encode_json(line) + "\n";
   }
   // panal-unpack reads the list from stdin. The source yields it once, and then the empty end of input.
-  bool list_sent = false;
-  const Source source = [&list, &list_sent]() -> Task<Result<std::string>> {
-    co_return std::exchange(list_sent, true) ? std::string() : list;
-  };
+  const Source source = [&list]() -> Task<Result<std::string>> { co_return std::exchange(list, {}); };
   co_return co_await run_unpack(loop_, {unpack_path_, "pack", root_}, source, sink);
 }
 
@@ -303,8 +300,7 @@ Task<Result<>> DiskLayerStore::mount_layers(std::string dir, std::string lower, 
 }
 
 Task<Result<>> DiskLayerStore::unmount_rootfs(std::string dir) {
-  auto work = [dir] { return unmount_overlay(dir); };
-  co_return co_await blocking(loop_, work);
+  return blocking(loop_, [dir] { return unmount_overlay(dir); });
 }
 
 Task<Result<>> DiskLayerStore::remove_rootfs(std::string dir) {
