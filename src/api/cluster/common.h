@@ -20,6 +20,15 @@ using CommandBuilder = std::function<Result<Command>(const control::Context&)>;
 // Proposes the command that `build` returns. If an object has changed in the meantime, it catches up with the
 // leader and builds the command again. Returns the command that was committed.
 Task<Result<Command>> propose_with_retry(ApiDeps& deps, Manager& manager, CommandBuilder build);
+// The same for a function of the control API, which is called with the context and `args`. Await the task at
+// once, because it refers to them.
+template <class... Params, class... Args>
+Task<Result<Command>> propose_with_retry(ApiDeps& deps, Manager& manager,
+                                         Result<Command> (*build)(const control::Context&, Params...),
+                                         const Args&... args) {
+  return propose_with_retry(deps, manager,
+                            [build, &args...](const auto& context) { return build(context, args...); });
+}
 
 // Parses ?version=, which updates require. `kind` names the object in the error message.
 Result<uint64_t> parse_version_param(const HttpRequest& request, std::string_view kind);

@@ -131,10 +131,7 @@ static Task<Result<>> handle_update_node(ApiDeps& deps, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const NodeSpec spec, parse_node_spec(json));
   const std::string name = resolve_self(deps, call.arg());
-  const auto build = [&](const control::Context& context) {
-    return control::update_node(context, name, version, spec);
-  };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRYV(co_await propose_with_retry(deps, *manager, control::update_node, name, version, spec));
   co_return co_await call.reply(200);
 }
 
@@ -143,10 +140,7 @@ static Task<Result<>> handle_remove_node(ApiDeps& deps, Call& call) {
   const std::string name = resolve_self(deps, call.arg());
   const auto mode =
       call.request().flag("force") ? control::NodeRemoval::kForce : control::NodeRemoval::kIfDown;
-  const auto build = [&](const control::Context& context) {
-    return control::remove_node(context, name, mode);
-  };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRYV(co_await propose_with_retry(deps, *manager, control::remove_node, name, mode));
   co_return co_await call.reply(200);
 }
 

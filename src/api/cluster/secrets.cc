@@ -81,10 +81,7 @@ static Task<Result<>> handle_update_secret(ApiDeps& deps, Call& call, Kind kind)
   CO_TRY(const bool is_rollback, parse_rollback_param(call.request()));
   // update_secret() takes an update without a spec as a rollback to the previous version.
   if (!is_rollback) update.spec = request.spec;
-  const auto build = [&](const control::Context& context) {
-    return control::update_secret(context, kind, call.arg(), update);
-  };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRYV(co_await propose_with_retry(deps, *manager, control::update_secret, kind, call.arg(), update));
   co_return co_await call.reply(200);
 }
 

@@ -224,10 +224,7 @@ static Task<Result<>> handle_create_service(ApiDeps& deps, Call& call) {
   service.spec.task.placement.image_platforms =
       co_await find_image_platforms(deps, image, service.registry_auth);
 
-  const auto build = [&](const control::Context& context) {
-    return control::create_service(context, service);
-  };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRYV(co_await propose_with_retry(deps, *manager, control::create_service, service));
   co_return co_await call.reply_json(
       201, JsonObject{{"ID", service.meta.id}, {"Warnings", warnings_json(std::move(warnings))}});
 }
@@ -283,10 +280,8 @@ static Task<Result<>> handle_update_service(ApiDeps& deps, Call& call) {
     CO_TRYV(co_await check_rollback_image(deps, manager->store(), before));
   }
 
-  const auto build = [&](const control::Context& context) {
-    return control::update_service(context, before.meta.id, update);
-  };
-  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, build));
+  CO_TRY(const Command command,
+         co_await propose_with_retry(deps, *manager, control::update_service, before.meta.id, update));
   // After a rollback, only the command shows which image the service runs.
   const Service& written = std::get<Service>(*command.changes.front().object);
   warnings.push_back(deps.swarm.images().warning_for(written.spec.task.container.image));
@@ -296,10 +291,8 @@ static Task<Result<>> handle_update_service(ApiDeps& deps, Call& call) {
 // Starts a rebalance and responds at once. Clients follow its progress by inspecting the service.
 static Task<Result<>> handle_rebalance_service(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  const auto build = [&](const control::Context& context) {
-    return control::rebalance_service(context, call.arg());
-  };
-  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, build));
+  CO_TRY(const Command command,
+         co_await propose_with_retry(deps, *manager, control::rebalance_service, call.arg()));
   co_return co_await call.reply_json(200, JsonObject{{"ID", command.changes.front().id}});
 }
 

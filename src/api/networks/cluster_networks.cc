@@ -77,8 +77,7 @@ Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration ti
     return !task || !is_attachment(*task);
   };
   (void)co_await manager->changed().wait_until(deps.loop, has_no_attachment, timeout);
-  const auto build = [&](const control::Context& context) { return control::remove_network(context, id); };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRYV(co_await propose_with_retry(deps, *manager, control::remove_network, id));
   deps.networks.retire_cluster_network(id);  // frees the name immediately
   co_return Result<>{};
 }

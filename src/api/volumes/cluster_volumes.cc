@@ -77,10 +77,7 @@ Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, control::VolumeRequest
                                         (*local)->driver + ": `panal volume adopt` converts a local volume");
   if (request.name.empty()) request.name = deps.entropy.hex_id();
   request.preferred_node_id = deps.swarm.node_id();
-  const auto build = [&](const control::Context& context) {
-    return control::create_volume(context, request);
-  };
-  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, build));
+  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, control::create_volume, request));
   const uint64_t operation_id = control::started_operation(command, request.name);
   if (operation_id != 0) CO_TRYV(co_await wait_for_creation(deps, *manager, request.name, operation_id));
   CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), request.name));
@@ -112,10 +109,7 @@ Task<Result<>> remove_cluster_volume(ApiDeps& deps, std::string name, Unreachabl
     CO_TRYV(control::check_volume_is_unused(manager->store(), name, deps.loop.wall_now()));
     CO_TRYV(co_await check_no_standalone_container(deps, manager->store(), name, unreachable));
   }
-  const auto build = [&](const control::Context& context) {
-    return control::remove_volume(context, name, deletion);
-  };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRYV(co_await propose_with_retry(deps, *manager, control::remove_volume, name, deletion));
 
   // This node lists the volume until its agent has renamed or deleted its copy.
   const auto is_gone = [&] {
