@@ -12,16 +12,12 @@
 namespace panal {
 
 struct DeadlineFile {
-  struct User {
-    std::string container_id, cgroup;
-    bool paused = false;
-  };
   std::string boot_id;
   int64_t deadline_ns = 0;
-  std::vector<User> users;
+  std::vector<VolumeUser> users;
 };
 template <class A>
-void fields(A& a, DeadlineFile::User& user) {
+void fields(A& a, VolumeUser& user) {
   a("ID", user.container_id);
   a("Cgroup", user.cgroup);
   a("Paused", user.paused);
@@ -53,8 +49,7 @@ std::string Deadlines::path(Kind kind, const std::string& key) const {
 }
 
 Result<> Deadlines::write(Kind kind, const Entry& entry) const {
-  DeadlineFile file{boot_id_, entry.deadline.count(), {}};
-  for (const auto& user : entry.users) file.users.push_back({user.container_id, user.cgroup, user.paused});
+  const DeadlineFile file{boot_id_, entry.deadline.count(), entry.users};
   TRYV(make_dirs(dir_));
   // The file is not synced, because it is of no use after a reboot.
   const std::string temp = dir_ + "/new." + file_prefix(kind) + entry.key;
@@ -73,9 +68,7 @@ Result<std::optional<Deadlines::Entry>> Deadlines::read(Kind kind, const std::st
   // Only a power loss can damage a file, so such a file is from before a reboot, too.
   const auto file = decode_json<DeadlineFile>(*text);
   if (!file || file->boot_id != boot_id_) return std::nullopt;
-  Entry entry{key, BootTime(file->deadline_ns), {}};
-  for (const auto& user : file->users) entry.users.push_back({user.container_id, user.cgroup, user.paused});
-  return entry;
+  return Entry{key, BootTime(file->deadline_ns), file->users};
 }
 
 Deadlines::Listing Deadlines::list(Kind kind) const {
