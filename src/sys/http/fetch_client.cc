@@ -71,13 +71,9 @@ Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
                .key = request.key,
                .host_certs_dir = request.host_certs_dir,
                .proxy = std::move(proxy)};
-  const std::string text = encode_json(job);
   // The program reads the job from its standard input. It prints JSON lines with its progress, and the last
   // one has the response.
-  bool job_sent = false;
-  const Source source = [&]() -> Task<Result<std::string>> {
-    co_return std::exchange(job_sent, true) ? std::string() : text;
-  };
+  const Source source = single_chunk_source(encode_json(job));
   std::string pending;
   FetchLine last;
   const Sink sink = [&](std::string_view data) -> Task<Result<>> {
@@ -113,8 +109,8 @@ Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
 }
 
 Task<std::vector<std::string>> FetchClient::resolve(std::string host) {
-  const auto work = [host] { return resolve_host(host).value_or(std::vector<std::string>()); };
-  co_return co_await blocking(loop_, work, Lane::kRemote);
+  return blocking(
+      loop_, [host] { return resolve_host(host).value_or(std::vector<std::string>()); }, Lane::kRemote);
 }
 
 }  // namespace panal

@@ -148,11 +148,6 @@ static TreeJob trees_of(const CopyRequest& request, const std::string& base) {
   return job;
 }
 
-static Source single_chunk_source(std::string text) {
-  return
-      [text = std::move(text)]() mutable -> Task<Result<std::string>> { co_return std::exchange(text, {}); };
-}
-
 Task<Result<CopyDigest>> ConfinedFiles::copy_digest(CopyRequest request) {
   std::string text;
   const Sink sink = collect_output(text, "digest");

@@ -171,9 +171,9 @@ Task<Result<>> DiskLayerStore::write_archive(std::vector<ArchiveFile> files, Sin
     line.file = f.file;
     list += encode_json(line) + "\n";
   }
-  // panal-unpack reads the list from stdin. The source yields it once, and then the empty end of input.
-  const Source source = [&list]() -> Task<Result<std::string>> { co_return std::exchange(list, {}); };
-  co_return co_await run_unpack(loop_, {unpack_path_, "pack", root_}, source, sink);
+  // panal-unpack reads the list from stdin.
+  co_return co_await run_unpack(loop_, {unpack_path_, "pack", root_}, single_chunk_source(std::move(list)),
+                                sink);
 }
 
 std::string DiskLayerStore::blob_path(const std::string& digest) const {
@@ -371,7 +371,7 @@ class Sha256Hasher final : public Hasher {
 std::unique_ptr<Hasher> DiskLayerStore::hasher() const { return std::make_unique<Sha256Hasher>(); }
 
 Task<bool> DiskLayerStore::verify_blob(std::string digest) {
-  auto work = [file = blob_path(digest), digest] {
+  return blocking(loop_, [file = blob_path(digest), digest] {
     const Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     Sha256Digest hasher;
     std::string chunk(1 << 18, '\0');
@@ -379,8 +379,7 @@ Task<bool> DiskLayerStore::verify_blob(std::string digest) {
     while (fd && (n = ::read(fd.get(), chunk.data(), chunk.size())) > 0)
       hasher.add({chunk.data(), static_cast<size_t>(n)});
     return n == 0 && hasher.finish() == digest;
-  };
-  co_return co_await blocking(loop_, work);
+  });
 }
 
 // Each open level needs a file descriptor, so files that a container has nested more deeply are not counted.

@@ -14,6 +14,11 @@ namespace panal {
 
 static constexpr int kPipeBytes = 1 << 20;
 
+Source single_chunk_source(std::string text) {
+  return
+      [text = std::move(text)]() mutable -> Task<Result<std::string>> { co_return std::exchange(text, {}); };
+}
+
 static Task<void> feed_stdin(AsioLoop& loop, Fd fd, Source source, std::optional<Error>& error) {
   FdStream stream(loop, std::move(fd));
   for (;;) {

@@ -17,6 +17,9 @@ struct UnpackHooks {
   std::function<void()> on_output_end;
 };
 
+// Returns a source that yields `text` as its only chunk.
+Source single_chunk_source(std::string text);
+
 // `source` may be null. If the source or the sink fails, its pipe to the program is closed, and the call
 // returns that error. `on_process` receives the PID after the start and 0 after the exit. The call returns
 // once the source and the sink have finished too.
