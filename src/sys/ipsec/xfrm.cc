@@ -86,15 +86,12 @@ std::string text_of(const xfrm_address_t& address, int family) {
   return ::inet_ntop(family, &address, out.data(), out.size()) ? out.data() : "";
 }
 
+// The time limits are 0, which means that they never expire.
 xfrm_lifetime_cfg unlimited_lifetime() {
   return {.soft_byte_limit = XFRM_INF,
           .hard_byte_limit = XFRM_INF,
           .soft_packet_limit = XFRM_INF,
-          .hard_packet_limit = XFRM_INF,
-          .soft_add_expires_seconds = 0,
-          .hard_add_expires_seconds = 0,
-          .soft_use_expires_seconds = 0,
-          .hard_use_expires_seconds = 0};
+          .hard_packet_limit = XFRM_INF};
 }
 
 // ---- Associations

@@ -5,10 +5,8 @@
 #include <sys/ioctl.h>
 
 #include "base/fd.h"
-#include "model/swarm_ports.h"
 #include "network/subnet.h"
 #include "network/tunnel_address.h"
-#include "sys/loop/socket_address.h"
 #include "sys/netlink/attributes.h"
 #include "sys/netlink/message.h"
 #include "sys/netlink/rtnl.h"
@@ -57,15 +55,6 @@ Result<std::vector<InterfaceAddress>> list_interface_addresses() {
     if (auto address = parse_interface_address(message, socket.get())) out.push_back(std::move(*address));
   }));
   return out;
-}
-
-// Connecting a UDP socket selects the route and sends nothing.
-std::string route_source_address(const std::string& destination) {
-  const auto remote = SocketAddress::parse({destination, kPeerPort});
-  if (!remote) return "";
-  const Fd socket(::socket(remote->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  if (!socket || ::connect(socket.get(), remote->get(), remote->size) != 0) return "";
-  return SocketAddress::local_end(socket.get()).host_port().host;
 }
 
 Result<std::string> find_interface(const std::string& address) {

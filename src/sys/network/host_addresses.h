@@ -6,9 +6,8 @@
 
 namespace panal {
 
-// See HostNetwork for both.
+// See HostNetwork::addresses().
 Result<std::vector<InterfaceAddress>> list_interface_addresses();
-std::string route_source_address(const std::string& destination);
 
 // Returns an empty string if no interface that is up has the address. The loopback interface is ignored.
 Result<std::string> find_interface(const std::string& address);

@@ -4,6 +4,8 @@
 #include <linux/rtnetlink.h>
 
 #include "base/log.h"
+#include "model/swarm_ports.h"
+#include "sys/loop/socket_address.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/network/host_addresses.h"
 
@@ -11,8 +13,13 @@ namespace panal {
 
 Result<std::vector<InterfaceAddress>> LinuxHostNetwork::addresses() { return list_interface_addresses(); }
 
+// Connecting a UDP socket selects the route and sends nothing.
 std::string LinuxHostNetwork::source_address(const std::string& destination) {
-  return route_source_address(destination);
+  const auto remote = SocketAddress::parse({destination, kPeerPort});
+  if (!remote) return "";
+  const Fd socket(::socket(remote->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket || ::connect(socket.get(), remote->get(), remote->size) != 0) return "";
+  return SocketAddress::local_end(socket.get()).host_port().host;
 }
 
 std::string LinuxHostNetwork::find_vpn_interface(const std::string& local_address) {

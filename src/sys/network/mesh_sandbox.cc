@@ -214,7 +214,8 @@ static void add_overlay_subnets(Transaction& transaction, const std::vector<std:
 }
 
 // Replaces the elements of the sandbox's sets and maps, which nft::mesh_sandbox_tables() defines.
-static void add_mesh_elements(Transaction& transaction, const MeshTable& table) {
+static Result<> replace_mesh_elements(const MeshTable& table) {
+  Transaction transaction;
   for (const char* set : {"zones", "node", "svc", "ep4tcp", "ep4udp", "ep4sctp", "live4", "refusing4",
                           "ep6tcp", "ep6udp", "ep6sctp", "live6", "refusing6", "vips4", "overlays4"})
     transaction.flush(Family::kInet, "mesh", set);
@@ -254,6 +255,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
                          Bytes().protocol(port.protocol).pad().port(port.published).pad().data(),
                          "n" + std::to_string(slots));
   }
+  return transaction.commit();
 }
 
 // With nft::mesh_routed_steering_tables(), each ingress node has a routing table, whose number is its mark.
@@ -375,9 +377,7 @@ Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const 
   TRY(auto rtnl, Rtnl::enter(sandbox));
   TRYV(rtnl.set_mtu("mesh0", mesh_device_mtu(table)));
   TRYV(program_mesh_routes(rtnl, table));
-  Transaction transaction;
-  add_mesh_elements(transaction, table);
-  TRYV(transaction.commit());
+  TRYV(replace_mesh_elements(table));
   (void)nft::purge_udp_ports(stale.new_udp_ports);
   (void)nft::purge_conntrack(stale.removed_targets);
   return {};
@@ -387,9 +387,7 @@ Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& tabl
   TRYV(program_node_ports(table));
   TRY(auto rtnl, Rtnl::enter(sandbox));
   TRYV(program_reply_routes(rtnl, table));
-  Transaction transaction;
-  add_mesh_elements(transaction, table);
-  return transaction.commit();
+  return replace_mesh_elements(table);
 }
 
 Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table) {
