@@ -28,11 +28,15 @@ Result<Fd> netfilter_socket(uint32_t groups) {
   return fd;
 }
 
-static void put_family(nlmsghdr* h, Family family, uint16_t resource) {
-  auto* g = static_cast<nfgenmsg*>(mnl_nlmsg_put_extra_header(h, sizeof(nfgenmsg)));
-  g->nfgen_family = static_cast<uint8_t>(family);
-  g->version = NFNETLINK_V0;
-  g->res_id = htons(resource);
+nlmsghdr* put_request_header(char* buffer, int type, int flags, uint32_t sequence, Family family,
+                             uint16_t resource) {
+  nlmsghdr* h = mnl_nlmsg_put_header(buffer);
+  h->nlmsg_type = static_cast<uint16_t>(type);
+  h->nlmsg_flags = static_cast<uint16_t>(NLM_F_REQUEST | flags);
+  h->nlmsg_seq = sequence;
+  *static_cast<nfgenmsg*>(mnl_nlmsg_put_extra_header(h, sizeof(nfgenmsg))) = {
+      .nfgen_family = static_cast<uint8_t>(family), .version = NFNETLINK_V0, .res_id = htons(resource)};
+  return h;
 }
 
 // Binds the socket to a netlink port in the range of kOwnPortBase, so that parse_changes() can ignore the
@@ -49,22 +53,15 @@ static void bind_own_port(int socket) {
 Batch::Batch() { add_delimiter(NFNL_MSG_BATCH_BEGIN); }
 
 nlmsghdr* Batch::begin(size_t offset, int type, int flags, Family family) {
-  nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + offset);
-  h->nlmsg_type = static_cast<uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type);
-  h->nlmsg_flags = static_cast<uint16_t>(NLM_F_REQUEST | flags);
-  h->nlmsg_seq = static_cast<uint32_t>(++count_);
-  put_family(h, family, 0);
-  return h;
+  return put_request_header(out_.data() + offset, NFNL_SUBSYS_NFTABLES << 8 | type, flags,
+                            static_cast<uint32_t>(++count_), family);
 }
 
 void Batch::add_delimiter(int type) {
   const size_t offset = out_.size();
   out_.resize(offset + MNL_NLMSG_HDRLEN + sizeof(nfgenmsg));
-  nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + offset);
-  h->nlmsg_type = static_cast<uint16_t>(type);
-  h->nlmsg_flags = NLM_F_REQUEST;
-  h->nlmsg_seq = 0;
-  put_family(h, Family::kAny, NFNL_SUBSYS_NFTABLES);
+  put_request_header(out_.data() + offset, type, /*flags=*/0, /*sequence=*/0, Family::kAny,
+                     NFNL_SUBSYS_NFTABLES);
 }
 
 std::expected<void, Batch::Failure> Batch::commit() {
@@ -100,11 +97,7 @@ static Result<> request(int subsystem, int type, uint16_t flags, Family family,
                         const std::function<void(nlmsghdr*)>& fill = nullptr) {
   TRY(const Fd socket, netfilter_socket());
   alignas(8) std::array<char, 65536> buffer;
-  nlmsghdr* message = mnl_nlmsg_put_header(buffer.data());
-  message->nlmsg_type = static_cast<uint16_t>(subsystem << 8 | type);
-  message->nlmsg_flags = NLM_F_REQUEST | flags;
-  message->nlmsg_seq = 1;
-  put_family(message, family, 0);
+  nlmsghdr* message = put_request_header(buffer.data(), subsystem << 8 | type, flags, /*sequence=*/1, family);
   if (fill) fill(message);
   if (::sendto(socket.get(), message, message->nlmsg_len, 0, reinterpret_cast<const sockaddr*>(&kKernel),
                sizeof kKernel) < 0)

@@ -13,6 +13,9 @@ enum class Family : uint8_t { kAny = 0, kInet = 1, kIp = 2, kNetdev = 5, kBridge
 
 // Opens a netfilter netlink socket that subscribes to the multicast `groups`.
 Result<Fd> netfilter_socket(uint32_t groups = 0);
+// Writes the netlink and netfilter headers of a request to `buffer`. `type` includes the subsystem.
+nlmsghdr* put_request_header(char* buffer, int type, int flags, uint32_t sequence, Family family,
+                             uint16_t resource = 0);
 
 class Batch {
  public:

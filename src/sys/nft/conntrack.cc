@@ -81,13 +81,8 @@ Result<> purge(Family family, F predicate) {
   const sockaddr_nl kernel{.nl_family = AF_NETLINK};
   for (const auto& flow : flows) {
     alignas(8) std::array<char, 512> message;
-    nlmsghdr* h = mnl_nlmsg_put_header(message.data());
-    h->nlmsg_type = NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE,
-    h->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK, h->nlmsg_seq = 1;
-    auto* g = static_cast<nfgenmsg*>(mnl_nlmsg_put_extra_header(h, sizeof(nfgenmsg)));
-    g->nfgen_family = flow.family;
-    g->version = NFNETLINK_V0;
-    g->res_id = 0;
+    const nlmsghdr* h = put_request_header(message.data(), NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE,
+                                           NLM_F_ACK, /*sequence=*/1, static_cast<Family>(flow.family));
     // The request names the entry by repeating three attributes of the dump.
     std::string out(message.data(), h->nlmsg_len);
     out += flow.original + flow.zone + flow.id;
