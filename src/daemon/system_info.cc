@@ -18,38 +18,16 @@
 namespace panal {
 
 std::string file_system_of(const std::string& path) {
+  // The keys are the file systems' magic numbers; see statfs(2).
+  static const std::map<uint32_t, std::string> kNames = {
+      {0xEF53, "extfs"},         {0x58465342, "xfs"},  {0x9123683E, "btrfs"}, {0x01021994, "tmpfs"},
+      {0x794C7630, "overlayfs"}, {0x2FC12FC1, "zfs"},  {0xF2F52010, "f2fs"},  {0x6969, "nfs"},
+      {0xFF534D42, "cifs"},      {0xFE534D42, "cifs"}, {0x4D44, "vfat"},      {0x2011BAB0, "exfat"},
+      {0xF15F, "ecryptfs"}};
   struct statfs stats{};
   if (::statfs(path.c_str(), &stats) != 0) return "<unknown>";
-  // The cases are the file systems' magic numbers; see statfs(2).
-  switch (static_cast<uint32_t>(stats.f_type)) {
-    case 0xEF53:
-      return "extfs";
-    case 0x58465342:
-      return "xfs";
-    case 0x9123683E:
-      return "btrfs";
-    case 0x01021994:
-      return "tmpfs";
-    case 0x794C7630:
-      return "overlayfs";
-    case 0x2FC12FC1:
-      return "zfs";
-    case 0xF2F52010:
-      return "f2fs";
-    case 0x6969:
-      return "nfs";
-    case 0xFF534D42:
-    case 0xFE534D42:
-      return "cifs";
-    case 0x4D44:
-      return "vfat";
-    case 0x2011BAB0:
-      return "exfat";
-    case 0xF15F:
-      return "ecryptfs";
-    default:
-      return "<unknown>";
-  }
+  const auto name = kNames.find(static_cast<uint32_t>(stats.f_type));
+  return name == kNames.end() ? "<unknown>" : name->second;
 }
 
 // Records the cgroup version, and which resource limits the host's controllers can enforce.
