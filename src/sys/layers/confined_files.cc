@@ -13,12 +13,11 @@ static constexpr size_t kMaxOutputBytes = 64 << 10;
 
 // Describes the file tree that panal-unpack mounts as its sandbox: the root filesystem and its mounts.
 static TreeJob job_of(const RootfsView& rootfs) {
-  TreeJob job;
-  job.root = rootfs.root;
-  job.read_only = rootfs.read_only;
-  job.user_ns = rootfs.user_ns;
-  job.root_uid = rootfs.root_uid;
-  job.root_gid = rootfs.root_gid;
+  TreeJob job{.root = rootfs.root,
+              .read_only = rootfs.read_only,
+              .user_ns = rootfs.user_ns,
+              .root_uid = rootfs.root_uid,
+              .root_gid = rootfs.root_gid};
   for (const auto& m : rootfs.mounts) job.binds.push_back({m.source, m.target, m.read_only});
   return job;
 }
@@ -103,17 +102,12 @@ Task<Result<>> ConfinedFiles::export_rootfs(RootfsView rootfs, Sink sink) {
 }
 
 Task<Result<>> ConfinedFiles::export_layer(std::string upper, std::optional<int64_t> epoch, Sink sink) {
-  TreeJob job;
-  job.epoch = epoch;
-  job.root = std::move(upper);
-  job.read_only = true;
+  const TreeJob job{.root = std::move(upper), .read_only = true, .epoch = epoch};
   co_return co_await run_unpack(loop_, {unpack_path_, "upper", encode_json(job)}, {}, std::move(sink));
 }
 
 Task<Result<>> ConfinedFiles::list_changes(std::string upper, std::vector<std::string> layers, Sink sink) {
-  TreeJob job;
-  job.root = std::move(upper);
-  job.layers = std::move(layers);
+  const TreeJob job{.root = std::move(upper), .layers = std::move(layers)};
   co_return co_await run_unpack(loop_, {unpack_path_, "changes", encode_json(job)}, {}, std::move(sink));
 }
 

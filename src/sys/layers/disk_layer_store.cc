@@ -164,13 +164,8 @@ Task<Result<StoredLayer>> DiskLayerStore::save_and_unpack_layer(Source source, s
 
 Task<Result<>> DiskLayerStore::write_archive(std::vector<ArchiveFile> files, Sink sink) {
   std::string list;
-  for (auto& f : files) {
-    UnpackLine line;
-    line.path = f.path;
-    line.link = f.link;
-    line.file = f.file;
-    list += encode_json(line) + "\n";
-  }
+  for (const auto& f : files)
+    list += encode_json(UnpackLine{.path = f.path, .link = f.link, .file = f.file}) + "\n";
   // panal-unpack reads the list from stdin.
   co_return co_await run_unpack(loop_, {unpack_path_, "pack", root_}, single_chunk_source(std::move(list)),
                                 sink);
