@@ -40,10 +40,7 @@ static bool waits_for_schedule(const Service& job) {
 JobProgress count_tasks(const Store& store, const Service& service) {
   if (is_job(service.spec.mode)) return job_progress(store, service);
   const ReplicaCount count = count_replicas(store, service);
-  JobProgress out;
-  out.running = count.running;
-  out.desired = count.desired;
-  return out;
+  return {.running = count.running, .desired = count.desired};
 }
 
 void add_job_status(const Store& store, const Service& job, JsonObject& response) {

@@ -23,12 +23,6 @@ std::string display_image(const std::string& image) {
   return has_tag ? image.substr(0, digest) : image;
 }
 
-static Json labels_json(const Labels& labels) {
-  JsonObject out;
-  for (const auto& [key, value] : labels) out[key] = value;
-  return out;
-}
-
 // ---- Nodes
 
 Json node_row(const Node& node, uint64_t leader) {
@@ -48,7 +42,7 @@ Json node_row(const Node& node, uint64_t leader) {
       .with("os", description.os)
       .with("arch", description.architecture)
       .with("engine", description.engine_version)
-      .with("labels", labels_json(node.spec.labels))
+      .with("labels", to_json(node.spec.labels))
       .with("since", node.state == NodeState::kReady ? WallTime{} : node.meta.updated)
       .with("message", node.message)
       .build();
@@ -138,7 +132,7 @@ Json service_row(const Store& store, const Service& service) {
       .with("updated", service.meta.updated)
       .with("ports", ports_json(service.ports.empty() ? service.spec.ports : service.ports))
       .with("networks", networks_json(store, service))
-      .with("labels", labels_json(service.spec.labels))
+      .with("labels", to_json(service.spec.labels))
       .with("previous", service.previous.has_value())
       .with("update", update_json(store, service))
       .with("asks", policies_json(service.spec.labels))
