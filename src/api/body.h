@@ -14,6 +14,17 @@ Task<Result<T>> read_body_as(Call& call) {
   co_return from_json<T>(json);
 }
 
+// Decodes one field of an object. An absent field yields an empty value.
+template <class T>
+Result<T> decode_field(const JsonObject& object, const char* key) {
+  T value{};
+  std::optional<Error> error;
+  JsonReader reader(object, {}, error);
+  reader(key, value);
+  if (error) return fail(std::move(*error));
+  return value;
+}
+
 // A nested JSON object with one field, which is decoded directly into `value`.
 template <class T>
 struct OneFieldSection {

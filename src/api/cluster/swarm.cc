@@ -21,21 +21,13 @@ namespace panal {
 // A switch has up to three phases.
 static constexpr int kPhasesPerSwitch = 3;
 
-struct TransportSection {
-  std::string name;
-};
-template <class A>
-void fields(A& a, TransportSection& section) {
-  a("Transport", section.name);
-}
-
 // Returns nullopt if the spec does not name a transport.
 static Result<std::optional<TransportKind>> read_transport(const Json& spec) {
   if (!spec.is_object()) return std::nullopt;
-  TRY(const auto section, from_json<TransportSection>(spec));
-  if (section.name.empty()) return std::nullopt;
-  if (TransportKind kind{}; from_name(lower(section.name), kind)) return kind;
-  return fail(Code::kInvalid, "invalid transport \"" + section.name + "\": it must be plain or wireguard");
+  TRY(const auto name, decode_field<std::string>(spec.get_object(), "Transport"));
+  if (name.empty()) return std::nullopt;
+  if (TransportKind kind{}; from_name(lower(name), kind)) return kind;
+  return fail(Code::kInvalid, "invalid transport \"" + name + "\": it must be plain or wireguard");
 }
 
 // Returns the requested transport for a new swarm, or else the daemon's default.
@@ -229,17 +221,10 @@ static Task<Result<>> handle_update_swarm(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200);
 }
 
-struct UnlockRequest {
-  std::string key;
-};
-template <class A>
-void fields(A& a, UnlockRequest& request) {
-  a("UnlockKey", request.key);
-}
-
 static Task<Result<>> handle_unlock(ApiDeps& deps, Call& call) {
-  CO_TRY(const auto body, co_await read_body_as<UnlockRequest>(call));
-  CO_TRYV(co_await deps.swarm.driver().unlock(body.key));
+  CO_TRY(const Json body, co_await read_json_body(call));
+  CO_TRY(const auto key, decode_field<std::string>(body.get_object(), "UnlockKey"));
+  CO_TRYV(co_await deps.swarm.driver().unlock(key));
   co_return co_await call.reply(200);
 }
 
