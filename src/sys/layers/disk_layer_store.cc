@@ -290,8 +290,7 @@ Task<Result<>> DiskLayerStore::mount_layers(std::string dir, std::string lower, 
                            .lower = std::move(lower),
                            .is_durable = durability == Durability::kDurable,
                            .ids = id_map_for(mapping)};
-  auto work = [mount] { return mount_overlay(mount); };
-  co_return co_await blocking(loop_, work);
+  return blocking(loop_, [mount] { return mount_overlay(mount); });
 }
 
 Task<Result<>> DiskLayerStore::unmount_rootfs(std::string dir) {
