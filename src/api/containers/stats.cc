@@ -28,10 +28,8 @@ static JsonObject memory_json(const CgroupStats& usage) {
   JsonObject out;
   // An empty sample, such as that of a stopped container, gives an empty object.
   if (usage.memory_bytes == 0 && usage.memory.empty()) return out;
-  JsonObject stats;
-  for (const auto& [name, value] : usage.memory) stats[name] = value;
   out["usage"] = usage.memory_bytes;
-  out["stats"] = stats;
+  out["stats"] = to_json(usage.memory);
   out["limit"] = usage.memory_limit_bytes;
   // Docker reports the remaining fields only on cgroup v1.
   if (usage.v2) return out;
