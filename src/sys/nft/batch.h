@@ -2,6 +2,7 @@
 // Blocking, in the calling thread's namespace.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/fd.h"
