@@ -191,9 +191,7 @@ Result<> DiskLayerStore::write_blob(const std::string& digest, std::string_view 
   // The rename makes the blob appear atomically. The file is not durable until sync().
   const std::string temporary = blob_path(digest) + ".new";
   TRYV(write_file(temporary, data));
-  if (::rename(temporary.c_str(), blob_path(digest).c_str()) != 0)
-    return fail(sys_error(errno, "rename", temporary));
-  return {};
+  return adopt_blob(temporary, digest);
 }
 
 Task<Result<>> DiskLayerStore::sync() {
