@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "sys/loop/async_fd.h"
+#include "sys/loop/socket_address.h"
 
 namespace panal {
 namespace {
@@ -20,27 +21,20 @@ constexpr uint32_t kMarker = 0x504e4c44;
 constexpr uint32_t kUdpHeaderBytes = 8;
 constexpr int kMaxProbeMtu = 1500;
 
-struct SocketAddress {
-  sockaddr_storage storage{};
-  socklen_t length = 0;
-  const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
-  bool is_ipv6() const { return storage.ss_family == AF_INET6; }
-};
-
 // Unlike inet_pton(), this accepts a zone such as "fe80::1%eth0". It never looks up a name.
 Result<SocketAddress> numeric_address(const HostPort& address) {
   const addrinfo hints{.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_DGRAM};
   addrinfo* found = nullptr;
   if (::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0)
     return fail(Code::kInvalid, "invalid IP address " + address.host);
-  SocketAddress out{.length = found->ai_addrlen};
+  SocketAddress out{.size = found->ai_addrlen};
   std::memcpy(&out.storage, found->ai_addr, found->ai_addrlen);
   ::freeaddrinfo(found);
   return out;
 }
 
 Result<Fd> open_socket(const SocketAddress& address, int type) {
-  Fd fd(::socket(address.storage.ss_family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_UDP));
+  Fd fd(::socket(address.family(), type | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_UDP));
   if (!fd) return fail(sys_error(errno, "socket"));
   return fd;
 }
@@ -48,10 +42,10 @@ Result<Fd> open_socket(const SocketAddress& address, int type) {
 // The largest UDP payload that the route to the destination takes in one packet.
 Result<size_t> full_payload_bytes(const SocketAddress& destination) {
   TRY(const Fd fd, open_socket(destination, SOCK_DGRAM));
-  const bool ipv6 = destination.is_ipv6();
+  const bool ipv6 = destination.family() == AF_INET6;
   int mtu = 0;
   socklen_t size = sizeof mtu;
-  if (::connect(fd.get(), destination.get(), destination.length) != 0 ||
+  if (::connect(fd.get(), destination.get(), destination.size) != 0 ||
       ::getsockopt(fd.get(), ipv6 ? IPPROTO_IPV6 : IPPROTO_IP, ipv6 ? IPV6_MTU : IP_MTU, &mtu, &size) != 0)
     return fail(sys_error(errno, "get the path MTU"));
   // An IPv6 header has 40 bytes, and an IPv4 header 20.
@@ -99,13 +93,14 @@ class SocketProbes final : public NetworkProbes {
 
   Result<std::unique_ptr<ProbeListener>> listen(const HostPort& address) override {
     TRY(const SocketAddress local, numeric_address(address));
+    const bool ipv6 = local.family() == AF_INET6;
     TRY(Fd fd, open_socket(local, SOCK_RAW));
     // Without a filter, the socket would fill up with all of the host's UDP traffic. This one passes the
     // first 256 bytes of packets to the port that have the marker after their 8-byte VXLAN header.
     const sock_filter skip_nothing = BPF_STMT(BPF_LDX | BPF_IMM, 0);
     const sock_filter skip_ip_header = BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0);
     sock_filter filter[] = {
-        local.is_ipv6() ? skip_nothing : skip_ip_header,
+        ipv6 ? skip_nothing : skip_ip_header,
         BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),  // the destination port
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, address.port, 0, 3),
         BPF_STMT(BPF_LD | BPF_W | BPF_IND, kUdpHeaderBytes + 8),
@@ -118,7 +113,7 @@ class SocketProbes final : public NetworkProbes {
     if (::setsockopt(fd.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0 ||
         ::setsockopt(fd.get(), SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes) != 0)
       return fail(sys_error(errno, "setsockopt"));
-    return std::make_unique<RawListener>(std::move(fd), local.is_ipv6());
+    return std::make_unique<RawListener>(std::move(fd), ipv6);
   }
 
   Result<> send(const std::string& source, const HostPort& destination, const std::string& tag,
@@ -126,17 +121,18 @@ class SocketProbes final : public NetworkProbes {
     TRY(const SocketAddress from, numeric_address({source, 0}));
     TRY(const SocketAddress to, numeric_address(destination));
     TRY(const Fd fd, open_socket(to, SOCK_DGRAM));
-    if (::bind(fd.get(), from.get(), from.length) != 0) return fail(sys_error(errno, "bind", source));
+    if (::bind(fd.get(), from.get(), from.size) != 0) return fail(sys_error(errno, "bind", source));
     // VXLAN lets routers fragment its packets, too.
     const int fragment = IP_PMTUDISC_DONT;
-    if (!to.is_ipv6()) ::setsockopt(fd.get(), IPPROTO_IP, IP_MTU_DISCOVER, &fragment, sizeof fragment);
+    if (to.family() == AF_INET)
+      ::setsockopt(fd.get(), IPPROTO_IP, IP_MTU_DISCOVER, &fragment, sizeof fragment);
 
     std::string payload = std::string(kProbePrefix) + tag;
     if (size == ProbeSize::kFullMtu) {
       TRY(const size_t bytes, full_payload_bytes(to));
       payload.resize(std::max(bytes, payload.size()));
     }
-    if (::sendto(fd.get(), payload.data(), payload.size(), 0, to.get(), to.length) < 0)
+    if (::sendto(fd.get(), payload.data(), payload.size(), 0, to.get(), to.size) < 0)
       return fail(sys_error(errno, "send to", destination.text()));
     return {};
   }
@@ -158,7 +154,7 @@ Task<DnsProbe> probe_dns_server(AsioLoop& loop, std::string address) {
   const auto server = numeric_address({address, 53});
   if (!server) co_return DnsProbe::kSilent;
   auto fd = open_socket(*server, SOCK_DGRAM);
-  if (!fd || ::connect(fd->get(), server->get(), server->length) != 0) co_return DnsProbe::kNoRoute;
+  if (!fd || ::connect(fd->get(), server->get(), server->size) != 0) co_return DnsProbe::kNoRoute;
 
   AsyncFd socket(loop, std::move(*fd));
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
