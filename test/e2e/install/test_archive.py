@@ -164,6 +164,15 @@ class HostVariantTest(_SystemCase):
         self.assertFails(self.sh(systems.UNPACK + " && ./panal uninstall --force --purge"), "installed in another way")
         self.assertEqual(self.sh("ls /var/lib/panal").lines, ["file"])
 
+    def test_a_member_with_another_data_root_is_not_removed(self):
+        self.sh("mkdir /etc/panal && cat > /etc/panal/daemon.json", input='{"data-root": "/var/lib/other"}').check()
+        self.system.install().check()
+        self.sh("panal swarm init").check()
+        self.assertFails(self.sh("panal uninstall", input="y\n"), "is in a swarm")
+        self.sh("kill $(cat /run/panal-daemon.pid)").check()
+        until(lambda: self.sh(DAEMON_PID).out == "", "the daemon has stopped")
+        self.assertFails(self.sh("panal uninstall", input="y\n"), "is in a swarm")
+
     def test_a_downgrade_is_refused(self):
         self.sh("mkdir /usr/lib/panal && echo 10.0.0 > /usr/lib/panal/VERSION").check()
         self.assertFails(self.system.install(), "downgrades are not supported")
