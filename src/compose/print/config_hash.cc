@@ -29,6 +29,17 @@ bool is_zero_value(const YamlNode& node) {
   return true;
 }
 
+// Unlike format_go_number(), Go's JSON has an exponent only below 1e-6, and does not pad it with a zero.
+std::string write_float(std::string text) {
+  const size_t exponent_at = text.find("e-0");
+  if (exponent_at == text.npos) return text;
+  const auto exponent = static_cast<size_t>(text.back() - '0');
+  if (exponent > 6) return text.erase(exponent_at + 2, 1);
+  text.resize(exponent_at);
+  std::erase(text, '.');
+  return text.insert(text.starts_with('-') ? 1 : 0, "0." + std::string(exponent - 1, '0'));
+}
+
 // Writes a value that has no field table. Maps keep their order, which is sorted by key.
 std::string write_untyped(const YamlNode& node) {
   std::string out;
@@ -38,6 +49,8 @@ std::string write_untyped(const YamlNode& node) {
       return "null";
     case Kind::kString:
       return go_json_string(node.text);
+    case Kind::kFloat:
+      return write_float(node.text);
     case Kind::kList:
       for (const YamlNode& item : node.items) add(write_untyped(item));
       return "[" + out + "]";

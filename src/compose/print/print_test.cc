@@ -46,6 +46,11 @@ TEST_CASE("the hash input of a service matches that of Docker Compose") {
       R"("environment":{"H":"\u003c\u0026\u003eé","U":null},"image":"b","init":false,"network_mode":"none","stop_grace_period":"0s"})");
 }
 
+TEST_CASE("a small number is hashed in the notation of Go's JSON") {
+  CHECK(hash_input("image: b, cpus: 0.000015").contains(R"("cpus":0.000015,)"));
+  CHECK(hash_input("image: b, cpus: 0.00000015").contains(R"("cpus":1.5e-7,)"));
+}
+
 TEST_CASE("Compose 5 omits create_host_path from the hash input when it is true") {
   const std::string mount = "image: b, network_mode: none, volumes: [\"/a:/b\"]";
   CHECK(hash_input(mount).find(R"("bind":{"create_host_path":true})") != std::string::npos);
