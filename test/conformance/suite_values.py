@@ -188,6 +188,9 @@ class FlagValues(ValueSuite):
         self.compare_fields(rng, check, "create --name=web", CONTAINER_FLAGS)
         self.compare_fields(rng, check, "service create --name=web --detach --no-resolve-image", SERVICE_FLAGS)
 
+    def case_unknown_protocol(self, check: Check) -> None:
+        self.compare_values(check, "create --name=web", [("expose", "80/tpc")])
+
 
 class ComposeValues(ValueSuite):
     name = "compose-values"
@@ -206,6 +209,13 @@ class ComposeValues(ValueSuite):
 
     def case_invalid_restart_count(self, check: Check) -> None:
         self.compare_values(check, "file", [("restart", "on-failure:5x")])
+
+    def case_unknown_restart_policy(self, check: Check) -> None:
+        self.compare_values(check, "file", [("restart", "on-failur:5")])
+
+    def case_tiny_share_of_a_cpu(self, check: Check) -> None:
+        for text in ("0.000015", "0.00000015"):
+            self.compare_values(check, "file", [("cpus", text)])
 
 
 class StackValues(ValueSuite):
