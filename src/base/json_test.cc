@@ -51,6 +51,13 @@ void fields(A& a, Optional& optional) {
   a.opt("Map", optional.map);
   a.opt("Any", optional.any);
 }
+struct Enclosing {
+  Optional section;
+};
+template <class A>
+void fields(A& a, Enclosing& enclosing) {
+  a.opt("Section", enclosing.section);
+}
 std::string error_of(std::string_view text) {
   const auto result = decode_json<Outer>(text);
   return result ? "" : result.error().message;
@@ -98,6 +105,11 @@ TEST_CASE("an optional field is omitted only if it is blank") {
   CHECK(encode_json(Optional{.inner = {1}, .any = true}) == R"({"Inner":{"N":1},"Any":true})");
   CHECK(encode_json(Optional{.text = "a", .list = {0}}) == R"({"Text":"a","List":[0]})");
   CHECK(encode_json(Optional{.map = {{"80/tcp", {}}}}) == R"({"Map":{"80/tcp":{}}})");
+}
+
+TEST_CASE("a section whose map has only blank values is kept") {
+  CHECK(encode_json(Enclosing{.section = {.map = {{"key", {}}}}}) == R"({"Section":{"Map":{"key":{}}}})");
+  CHECK(encode_json(Enclosing{}) == "{}");
 }
 
 TEST_CASE("an error names the field by its path") {

@@ -96,6 +96,7 @@ void JsonWriter::encode(T& value) {
   else if constexpr (requires { typename U::mapped_type; }) {
     out_ += '{';
     for (auto& [key, item] : value) (*this)(key, item);
+    non_blank_values_ += value.size();  // A key carries information, even with an empty value.
     out_ += '}';
   } else if constexpr (requires { value.has_value(); } || requires { typename U::element_type; }) {
     if (value)
