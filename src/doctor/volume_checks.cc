@@ -297,6 +297,20 @@ static std::string describe_volume(const VolumeSummary& summary) {
 
 // ---- Local volumes
 
+static std::string advise_on_left_data(const Store& store, const LeftData& left) {
+  const std::string node = node_name(store, left.node_id);
+  // A machine has a new node ID after a restore or another join, and may then use the very same volume.
+  if (node == node_name(store, left.current_node_id))
+    return "Both nodes have that name. If they are one machine that was restored or has joined again, the "
+           "service has its data: keep the volume, and dismiss this problem.";
+  const std::string way_back =
+      store.volume_by_name(left.volume)
+          ? "Copy what you need from it"
+          : "To return to that data, add the placement constraint node.hostname==" + node;
+  return fmt::format("{}. If you do not need it, remove the volume on {}, or dismiss this problem.", way_back,
+                     node);
+}
+
 // Reports the data that services have left on other nodes. Without such a record, as when the node was
 // removed, only the first task that has started without the data has a warning.
 static void check_local_volumes(const Store& store, DoctorReport& report) {
@@ -309,19 +323,15 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     const std::string node = node_name(store, left.node_id);
     const std::string object = "volume/" + left.volume + "/" + left.node_id;
     if (!objects.insert(object).second) continue;
-    const std::string way_back =
-        store.volume_by_name(left.volume)
-            ? "Copy what you need from it"
-            : "To return to that data, add the placement constraint node.hostname==" + node;
-    report.problems.push_back(
-        {.check = kCheck,
-         .message = describe(left.service, describe_left_data(node, left.volume)),
-         .fix = fmt::format("{}. If you do not need it, remove the volume on {}, or dismiss this problem.",
-                            way_back, node),
-         .commands = {"panal volume dismiss " + shell_quote(left.volume) + " " + shell_quote(node)},
-         .node = node_name(store, left.current_node_id),
-         .kind = "volume-data-left",
-         .object = object});
+    const bool is_ambiguous = node == node_name(store, left.current_node_id);
+    report.problems.push_back({.check = kCheck,
+                               .message = describe(left.service, describe_left_data(node, left.volume)),
+                               .fix = advise_on_left_data(store, left),
+                               .commands = {"panal volume dismiss " + shell_quote(left.volume) + " " +
+                                            shell_quote(is_ambiguous ? left.node_id : node)},
+                               .node = node_name(store, left.current_node_id),
+                               .kind = "volume-data-left",
+                               .object = object});
   }
   for (const auto& [id, task] : store.tasks) {
     const Node* node = store.node(task.node_id);

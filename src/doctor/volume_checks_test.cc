@@ -150,4 +150,18 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   CHECK(c.check().problems.empty());
 }
 
+TEST_CASE("doctor: data that was left on a node of the same name may be in use") {
+  CheckedVolume c;
+  c.mount().driver_name.clear();
+  c.submit(c.create_command());
+  c.settle();
+  c.set_availability("a", Availability::kDrain);
+  c.settle();
+  for (auto& [id, node] : c.store.nodes) node.description.hostname = "restored";
+  const Problem problem = c.check().problems.at(0);
+  CHECK(problem.fix.contains("keep the volume"));
+  CHECK(!problem.fix.contains("remove"));
+  CHECK(problem.commands.at(0) == "panal volume dismiss data a");
+}
+
 }  // namespace panal
