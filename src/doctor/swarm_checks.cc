@@ -142,8 +142,8 @@ Problem closed_port(const NodeSurvey& survey, const PortRule& rule, std::string 
     return problem;
   }
   problem.commands = commands_to_allow(rule, {.chains = {{"inet", "filter", "input"}}});
-  problem.fix = "Check that the daemon runs on that node. Open the port there, and in " + elsewhere +
-                ". The command assumes Debian's /etc/nftables.conf.";
+  problem.fix = "Check that the daemon runs on that node and is not locked. Open the port there, and in " +
+                elsewhere + ". The command assumes Debian's /etc/nftables.conf.";
   return problem;
 }
 
