@@ -90,6 +90,7 @@ Result<std::string> decode_backup(const std::string& text) {
   const std::string name =
       base64_decode(text.substr(kSealedHeader.size(), name_end - kSealedHeader.size())).value_or("");
   const std::string key(trim(prompt_line(::isatty(0) ? "Enter unlock key: " : "", /*hide_input=*/true)));
+  if (key.empty()) return fail(Code::kInvalid, "the backup is encrypted: enter the swarm's unlock key");
   const VaultKey vault_key = derive_vault_key(key);
   // All derived keys have the same ID, so this validates only the seal's name. Decryption detects a wrong
   // key.

@@ -41,6 +41,7 @@ class BackupTest(OwnClusterCase):
         self.cluster.power_off(1)
         second.load("hostname")
         restore = ("swarm", "restore", "--advertise-addr", self.cluster.address(2), file)
+        self.assertFails(panal(second, *restore, input=b""), "the backup is encrypted")
         self.assertFails(panal(second, *restore, input=b"SWMKEY-1-" + b"A" * 43), "this unlock key does not open the backup")
         panal(second, *restore, input=key.encode()).check()
         token = second.docker("swarm", "join-token", "-q", "worker").check().line
