@@ -1,7 +1,7 @@
 #include "api/cluster/job_status.h"
 
 #include "base/time.h"
-#include "swarm/orchestrator/replica_count.h"
+#include "swarm/orchestrator/jobs.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -35,12 +35,6 @@ std::string_view displayed_desired_state(const ClusterTask& task) {
 static bool waits_for_schedule(const Service& job) {
   const bool forced = job.previous && job.previous->task.force_update < job.spec.task.force_update;
   return has_schedule(job.spec) && !forced;
-}
-
-JobProgress count_tasks(const Store& store, const Service& service) {
-  if (is_job(service.spec.mode)) return job_progress(store, service);
-  const ReplicaCount count = count_replicas(store, service);
-  return {.running = count.running, .desired = count.desired};
 }
 
 void add_job_status(const Store& store, const Service& job, JsonObject& response) {

@@ -2,7 +2,6 @@
 #pragma once
 #include "base/json.h"
 #include "store/store.h"
-#include "swarm/orchestrator/jobs.h"
 
 namespace panal {
 
@@ -13,8 +12,6 @@ uint64_t job_iteration(uint64_t spec_version);
 // Returns the DesiredState that the API shows. For a job's task, it is "complete" instead of "running". For a
 // task that has ended or belongs to a global service, it is "shutdown" instead of "remove".
 std::string_view displayed_desired_state(const ClusterTask& task);
-// Counts the tasks of a service in any mode. Only a job has completed tasks.
-JobProgress count_tasks(const Store& store, const Service& service);
 // Adds the job's fields to a service response.
 void add_job_status(const Store& store, const Service& job, JsonObject& response);
 

@@ -4,7 +4,8 @@
 
 #include <unordered_map>
 
-#include "api/cluster/job_status.h"
+#include "swarm/orchestrator/jobs.h"
+#include "swarm/orchestrator/replica_count.h"
 
 namespace panal {
 namespace {
@@ -14,8 +15,8 @@ using enum MetricType;
 struct ServiceRow {
   const Service* service = nullptr;
   MetricLabels labels;
-  MetricLabels mode;
-  JobProgress tasks;
+  uint64_t desired = 0;
+  uint64_t running = 0;
 };
 
 std::vector<ServiceRow> service_rows(const Store& store) {
@@ -26,20 +27,34 @@ std::vector<ServiceRow> service_rows(const Store& store) {
     const auto stack = service.spec.labels.find(kStackLabel);
     const std::string_view stack_name =
         stack == service.spec.labels.end() ? std::string_view() : std::string_view(stack->second);
-    rows.push_back({.service = &service,
-                    .labels = {{"service", service.spec.name}, {"stack", stack_name}},
-                    .mode = {{"mode", mode_name(service.spec.mode)}},
-                    .tasks = count_tasks(store, service)});
+    ServiceRow row{&service, {{"service", service.spec.name}, {"stack", stack_name}}};
+    if (is_job(service.spec.mode)) {
+      const JobProgress progress = job_progress(store, service);
+      row.desired = progress.desired;
+      row.running = progress.running;
+    } else {
+      const auto replicas = count_replicas(store, service);
+      row.desired = replicas.desired;
+      row.running = replicas.running;
+    }
+    rows.push_back(std::move(row));
   }
   return rows;
 }
 
 void write_services(Exposition& out, const Store& store, const ClusterCounters& counters) {
   const std::vector<ServiceRow> rows = service_rows(store);
+  const MetricLabels modes[] = {// in the order of ServiceMode
+                                {{"mode", "replicated"}},
+                                {{"mode", "global"}},
+                                {{"mode", "replicated-job"}},
+                                {{"mode", "global-job"}}};
   out.metric("panal_service_desired_tasks", kGauge, "Number of tasks that the service should run.");
-  for (const auto& row : rows) out.sample(static_cast<double>(row.tasks.desired), row.labels, row.mode);
+  for (const auto& row : rows)
+    out.sample(static_cast<double>(row.desired), row.labels, modes[static_cast<int>(row.service->spec.mode)]);
   out.metric("panal_service_running_tasks", kGauge, "Number of the service's tasks that are running.");
-  for (const auto& row : rows) out.sample(static_cast<double>(row.tasks.running), row.labels, row.mode);
+  for (const auto& row : rows)
+    out.sample(static_cast<double>(row.running), row.labels, modes[static_cast<int>(row.service->spec.mode)]);
 
   // Every reason starts at zero. Otherwise increase() would miss the first failure of each kind.
   std::vector<MetricLabels> reasons;

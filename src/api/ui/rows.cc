@@ -4,6 +4,8 @@
 
 #include "api/cluster/job_status.h"
 #include "store/rules.h"
+#include "swarm/orchestrator/jobs.h"
+#include "swarm/orchestrator/replica_count.h"
 #include "swarm/orchestrator/spec_change.h"
 
 namespace panal {
@@ -49,6 +51,15 @@ Json node_row(const Node& node, uint64_t leader) {
 }
 
 // ---- Services
+
+static JobProgress count_tasks(const Store& store, const Service& service) {
+  if (is_job(service.spec.mode)) return job_progress(store, service);
+  const ReplicaCount count = count_replicas(store, service);
+  JobProgress out;
+  out.running = count.running;
+  out.desired = count.desired;
+  return out;
+}
 
 // Returns the number of tasks that a job must complete, or 0 for other services.
 static uint64_t completions_of(const Service& service, const JobProgress& count) {
