@@ -15,6 +15,7 @@ namespace {
 // they are within a small edit distance of every other short name.
 std::string suggest_name(const std::string& name, const YamlNode& definitions) {
   std::vector<std::string> names;
+  names.reserve(definitions.entries.size());
   for (const YamlEntry& entry : definitions.entries) names.push_back(entry.key);
   return name.size() > 2 ? did_you_mean(name, names) : "";
 }

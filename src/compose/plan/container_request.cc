@@ -88,6 +88,7 @@ std::vector<std::string> networks_by_priority(const YamlNode& service) {
   const auto priority = [&](const std::string& key) {
     return integer_field(*networks.find(key), "priority");
   };
+  out.reserve(networks.entries.size());
   for (const YamlEntry& entry : networks.entries) out.push_back(entry.key);
   std::ranges::stable_sort(
       out, [&](const std::string& a, const std::string& b) { return priority(a) > priority(b); });
