@@ -94,6 +94,11 @@ class SpecTest(_CompatibilityCase, SwarmCase):
                 self.assertIn(warning, created.json["Warnings"][0])
                 self.cluster.wait_tasks(name, 1)
 
+    def test_a_mount_keeps_a_label_without_a_value(self):
+        mounts = [{"Type": "volume", "Target": "/d", "VolumeOptions": {"Labels": {"backup": ""}}}]
+        self.api("POST", "/services/create", spec("labeled", {"Mounts": mounts})).expect(201)
+        self.assertEqual(self.inspect("labeled")["Spec"]["TaskTemplate"]["ContainerSpec"]["Mounts"], mounts)
+
     def test_values_that_docker_accepts(self):
         ports = [{"TargetPort": 53, "Protocol": "UDP", "PublishMode": "HOST"}]
         mounts = [{"Type": "VOLUME", "Target": "/d"}, {"Source": "/tmp", "Target": "/b"}]
