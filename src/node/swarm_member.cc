@@ -25,6 +25,8 @@ SwarmMember::SwarmMember(const SwarmDeps& deps, NodeIdentity& identity, CaServer
       subscriptions_{identity.certificate_changed.subscribe([this] { on_certificate_changed(); }),
                      identity.membership_changed.subscribe([this] { roaming_.on_identity_saved(); }),
                      hooks.store_applied.subscribe([this](const Store&) { autolock_.reconcile(); })} {
+  // Only the start of a session reports the manager's address, which may have changed while it was stopped.
+  host_.recovered.subscribe_permanently([this] { agent_.restart_session(); });
   if (identity.certificate()) on_certificate_changed();
 }
 
