@@ -65,12 +65,18 @@ static bool has_unschedulable_task(const Store& store, const Service& service) {
   });
 }
 
+// A rebalance also waits for an update, which may itself wait for a device or a node.
+static bool has_blocked_update(const Service& service) {
+  return service.update && service.update->completed == WallTime{} &&
+         service.update->message.contains("; waiting: ");
+}
+
 static std::string explain_unmet_service_policies(const SimWorld& world, const Store& store,
                                                   const Service& service) {
   if (world.demand.running(service.meta.id) < desired_replicas(service))
     return {};  // no node is eligible to run it
   if (service.rebalance && service.rebalance->completed == WallTime{} &&
-      !has_unschedulable_task(store, service))
+      !has_unschedulable_task(store, service) && !has_blocked_update(service))
     return "service " + service.spec.name + " still spreads its tasks";
   if (auto reason = world.registry.explain_unconverged(service); !reason.empty()) return reason;
   return world.demand.explain_unconverged(service);
