@@ -22,7 +22,7 @@ include(cmake/generated.cmake)
 include(cmake/layers.cmake)
 
 # The layers, from the bottom up. docs/internals/architecture.md describes them.
-panal_layer(base USES ${FMT_LIBRARIES} PkgConfig::YAML)
+panal_layer(base USES panal_version ${FMT_LIBRARIES} PkgConfig::YAML)
 panal_layer(model USES panal_base panal_wire)
 panal_layer(io USES panal_model panal_ui_files z)
 panal_layer(compose USES panal_model)

@@ -1,7 +1,20 @@
 # Sources that the build generates in gen/.
 
 set(gen ${CMAKE_BINARY_DIR}/gen)
-file(CONFIGURE OUTPUT gen/base/version.h CONTENT "#pragma once\n\nnamespace panal {\ninline constexpr const char* kVersion = \"@PROJECT_VERSION@\";\n}\n" @ONLY)
+
+# The version is in a C file, which link-time optimization does not see. A new version thus recompiles nothing else, and each program has
+# the text once, where the upgrade tests replace it.
+file(CONFIGURE OUTPUT gen/base/version.h CONTENT [[
+#pragma once
+
+extern "C" const char panal_version[];
+
+namespace panal {
+inline constexpr const char* kVersion = panal_version;
+}
+]] @ONLY)
+file(CONFIGURE OUTPUT gen/version.c CONTENT "const char panal_version[] = \"@PROJECT_VERSION@\";\n" @ONLY)
+add_library(panal_version STATIC ${gen}/version.c)
 
 # The protobuf messages between nodes and those of BuildKit, for the lite runtime.
 set(messages "")
