@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/host_port.h"
 #include "base/text.h"
 
 namespace panal::cli {
@@ -60,6 +61,10 @@ std::optional<Error> check_request(const HttpRequest& request, uint16_t port,
                                    const Authenticator& authenticator) {
   auto hosts = host_header_values("127.0.0.1", port);
   for (const auto& host : host_header_values("localhost", port)) hosts.push_back(host);
+  // Through `ssh -L`, the browser connects to another port.
+  if (const auto requested = parse_host_port(request.header("host"), port))
+    for (const char* name : {"127.0.0.1", "localhost", "::1"})
+      hosts.push_back(HostPort{name, requested->port}.text());
   // The launcher's local file has the origin "null". Other sites can send that origin too, but they do not
   // know the key.
   const bool is_launcher_form = request.header("origin") == "null" && request.path == "/session" &&

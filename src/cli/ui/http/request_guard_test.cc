@@ -22,6 +22,23 @@ TEST_CASE("web UI guard: static files are public, and the daemon, lab and stack 
   }
 }
 
+TEST_CASE("web UI guard: a tunnel may change the port, but not the name") {
+  const Authenticator authenticator;
+  HttpRequest request = local_request("/app.js");
+  for (const std::string host : {"127.0.0.1:9000", "localhost:9000", "[::1]:9000"}) {
+    request.headers["host"] = host;
+    request.headers["origin"] = "http://" + host;
+    CHECK(!check_request(request, 7000, authenticator));
+    request.headers["origin"] = "http://localhost:9001";
+    CHECK(check_request(request, 7000, authenticator).value().code == Code::kForbidden);
+  }
+  request.headers.erase("origin");
+  for (const char* host : {"rebound.example:9000", "localhost.example:9000", "localhost:9000.example"}) {
+    request.headers["host"] = host;
+    CHECK(check_request(request, 7000, authenticator).value().code == Code::kForbidden);
+  }
+}
+
 TEST_CASE("web UI guard: only the launcher's form may have the origin null") {
   const Authenticator authenticator;
   HttpRequest request = local_request("/session");
