@@ -9,7 +9,7 @@
 
 #include "base/fd.h"
 #include "base/log.h"
-#include "container/userns_remap.h"
+#include "model/userns_remap.h"
 #include "sys/process/spawn.h"
 
 namespace panal {

@@ -1,4 +1,4 @@
-#include "container/userns_remap.h"
+#include "model/userns_remap.h"
 
 #include <algorithm>
 #include <limits>
