@@ -78,7 +78,7 @@ Task<Result<>> Daemon::start_services() {
   const bool has_running_containers = std::ranges::any_of(
       deps_.containers.all(), [](const auto& entry) { return entry.second->record.state.pid > 0; });
   CO_TRYV(co_await deps_.networks.setup(has_running_containers));
-  deps_.dns_servers.take_over();
+  deps_.dns_servers.take_over(deps_.supervisor);
   co_await deps_.api.deps().images.recover();
   const DaemonOptions& options = deps_.options;
   // Without live-restore, the containers that still run are stopped with this timeout.

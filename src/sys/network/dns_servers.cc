@@ -13,6 +13,7 @@
 #include "sys/network/dns_forwarder.h"
 #include "sys/nft/dns_rules.h"
 #include "sys/nft/ruleset_inspection.h"
+#include "sys/process/systemd.h"
 
 namespace panal {
 
@@ -23,6 +24,7 @@ struct DnsServers::Listener {
         handler(std::move(query_handler)) {}
   AsyncFd udp, tcp;
   KernelNetwork::DnsHandler handler;
+  ino_t namespace_inode = 0;
   int in_flight = 0;  // UDP queries and TCP connections.
 };
 
@@ -117,14 +119,19 @@ Task<Result<>> DnsServers::start(std::string ns_path, KernelNetwork::DnsHandler 
                                  KernelNetwork::DnsIptables iptables) {
   if (listeners_.contains(ns_path)) co_return Result<>{};
   const auto held = std::make_shared<std::vector<Fd>>();
-  if (struct stat ns{}; !unclaimed_.empty() && ::stat(ns_path.c_str(), &ns) == 0)
-    held->swap(unclaimed_[ns.st_ino]);
+  struct stat ns{};
+  if (::stat(ns_path.c_str(), &ns) == 0)
+    if (auto claimed = unclaimed_.extract(ns.st_ino)) held->swap(claimed.mapped());
+  // The sockets that this call keeps are stored again below.
+  if (supervisor_ && !held->empty()) supervisor_->remove_stored(ns.st_ino);
   auto open = [ns_path, iptables, held] { return open_dns_sockets(ns_path, iptables, *held); };
   CO_TRY(auto opened, co_await blocking(loop_, open));
   rules_.track_dns_redirect(ns_path, opened.redirect, opened.generation);
   for (auto& sockets : opened.sockets) {
     auto listener =
         std::make_shared<Listener>(loop_, std::move(sockets.udp), std::move(sockets.tcp), handler);
+    listener->namespace_inode = ns.st_ino;
+    if (supervisor_) supervisor_->store(ns.st_ino, std::array{listener->udp.get(), listener->tcp.get()});
     listeners_[ns_path].push_back(listener);
     scope_.spawn(serve_udp(listener));
     scope_.spawn(serve_tcp(listener));
@@ -135,6 +142,7 @@ Task<Result<>> DnsServers::start(std::string ns_path, KernelNetwork::DnsHandler 
 void DnsServers::stop(const std::string& ns_path) {
   auto it = listeners_.find(ns_path);
   if (it == listeners_.end()) return;
+  if (supervisor_) supervisor_->remove_stored(it->second.front()->namespace_inode);
   for (const auto& listener : it->second) {
     listener->udp.close();
     listener->tcp.close();
@@ -162,11 +170,17 @@ void DnsServers::hand_over() {
     for (const auto& listener : listeners) listener->tcp.close();
 }
 
-void DnsServers::take_over() {
+void DnsServers::take_over(Systemd& supervisor) {
+  supervisor_ = &supervisor;
+  unclaimed_ = supervisor.take_stored();
   if (auto held = take_held_sockets(holder_file_))
-    unclaimed_ = std::move(*held);
+    unclaimed_.merge(*held);
   else
     log::warn("failed to take over the previous daemon's DNS sockets", {{"error", held.error().message}});
+}
+
+void DnsServers::close_unclaimed() {
+  for (const auto& [inode, sockets] : std::exchange(unclaimed_, {})) supervisor_->remove_stored(inode);
 }
 
 Task<void> DnsServers::serve_udp(std::shared_ptr<Listener> listener) {

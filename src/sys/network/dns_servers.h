@@ -1,7 +1,9 @@
 // The DNS servers of containers. Each listens on UDP and TCP at 127.0.0.11 in its container's namespace, on
 // ports that nftables rules present as port 53. A handler supplies the responses.
 //
-// The sockets outlive a daemon that restarts, so queries wait in them for the next one.
+// The sockets outlive a daemon that restarts, so queries wait in them for the next one. A daemon that stops
+// leaves them to a holder. For one that crashes, systemd has copies, under the inode number of their
+// namespace.
 #pragma once
 #include "io/kernel_network.h"
 #include "sys/loop/async_fd.h"
@@ -9,6 +11,8 @@
 #include "sys/network/socket_holder.h"
 
 namespace panal {
+
+class Systemd;
 
 class DnsServers {
  public:
@@ -24,9 +28,9 @@ class DnsServers {
   // Leaves the sockets to the next daemon. Queries that have been read already still get their responses.
   void hand_over();
   // Takes the sockets of the previous daemon, which start() then uses instead of new ones.
-  void take_over();
+  void take_over(Systemd& supervisor);
   // Closes those that start() has not used, because they would keep their namespaces alive.
-  void close_unclaimed() { unclaimed_.clear(); }
+  void close_unclaimed();
 
  private:
   struct Listener;
@@ -39,6 +43,7 @@ class DnsServers {
   Scope& scope_;
   ContainerRules& rules_;
   const std::string holder_file_;
+  Systemd* supervisor_ = nullptr;
   HeldSockets unclaimed_;
   bool is_handed_over_ = false;
   std::map<std::string, std::vector<std::shared_ptr<Listener>>> listeners_;  // By namespace.
