@@ -31,6 +31,7 @@ constexpr Flag kPruneFlags[] = {
     {"volumes", 0, FlagType::kBool, "Also remove unused anonymous volumes"},
 };
 constexpr Flag kInstallFlags[] = {
+    {"dry-run", 0, FlagType::kBool, "Check this machine, its settings and the archive, and change nothing"},
     {"node-name", 0, FlagType::kString, "Name of a new node in the swarm (default: the hostname)"},
     {"replace-docker", 0, FlagType::kBool,
      "Provide the docker and docker-compose commands, and read /etc/docker/daemon.json"},
