@@ -118,10 +118,13 @@ int api_minor_version(const HttpRequest& request) {
   return parse_api_version(request.api_version.empty() ? kDefaultApiVersion : request.api_version) % 1000;
 }
 
-// Runs the route's handler. A request about a task on another node is forwarded to that node instead. A
-// request that a manager forwarded may only address task containers.
+// Runs the route's handler. A request about another node or a task on it is forwarded to that node instead. A
+// request that a manager forwarded may only address this node or its task containers.
 Task<Result<>> Api::dispatch(const Route& route, Call& call, Origin origin) {
-  if (origin == Origin::kManager) {
+  if (route.scope == RouteScope::kSwarmNodes) {
+    CO_TRY(const bool was_forwarded, co_await forward_to_node(deps_, call, route.segments, origin));
+    if (was_forwarded) co_return Result<>{};
+  } else if (origin == Origin::kManager) {
     // A handler prefixes the IDs of new execs with this node's ID, so that managers can route later requests.
     call.node_id = deps_.swarm.node_id();
     CO_TRYV(route.scope == RouteScope::kSwarmTasks ? check_forwarded_request(deps_, call, route.segments)

@@ -102,9 +102,12 @@ struct Call {
   std::shared_ptr<CancelToken> cancel_on_disconnect();
 };
 
-// Defines where to look for the container or exec that a route's first placeholder names: only on this node,
-// or also among the swarm's tasks on other nodes.
-enum class RouteScope { kLocal, kSwarmTasks };
+// Defines which node serves a route, depending on what its first placeholder names.
+enum class RouteScope {
+  kLocal,
+  kSwarmTasks,  // a container or exec, which may belong to a task on another node
+  kSwarmNodes,  // a node
+};
 
 class Api {
  public:

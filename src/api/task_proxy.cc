@@ -8,6 +8,7 @@
 #include "io/request_head.h"
 #include "io/rpc/rpc_byte_stream.h"
 #include "node/swarm_node.h"
+#include "swarm/control/lookup.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
@@ -28,7 +29,7 @@ namespace {
 
 // The location of a task's container, or of an exec in one.
 struct TaskLocation {
-  std::string name, id;  // as the client wrote it, and as the node knows it
+  std::string name, id;  // as the client wrote it, and as the node knows it; no name for the node itself
   std::string node_id, hostname, address, release;
   bool is_up = false;
   bool serves_newest_api = true;  // false for a node of release 0.6 or earlier
@@ -207,6 +208,13 @@ class ProxyPipe {
 
 }  // namespace
 
+// Returns an error such as "web.1 is on node pi, which is down", or "node pi is down".
+static Error unavailable_node(const TaskLocation& location, const std::string& state) {
+  const std::string node = "node " + location.hostname;
+  return {Code::kUnavailable,
+          (location.name.empty() ? node : location.name + " is on " + node + ", which") + " is " + state};
+}
+
 // Turns a failure to reach the task's node into the error for the client.
 static Error node_error(const TaskLocation& location, const Error& cause) {
   if (cause.code == Code::kUnsupported)
@@ -214,13 +222,15 @@ static Error node_error(const TaskLocation& location, const Error& cause) {
         cause.code,
         "node " + location.hostname + " runs Panal " + location.release +
             ", which does not accept forwarded task requests: upgrade it, or run the command on that node"};
-  return {Code::kUnavailable,
-          location.name + " is on node " + location.hostname + ", which is not responding: " + cause.message};
+  return unavailable_node(location, "not responding: " + cause.message);
 }
 
 // Opens an RPC stream to the task's node, takes over the client's connection, and relays bytes between the
-// two. `head` is the request line and headers.
-static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location, std::string head) {
+// two.
+static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location,
+                                      const std::vector<std::string>& pattern) {
+  if (!location.is_up) co_return fail(unavailable_node(location, "down"));
+  std::string head = serialize_request_head(call.request(), location, expand_path(pattern, location.id));
   auto opened =
       co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
   if (!opened) co_return fail(node_error(location, opened.error()));
@@ -247,12 +257,20 @@ Task<Result<bool>> forward_to_task(ApiDeps& deps, Call& call, const std::vector<
     call.args.front() = location->id;
     co_return false;
   }
-  if (!location->is_up)
-    co_return fail(Code::kUnavailable,
-                   location->name + " is on node " + location->hostname + ", which is down");
-  CO_TRYV(co_await forward_request(
-      deps, call, *location,
-      serialize_request_head(call.request(), *location, expand_path(pattern, location->id))));
+  CO_TRYV(co_await forward_request(deps, call, *location, pattern));
+  co_return true;
+}
+
+Task<Result<bool>> forward_to_node(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern,
+                                   Api::Origin origin) {
+  if (call.arg() == deps.swarm.node_id()) co_return false;
+  if (origin == Api::Origin::kManager)
+    co_return fail(Code::kUnavailable, "another node has the address of node " + call.arg());
+  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
+  CO_TRY(const Node* node, control::find_node(manager->store(), call.arg()));
+  if (node->meta.id == deps.swarm.node_id()) co_return false;
+  CO_TRY(TaskLocation location, location_on(manager->store(), node->meta.id, "", node->meta.id));
+  CO_TRYV(co_await forward_request(deps, call, std::move(location), pattern));
   co_return true;
 }
 

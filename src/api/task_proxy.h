@@ -1,5 +1,5 @@
-// Lets a manager serve container and exec requests for a task on any node. The manager forwards the request
-// unchanged, and the API of the task's node responds.
+// Lets a manager serve container and exec requests for a task on any node, and the requests that upgrade a
+// node. The manager forwards the request unchanged, and the API of that node responds.
 #pragma once
 #include "api/api.h"
 
@@ -10,6 +10,10 @@ namespace panal {
 // local task, the first argument is then the container's ID. `pattern` holds the segments of the route's
 // path, of which one is a placeholder in braces for the container or exec.
 Task<Result<bool>> forward_to_task(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern);
+// Forwards the request, and returns true, unless its placeholder names this node. Only a client's request is
+// forwarded, and only by a manager.
+Task<Result<bool>> forward_to_node(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern,
+                                   Api::Origin origin);
 
 // Serves the RPC through which managers forward task requests to this node.
 void serve_forwarded_task_requests(Api& api);

@@ -25,6 +25,7 @@
 #include "daemon/root_directories.h"
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
+#include "daemon/upgrade_routes.h"
 #include "daemon/userns_remap.h"
 #include "engine/disk/disk_usage.h"
 #include "node/image_gc/image_collector.h"
@@ -439,6 +440,7 @@ Result<> run(DaemonOptions options) {
            make_http_handler(loop),
            disk,
            cluster_volumes.node.operations()});
+  add_upgrade_routes(api, loop, program_dir);
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
   IdleMemory idle_memory(loop, events);
