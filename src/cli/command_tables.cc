@@ -25,6 +25,7 @@ std::span<const CommandTable> all_commands() {
       secret_commands(),
       config_commands(),
       swarm_maintenance_commands(),
+      swarm_upgrade_commands(),
       ui_commands(),
       doctor_commands(),
       ingress_commands(),

@@ -20,6 +20,11 @@ std::string get_env(const char* name) {
   return value ? value : "";
 }
 
+std::string user_state_dir() {
+  const std::string dir = get_env("XDG_STATE_HOME");
+  return dir.starts_with('/') ? dir : get_env("HOME") + "/.local/state";
+}
+
 Config Config::load(const std::string& config_dir_flag) {
   Config out;
   out.dir_ = config_dir_flag.empty() ? get_env("DOCKER_CONFIG") : config_dir_flag;

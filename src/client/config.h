@@ -32,6 +32,8 @@ class Config {
 
 // Returns an empty string if the variable is not set.
 std::string get_env(const char* name);
+// Returns $XDG_STATE_HOME, or else ~/.local/state.
+std::string user_state_dir();
 
 // Returns the proxy variables that config.json sets for containers and builds, in upper and lower case. The
 // settings for the daemon at `host` take precedence over those under "default".

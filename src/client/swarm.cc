@@ -104,6 +104,22 @@ Result<> NodeApi::remove(const std::string& name, bool force) const {
   return client_.remove(Query(object_path("nodes", name)).add_flag("force", force).target());
 }
 
+Result<NodeUpgradeInfo> NodeApi::inspect_upgrade(const std::string& id) const {
+  return decode_response<NodeUpgradeInfo>(client_.get("/panal/nodes/" + url_encode(id) + "/upgrade"));
+}
+
+Result<> NodeApi::upload_release(const std::string& id, int input_fd, const std::string& sha256) const {
+  Query query("/panal/nodes/" + url_encode(id) + "/release");
+  return client_.upload("PUT", query.add("sha256", sha256).target(), input_fd, {});
+}
+
+Result<> NodeApi::start_upgrade(const std::string& id, const std::string& sha256,
+                                const std::string& unlock_key) const {
+  Query query("/panal/nodes/" + url_encode(id) + "/upgrade");
+  TRYV(client_.post(query.add("sha256", sha256).target(), JsonObject{{"UnlockKey", unlock_key}}));
+  return {};
+}
+
 SecretApi Client::secrets() const { return {*this, "secrets"}; }
 
 SecretApi Client::configs() const { return {*this, "configs"}; }

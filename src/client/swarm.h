@@ -61,6 +61,14 @@ class NodeApi {
   Result<> update(const SwarmObject& node, const JsonObject& spec) const;
   Result<> remove(const std::string& name, bool force = false) const;
 
+  // Upgrades are a Panal extension.
+  Result<NodeUpgradeInfo> inspect_upgrade(const std::string& id) const;
+  // Returns when the node has verified the archive or package.
+  Result<> upload_release(const std::string& id, int input_fd, const std::string& sha256) const;
+  // Returns before the daemon restarts. A manager with autolock then unlocks itself with the key.
+  Result<> start_upgrade(const std::string& id, const std::string& sha256,
+                         const std::string& unlock_key) const;
+
  private:
   const Client& client_;
 };

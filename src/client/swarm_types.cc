@@ -138,6 +138,16 @@ NodeInfo NodeInfo::decode(const Json& json) {
   return out;
 }
 
+NodeUpgradeInfo NodeUpgradeInfo::decode(const Json& json) {
+  return {.version = string_at(json, {"Version"}),
+          .architecture = string_at(json, {"Architecture"}),
+          .installation = string_at(json, {"Installation"}),
+          .obstacle = string_at(json, {"Obstacle"}),
+          .received = string_at(json, {"Received"}),
+          .is_in_progress = bool_at(json, {"InProgress"}),
+          .error = string_at(json, {"Error"})};
+}
+
 SecretInfo SecretInfo::decode(const Json& json) {
   return {SwarmObject::decode(json), string_at(json, {"Spec", "Driver", "Name"})};
 }

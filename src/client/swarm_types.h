@@ -145,6 +145,19 @@ struct NodeInfo : SwarmObject {
   static NodeInfo decode(const Json& json);
 };
 
+// What a node's daemon reports about its installation. A Panal extension.
+struct NodeUpgradeInfo {
+  std::string version;
+  std::string architecture;
+  std::string installation;  // "archive", "package", or "other" if the daemon cannot upgrade itself
+  std::string obstacle;      // a setting that forbids an upgrade
+  std::string received;      // the SHA-256 of the release that is ready for installation
+  bool is_in_progress = false;
+  std::string error;  // of the last upgrade
+
+  static NodeUpgradeInfo decode(const Json& json);
+};
+
 // A secret or a config.
 struct SecretInfo : SwarmObject {
   std::string driver;

@@ -47,6 +47,7 @@ constexpr Example kExamples[] = {
     {"swarm init", "Create a swarm that other nodes reach at this address", "--advertise-addr 192.168.1.10"},
     {"swarm join-token", "Print the command that adds a worker", "worker"},
     {"swarm join", "Join the swarm of the manager at this address", "--token TOKEN 192.168.1.10:2377"},
+    {"swarm upgrade", "Upgrade a swarm of PCs and Raspberry Pis", "panal-1.0.0-linux-*.tar.gz"},
     {"node add", "Add two machines as workers", "pi@raspberrypi.local me@server"},
     {"node add", "Add a machine of another architecture", "--release ~/Downloads pi@raspberrypi.local"},
     {"node paths", "Show how node2 reaches the other nodes, and how they reach it", "node2"},
@@ -82,6 +83,9 @@ constexpr std::pair<std::string_view, std::string_view> kNotes[] = {
      "Switch the old node off first. If it is only unreachable, its task keeps writing to its own copy."},
     {"volume restore",
      "The volume's containers are stopped meanwhile. The replaced data is kept, and the output names it."},
+    {"swarm upgrade",
+     "Workers go first and the leader last. The command stops at the first failure; run it again to "
+     "continue."},
     {"swarm update", "Options that you omit keep their current values. The defaults apply to a new swarm."},
 };
 

@@ -69,6 +69,7 @@ CommandTable stack_commands();
 CommandTable secret_commands();
 CommandTable config_commands();
 CommandTable swarm_maintenance_commands();
+CommandTable swarm_upgrade_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable ingress_commands();

@@ -1,8 +1,5 @@
 // Implements Panal's swarm extensions: backup, restore, the manager count, and versions of secrets and
 // configs.
-//
-// The first line of a backup file identifies its format. With autolock, the rest is encrypted with the unlock
-// key: one line with the name of the seal, followed by the ciphertext.
 #include <unistd.h>
 
 #include <cstdio>
@@ -14,19 +11,14 @@
 #include "cli/command/tables.h"
 #include "cli/files/user_files.h"
 #include "cli/options/key_values.h"
+#include "cli/swarm/backup_file.h"
 #include "cli/swarm/secrets_and_configs.h"
 #include "cli/terminal/stdio.h"
-#include "cli/terminal/terminal.h"
 #include "model/cluster.h"
-#include "sys/disk/aes_seal.h"
 
 namespace panal::cli {
 
 namespace {
-
-constexpr std::string_view kPlainHeader = "panal swarm backup\n",
-                           kSealedHeader = "panal swarm backup, sealed\n";
-constexpr size_t kMaxBackupBytes = 1 << 30;
 
 constexpr Flag kRestoreFlags[] = {
     {"advertise-addr", 0, FlagType::kString,
@@ -38,68 +30,20 @@ constexpr Flag kRestoreFlags[] = {
      "0.0.0.0:2377"},
 };
 
-// Returns the unlock key in a backup from the daemon, or an empty string if autolock is off. That backup is a
-// header line followed by the cluster's tables. A separate request for the key could fail, or see another key
-// than the one in the backup.
-Result<std::string> find_unlock_key(std::string_view backup) {
-  const size_t header_end = std::min(backup.find('\n'), backup.size());
-  const auto tables = parse_json(backup.substr(header_end));
-  if (!tables || object_at(*tables, {"cluster"}).empty())
-    return fail(Code::kInternal,
-                "cannot determine whether the backup must be encrypted; nothing was written");
-  return string_at(*tables, {"cluster", "UnlockKey"});
-}
-
 Result<int> back_up_swarm(Session& session) {
   const std::string& file = session.args.positional[0];
   if (file == "-" && ::isatty(1))
     return fail(Code::kInvalid, "cannot write a backup to a terminal: name a file or redirect the output");
-  std::string text;
-  TRYV(session.client.swarm().back_up([&](std::string_view data) {
-    text += data;
-    return text.size() <= kMaxBackupBytes;
-  }));
-  if (text.size() > kMaxBackupBytes) return fail(Code::kTooLarge, "the backup is larger than 1 GiB");
-  TRY(const std::string unlock_key, find_unlock_key(text));
-  // Only a swarm with autolock has an unlock key, so only its backup is encrypted.
-  if (unlock_key.empty()) {
-    text.insert(0, kPlainHeader);
-  } else {
-    // A seal is the cipher for one file, and open_seal() needs its name to decrypt. The whole backup is one
-    // record, at position 0.
-    const SealPtr seal = create_seal(derive_vault_key(unlock_key));
-    text = std::string(kSealedHeader) + base64_encode(seal->name()) + "\n" + seal->encrypt(0, text);
-  }
+  TRY(const std::string text, fetch_backup_file(session.client));
   if (file == "-") {
     write_or_exit(1, text);
     return 0;
   }
   TRYV(write_output_file(file, 0600, [&](int fd) { return write_all(fd, text); }));
-  if (unlock_key.empty())
+  if (!is_encrypted_backup(text))
     std::fprintf(stderr, "%s contains the swarm's secrets and its CA key, unencrypted. Store it securely.\n",
                  file.c_str());
   return 0;
-}
-
-// Returns the content of a backup file. If the file is encrypted, this reads the unlock key from stdin.
-Result<std::string> decode_backup(const std::string& text) {
-  if (text.starts_with(kPlainHeader)) return text.substr(kPlainHeader.size());
-  const size_t name_end =
-      text.starts_with(kSealedHeader) ? text.find('\n', kSealedHeader.size()) : std::string::npos;
-  if (name_end == std::string::npos) return fail(Code::kInvalid, "the file is not a swarm backup");
-  const std::string name =
-      base64_decode(text.substr(kSealedHeader.size(), name_end - kSealedHeader.size())).value_or("");
-  const std::string key(trim(prompt_line(::isatty(0) ? "Enter unlock key: " : "", /*hide_input=*/true)));
-  if (key.empty()) return fail(Code::kInvalid, "the backup is encrypted: enter the swarm's unlock key");
-  const VaultKey vault_key = derive_vault_key(key);
-  // All derived keys have the same ID, so this validates only the seal's name. Decryption detects a wrong
-  // key.
-  if (key_id_of_seal(name) != vault_key.id) return fail(Code::kInvalid, "the file is not a swarm backup");
-  auto out = open_seal(vault_key, name)->decrypt(0, std::string_view(text).substr(name_end + 1));
-  if (!out)
-    return fail(Code::kInvalid,
-                "this unlock key does not open the backup: the key is wrong or the file was modified");
-  return out;
 }
 
 // Names the nodes that are down right after a restore: the backup's managers, and the workers that were down.
@@ -118,7 +62,7 @@ void print_down_nodes(const Session& session) {
 Result<int> restore_swarm(Session& session) {
   const std::string& file = session.args.positional[0];
   TRY(const std::string text, file == "-" ? read_all(0, kMaxBackupBytes) : read_file(file, kMaxBackupBytes));
-  if (file == "-" && text.starts_with(kSealedHeader))
+  if (file == "-" && is_encrypted_backup(text))
     return fail(
         Code::kInvalid,
         "the backup is encrypted: pass it as a file, because the unlock key is read from standard input");
