@@ -16,6 +16,7 @@
 #include "cli/lab_command.h"
 #include "lab/exec.h"
 #include "lab/image/copy.h"
+#include "lab/rootless_holder.h"
 #include "lab/site_commands.h"
 
 namespace panal {
@@ -71,6 +72,13 @@ Result<std::vector<LabOptions::Placement>> parse_placements(const Argv& values) 
   return placements;
 }
 
+// A script gets no question, because it may rely on `up` to replace a lab.
+bool may_replace_stopped_lab(LabState& lab) {
+  if (::isatty(0) == 0 || ::isatty(1) == 0 || !lab.load() || std::ranges::any_of(lab.nodes(), is_running))
+    return true;
+  return cli::confirm("Delete the stopped lab in " + lab.dir() + ", with its images and volumes?");
+}
+
 Result<int> lab_up(const LabCommandContext& ctx) {
   TRY(const auto args, parse_lab_flags(ctx.argv, kUpFlags));
   const auto managers = parse_int(args.get("managers"));
@@ -81,6 +89,7 @@ Result<int> lab_up(const LabCommandContext& ctx) {
                      .workers = static_cast<int>(std::clamp<int64_t>(*workers, -1, INT16_MAX)),
                      .transport = args.get("transport")};
   TRY(options.placements, parse_placements(args.get_list("site")));
+  if (!may_replace_stopped_lab(ctx.state)) return 1;
   TRYV(ctx.lab.up(options));
   TRY(const int status, list_nodes(ctx));
   if (::isatty(1) != 0) std::puts("\nRun 'panal lab ui' to open the lab in a browser, with a guided tour.");
@@ -188,6 +197,10 @@ struct LabCommand {
     const Argv words = split(arguments, ' ');
     return index < words.size() && words[index] == "SITE";
   }
+  // The other commands use only the lab's files and sockets, and some need the host's network.
+  bool needs_namespaces() const {
+    return name != "ls" && name != "logs" && name != "load" && name != "site ls" && name != "ui";
+  }
   bool takes_images() const { return arguments.starts_with("IMAGE"); }
 };
 
@@ -232,8 +245,9 @@ constexpr std::string_view kHelpIntroduction = R"(Usage:  panal lab [--name NAME
 
 Run a test swarm of several nodes on this machine
 
-A lab requires root and has no access to other networks. It includes a web server that listens
-on port 3000 as the images saludos:1, saludos:2 and saludos:3, which crashes at startup.
+A lab has no access to other networks, and needs root only if user namespaces are unavailable.
+It includes a web server that listens on port 3000 as the images saludos:1, saludos:2 and
+saludos:3, which crashes at startup.
 
 Examples:
   # Start a lab with one manager and two workers
@@ -324,7 +338,8 @@ std::string take_lab_name(Argv& argv) {
 }  // namespace
 
 int run_lab_command(const Argv& raw_args, const std::string& bin_dir, const GlobalOptions& globals) {
-  Argv argv = raw_args;
+  const Argv arguments = take_scope_arguments(raw_args);
+  Argv argv = arguments;
   const std::string name = take_lab_name(argv);
   if (!is_valid_name(name, 1))
     return report_lab_usage("\"" + name +
@@ -336,15 +351,20 @@ int run_lab_command(const Argv& raw_args, const std::string& bin_dir, const Glob
     return 0;
   }
   if (!command || (command->needs_node() && argv.empty())) return report_lab_usage(help());
-  if (::geteuid() != 0)
-    return report_error(
-        {Code::kForbidden,
-         "panal lab must run as root, because it creates network namespaces and runs containers; use sudo"});
+  const bool is_root = ::geteuid() == 0;
   LabState state(name);
   Lab lab(state, bin_dir);
-  // These two commands also work if the lab does not exist.
-  if (command->name != "up" && command->name != "down")
+  // An ordinary user's `down` must not seem to remove a lab of root's.
+  const bool needs_lab =
+      command->name != "up" && (command->name != "down" || !(is_root || exists(state.dir())));
+  if (needs_lab)
     if (const auto loaded = state.load(); !loaded) return report_error(loaded.error());
+  std::optional<HolderLease> lease;
+  if (!is_root && command->needs_namespaces()) {
+    auto joined = HolderLease::join(bin_dir, arguments);
+    if (!joined) return report_error(joined.error());
+    lease.emplace(std::move(*joined));
+  }
   const auto status = command->run({state, lab, bin_dir, argv, globals});
   return status ? *status : report_error(status.error());
 }

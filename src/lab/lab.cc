@@ -102,9 +102,7 @@ Result<> Lab::destroy() {
 Result<Fd> Lab::begin_change() {
   TRY(Fd lock, state_.lock_changes());
   TRYV(state_.load());
-  if (!has_switch(state_))
-    return fail(Code::kConflict,
-                "the lab has been down since the host restarted; start it with `panal lab up`");
+  TRYV(check_has_switch(state_));
   return lock;
 }
 
@@ -174,6 +172,7 @@ Result<> Lab::delete_node(const LabNode& node) {
 Result<> Lab::start(const std::string& name) {
   TRY(LabNode node, state_.find(name));
   if (is_running(node)) return fail(Code::kConflict, node.name + " is already running");
+  TRYV(check_has_switch(state_));
   TRYV(state_.update_node(node, [](LabNode& stored) { stored.is_powered_off = false; }));
   TRYV(network_.reconcile_link(node));
   TRYV(machines_.spawn_daemon(node));
@@ -195,6 +194,7 @@ Result<> Lab::stop(const std::string& name, int signal) {
 
 Result<> Lab::set_link(const std::string& name, LinkState link) {
   TRY(LabNode node, state_.find(name));
+  TRYV(check_has_switch(state_));
   node.is_disconnected = link == LinkState::kDown;
   TRYV(network_.reconcile_link(node));
   return state_.update_node(node,

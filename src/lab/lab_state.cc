@@ -11,10 +11,10 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "lab/process.h"
+#include "lab/rootless_holder.h"
 
 namespace panal {
 
-static const std::string kLabsDir = "/var/lib/panal-lab/";
 static const std::string kStateFile = "lab.json";
 static const std::string kSitesFile = "sites.json";
 static const std::string kProgressFile = "step.json";
@@ -79,7 +79,7 @@ bool is_reachable(const LabNode& node) { return is_running(node) && !node.is_dis
 static std::vector<LabSite> built_in_sites() { return {{.name = kLanSite}, {.name = kPublicSite}}; }
 
 LabState::LabState(std::string name)
-    : name_(std::move(name)), dir_(kLabsDir + name_), sites_(built_in_sites()) {}
+    : name_(std::move(name)), dir_(labs_dir() + "/" + name_), sites_(built_in_sites()) {}
 
 Result<LabNode> LabState::find(const std::string& name) const {
   for (const LabNode& node : nodes_)
@@ -101,7 +101,7 @@ std::vector<std::string> LabState::node_names_at(const LabSite& site) const {
 }
 
 std::string LabState::netns_path(const std::string& part) const {
-  return kNetnsDir + "/panal-" + name_ + "-" + part;
+  return lab_netns_dir() + "/panal-" + name_ + "-" + part;
 }
 
 std::string LabState::client_netns_path(const LabSite& site) const {
@@ -121,7 +121,8 @@ Result<> LabState::load() {
   sites_ = built_in_sites();
   const auto text = read_file(dir_ + "/" + kStateFile);
   if (!text)
-    return fail(Code::kNotFound, "lab \"" + name_ + "\" does not exist; create it with `panal lab up`");
+    return fail(Code::kNotFound, "lab \"" + name_ + "\" does not exist; create it with `panal lab up`" +
+                                     (::geteuid() == 0 ? "" : ", or use sudo if root has created it"));
   TRY(nodes_, decode_json<std::vector<LabNode>>(*text));
   return load_sites();
 }
@@ -196,8 +197,8 @@ Result<> LabState::destroy() {
 
 // Removing the lab unlinks the lock file, so a waiter checks that it has locked the current file.
 Result<Fd> LabState::lock_changes() const {
-  TRYV(make_dirs(kLabsDir));
-  const std::string path = kLabsDir + "." + name_;
+  TRYV(make_dirs(labs_dir()));
+  const std::string path = labs_dir() + "/." + name_;
   for (;;) {
     TRY(Fd lock, lock_file(path));
     struct stat held{};
@@ -207,7 +208,7 @@ Result<Fd> LabState::lock_changes() const {
   }
 }
 
-void LabState::remove_lock_file() const { ::unlink((kLabsDir + "." + name_).c_str()); }
+void LabState::remove_lock_file() const { ::unlink((labs_dir() + "/." + name_).c_str()); }
 
 Result<> LabState::publish_step(const std::string& step) const {
   if (!exists(dir_ + "/" + kStateFile)) return {};

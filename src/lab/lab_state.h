@@ -13,8 +13,6 @@
 
 namespace panal {
 
-inline const std::string kNetnsDir = "/run/netns";
-
 struct LabNode {
   int number = 0;
   std::string name;  // such as "node1"
@@ -63,8 +61,8 @@ class LabState {
   std::string netns_path(const std::string& part) const;
   // Returns the namespace from which a client reaches the site's nodes: its router, or else the switch.
   std::string client_netns_path(const LabSite& site) const;
-  // Whether a path below kNetnsDir has the name of one of this lab's namespaces, even of a node or site that
-  // is no longer stored.
+  // Whether a path below lab_netns_dir() has the name of one of this lab's namespaces, even of a node or site
+  // that is no longer stored.
   bool owns_netns(const std::string& path) const;
 
   // Reads the stored state. If the lab does not exist, it fails and leaves the node list empty.

@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "client/system.h"
 #include "lab/process.h"
+#include "lab/rootless_holder.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/volumes/freezer.h"
 
@@ -195,11 +196,13 @@ Result<> retry_removal(const std::function<Result<>()>& remove) {
 }  // namespace
 
 Result<> enter_node(const LabState& state, const LabNode& node) {
+  TRYV(check_has_switch(state));
   TRYV(enter_namespace(state.netns_path(node.name), CLONE_NEWNET));
   return enter_namespace("/proc/" + std::to_string(node.init_pid) + "/ns/mnt", CLONE_NEWNS);
 }
 
 Result<> enter_site(const LabState& state, const LabSite& site) {
+  TRYV(check_has_switch(state));
   return enter_namespace(state.client_netns_path(site), CLONE_NEWNET);
 }
 
@@ -362,8 +365,8 @@ Result<> LabMachines::destroy_all() {
     kill_background_processes(node);
     terminate_process(node.init_pid, node.init_start_time, SIGKILL);
   }
-  for (const std::string& name : list_dir(kNetnsDir)) {
-    const std::string path = kNetnsDir + "/" + name;
+  for (const std::string& name : list_dir(lab_netns_dir())) {
+    const std::string path = lab_netns_dir() + "/" + name;
     // A namespace that remains does not prevent the cleanup, and the next `up` or `down` tries again.
     if (state_.owns_netns(path)) (void)unpin_namespace(path);
   }

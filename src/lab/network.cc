@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "client/process.h"
+#include "lab/rootless_holder.h"
 #include "sys/netlink/link_kinds.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
@@ -21,7 +22,8 @@ constexpr int kMtu = LabSite::kMaxMtu;
 // Makes /run/netns a shared mount point, as `ip netns add` does. If that command created the mount later, it
 // would hide the lab's namespaces, and `lab down` could not remove them.
 Result<> prepare_namespaces() {
-  const char* dir = kNetnsDir.c_str();
+  const std::string path = lab_netns_dir();
+  const char* dir = path.c_str();
   TRYV(make_dirs(dir, 0755));
   const auto share = [&] { return ::mount("", dir, "none", MS_SHARED | MS_REC, nullptr) == 0; };
   if (share()) return {};
@@ -74,6 +76,13 @@ Result<> load_rules(const std::string& rules) {
 }  // namespace
 
 bool has_switch(const LabState& state) { return is_namespace(state.netns_path(kLabSwitch)); }
+
+Result<> check_has_switch(const LabState& state) {
+  if (has_switch(state)) return {};
+  return fail(Code::kConflict,
+              "the lab has been down since the host restarted or its user logged out, and cannot resume; "
+              "`panal lab up` replaces it with an empty one");
+}
 
 Result<> LabNetwork::create_switch() const {
   TRYV(prepare_namespaces());

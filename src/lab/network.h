@@ -47,5 +47,6 @@ inline const std::string kNodeInterface = "eth0";
 
 // Returns false if the switch does not exist, as after a reboot of the host.
 bool has_switch(const LabState& state);
+Result<> check_has_switch(const LabState& state);
 
 }  // namespace panal

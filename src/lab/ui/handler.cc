@@ -11,6 +11,7 @@
 #include "cli/ui/lab_handler.h"
 #include "client/client.h"
 #include "lab/membership.h"
+#include "lab/rootless_prerequisites.h"
 #include "lab/ui/port_forwarder.h"
 #include "lab/ui/requests.h"
 #include "lab/ui/state.h"
@@ -72,6 +73,7 @@ class LabUiHandler final : public cli::LabHandler {
   const std::string name_, program_;
   LabState lab_;
   const bool is_ui_cluster_;  // the UI's own daemon is a node of this lab
+  const bool needs_root_ = ::geteuid() != 0 && !examine_rootless_host();
   LabWatcher watch_;
   PortForwarder ports_;
   LabActivity activity_;
@@ -105,9 +107,9 @@ Task<void> LabUiHandler::watch_state() {
 // Handles GET /lab. It sends the lab's state as a line of JSON, and again after each change, until the
 // browser disconnects.
 Task<Result<>> LabUiHandler::stream_state(HttpExchange& http) {
-  // Without root, the stream only reports why the lab is unavailable. Otherwise, the first stream starts the
-  // watcher that all streams share.
-  if (::geteuid() != 0)
+  // If the lab is unavailable, the stream only reports why. Otherwise, the first stream starts the watcher
+  // that all streams share.
+  if (needs_root_)
     state_line_ = "{\"available\":false,\"why\":\"root\"}\n";
   else if (!std::exchange(is_watching_, true))
     scope_.spawn(watch_state());
@@ -311,7 +313,7 @@ Task<Result<>> LabUiHandler::dispatch(HttpExchange& http) {
   // The state stream comes before the check for root, because it reports to the browser whether a lab is
   // available.
   if (request.method == "GET" && request.path == "/lab") co_return co_await stream_state(http);
-  if (::geteuid() != 0)
+  if (needs_root_)
     co_return fail(Code::kForbidden, "a lab requires root; restart the web UI with: sudo panal ui");
   reload();
   if (request.path.starts_with("/lab/engine/")) co_return co_await proxy_to_cluster(http);

@@ -5,8 +5,8 @@
 #include <sys/socket.h>
 
 #include "base/text.h"
+#include "lab/rootless_holder.h"
 #include "sys/loop/unix_listener.h"
-#include "sys/netlink/namespaces.h"
 
 namespace panal {
 
@@ -45,9 +45,7 @@ std::string resolve_host_alias(std::string start) {
 // each read or write on the socket.
 static Result<Fd> connect_to_target(const NodeTarget& target, uint16_t port) {
   const std::string& address = target.address;
-  TRY(const auto inside, NamespaceGuard::enter(target.netns));
-  Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!socket) return fail(sys_error(errno, "socket"));
+  TRY(Fd socket, open_lab_socket(target.netns));
   const timeval timeout{.tv_sec = 2, .tv_usec = 0};  // also applies to connect()
   ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
