@@ -4,15 +4,35 @@ import fcntl
 import functools
 import os
 import re
+import shlex
+import shutil
 import subprocess
+import types
 
 import cluster
 import lab
+import net
+import sites
 from talk import LONGEST_WAIT, SLOW, Result, until
 
 BOOT = os.path.join(os.path.dirname(__file__), "boot")
 ENVIRONMENT = ["env", "-i", "HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 UNPACK = "cd /root && rm -rf panal-* && tar -xzf /downloads/panal-*.tar.gz && cd panal-*/"
+
+ADD_USER = """
+useradd -m -G sudo me && echo 'me:pass word' | chpasswd
+for home in /root /home/me; do mkdir -p $home/.ssh && cp /key.pub $home/.ssh/authorized_keys && cp /key $home/.ssh/id_ed25519; done
+echo 'StrictHostKeyChecking accept-new' | tee /root/.ssh/config > /home/me/.ssh/config
+chown -R me /home/me
+"""
+# Derives a later release from the archive in /downloads. Only the first digit changes, so that the text fits into the programs.
+BUILD_LATER_ARCHIVE = """
+cd $(mktemp -d /root/later.XXXXXX) && tar -xzf /downloads/panal-*.tar.gz && old=$(cat panal-*/VERSION) && new=$1${old#?} &&
+name=panal-$new-linux-$(cat panal-*/ARCH) && mv panal-* $name && cd $name && echo $new > VERSION &&
+LC_ALL=C sed -i "s/$(echo $old | sed 's/[.]/[.]/g')\\x00/$new\\x00/" bin/panal bin/panald && eval "$2" &&
+sha256sum $(cut -c67- SHA256SUMS) > ../sums && mv ../sums SHA256SUMS && cd .. &&
+tar -c $name | gzip -1 > /root/$name.tar.gz && rm -r $PWD && echo $new /root/$name.tar.gz
+"""
 
 
 def run_script(script, *arguments):
@@ -91,6 +111,10 @@ class System(lab.Host):
     def path(self, path):
         return f"/proc/{self.pid}/root{path}"
 
+    def socket_of(self, pid, kind):
+        """Returns a socket in the network namespace of one of the system's processes."""
+        return net.make_socket(types.SimpleNamespace(init_pid=self.pid), kind, f"/proc/{pid}/ns/net")
+
     def command(self, script):
         join = ["sh", "-c", 'echo $$ > "$0/init.scope/cgroup.procs" && exec "$@"', self.group]
         return [*join, "nsenter", "-t", str(self.pid), "-m", "-n", "-u", "-i", "-p", "-C", *ENVIRONMENT, "sh", "-c", script]
@@ -110,8 +134,35 @@ class System(lab.Host):
     def install(self, *options):
         return self.sh(f"{UNPACK} && ./panal install {' '.join(options)}")
 
+    def build_later_archive(self, major=9, change="true"):
+        """Returns the version and the path of an archive. `change` is a shell command that edits its files."""
+        return self.sh(f"set -- {major} {shlex.quote(change)}\n{BUILD_LATER_ARCHIVE}", timeout=120).check().line.split()
 
-class Systems(cluster.Cluster):
+    def provide_wireguard(self):
+        shutil.copy(shutil.which("wireguard-go"), self.path("/usr/bin"))
+        self.sh("mkdir -p /dev/net && mknod /dev/net/tun c 10 200").check()
+
+
+class _SshAccess:
+    def share_ssh_key(self):
+        """Makes all machines accept each other's logins, as root and as the user "me", who needs a password for sudo."""
+        first = self.host(1)
+        first.sh("ssh-keygen -q -t ed25519 -N '' -f /key").check()
+        for system in self.hosts:
+            for name in ("/key", "/key.pub"):
+                system.sh(f"umask 077 && cat > {name}.new && mv {name}.new {name}", input=first.sh("cat " + name).out).check()
+            system.sh(ADD_USER).check()
+
+
+class SiteSystems(_SshAccess, sites.SiteCluster):
+    """Debian 13 systems, of which some are behind NAT."""
+
+    def __init__(self, count, site_table, places):
+        super().__init__(1, count - 1, site_table, places)
+        self.hosts = [System("debian-13", name=f"node{number}", wired=False, name_server=sites.CLIENT) for number in self.numbers]
+
+
+class Systems(_SshAccess, cluster.Cluster):
     """One system for each root, named node1, node2 and so on."""
 
     def __init__(self, *roots):

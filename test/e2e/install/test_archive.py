@@ -12,6 +12,7 @@ import lab
 import net
 from case import _Case
 from talk import until
+from test_names import question, records
 
 from install import systems
 
@@ -119,6 +120,24 @@ class _Lifecycle:
 
 class Debian13Test(_Lifecycle, _SystemCase):
     root = "debian-13"
+
+    def test_dns_queries_wait_for_a_crashed_daemon(self):
+        self.system.install().check()
+        self.system.load("hostname")
+        self.sh("panal network create app && for name in box gone; do panal run -d --name $name --network app hostname; done").check()
+        box, gone = [self.system.inspect(name)["State"]["Pid"] for name in ("box", "gone")]
+        with self.system.socket_of(box, socket.SOCK_DGRAM) as client:
+            client.connect(("127.0.0.11", 53))
+            self.sh(f"systemctl kill -s KILL --kill-whom=main panal && kill -KILL {gone}").check()
+            until(lambda: self.sh("systemctl is-active panal").line != "active" or self.sh("systemctl show -p NRestarts --value panal").line == "1", "it has died")
+            client.send(question("box"))
+            self.assertEqual(len(records(client.recv(4096))), 1)
+
+        # systemd's copies must not keep a namespace alive.
+        stored = "systemctl show -p NFileDescriptorStore --value panal"
+        until(lambda: self.sh(stored).line == "2", "systemd keeps the sockets of the running container")
+        self.sh("panal rm -f box").check()
+        until(lambda: self.sh(stored).line == "0", "systemd keeps no socket")
 
 
 class BusyboxTest(_Lifecycle, _SystemCase):

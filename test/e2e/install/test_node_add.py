@@ -10,13 +10,6 @@ from talk import Terminal, until
 
 from install import systems
 
-ADD_USER = """
-useradd -m -G sudo me && echo 'me:pass word' | chpasswd
-for home in /root /home/me; do mkdir -p $home/.ssh && cp /key.pub $home/.ssh/authorized_keys && cp /key $home/.ssh/id_ed25519; done
-echo 'StrictHostKeyChecking accept-new' | tee /root/.ssh/config > /home/me/.ssh/config
-chown -R me /home/me
-"""
-
 
 @unittest.skipIf(lab.IS_DOCKERD, "Docker has no such command")
 class _NodeAddCase(_Case):
@@ -28,11 +21,7 @@ class _NodeAddCase(_Case):
         self.systems = systems.Systems(*["debian-13"] * self.machines)
         self.addCleanup(self.systems.close)
         self.laptop = self.systems.__enter__().host(1)
-        self.laptop.sh("ssh-keygen -q -t ed25519 -N '' -f /key").check()
-        for system in self.systems.hosts:
-            for name in ("/key", "/key.pub"):
-                system.sh(f"umask 077 && cat > {name}.new && mv {name}.new {name}", input=self.laptop.sh("cat " + name).out).check()
-            system.sh(ADD_USER).check()
+        self.systems.share_ssh_key()
 
     def add(self, arguments, program="panal"):
         return self.laptop.sh(f"{program} node add {arguments}", timeout=200)
