@@ -64,8 +64,8 @@ class RootlessLabTest(_Case):
         self.lab("down").check()
         self.lab("--name other exec node1 panal node ls").check()
         self.log_out()
-        for command in ("start node1", "exec node1 true"):
-            self.assertFails(self.lab("--name other " + command), "logged out", "cannot resume")
+        for command, code in (("start node1", 1), ("exec node1 true", 126)):
+            self.assertFails(self.lab("--name other " + command), "logged out", "cannot resume", code=code)
         terminal = Terminal(self.system.command(AS_USER + "panal lab --name other up"), os.environ, 24, 200)
         self.addCleanup(terminal.stop)
         terminal.read_until("with its images and volumes?")
