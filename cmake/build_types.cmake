@@ -27,7 +27,9 @@ set(release_inlining -inline-threshold=75)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -flto=thin ${hardening}")
 set(CMAKE_C_FLAGS_RELEASE "-O2 ${hardening}")
 if(CMAKE_BUILD_TYPE STREQUAL Release)
-  # The programs must not depend on the directory in which they are built.
+  # The programs must not depend on the directory in which they are built. A build ID would, because it covers the symbol names that
+  # link-time optimization derives from the sources' paths.
+  add_link_options(LINKER:--build-id=none)
   add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -ffile-prefix-map=${CMAKE_BINARY_DIR}=build)
   add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-mllvm ${release_inlining}>")
   add_link_options(LINKER:-z,relro,-z,now LINKER:--icf=safe LINKER:-mllvm,${release_inlining}
