@@ -47,4 +47,5 @@ asm(".section .rodata\n"
     "panal_greeter_end: .byte 0\n"
     ".previous\n");
 ]] @ONLY)
-set_source_files_properties(${gen}/lab-greeter.cc PROPERTIES OBJECT_DEPENDS ${gen}/lab-greeter)
+# The cache of link-time optimization would not notice a change of the included file.
+set_source_files_properties(${gen}/lab-greeter.cc PROPERTIES OBJECT_DEPENDS ${gen}/lab-greeter COMPILE_OPTIONS -fno-lto)
