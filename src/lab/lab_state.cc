@@ -66,9 +66,9 @@ void fields(A& a, LabProgress& progress) {
   a("ProcessStart", progress.pid_start_time);
 }
 
-static Result<Fd> lock_file(const std::string& path) {
+Result<Fd> lock_file(const std::string& path, int operation) {
   Fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || ::flock(lock.get(), LOCK_EX) != 0) return fail(sys_error(errno, "lock", path));
+  if (!lock || ::flock(lock.get(), operation) != 0) return fail(sys_error(errno, "lock", path));
   return lock;
 }
 
@@ -164,7 +164,7 @@ Result<> LabState::create(std::vector<LabNode> nodes) {
 }
 
 Result<> LabState::update_nodes(const std::function<void(std::vector<LabNode>&)>& change) {
-  TRY(const Fd lock, lock_file(dir_ + "/lock"));
+  TRY(const Fd lock, lock_file(dir_ + "/lock", LOCK_EX));
   TRYV(load());
   change(nodes_);
   return save();
@@ -200,7 +200,7 @@ Result<Fd> LabState::lock_changes() const {
   TRYV(make_dirs(labs_dir()));
   const std::string path = labs_dir() + "/." + name_;
   for (;;) {
-    TRY(Fd lock, lock_file(path));
+    TRY(Fd lock, lock_file(path, LOCK_EX));
     struct stat held{};
     struct stat current{};
     const bool has_stat = ::fstat(lock.get(), &held) == 0 && ::stat(path.c_str(), &current) == 0;

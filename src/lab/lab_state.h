@@ -105,6 +105,9 @@ class LabState {
   std::vector<LabSite> sites_;
 };
 
+// Creates the file if necessary, and waits for flock(2) with this operation.
+Result<Fd> lock_file(const std::string& path, int operation);
+
 // Whether the node's daemon is running.
 bool is_running(const LabNode& node);
 // Whether the node is running and connected to the switch.

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "client/config.h"
 #include "client/process.h"
+#include "lab/lab_state.h"
 #include "lab/process.h"
 #include "lab/rootless_prerequisites.h"
 
@@ -38,13 +39,6 @@ int find_holder() {
   if (record.size() != 2) return 0;
   const int pid = static_cast<int>(parse_int(record[0]).value_or(0));
   return is_process_alive(pid, static_cast<uint64_t>(parse_int(record[1]).value_or(0))) ? pid : 0;
-}
-
-Result<Fd> lock_holder_file(const std::string& name, int operation) {
-  const std::string path = holder_dir() + "/" + name;
-  Fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || ::flock(lock.get(), operation) != 0) return fail(sys_error(errno, "lock", path));
-  return lock;
 }
 
 // A process can move between the user's cgroups, but not from the cgroup of its login session into them.
@@ -168,20 +162,20 @@ Result<HolderLease> HolderLease::join(const std::string& bin_dir, const std::vec
   TRY(const RootlessHost host, examine_rootless_host());
   if (host.has_user_manager && !is_in_own_scope) TRYV(exec_in_scope(bin_dir, arguments));
   TRYV(make_dirs(holder_dir()));
-  TRY(const Fd start_lock, lock_holder_file("start", LOCK_EX));
+  TRY(const Fd start_lock, lock_file(holder_dir() + "/start", LOCK_EX));
   if (const int holder = find_holder()) {
     TRYV(move_to_cgroup(cgroup_dir_of(host, std::to_string(holder)), ::getpid()));
     TRYV(enter_holder_namespaces(holder));
   } else {
     TRYV(start_holder(host));
   }
-  TRY(Fd lease, lock_holder_file("lease", LOCK_SH));
+  TRY(Fd lease, lock_file(holder_dir() + "/lease", LOCK_SH));
   return HolderLease(std::move(lease));
 }
 
 HolderLease::~HolderLease() {
   if (!lock_) return;
-  const auto start_lock = lock_holder_file("start", LOCK_EX);
+  const auto start_lock = lock_file(holder_dir() + "/start", LOCK_EX);
   const auto is_lab = [](const std::string& name) {
     return !name.starts_with('.') && !name.starts_with('_');
   };

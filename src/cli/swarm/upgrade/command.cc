@@ -37,9 +37,7 @@ bool restart_breaks_quorum(std::span<const client::NodeInfo> nodes) {
 Result<std::vector<client::NodeInfo>> list_and_probe_nodes(const client::Client& client) {
   TRY(auto nodes, client.nodes().list());
   for (client::NodeInfo& node : nodes) {
-    if (node.reachability != "reachable") continue;
-    const auto status = client.nodes().inspect_upgrade(node.id);
-    if (status ? status->is_in_progress : !status.error().is(client::kUnknownRoute))
+    if (node.reachability == "reachable" && is_busy_node(client.nodes().inspect_upgrade(node.id)))
       node.reachability = "unreachable";
   }
   return nodes;

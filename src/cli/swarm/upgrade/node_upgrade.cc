@@ -22,6 +22,10 @@ Result<> retry_during_restart(const std::function<Result<>()>& attempt) {
   }
 }
 
+bool is_busy_node(const Result<client::NodeUpgradeInfo>& status) {
+  return status ? status->is_in_progress : !status.error().is(client::kUnknownRoute);
+}
+
 // Waits until the node's daemon responds and no upgrade is in progress there.
 static Result<client::NodeUpgradeInfo> await_idle_node(const client::Client& client, const std::string& id) {
   const MonoTime deadline = std::chrono::steady_clock::now() + kInstallationTimeout;
@@ -40,7 +44,7 @@ static Result<client::NodeUpgradeInfo> await_idle_node(const client::Client& cli
 Result<NodeUpgrade> NodeUpgrade::plan(const client::Client& client, const client::NodeInfo& node,
                                       std::span<const ReleaseFile> releases) {
   auto status = client.nodes().inspect_upgrade(node.id);
-  if (status ? status->is_in_progress : !status.error().is(client::kUnknownRoute)) {
+  if (is_busy_node(status)) {
     print_error("Waiting for " + node.hostname + (status ? " to finish its upgrade" : " to respond"));
     status = await_idle_node(client, node.id);
   }

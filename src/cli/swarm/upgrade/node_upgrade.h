@@ -10,6 +10,9 @@ namespace panal::cli {
 // or the election of a leader.
 Result<> retry_during_restart(const std::function<Result<>()>& attempt);
 
+// Whether the node is being upgraded or does not respond. A release without the route is not busy.
+bool is_busy_node(const Result<client::NodeUpgradeInfo>& status);
+
 class NodeUpgrade {
  public:
   // Selects the node's file among `releases`, and changes nothing. An error says why the node cannot be
