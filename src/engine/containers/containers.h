@@ -75,6 +75,7 @@ class Containers {
     return creator_.create(std::move(name), std::move(config), std::move(host), std::move(endpoints), origin,
                            std::move(platform));
   }
+  Task<Result<>> import(Container c) { return creator_.import(std::move(c)); }
 
   // Emitted after each change of a container's state, health or networks.
   Signal<const Container&> changed;

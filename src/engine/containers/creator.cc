@@ -25,6 +25,13 @@ static void set_command(Container& c) {
   c.args.assign(args.begin() + 1, args.end());
 }
 
+static void use_image(Container& c, const NamedImage& named) {
+  c.image_id = named.image->id;
+  if (named.multi) c.image_index = named.multi->id;
+  c.image_ref = c.config.image;
+  c.layers = named.image->chain_ids;
+}
+
 // Resolves the container's image, records its ID and layers, and merges its configuration into the
 // container's.
 static Result<> apply_image(const ImageCatalog& catalog, Container& c,
@@ -34,13 +41,8 @@ static Result<> apply_image(const ImageCatalog& catalog, Container& c,
   // A task's image is also found by its digest alone, because the tag may have moved to another image.
   TRY(NamedImage named, c.managed_by_swarm ? catalog.resolve_content(reference) : catalog.resolve(reference));
   if (platform) named = catalog.select_platform(named, *platform).value_or(named);
-  const Image* image = named.image;
-
-  c.image_id = image->id;
-  if (named.multi) c.image_index = named.multi->id;
-  c.image_ref = reference;
-  c.layers = image->chain_ids;
-  return merge_image_config(c.config, *image);
+  use_image(c, named);
+  return merge_image_config(c.config, *named.image);
 }
 
 // Fills in `c.networks` from the requested endpoints or the network mode, without allocating anything. As in
@@ -194,14 +196,61 @@ Task<Result<LivePtr>> ContainerCreator::store(Container& c, const ConmonKind& ki
   CO_TRYV(resolve_namespace_references(deps_.records, c.host));
   CO_TRYV(deps_.links.resolve(c));
   CO_TRYV(co_await deps_.mount_resolver.resolve(c));
-  auto live = std::make_shared<LiveContainer>(c);
-  live->layer_pin = std::make_unique<Images::Pin>(deps_.images, all_layers(c));
-  CO_TRYV(host_.ensure_container_dir(c));
-  CO_TRYV(apply_storage_quota(host_, c));
+  CO_TRY(const LivePtr live, make_live(c));
   // conmon begins to load before the record is written, for the start that usually follows.
   deps_.conmon_pool.on_container_created(c.id, kind);
   CO_TRYV(deps_.records.add(live));
   co_return live;
+}
+
+// Pins the container's layers and creates its directory.
+Result<LivePtr> ContainerCreator::make_live(const Container& c) {
+  auto live = std::make_shared<LiveContainer>(c);
+  live->layer_pin = std::make_unique<Images::Pin>(deps_.images, all_layers(c));
+  TRYV(host_.ensure_container_dir(c));
+  TRYV(apply_storage_quota(host_, c));
+  return live;
+}
+
+// Docker keeps an endpoint on host and none, whereas Panal has only the network mode.
+static Result<> adopt_endpoints(const Networks& networks, Container& c) {
+  if (c.host.network_mode == "default") c.host.network_mode = "bridge";
+  c.left_none_network = c.host.network_mode == "none" && !c.networks.contains("none");
+  std::erase_if(c.networks, [](const auto& entry) { return entry.first == "host" || entry.first == "none"; });
+  for (auto& [name, endpoint] : c.networks) {
+    TRYV(normalize_endpoint(endpoint));
+    if (const auto network = networks.find(name)) endpoint.network_id = (*network)->id;
+  }
+  return {};
+}
+
+Task<Result<>> ContainerCreator::import(Container c) {
+  Records& records = deps_.records;
+  CO_TRYV(validate_imported_container(c, host_.settings.machine.apparmor));
+  if (records.get(c.id)) co_return fail(Code::kConflict, "container " + c.id + " already exists");
+  CO_TRYV(records.check_name_free(c.name));
+  CO_TRY(const NamedImage named, deps_.images.catalog().resolve(c.image_id));
+  use_image(c, named);
+  remove_ingress_labels_of(*named.image, c.config);
+  apply_defaults(c.host, host_.settings.defaults, *host_.settings.default_runtime);
+  fill_host_defaults(c.host);
+  CO_TRYV(deps_.conmon_pool.kind_of(c));
+  CO_TRYV(adopt_endpoints(deps_.networks, c));
+  choose_hostname(host_.files, c);
+  records.reserve_name(c);
+  const Images::Pin pin(deps_.images, c.layers);
+
+  const auto store_imported = [&]() -> Task<Result<>> {
+    CO_TRYV(co_await deps_.mount_resolver.resolve_imported(c));
+    CO_TRY(const LivePtr live, make_live(c));
+    co_return records.add(live);
+  };
+  const auto stored = co_await store_imported();
+  if (stored)
+    deps_.events.emit(c, "create");
+  else
+    co_await roll_back(c);
+  co_return stored;
 }
 
 // Undoes a failed store(): releases the name, and removes the idle conmon, the directory and the anonymous

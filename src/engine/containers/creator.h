@@ -35,6 +35,9 @@ class ContainerCreator {
   Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
                                     std::map<std::string, Endpoint> endpoints, ContainerOrigin origin,
                                     std::optional<ImagePlatform> platform);
+  // Stores a stopped container from Docker with its ID, state and complete configuration. The containers that
+  // it refers to need not exist yet.
+  Task<Result<>> import(Container c);
 
  private:
   // These two complete the record, and create nothing that needs a rollback.
@@ -42,6 +45,7 @@ class ContainerCreator {
                      std::vector<std::string>& warnings);
   void fill_host_defaults(HostConfig& host);
   Task<Result<LivePtr>> store(Container& c, const ConmonKind& kind);
+  Result<LivePtr> make_live(const Container& c);
   Task<void> roll_back(const Container& c);
 
   const ContainerHost& host_;

@@ -24,6 +24,17 @@ static HealthConfig with_image_defaults(HealthConfig check, const HealthConfig& 
   return check;
 }
 
+static bool is_ingress_label(const std::string& key) {
+  return key == kHttpIngressLabel || key.starts_with(kHttpIngressLabel + std::string("."));
+}
+
+void remove_ingress_labels_of(const Image& image, ContainerConfig& config) {
+  for (const auto& [key, value] : image.config.labels)
+    if (const auto own = config.labels.find(key);
+        is_ingress_label(key) && own != config.labels.end() && own->second == value)
+      config.labels.erase(own);
+}
+
 Result<> merge_image_config(ContainerConfig& config, const Image& image) {
   const ContainerConfig& base = image.config;
   if (config.user.empty()) config.user = base.user;
@@ -38,8 +49,7 @@ Result<> merge_image_config(ContainerConfig& config, const Image& image) {
       config.env.push_back(e);
   // An image must not be able to publish itself through the HTTP ingress.
   for (const auto& [key, value] : base.labels)
-    if (key != kHttpIngressLabel && !key.starts_with(kHttpIngressLabel + std::string(".")))
-      config.labels.try_emplace(key, value);
+    if (!is_ingress_label(key)) config.labels.try_emplace(key, value);
   for (const auto& [path, unused] : base.volumes) config.volumes.try_emplace(path);
   merge_ports(config, base);
   // A user's entrypoint also drops the image's command. Both [""] and [] reset the image's entrypoint, but

@@ -111,6 +111,31 @@ Result<std::vector<MountRequest>> mount_requests(const Container& c) {
   return out;
 }
 
+Result<std::vector<MountRequest>> imported_mount_requests(const Container& c) {
+  TRY(std::vector<MountRequest> requests, mount_requests(c));
+  for (const MountPoint& point : c.mounts) {
+    if (point.type != "volume" && point.type != "bind") continue;
+    auto request = std::ranges::find(requests, clean_absolute_path(point.destination),
+                                     [](const auto& each) { return clean_absolute_path(each.mount.target); });
+    if (request == requests.end())
+      request = requests.insert(request, {make_mount("volume", point.destination)});
+    Mount& mount = request->mount;
+    // An inherited mount has no request of its own, and may replace an anonymous volume.
+    if (request->is_implicit_volume()) {
+      mount.type = point.type;
+      mount.source = point.source;
+      mount.read_only = !point.rw;
+      if (point.propagation != "rprivate") mount.propagation = point.propagation;
+    }
+    if (mount.type != "volume" || point.type != "volume") continue;
+    mount.source = point.name;
+    mount.driver_name = point.driver;
+    mount.no_copy = true;  // Docker has populated the volume.
+  }
+  for (MountRequest& request : requests) request.is_imported = true;
+  return requests;
+}
+
 static std::string invalid_mount_prefix(const Mount& mount) {
   return "invalid mount config for type \"" + mount.type + "\": ";
 }

@@ -13,6 +13,7 @@ struct MountRequest {
   Mount mount;
   bool from_mount_api = false;  // from --mount, which is stricter than -v
   std::string mode;             // the modes of -v, such as "ro,z", or the options of --tmpfs
+  bool is_imported = false;     // Docker has accepted it, so a missing source fails only the start.
 
   // An anonymous volume from -v or the image yields to a mount of --volumes-from at the same target.
   bool is_implicit_volume() const {
@@ -23,6 +24,9 @@ struct MountRequest {
 // Returns the requests of -v, --mount and --tmpfs, followed by an anonymous volume for each path in
 // Config.Volumes that none of them covers.
 Result<std::vector<MountRequest>> mount_requests(const Container& c);
+// Like mount_requests(), for a container from Docker, whose `mounts` name its anonymous volumes and those
+// that it has inherited.
+Result<std::vector<MountRequest>> imported_mount_requests(const Container& c);
 // Validates a mount without looking at the host.
 Result<> check_mount(const Mount& mount);
 Error invalid_mount_error(const Mount& mount, const std::string& reason);

@@ -33,6 +33,21 @@ Task<Result<>> MountResolver::resolve(Container& c) {
   std::erase_if(requests, [&](const MountRequest& request) {
     return request.is_implicit_volume() && has_mount_at(c, clean_absolute_path(request.mount.target));
   });
+  co_return co_await add_mounts(c, std::move(requests));
+}
+
+Task<Result<>> MountResolver::resolve_imported(Container& c) {
+  CO_TRY(auto requests, imported_mount_requests(c));
+  const std::vector<MountPoint> original = std::exchange(c.mounts, {});
+  CO_TRYV(co_await add_mounts(c, std::move(requests)));
+  for (MountPoint& point : c.mounts)
+    if (const auto found = std::ranges::find(original, point.destination, &MountPoint::destination);
+        found != original.end() && point.type != "tmpfs")
+      point.mode = found->mode;
+  co_return Result<>{};
+}
+
+Task<Result<>> MountResolver::add_mounts(Container& c, std::vector<MountRequest> requests) {
   for (const MountRequest& request : requests) {
     const Mount& mount = request.mount;
     CO_TRYV(check_mount(mount));
@@ -85,7 +100,7 @@ Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& po
   const bool has_recursive_read_only = host_.settings.machine.recursive_read_only;
   TRY(point.propagation, bind_propagation(mount, host_.paths.data_root()));
   // -v creates a missing source directory, while --mount does so only on request.
-  if (!host_.files.exists(mount.source)) {
+  if (!request.is_imported && !host_.files.exists(mount.source)) {
     if (request.from_mount_api && !mount.create_mountpoint)
       return fail(invalid_mount_error(mount, "bind source path does not exist: " + mount.source));
     TRYV(host_.files.make_dirs(mount.source, 0755));

@@ -19,10 +19,13 @@ class MountResolver {
 
   // Fills in `c.mounts`.
   Task<Result<>> resolve(Container& c);
+  // Replaces `c.mounts`, which are those that Docker has resolved.
+  Task<Result<>> resolve_imported(Container& c);
   // Deletes the anonymous volumes that resolve() has created for a container whose creation has failed.
   Task<void> roll_back(const Container& c);
 
  private:
+  Task<Result<>> add_mounts(Container& c, std::vector<MountRequest> requests);
   Result<> inherit(Container& c, const std::vector<MountRequest>& requests) const;
   Result<> resolve_bind(const MountRequest& request, MountPoint& point) const;
   Task<Result<>> resolve_volume(const Container& c, const MountRequest& request, MountPoint& point);

@@ -10,6 +10,7 @@
 #include "container/oci_spec.h"
 #include "container/security.h"
 #include "container/signals.h"
+#include "engine/containers/mount_requests.h"
 #include "network/endpoint_options.h"
 #include "network/ipv4.h"
 #include "network/subnet.h"
@@ -185,6 +186,24 @@ Result<> validate_container(const ContainerConfig& config, const HostConfig& hos
     return fail(Code::kInvalid,
                 "invalid Annotations: the empty string is not permitted as an annotation key");
   if (config.hostname.size() > 64) return fail(Code::kInvalid, "invalid hostname: " + config.hostname);
+  return {};
+}
+
+Result<> validate_imported_container(const Container& c, bool has_apparmor) {
+  if (c.id.size() != 64 || c.id.find_first_not_of("0123456789abcdef") != std::string::npos)
+    return fail(Code::kInvalid, "the ID must have 64 hexadecimal digits");
+  TRYV(check_container_name(c.name));
+  // Docker has filled in these two, so they do not conflict with a shared namespace.
+  ContainerConfig requested = c.config;
+  requested.hostname.clear();
+  requested.exposed_ports.clear();
+  constexpr const char* kAnyCpu = "0-4095";
+  TRYV(validate_container(
+      requested, c.host,
+      {.cpus = 4096, .cpuset_cpus = kAnyCpu, .cpuset_mems = kAnyCpu, .apparmor = has_apparmor}));
+  TRY(const auto requests, imported_mount_requests(c));
+  for (const MountRequest& request : requests) TRYV(check_mount(request.mount));
+  for (const auto& [name, endpoint] : c.networks) TRYV(parse_endpoint_options(endpoint.driver_opts));
   return {};
 }
 

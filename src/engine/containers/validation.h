@@ -23,4 +23,7 @@ Result<> validate_container(const ContainerConfig& config, const HostConfig& hos
 // Rejects options that conflict with userns-remap.
 Result<> check_user_namespace_options(const HostConfig& host, const IdMap& ids);
 
+// Validates a container from Docker. Its limits need not fit the host, which only its start requires.
+Result<> validate_imported_container(const Container& c, bool has_apparmor);
+
 }  // namespace panal

@@ -169,7 +169,7 @@ Task<Result<std::string>> Networks::create(Network network) {
   CO_TRYV(validate_name(registry_, network.name));
   if (network.driver.empty() || network.driver == "default") network.driver = "bridge";
   if (network.id.empty()) network.id = entropy_.hex_id();
-  network.created = loop_.wall_now();
+  if (network.created == WallTime{}) network.created = loop_.wall_now();
   if (!network.config_from.empty()) CO_TRYV(apply_config_from(registry_, network));
   // A configuration-only network is a template for others, so it has no interface and allocates no subnet.
   if (network.config_only) {
@@ -223,6 +223,33 @@ Task<Result<>> Networks::remove(const std::string& name) {
   registry_.remove_members(network.id);
   if (network.bridge == kDocker0Interface) default_bridge_.update_docker0_alias();
   events_.publish("network", "destroy", network.id, {{"name", network.name}, {"type", network.driver}});
+  co_return Result<>{};
+}
+
+Task<Result<>> Networks::replace_predefined(Network network) {
+  CO_TRY(const Network* found, find(network.name));
+  const Network old = *found;
+  if (!members(old.id).empty()) co_return fail(Code::kConflict, "network " + old.name + " is in use");
+  Network next = old;
+  next.id = network.id;
+  next.created = network.created;
+  registry_.erase(old.id);  // Its subnets must not count as used.
+  auto chosen = Result<>{};
+  if (!old.pools.empty()) {
+    next.pools = std::move(network.pools);
+    next.enable_ipv6 = network.enable_ipv6;
+    chosen = subnets_.choose_subnets(next);
+  }
+  registry_.put(chosen ? next : old);
+  CO_TRYV(chosen);
+  CO_TRYV(db_.erase(kLocalNetworkKind, old.id));
+  CO_TRYV(db_.put(kLocalNetworkKind, next.id, encode_json(next)));
+  if (to_json(next.pools) == to_json(old.pools)) co_return Result<>{};
+
+  kernel_.alias_as_docker0("");
+  CO_TRYV(co_await interfaces_.remove(old));
+  CO_TRYV(co_await interfaces_.ensure(next));
+  default_bridge_.update_docker0_alias();
   co_return Result<>{};
 }
 

@@ -56,6 +56,8 @@ class Networks {
   // Returns the ID of the new network once its record is durable.
   Task<Result<std::string>> create(Network network);
   Task<Result<>> remove(const std::string& name);
+  // Gives the predefined network of the same name the ID and the subnets of `network`. It must be unused.
+  Task<Result<>> replace_predefined(Network network);
 
   // ---- Swarm networks
 

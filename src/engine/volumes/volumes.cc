@@ -248,6 +248,16 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   co_return &volumes_[name];
 }
 
+Task<Result<>> Volumes::import(Volume volume) {
+  bool created = false;
+  CO_TRY(const Volume* found,
+         co_await ensure(volume.name, volume.driver, volume.labels, volume.options, created));
+  volume.mountpoint = found->mountpoint;
+  CO_TRYV(db_.put("volume", volume.name, encode_json(volume)));
+  volumes_[volume.name] = volume;
+  co_return Result<>{};
+}
+
 Result<> Volumes::detach_from_container(const std::string& name) {
   const auto it = volumes_.find(name);
   if (it == volumes_.end() || it->second.owner_container.empty()) return {};

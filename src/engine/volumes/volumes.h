@@ -56,6 +56,8 @@ class Volumes {
                                      std::map<std::string, std::string> labels,
                                      std::map<std::string, std::string> options, bool& created,
                                      std::string container_id = {});
+  // Like ensure(), but keeps the creation time of a volume from Docker, and whether it is anonymous.
+  Task<Result<>> import(Volume volume);
   // Deletes the volume and its data without checking for users. With `force`, a missing volume is no error,
   // and a volume whose plugin is missing loses only its record.
   Task<Result<>> remove(std::string name, bool force);

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/log.h"
+#include "model/docker_marker.h"
 #include "sys/netlink/rtnl.h"
 
 namespace panal {
@@ -23,6 +24,7 @@ static constexpr std::array<std::pair<const char*, const char*>, 6> kDockerFiles
 }};
 
 static bool docker_is_present() {
+  if (exists(kDockerDisabledFile)) return false;
   return std::ranges::any_of(
       kDockerFiles, [](const auto& file) { return exists(std::string(file.first) + "/" + file.second); });
 }
