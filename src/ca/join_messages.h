@@ -40,6 +40,7 @@ struct JoinRequest {
   std::string secret, csr, availability;
   std::string certificate;  // Replaces the secret when a node renews an expired certificate.
   std::string version;      // Panal's version; empty up to 0.4.0.
+  std::string node_id;      // Of an imported node that has never connected. Empty for a new node.
 };
 template <class A>
 void fields(A& a, JoinRequest& j) {
@@ -48,6 +49,7 @@ void fields(A& a, JoinRequest& j) {
   a("Availability", j.availability);
   a.opt("Certificate", j.certificate);
   a.opt("Version", j.version);
+  a.opt("NodeID", j.node_id);
 }
 
 struct JoinResponse {

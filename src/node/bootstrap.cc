@@ -79,7 +79,7 @@ Task<Result<>> SwarmBootstrap::join(Admission admission) {
 }
 
 Task<Result<>> SwarmBootstrap::create(InitOptions options) {
-  CO_TRYV(co_await begin_membership(options, /*cluster_id=*/""));
+  CO_TRYV(co_await begin_membership(options, options.cluster_id));
   const Membership& membership = deps_.identity.membership();
 
   // A swarm always starts with a generated root. One that the user supplies replaces it by a rotation.
@@ -189,7 +189,7 @@ Task<Result<>> SwarmBootstrap::begin_membership(const InitOptions& options, std:
   CO_TRY(const NetworkFacts facts, co_await gather_network_facts(deps_.network, options.advertise));
   CO_TRY(const NodeAddresses addresses, choose_addresses(address_options(options), facts, /*observed=*/""));
   Membership membership{addresses};
-  membership.node_id = deps_.entropy.swarm_id();
+  membership.node_id = options.node_id.empty() ? deps_.entropy.swarm_id() : options.node_id;
   membership.cluster_id = cluster_id.empty() ? deps_.entropy.swarm_id() : cluster_id;
   membership.role = NodeRole::kManager;
   membership.data_port = options.data_port;

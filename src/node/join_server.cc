@@ -23,6 +23,15 @@ static JoinResponse make_join_response(const Store& store, const std::string& no
   return response;
 }
 
+// A join token must not let its holder pose as a member, or revive the ID of a removed node. A node reports
+// its version when it first connects.
+static Result<> check_is_unclaimed(const Store& store, const std::string& node_id, NodeRole role) {
+  const Node* node = store.node(node_id);
+  if (node && node->spec.role == role && node->description.engine_version.empty() && node->raft_id == 0)
+    return {};
+  return fail(Code::kForbidden, "the swarm does not await a " + std::string(name_of(role)) + " with this ID");
+}
+
 JoinServer::JoinServer(Loop& loop, Entropy& entropy, SwarmNode& swarm)
     : loop_(loop), entropy_(entropy), swarm_(swarm) {
   Transport& transport = swarm_.transport();
@@ -64,7 +73,8 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   if (role == NodeRole::kManager) CO_TRYV(check_manager_release(store, "this node", version));
 
   Node node;
-  node.meta.id = entropy_.swarm_id();
+  node.meta.id = request.node_id.empty() ? entropy_.swarm_id() : request.node_id;
+  if (!request.node_id.empty()) CO_TRYV(check_is_unclaimed(store, request.node_id, role));
   node.spec.role = role;
   if (!request.availability.empty() && !from_name(request.availability, node.spec.availability))
     co_return fail(Code::kInvalid, "invalid availability " + request.availability);
@@ -73,7 +83,7 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
 
   Command command;
   command.time = loop_.wall_now();
-  command.put(Kind::kNode, node);
+  if (request.node_id.empty()) command.put(Kind::kNode, node);
   CO_TRYV(co_await manager->propose(std::move(command)));
 
   JoinResponse response = make_join_response(store, node.meta.id, role, certificate);

@@ -110,7 +110,8 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
       encode_json(JoinRequest{.secret = attempt->token.secret,
                               .csr = csr.certificate,
                               .availability = std::string(name_of(attempt->options.availability)),
-                              .version = kVersion});
+                              .version = kVersion,
+                              .node_id = attempt->options.node_id});
 
   Result<std::string> body = fail(Code::kUnavailable, "no manager address was given");
   for (const auto& remote : attempt->options.remotes) {

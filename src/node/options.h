@@ -19,6 +19,7 @@ struct InitOptions {
   ClusterSettings spec;
   CaConfig ca_config;
   Availability availability = Availability::kActive;
+  std::string node_id, cluster_id;  // Those that a migration keeps. If they are empty, they are random.
 };
 
 struct JoinOptions {
@@ -26,6 +27,7 @@ struct JoinOptions {
   std::set<std::string> bridges;  // The bridges of this node's networks.
   std::vector<std::string> remotes;
   Availability availability = Availability::kActive;
+  std::string node_id;  // Of an imported node, whose place this one takes.
 };
 
 template <class Options>

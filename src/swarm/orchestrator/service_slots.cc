@@ -127,26 +127,31 @@ const ClusterTask* ServiceSlots::current_task(const Slot& slot) const {
   return found;
 }
 
-const ClusterTask* ServiceSlots::create_task(Slot& slot, ClusterTask task) {
-  task.meta.id = draft.new_id();
-  task.meta.created = draft.now;
+ClusterTask make_task(ClusterTask task, const Service& service, std::string id, WallTime now) {
+  task.meta.id = std::move(id);
+  task.meta.created = now;
   task.service_id = service.meta.id;
   task.service_name = service.spec.name;
   task.service_labels = service.spec.labels;
   task.registry_auth = service.registry_auth;
-  task.slot = slot.number;
-  task.node_id = slot.node_id;
   task.spec = service.spec.task;
   task.spec_version = service.spec_version;
   task.belongs_to_job = is_job(service.spec.mode);
-  // The scheduler prefers `next_node`, which has prefetched the image for this task.
-  if (is_singleton(service) && !slot.tasks.empty() && slot.tasks.back()->next_node != kNoNextNode)
-    task.next_node = slot.tasks.back()->next_node;
   task.reports_usage = service.scaled_replicas != 0;
   task.reports_requests = task.reports_usage && counts_requests(service.spec);
   task.status.state = TaskState::kNew;
-  task.status.time = draft.now;
+  task.status.time = now;
   task.status.message = "created";
+  return task;
+}
+
+const ClusterTask* ServiceSlots::create_task(Slot& slot, ClusterTask task) {
+  task = make_task(std::move(task), service, draft.new_id(), draft.now);
+  task.slot = slot.number;
+  task.node_id = slot.node_id;
+  // The scheduler prefers `next_node`, which has prefetched the image for this task.
+  if (is_singleton(service) && !slot.tasks.empty() && slot.tasks.back()->next_node != kNoNextNode)
+    task.next_node = slot.tasks.back()->next_node;
   draft.put(task);
   slot.tasks.push_back(draft.task(task.meta.id));
   return slot.tasks.back();

@@ -18,6 +18,9 @@ struct Slot {
   TaskList tasks;  // oldest first
 };
 
+// Completes `task` as a new task of the service's current spec, without a slot or a node.
+ClusterTask make_task(ClusterTask task, const Service& service, std::string id, WallTime now);
+
 class ServiceSlots {
  public:
   // The constructor already writes tasks to the draft: it orphans those of removed nodes, moves those that
