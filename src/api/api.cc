@@ -63,6 +63,7 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_node_resource_routes(*this);
   add_build_routes(*this);
   add_doctor_routes(*this);
+  add_import_routes(*this);
   serve_forwarded_task_requests(*this);
 }
 

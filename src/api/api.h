@@ -177,6 +177,7 @@ void add_task_stats_routes(Api&);
 void add_node_resource_routes(Api&);
 void add_build_routes(Api&);
 void add_doctor_routes(Api&);
+void add_import_routes(Api&);
 // The daemon calls this one, because it creates `certificates` after the Api.
 void add_ingress_settings_routes(Api&, IngressCertificates& certificates);
 

@@ -33,8 +33,9 @@ Task<Result<Command>> propose_with_retry(ApiDeps& deps, Manager& manager, Comman
     CO_TRY(Command command, build(control_context(deps, manager)));
     const auto result = co_await manager.propose(command);
     if (result) co_return command;
-    // kOutOfSequence means that another write has changed an object since the command was built.
-    if (!result.error().is(kOutOfSequence) || retries == kMaxProposalRetries) co_return fail(result.error());
+    const bool is_outdated =
+        result.error().is(kOutOfSequence) || (command.base_index && result.error().code == Code::kConflict);
+    if (!is_outdated || retries == kMaxProposalRetries) co_return fail(result.error());
     CO_TRYV(co_await manager.catch_up());
   }
 }
@@ -53,6 +54,12 @@ Result<bool> parse_rollback_param(const HttpRequest& request) {
   if (!value.empty() && value != "none" && value != "previous")
     return fail(Code::kInvalid, "unrecognized rollback option " + value);
   return value == "previous";
+}
+
+Result<> check_swarm_id(const std::string& id) {
+  if (id.size() == 25 && id.find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz") == std::string::npos)
+    return {};
+  return fail(Code::kInvalid, "an ID must have 25 digits or lower-case letters");
 }
 
 std::string resolve_self(const ApiDeps& deps, const std::string& name) {

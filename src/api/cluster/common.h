@@ -34,6 +34,8 @@ Task<Result<Command>> propose_with_retry(ApiDeps& deps, Manager& manager,
 Result<uint64_t> parse_version_param(const HttpRequest& request, std::string_view kind);
 // Parses ?rollback=, which is "previous", "none" or absent. Returns true for "previous".
 Result<bool> parse_rollback_param(const HttpRequest& request);
+// Checks an ID that a client has chosen for an object of the swarm.
+Result<> check_swarm_id(const std::string& id);
 // Replaces the node name "self" with this node's ID.
 std::string resolve_self(const ApiDeps& deps, const std::string& name);
 // Returns the fields that all objects have in a response.

@@ -111,24 +111,6 @@ static Task<Result<>> handle_inspect_service(ApiDeps& deps, Call& call) {
 
 // ---- Writes
 
-static bool has_field(const Json& object, std::string_view name) {
-  const Json* value = find_field(object.get_object(), name);
-  return value && !value->is_null();
-}
-
-// Decodes and normalizes the spec of a request, and records which optional sections the client sent (see
-// spec_view.h).
-static Result<ServiceSpec> parse_service_spec(const control::Context& context, const Json& request) {
-  TRY(auto spec, from_json<ServiceSpec>(request));
-  const Json* mode = request.is_object() ? find_field(request.get_object(), "Mode") : nullptr;
-  if (mode && mode->is_object() && has_field(*mode, "Replicated") && has_field(*mode, "Global"))
-    return fail(Code::kInvalid, "must specify only one service mode");
-  spec.task.placement.image_platforms.clear();  // Only the daemon sets them.
-  control::normalize_service_spec(context, spec);
-  spec.sent_sections = sections_in(request, spec);
-  return spec;
-}
-
 // Validates X-Registry-Auth and returns it still encoded, or "" if it holds no credentials.
 static Result<std::string> registry_auth_header(const Call& call) {
   const std::string header = call.request().header("x-registry-auth");

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "model/cluster_json.h"
+#include "swarm/control/services.h"
 
 namespace panal {
 
@@ -103,7 +104,8 @@ void insert_defaults(ServiceSpec& spec) {
 
 }  // namespace
 
-std::vector<std::string> sections_in(const Json& request, const ServiceSpec& spec) {
+// Returns the optional sections that are present in a request body. `spec` is the parsed request.
+static std::vector<std::string> sections_in(const Json& request, const ServiceSpec& spec) {
   std::vector<std::string> sent;
   for (const Section& section : sections_of(spec))
     if (is_present(request, section)) sent.push_back(section.path);
@@ -137,6 +139,22 @@ Json task_spec_view(const TaskSpec& task, const Service* service) {
   spec.task.runtime.clear();
   if (service) spec.sent_sections = service->spec.sent_sections;
   return spec_view(std::move(spec), Defaults::kOmit).at("TaskTemplate");
+}
+
+static bool has_field(const Json& object, std::string_view name) {
+  const Json* value = find_field(object.get_object(), name);
+  return value && !value->is_null();
+}
+
+Result<ServiceSpec> parse_service_spec(const control::Context& context, const Json& request) {
+  TRY(auto spec, from_json<ServiceSpec>(request));
+  const Json* mode = request.is_object() ? find_field(request.get_object(), "Mode") : nullptr;
+  if (mode && mode->is_object() && has_field(*mode, "Replicated") && has_field(*mode, "Global"))
+    return fail(Code::kInvalid, "must specify only one service mode");
+  spec.task.placement.image_platforms.clear();  // Only the daemon sets them.
+  control::normalize_service_spec(context, spec);
+  spec.sent_sections = sections_in(request, spec);
+  return spec;
 }
 
 }  // namespace panal

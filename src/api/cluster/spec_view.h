@@ -3,14 +3,14 @@
 // and tools compare the response with their request. `ServiceSpec::sent_sections` records those sections.
 #pragma once
 #include "base/json.h"
-#include "model/cluster.h"
+#include "swarm/control/context.h"
 
 namespace panal {
 
 enum class Defaults { kOmit, kInsert };
 
-// The optional sections that are present in a request body. `spec` is the parsed request.
-std::vector<std::string> sections_in(const Json& request, const ServiceSpec& spec);
+// Decodes and normalizes the spec of a request, and records which optional sections the client sent.
+Result<ServiceSpec> parse_service_spec(const control::Context& context, const Json& request);
 // Renders a spec with the sections that the client sent. kInsert adds the defaults, for ?insertDefaults.
 Json spec_view(ServiceSpec spec, Defaults defaults);
 // The spec of a task, in the notation of its service. `service` is null if the service was removed.

@@ -80,6 +80,7 @@ struct SwarmInitRequest {
   int subnet_size = 0;
   bool force = false, autolock = false;
   std::string availability;
+  std::string node_id, cluster_id, unlock_key;
   Json spec;
 };
 template <class A>
@@ -94,6 +95,20 @@ void fields(A& a, SwarmInitRequest& request) {
   a("Availability", request.availability);
   a("Spec", request.spec);
   a("AutoLockManagers", request.autolock);
+  a("PanalNodeID", request.node_id);
+  a("PanalClusterID", request.cluster_id);
+  a("PanalUnlockKey", request.unlock_key);
+}
+
+// Applies the values that a swarm from Docker keeps.
+static Result<> keep_identity(const SwarmInitRequest& request, InitOptions& options) {
+  for (const std::string& id : {request.node_id, request.cluster_id})
+    if (!id.empty()) TRYV(check_swarm_id(id));
+  options.node_id = request.node_id;
+  options.cluster_id = request.cluster_id;
+  if (request.unlock_key.empty()) return {};
+  TRY(options.spec.unlock_key, parse_unlock_key(request.unlock_key));
+  return {};
 }
 
 static Result<std::string> require_listen_address(const std::string& input) {
@@ -125,13 +140,14 @@ static Task<Result<>> handle_init(ApiDeps& deps, Call& call) {
   CO_TRYV(read_swarm_spec(body.spec, options.spec, options.ca_config, autolock));
   // The API accepts AutoLockManagers both at the top level and in Spec.EncryptionConfig.
   if (autolock || body.autolock) options.spec.unlock_key = make_unlock_key(deps.entropy);
+  CO_TRYV(keep_identity(body, options));
   CO_TRY(const std::string id, co_await deps.swarm.driver().init(std::move(options)));
   co_await deps.networks.kernel().sync_firewall();  // other nodes may connect after this response
   co_return co_await call.reply_json(200, Json(id));
 }
 
 struct SwarmJoinRequest {
-  std::string listen, advertise, data_path, token, availability;
+  std::string listen, advertise, data_path, token, availability, node_id;
   std::vector<std::string> remotes;
 };
 template <class A>
@@ -141,6 +157,7 @@ void fields(A& a, SwarmJoinRequest& request) {
   a("DataPathAddr", request.data_path);
   a("RemoteAddrs", request.remotes);
   a("JoinToken", request.token);
+  a("PanalNodeID", request.node_id);
   a("Availability", request.availability);
 }
 
@@ -153,6 +170,7 @@ static Task<Result<>> handle_join(ApiDeps& deps, Call& call) {
   options.advertise = body.advertise;
   options.token = body.token;
   options.remotes = body.remotes;
+  options.node_id = body.node_id;
   if (!body.availability.empty() && !from_name(lower(body.availability), options.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
   CO_TRYV(co_await deps.swarm.driver().join(std::move(options)));
