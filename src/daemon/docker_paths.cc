@@ -10,6 +10,7 @@
 #include "base/fd.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "model/docker_marker.h"
 #include "sys/process/find_program.h"
 
 namespace panal {
@@ -61,7 +62,7 @@ void unmount_views(const std::string& data_root) {
 
 // Returns the reason that /var/lib/docker must not be modified, or "" if there is none.
 std::string mount_conflict(const std::string& data_root) {
-  if (is_docker_installed()) return "Docker is installed";
+  if (is_docker_installed() && !exists(kDockerDisabledFile)) return "Docker is installed";
   if (is_symlink(kDockerRoot)) return "it is a symlink";
   for (const char* directory : kDirectories) {
     const std::string target = kDockerRoot + directory;

@@ -2,7 +2,6 @@
 // components, and runs the daemon.
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -22,6 +21,8 @@
 #include "daemon/docker_paths.h"
 #include "daemon/host_facts.h"
 #include "daemon/idle_memory.h"
+#include "daemon/kernel_entropy.h"
+#include "daemon/migration_commands.h"
 #include "daemon/root_directories.h"
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
@@ -57,15 +58,6 @@
 
 namespace panal {
 namespace {
-
-class KernelEntropy final : public Entropy {
- public:
-  std::string bytes(size_t count) override {
-    std::string out(count, '\0');
-    CHECK(::getrandom(out.data(), count, 0) == static_cast<ssize_t>(count));
-    return out;
-  }
-};
 
 // Reads the default seccomp profile, and adds it to the security options in `info`.
 Result<SeccompProfiles> prepare_seccomp(const DaemonOptions& options, SystemInfo& info) {
@@ -473,6 +465,8 @@ int main(int argc, char** argv) {
   if (args.size() == 2 && args[0] == kWatchdogFlag) return watchdog_main(args[1]);
   // This must also work with invalid settings.
   if (std::erase(args, "--diagnose") > 0) return print_host_report(args);
+  if (std::erase(args, "--check-import") > 0) return print_import_problems(args);
+  if (args.size() == 2 && args[0] == "--forget-imports") return forget_imports(args[1]);
   auto options = parse_options(args);
   if (!options) {
     std::fprintf(stderr, "panald: %s\nSee 'panal daemon --help'.\n", options.error().message.c_str());

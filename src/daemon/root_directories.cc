@@ -81,17 +81,18 @@ Result<Fd> lock_exec_root(const std::string& exec_root) {
   });
 }
 
+static Result<Fd> lock_root(const std::string& description, const std::string& path) {
+  return lock_file(path + "/panald.lock", 0600, [&](const std::string& holder) {
+    return "failed to start daemon: the " + description + " " + path + " is in use by " + holder;
+  });
+}
+
+Result<Fd> lock_data_root(const std::string& data_root) { return lock_root("data root", data_root); }
+
 Result<InstanceLocks> acquire_instance_locks(const DaemonOptions& options) {
   InstanceLocks out;
-  const auto in_use = [](const std::string& description, const std::string& path) {
-    return [description, path](const std::string& holder) {
-      return "failed to start daemon: the " + description + " " + path + " is in use by " + holder;
-    };
-  };
-  TRY(out.data_root,
-      lock_file(options.data_root + "/panald.lock", 0600, in_use("data root", options.data_root)));
-  TRY(out.exec_root,
-      lock_file(options.exec_root + "/panald.lock", 0600, in_use("exec root", options.exec_root)));
+  TRY(out.data_root, lock_data_root(options.data_root));
+  TRY(out.exec_root, lock_root("exec root", options.exec_root));
   TRY(out.pidfile, lock_file(options.pidfile, 0644, [&options](const std::string& holder) {
         return "failed to start daemon, ensure panald is not running or delete " + options.pidfile + ": " +
                holder + " is still running";

@@ -26,5 +26,6 @@ struct InstanceLocks {
 Result<InstanceLocks> acquire_instance_locks(const DaemonOptions& options);
 // Locks the exec root, which must exist, so that --remove-firewall-rules fails while a daemon is using it.
 Result<Fd> lock_exec_root(const std::string& exec_root);
+Result<Fd> lock_data_root(const std::string& data_root);
 
 }  // namespace panal
