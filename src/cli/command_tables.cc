@@ -26,6 +26,7 @@ std::span<const CommandTable> all_commands() {
       config_commands(),
       swarm_maintenance_commands(),
       swarm_upgrade_commands(),
+      migrate_commands(),
       ui_commands(),
       doctor_commands(),
       ingress_commands(),
@@ -51,6 +52,7 @@ std::string_view group_description(std::string_view group) {
       {"ingress", "Serve services by host name, over HTTP and HTTPS"},
       {"secret", "Manage secrets, such as passwords and keys, for services"},
       {"config", "Manage configuration files for services"},
+      {"migrate", "Switch from Docker to Panal, and back"},
   };
   const auto found = std::ranges::find(kGroups, group, &std::pair<std::string_view, std::string_view>::first);
   return found == std::end(kGroups) ? "" : found->second;

@@ -19,6 +19,7 @@
 #include "cli/compose/compose.h"
 #include "cli/lab_command.h"
 #include "cli/markdown_reference.h"
+#include "cli/migrate/node/agent.h"
 #include "cli/options/validation.h"
 #include "cli/plugins.h"
 #include "cli/system/version.h"
@@ -226,8 +227,8 @@ static int dispatch(const Invocation& invocation, const std::vector<std::string>
   return report_unknown_command(invocation, args);
 }
 
-// Runs the hidden commands behind shell completion and the generated documentation. Returns nullopt for any
-// other command.
+// Runs the hidden commands behind shell completion, `migrate` and the generated documentation. Returns
+// nullopt for any other command.
 static std::optional<int> run_hidden_command(const Invocation& invocation) {
   const std::vector<std::string>& argv = invocation.argv;
   if (argv.empty()) return std::nullopt;
@@ -237,6 +238,8 @@ static std::optional<int> run_hidden_command(const Invocation& invocation) {
       return complete_daemon(invocation.bin_dir + "/panald", argv.back());
     return complete({argv.begin() + 1, argv.end()});
   }
+  if (argv[0] == "__migrate-agent") return migrate::run_agent(invocation.bin_dir);
+  if (argv[0] == "__migrate-guard") return migrate::run_guard(invocation.bin_dir);
   if (argv[0] != "__reference") return std::nullopt;
   const bool is_markdown = argv.size() == 2 && argv[1] == "markdown";
   return print_text(is_markdown ? markdown_reference() : all_commands_help() + compose::reference_text());

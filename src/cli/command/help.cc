@@ -196,7 +196,7 @@ std::string root_help(const std::string& program) {
       {"Work with images and registries",
        "image builder login logout push tag search history save load import rmi"},
       {"Manage networks and storage", "network volume system"},
-      {"Set up", "install uninstall daemon lab context completion"},
+      {"Set up", "install migrate uninstall daemon lab context completion"},
   };
   std::string out =
       "Usage:  " + program +

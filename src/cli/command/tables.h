@@ -70,6 +70,7 @@ CommandTable secret_commands();
 CommandTable config_commands();
 CommandTable swarm_maintenance_commands();
 CommandTable swarm_upgrade_commands();
+CommandTable migrate_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable ingress_commands();

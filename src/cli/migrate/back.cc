@@ -1,0 +1,110 @@
+// Implements `panal migrate back`, and the rollback of a migration that has failed.
+#include <ranges>
+
+#include "base/text.h"
+#include "base/text_encoding.h"
+#include "base/time.h"
+#include "cli/migrate/commands.h"
+#include "cli/migrate/connections.h"
+
+namespace panal::cli::migrate {
+
+static constexpr size_t kMaxKeyFileBytes = 4096;
+
+Result<> roll_back(const Links& links) {
+  // A node that fails a step repeats it by itself once its connection is closed, so the others go on.
+  std::vector<std::string> errors;
+  const auto attempt = [&errors](const auto& result) {
+    if (!result && std::ranges::count(errors, result.error().message) == 0)
+      errors.push_back(result.error().message);
+  };
+  const auto others = std::span(links).subspan(1);
+  attempt(call_all(others, "follow"));
+  const auto key = links[0]->call("decide-rollback");
+  // The other nodes must not leave Panal unless the first manager does.
+  if (key) {
+    attempt(call_all(links, "leave-panal"));
+    attempt(call_all(links, "start-docker", [&key](const NodeLink& link) {
+      return JsonObject{{"UnlockKey", link.is_manager ? str(*key) : ""}};
+    }));
+    attempt(links[0]->call("resume-swarm"));
+    for (const auto& link : std::views::reverse(links)) {
+      const auto notes = link->call("complete-rollback");
+      attempt(notes);
+      for (const std::string& note : strings_at(notes.value_or(nullptr), {}))
+        say((link->name.empty() ? "" : link->name + ": ") + note);
+    }
+  }
+  attempt(key);
+  if (errors.empty()) return {};
+  return fail(Code::kUnavailable,
+              "The rollback is not complete:\n" + join(errors, "\n") +
+                  "\nEach node keeps trying by itself. Fix the cause, and run 'panal migrate back' to "
+                  "see the result.");
+}
+
+// Fails if the rollback cannot work, or would revert changes without --force.
+static Result<> check_rollback(const Session& session, const Json& status, const Links& links,
+                               std::vector<std::string> risks) {
+  std::string obstacles;
+  if (const int64_t deadline = int_at(status, {"RollbackDeadline"});
+      deadline != 0 && ::time(nullptr) > deadline)
+    risks.push_back("a certificate of Docker's swarm expired on " +
+                    rfc3339(WallTime(deadline * 1s)).substr(0, 10) + ", so its node must join again");
+  std::string key;
+  if (session.args.has("unlock-key-file")) {
+    TRY(const std::string bytes, read_file(session.args.get("unlock-key-file"), kMaxKeyFileBytes));
+    TRY(const std::string text, decode_text_file(bytes));
+    key = trim(text);
+  }
+  TRY(const auto results, call_all(links, "list-changes", [&](const NodeLink& link) {
+        return JsonObject{{"UnlockKey", &link == links[0].get() ? key : ""}};
+      }));
+  for (size_t i = 0; i < links.size(); ++i) {
+    const std::string prefix = links[i]->name.empty() ? "" : links[i]->name + ": ";
+    for (const std::string& change : strings_at(results[i], {"Changes"})) risks.push_back(prefix + change);
+    for (const std::string& obstacle : strings_at(results[i], {"Obstacles"}))
+      obstacles += "\n  " + prefix + obstacle;
+  }
+  if (const std::string first = string_at(status, {"FirstManager"});
+      !first.empty() && !bool_at(results[0], {"HasFirstManagerReturned"}))
+    return fail(Code::kConflict, "the whole swarm must return together: run this command on " + first);
+  if (session.args.get_bool("use-old-copies"))
+    risks.emplace_back(
+        "on a node whose data root is lost, the volumes get their data from before the migration, or are "
+        "empty");
+  if (!obstacles.empty()) return fail(Code::kConflict, "Nothing was changed, because:" + obstacles);
+  if (risks.empty()) return {};
+  say("Since the migration:\n  " + join(risks, "\n  "));
+  if (session.args.get_bool("force")) return {};
+  return fail(
+      Code::kConflict,
+      "Nothing was changed. Docker would get the current data of all volumes, but everything else as it was "
+      "before the migration. Use --force to accept that.");
+}
+
+Result<int> migrate_back(Session& session) {
+  Links links(1);
+  TRY(links[0], connect_locally(session));
+  const JsonObject lock_arguments{{"UseOldCopies", session.args.get_bool("use-old-copies")}};
+  TRY(const Json status, links[0]->call("lock", lock_arguments));
+  const std::string state = string_at(status, {"State"});
+  if (state == "finished")
+    return fail(Code::kConflict,
+                "there is no way back, because 'panal migrate finish' has deleted Docker's data");
+  if (state != "migrated") {
+    say("This machine runs Docker, and nothing is left to roll back.");
+    return 0;
+  }
+  TRY(auto unreachable, connect_to_migrated_nodes(session, status, links, lock_arguments));
+  for (std::string& error : unreachable)
+    error += "; it keeps running Panal until you run 'panal migrate back' there";
+  TRYV(check_rollback(session, status, links, std::move(unreachable)));
+  TRYV(roll_back(links));
+  say(std::string("\nDocker serves again") +
+      (session.args.get_bool("use-old-copies") ? "" : ", with the current data") +
+      ". Panal is stopped and disabled, and keeps its images.");
+  return 0;
+}
+
+}  // namespace panal::cli::migrate
