@@ -108,5 +108,6 @@ class GeneratorTest(unittest.TestCase):
 
     def test_docker_service_is_an_alias_only_without_docker(self):
         self.assertEqual(self.generate({}), ["docker.service", "/usr/lib/systemd/system/panal.service"])
-        self.assertEqual(self.generate({"lib/systemd/system/docker.service": ""}), ["docker.service.d/panal.conf"])
+        for_migrations = ["docker.socket.d/panal.conf", "panal-migration.service", "multi-user.target.wants/panal-migration.service", "../panal-migration.service"]
+        self.assertCountEqual(self.generate({"lib/systemd/system/docker.service": ""}), ["docker.service.d/panal.conf", *for_migrations])
         self.assertEqual(self.generate({"etc/systemd/system/docker.service.d/override.conf": "[Service]\nExecStart=\nExecStart=/usr/bin/dockerd\n"}), [])

@@ -1,0 +1,1 @@
+"""`panal migrate`, on systems with Debian's Docker under systemd."""
