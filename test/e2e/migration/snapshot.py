@@ -94,7 +94,7 @@ def container_view(host, container, image_names):
     random_ports = container["HostConfig"]["PublishAllPorts"] or any(not binding["HostPort"] for bindings in container["HostConfig"]["PortBindings"].values() for binding in bindings)
     settings["Ports"] = {port: sorted(binding["HostIp"] + ("" if random_ports else ":" + binding["HostPort"]) for binding in bindings)
                          for port, bindings in (settings["Ports"] or {}).items() if bindings and is_up}
-    # Docker creates the default bridge anew at every start.
+    # Docker recreates the default bridge at every start.
     for name, endpoint in settings["Networks"].items():
         if name == "bridge" or not is_up:
             endpoint["NetworkID"] = None

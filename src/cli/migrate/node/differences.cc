@@ -118,7 +118,7 @@ std::vector<std::string> find_differences(const Inventory& inventory, const Layo
            inventory.other_containers, notes);
   if (const auto& swarm = inventory.swarm) {
     notes.emplace_back(
-        "Tasks start anew, on the same nodes. Their logs, the task history and the join tokens do not move.");
+        "Tasks are recreated on their nodes. Their logs, the task history and the join tokens do not move.");
     describe(service_differences(), swarm->services, notes);
     describe({{[](const Json& n) {
                  return string_at(n, {"Driver"}) == "bridge" &&
