@@ -121,6 +121,16 @@ class _Lifecycle:
 class Debian13Test(_Lifecycle, _SystemCase):
     root = "debian-13"
 
+    def test_docker_service_becomes_an_alias_only_while_the_daemon_is_stopped(self):
+        """Otherwise, the systemd of Debian 12 can forget the daemon."""
+        unit = "/usr/lib/systemd/system/docker.service"
+        self.system.install().check()
+        before = self.sh("systemctl show -P MainPID panal").line
+        self.sh(f"printf '[Service]\\nExecStart=/bin/true\\n' > {unit}; systemctl daemon-reload; rm {unit}; systemctl daemon-reload").check()
+        self.assertEqual(self.sh("systemctl show -P Id docker; systemctl show -P MainPID panal").lines, ["docker.service", before])
+        self.assertNotIn(self.sh("systemctl restart docker && systemctl reload docker && systemctl show -P MainPID panal").check().line, (before, "0"))
+        self.assertEqual(self.sh("systemctl stop docker && systemctl daemon-reload && systemctl show -P Id docker").check().line, "panal.service")
+
     def test_dns_queries_wait_for_a_crashed_daemon(self):
         self.system.install().check()
         self.system.load("hostname")
