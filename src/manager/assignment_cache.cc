@@ -151,6 +151,7 @@ void AssignmentCache::rebuild(const Store& store) {
   ++generation_;
   affected_.all_nodes = true;
   log_driver_ = store.cluster.log_driver;
+  restore_holds_ = store.cluster.restore_holds;
   const auto add_table = [&](Kind kind, const auto& table) {
     for (const auto& [id, object] : table) update_rows(store, kind, id);
   };
@@ -166,11 +167,13 @@ void AssignmentCache::rebuild(const Store& store) {
   compact();
 }
 
-// Updates the rows of the cluster settings. If the default log driver has changed, this adds all tasks to
-// `tasks`, because their rows include it.
+// Updates the rows of the cluster settings. If the default log driver or the holds of a restore have
+// changed, this adds all tasks to `tasks`, because their rows depend on both.
 void AssignmentCache::update_cluster_rows(const Store& store, std::set<std::string>& tasks) {
   update_rows(store, Kind::kCluster, "");
-  if (std::exchange(log_driver_, store.cluster.log_driver) == store.cluster.log_driver) return;
+  if (log_driver_ == store.cluster.log_driver && restore_holds_ == store.cluster.restore_holds) return;
+  log_driver_ = store.cluster.log_driver;
+  restore_holds_ = store.cluster.restore_holds;
   for (const auto& [id, task] : store.tasks) tasks.insert(id);
 }
 

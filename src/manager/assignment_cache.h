@@ -92,6 +92,7 @@ class AssignmentCache {
   // Counts the rebuilds. A cursor of an earlier generation starts over.
   uint64_t generation_ = 0;
   std::optional<LogDriver> log_driver_;  // The default for tasks.
+  RestoreHolds restore_holds_;
 };
 
 }  // namespace panal

@@ -9,6 +9,7 @@
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/table.h"
 #include "swarm/orchestrator/spec_change.h"
+#include "swarm/spec/held_tasks.h"
 #include "swarm/spec/task_template.h"
 
 namespace panal {
@@ -59,7 +60,7 @@ static void add_rows(const Node& n, RowsByKey& rows) {
 // Adds the task for its own node, and an endpoint for each of its overlay networks and the routing mesh.
 static void add_rows(const Store& store, const ClusterTask& t, RowsByKey& rows) {
   if (t.node_id.empty()) return;
-  if (t.status.state >= TaskState::kAssigned) {
+  if (t.status.state >= TaskState::kAssigned && find_restore_hold(store, t).empty()) {
     ClusterTask trimmed;
     // A finished task stays assigned only so that its container and logs exist as long as its record.
     if (is_terminal(t.status.state)) {

@@ -9,6 +9,7 @@
 #include "model/local_volume_use.h"
 #include "model/network.h"
 #include "model/open_enum.h"
+#include "model/restore_holds.h"
 #include "model/swarm_transport.h"
 #include "model/task_devices.h"
 #include "model/task_options.h"
@@ -481,6 +482,9 @@ struct ClusterSettings {
   TransportSettings transport;
   std::vector<LocalVolumeUse> lost_volumes;  // the `local` volumes of removed nodes, oldest first
   IngressSettings ingress;
+  // The settings and the progress of backups and alerts, as JSON by name. See recovery/documents.h.
+  std::map<std::string, std::string> documents;
+  RestoreHolds restore_holds;
 };
 
 // Returns the PEM certificates that nodes trust, starting with the CA that signs.

@@ -571,6 +571,8 @@ void fields(A& a, ClusterSettings& c) {
   transport_field(a, c.transport);
   a.opt("LostVolumes", c.lost_volumes);
   a.opt("Ingress", c.ingress);
+  a.opt("Documents", c.documents);
+  a.opt("RestoreHolds", c.restore_holds);
 }
 
 PANAL_JSON(extern, NodeSpec)

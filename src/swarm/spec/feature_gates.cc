@@ -116,6 +116,7 @@ static std::string release9_feature(const Store& store) {
 
 // Returns a feature of `release` that the swarm uses, or an empty string.
 static std::string feature_in_use(const Store& store, const Release& release) {
+  if (release == kRelease10) return store.cluster.documents.empty() ? "" : kRecoveryFeature;
   if (release == kRelease9) return release9_feature(store);
   if (release == kRelease8) {
     if (!store.volumes.empty()) return kClusterVolumesFeature;
@@ -165,7 +166,8 @@ static std::string feature_in_use(const Store& store, const Release& release) {
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version) {
   // An unknown release passes, and so does this daemon's own version, as in is_older().
   if (version.empty() || version == kVersion) return {};
-  for (const Release& release : {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8, kRelease9})
+  for (const Release& release :
+       {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8, kRelease9, kRelease10})
     if (parse_release(version) < release)
       if (const std::string feature = feature_in_use(store, release); !feature.empty())
         return unsupported_error(hostname, version, feature);
