@@ -38,7 +38,8 @@ NodeVolumes::NodeVolumes(Deps deps)
       access_(context_, leases_, std::bind_front(&NodeVolumes::run_copy, this)),
       restores_(context_, snapshots_, divergence_),
       commands_(context_, snapshots_, sender_, schedules_, backups_, restores_),
-      router_(context_, access_, commands_, lineage_) {
+      router_(context_, access_, commands_, lineage_),
+      trees_(context_, access_, snapshots_, sender_, restores_) {
   copies_.load();
   // An interrupted adoption or copy of diverged data keeps its `local` volume locked across the restart.
   for (const auto& [id, copy] : copies_.all()) {

@@ -9,6 +9,7 @@
 #include "agent/volumes/mover.h"
 #include "agent/volumes/receiver.h"
 #include "agent/volumes/reconciler.h"
+#include "agent/volumes/trees.h"
 #include "swarm/assignments.h"
 
 namespace panal {
@@ -55,6 +56,7 @@ class NodeVolumes {
 
   VolumeAccess& access() { return access_; }
   VolumeOperations& operations() { return router_; }
+  VolumeTrees& trees() { return trees_; }
 
  private:
   void update_peers_and_volume_names(const Assignments& assignments);
@@ -86,6 +88,7 @@ class NodeVolumes {
   VolumeRestores restores_;
   VolumeCommands commands_;
   CommandRouter router_;
+  VolumeTrees trees_;
 
   // The pool's space as last reported. It ignores small changes, so that they cause no new report.
   std::optional<PoolStatus> reported_space_;

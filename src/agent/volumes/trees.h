@@ -1,0 +1,59 @@
+// Gives another program the files of `panal` volumes as plain directories, and takes them back. Off-site
+// backups use it for restic. It works only on this node's copies.
+#pragma once
+#include <list>
+
+#include "agent/volumes/access.h"
+#include "agent/volumes/restores.h"
+#include "agent/volumes/sender.h"
+
+namespace panal {
+
+// A copy that this node could export.
+struct ExportableVolume {
+  std::string name;
+  Labels labels, options;
+  bool is_primary = false;
+  WallTime time;  // A replica has every write before this time.
+};
+
+struct ExportedVolume {
+  std::string name;
+  std::string dir, live_dir;  // They are equal in a pool without snapshots.
+  WallTime time;              // `dir` has every write before this time.
+};
+
+class VolumeTrees {
+ public:
+  using Reader = std::function<Task<void>(std::vector<ExportedVolume>)>;
+  using Writer = std::function<Task<Result<>>(std::string dir)>;
+
+  VolumeTrees(const VolumeContext& context, VolumeAccess& access, VolumeSnapshots& snapshots,
+              VolumeSender& sender, VolumeRestores& restores)
+      : context_(context), access_(access), snapshots_(snapshots), sender_(sender), restores_(restores) {}
+
+  std::vector<ExportableVolume> list() const;
+  // A primary passes the volume's whole group at one instant, and a replica the data that a failover would
+  // start with. The directories last until `reader` returns.
+  Task<Result<>> read(std::string name, Reader reader);
+  // Creates the volume if it is missing, and replaces its data with what `writer` puts in an empty directory.
+  // Returns the name under which the previous data is kept, which is empty if there was none.
+  Task<Result<std::string>> replace(ExportableVolume volume, int64_t size_bytes, Writer writer);
+
+ private:
+  struct Source;
+  Task<Result<>> pin_group(CopyPtr copy, std::list<Source>& sources);
+  Task<Result<>> pin_replica(CopyPtr copy, std::list<Source>& sources);
+  Task<Result<std::vector<ExportedVolume>>> clone(CopyPtr copy);
+  Task<void> remove_clones();
+  Task<void> discard_saved_data(CopyPtr copy, std::string name);
+
+  const VolumeContext& context_;
+  VolumeAccess& access_;
+  VolumeSnapshots& snapshots_;
+  VolumeSender& sender_;
+  VolumeRestores& restores_;
+  AsyncMutex clones_mutex_;
+};
+
+}  // namespace panal
