@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace panal {
 
@@ -24,6 +25,8 @@ struct FetchJob {
   std::string ca_certificates, certificate, key;  // PEM
   std::string host_certs_dir;
   std::string proxy;  // a URL with an explicit port; empty for a direct connection
+  std::string mail_from;
+  std::vector<std::string> mail_to;
 };
 template <class A>
 void fields(A& a, FetchJob& j) {
@@ -45,6 +48,8 @@ void fields(A& a, FetchJob& j) {
   a("key", j.key);
   a("host_certs_dir", j.host_certs_dir);
   a("proxy", j.proxy);
+  a.opt("mail_from", j.mail_from);
+  a.opt("mail_to", j.mail_to);
 }
 
 struct FetchLine {

@@ -39,6 +39,9 @@ struct HttpClientRequest {
   // CAs are trusted in addition to those in certs_dir, and its client certificates are ignored.
   std::string host_certs_dir;
   bool skip_proxy = false;  // Connect directly, whatever the daemon's proxy settings are.
+  // If these are set, `url` is smtp:// or smtps://, and `body` is a mail message.
+  std::string mail_from;
+  std::vector<std::string> mail_to;
 };
 
 struct HttpResponse {

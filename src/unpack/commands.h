@@ -36,4 +36,7 @@ Result<> run_volume_command(const std::string& command, const std::string& job_j
 // HTTP.
 Result<> fetch();
 
+// Off-site backups. The job is the first `job_size` bytes of the input. `ssh` may be empty.
+Result<> run_restic(const std::string& job_size, const std::string& restic, const std::string& ssh);
+
 }  // namespace panal

@@ -195,11 +195,8 @@ constexpr std::array kDeniedSyscalls{
     // Mounts, and other ways out of the sandbox's root and namespaces.
     "mount umount2 pivot_root chroot unshare setns open_by_handle_at",
     "fsopen fsmount fspick fsconfig move_mount open_tree mount_setattr",
-    // Starting programs and servers.
-    "execve execveat fork vfork listen accept accept4",
-    // Other processes.
-    "ptrace process_vm_readv process_vm_writev process_madvise kill tkill tgkill",
-    "pidfd_open pidfd_getfd pidfd_send_signal",
+    // Servers, and the memory and descriptors of other processes.
+    "listen accept accept4 ptrace process_vm_readv process_vm_writev process_madvise pidfd_getfd",
     // Kernel code, and large kernel interfaces that no command needs.
     "init_module finit_module delete_module kexec_load kexec_file_load bpf perf_event_open",
     "keyctl add_key request_key userfaultfd io_uring_setup io_uring_enter io_uring_register",
@@ -208,7 +205,12 @@ constexpr std::array kDeniedSyscalls{
     "quotactl quotactl_fd acct syslog iopl ioperm",
 };
 
-Result<> install_seccomp_filter(NetworkAccess network) {
+constexpr const char* kProcessSyscalls =
+    "execve execveat fork vfork kill tkill tgkill pidfd_open pidfd_send_signal";
+
+enum class Processes { kDenied, kAllowed };
+
+Result<> install_seccomp_filter(NetworkAccess network, Processes processes = Processes::kDenied) {
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return fail(sys_error(errno, "prctl"));
   const std::unique_ptr<void, decltype(&seccomp_release)> owned(seccomp_init(SCMP_ACT_ALLOW),
                                                                 seccomp_release);
@@ -221,14 +223,46 @@ Result<> install_seccomp_filter(NetworkAccess network) {
     // libcurl resolves names in a thread, so clone is allowed with CLONE_THREAD. seccomp cannot inspect the
     // flags of clone3, so that call fails with ENOSYS, and glibc falls back to clone.
     TRYV(deny_syscall(filter, "clone3", ENOSYS));
-    TRYV(deny_syscall(filter, "clone", EPERM, SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0)));
+    TRYV(deny_syscall(filter, "clone", EPERM,
+                      processes == Processes::kDenied
+                          ? SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0)
+                          : SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_NEWUSER, CLONE_NEWUSER)));
   }
+  if (processes == Processes::kDenied)
+    for (const std::string& name : split(kProcessSyscalls, ' ')) TRYV(deny_syscall(filter, name.c_str()));
   for (const char* group : kDeniedSyscalls)
     for (const std::string& name : split(group, ' ')) TRYV(deny_syscall(filter, name.c_str()));
   if (const int set = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1); set != 0)
     return fail(sys_error(-set, "seccomp"));
   const int loaded = seccomp_load(filter);
   if (loaded != 0) return fail(sys_error(-loaded, "seccomp"));
+  return {};
+}
+
+void bind_resolver_files(TreeJob& tree) {
+  for (const char* path :
+       {"/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf", "/etc/host.conf", "/etc/gai.conf"})
+    if (exists(path)) tree.binds.push_back({path, path, true});
+}
+
+Result<> lift_restriction(const std::string& mount_point, uint64_t attribute) {
+  mount_attr attributes{.attr_clr = attribute};
+  if (::mount_setattr(AT_FDCWD, mount_point.c_str(), AT_RECURSIVE, &attributes, sizeof attributes) != 0)
+    return fail(sys_error(errno, "mount_setattr", mount_point));
+  return {};
+}
+
+// Writes the files to the root, which is a tmpfs that has had room only for mount points.
+Result<> write_sandbox_files(const std::map<std::string, std::string>& files) {
+  size_t size_bytes = 2 << 20;
+  for (const auto& [path, content] : files) size_bytes += content.size();
+  const std::string options = "size=" + std::to_string(size_bytes);
+  if (::mount(nullptr, "/", nullptr, MS_REMOUNT | MS_NOSUID | MS_NODEV | MS_NOEXEC, options.c_str()) != 0)
+    return fail(sys_error(errno, "mount", "/"));
+  for (const auto& [path, content] : files) {
+    TRYV(make_dirs(path.substr(0, path.rfind('/'))));
+    TRYV(write_file(path, content));
+  }
   return {};
 }
 
@@ -254,14 +288,34 @@ Result<> enter_sandbox(const TreeJob& tree, XattrAccess attributes,
 
 Result<> enter_network_sandbox(const std::string& dir) {
   TreeJob tree{.root = dir, .read_only = true};
-  for (const char* path :
-       {"/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf", "/etc/host.conf", "/etc/gai.conf"})
-    if (exists(path)) tree.binds.push_back({path, path, true});
+  bind_resolver_files(tree);
   if (auto changed = change_root(tree, NetworkAccess::kHost); !changed)
     return sandbox_error("panal-unpack", changed.error());
   TRYV(set_limits());
   TRYV(keep_capabilities(0));
   return install_seccomp_filter(NetworkAccess::kHost);
+}
+
+Result<> enter_program_sandbox(const ProgramSandbox& sandbox) {
+  if (::unshare(CLONE_NEWUTS | CLONE_NEWIPC) != 0) return fail(sys_error(errno, "unshare"));
+  if (::sethostname(sandbox.hostname.data(), sandbox.hostname.size()) != 0)
+    return fail(sys_error(errno, "sethostname"));
+  std::vector<TreeBind> code = sandbox.programs;
+  for (const char* dir : {"/lib", "/lib64", "/usr/lib", "/usr/lib64"})
+    if (exists(dir)) code.push_back({dir, dir, true});
+  TreeJob tree{.binds = sandbox.binds};
+  tree.binds.insert(tree.binds.end(), code.begin(), code.end());
+  tree.binds.push_back({"/dev/null", "/dev/null", false});
+  bind_resolver_files(tree);
+  TRYV(change_root(tree, NetworkAccess::kHost));
+
+  for (const TreeBind& bind : code) TRYV(lift_restriction(bind.target, MOUNT_ATTR_NOEXEC));
+  TRYV(lift_restriction("/dev/null", MOUNT_ATTR_NODEV));
+  TRYV(write_sandbox_files(sandbox.files));
+  TRYV(set_limits());
+  // The filter sets no_new_privs, so a program does not regain root's other capabilities.
+  TRYV(keep_capabilities(capabilities_for(XattrAccess::kUser)));
+  return install_seccomp_filter(NetworkAccess::kHost, Processes::kAllowed);
 }
 
 }  // namespace panal

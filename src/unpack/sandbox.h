@@ -1,6 +1,7 @@
 // The sandbox that every command of panal-unpack enters before it reads untrusted data.
 #pragma once
 #include <functional>
+#include <map>
 #include <string>
 
 #include "base/result.h"
@@ -21,5 +22,15 @@ Result<> enter_sandbox(const TreeJob& tree, XattrAccess xattr_access = XattrAcce
 // Like enter_sandbox(), but keeps the host's network. The root is the empty directory `dir` plus the files
 // for name resolution.
 Result<> enter_network_sandbox(const std::string& dir);
+
+// What another program sees, in addition to the host's libraries and its files for name resolution.
+struct ProgramSandbox {
+  std::string hostname;
+  std::vector<TreeBind> programs, binds;
+  std::map<std::string, std::string> files;  // by path; they stay in memory
+};
+// Like enter_network_sandbox(), but the process keeps the capabilities for files, and can start `programs`.
+// It can also send signals, so it must be in a PID namespace of its own.
+Result<> enter_program_sandbox(const ProgramSandbox& sandbox);
 
 }  // namespace panal

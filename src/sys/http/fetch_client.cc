@@ -70,7 +70,9 @@ Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
                .certificate = request.certificate,
                .key = request.key,
                .host_certs_dir = request.host_certs_dir,
-               .proxy = std::move(proxy)};
+               .proxy = std::move(proxy),
+               .mail_from = request.mail_from,
+               .mail_to = request.mail_to};
   // The program reads the job from its standard input. It prints JSON lines with its progress, and the last
   // one has the response.
   const Source source = single_chunk_source(encode_json(job));

@@ -46,7 +46,7 @@ static Result<> add_client_certificate(const std::string& dir, Certificates& cer
 Result<Certificates> load_certificates(const FetchJob& job) {
   // CAs in the job replace the system's CAs and certs.d for the server, but not for an HTTPS proxy.
   const bool has_own_cas = !job.ca_certificates.empty();
-  const bool server_uses_cas = job.url.starts_with("https:") && !has_own_cas;
+  const bool server_uses_cas = (job.url.starts_with("https:") || !job.mail_to.empty()) && !has_own_cas;
   const bool proxy_uses_cas = job.proxy.starts_with("https:");
 
   Certificates certificates;

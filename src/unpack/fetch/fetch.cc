@@ -1,6 +1,6 @@
-// Performs one HTTP exchange for the daemon with libcurl. The library is loaded at run time, because linking
-// its forty dependencies would slow the start of every other command. Files are opened before the sandbox is
-// entered. The daemon follows redirects and selects the proxy.
+// Performs one HTTP exchange, or sends one mail, for the daemon with libcurl. The library is loaded at run
+// time, because linking its forty dependencies would slow the start of every other command. Files are opened
+// before the sandbox is entered. The daemon follows redirects and selects the proxy.
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -417,6 +417,34 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
   set(CURLOPT_HTTPHEADER, headers);
 }
 
+// libcurl calls this for the next bytes of a mail.
+size_t on_mail_data(char* buffer, size_t, size_t capacity, void* user) {
+  std::string& rest = static_cast<HttpExchange*>(user)->job.body;
+  const size_t count = rest.copy(buffer, capacity);
+  rest.erase(0, count);
+  return count;
+}
+
+// Turns the request into a mail. A password needs TLS with a valid certificate. Without one, the mail is
+// encrypted if the server offers that, as between mail servers. The caller must free `recipients`.
+void set_mail_options(HttpExchange& exchange, curl_slist*& recipients) {
+  const auto set = [&](CURLoption option, auto value) {
+    exchange.curl.easy_setopt(exchange.easy, option, value);
+  };
+  FetchJob& job = exchange.job;
+  for (const std::string& address : job.mail_to)
+    recipients = exchange.curl.slist_append(recipients, address.c_str());
+  set(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+  set(CURLOPT_MAIL_FROM, job.mail_from.c_str());
+  set(CURLOPT_MAIL_RCPT, recipients);
+  set(CURLOPT_UPLOAD, 1L);
+  set(CURLOPT_READFUNCTION, on_mail_data);
+  set(CURLOPT_READDATA, &exchange);
+  const bool needs_tls = job.url.contains('@') || job.url.starts_with("smtps:");
+  set(CURLOPT_USE_SSL, static_cast<long>(needs_tls ? CURLUSESSL_ALL : CURLUSESSL_TRY));
+  job.skip_verify = !needs_tls;
+}
+
 }  // namespace
 
 // Reads a FetchJob from standard input and performs it. The last line on standard output is a FetchLine with
@@ -450,6 +478,8 @@ Result<> fetch() {
   exchange.easy = exchange.curl.easy_init();
   if (!exchange.easy) return fail(Code::kInternal, "failed to create a libcurl handle");
   set_request_options(exchange, headers);
+  curl_slist* recipients = nullptr;
+  if (!exchange.job.mail_to.empty()) set_mail_options(exchange, recipients);
   set_tls(exchange, certificates);
   // The name was resolved before the sandbox was entered, and CURLOPT_RESOLVE passes the result to libcurl.
   curl_slist* addresses =
@@ -480,6 +510,7 @@ Result<> fetch() {
   exchange.curl.easy_cleanup(exchange.easy);
   exchange.curl.slist_free_all(headers);
   exchange.curl.slist_free_all(addresses);
+  exchange.curl.slist_free_all(recipients);
   return {};
 }
 

@@ -1,0 +1,24 @@
+// Implements BackupHost. restic runs in the sandbox of `panal-unpack restic`.
+#pragma once
+#include "io/backup_host.h"
+#include "sys/loop/asio_loop.h"
+
+namespace panal {
+
+class LinuxBackupHost final : public BackupHost {
+ public:
+  LinuxBackupHost(AsioLoop& loop, std::string unpack_path)
+      : loop_(loop), unpack_path_(std::move(unpack_path)) {}
+
+  Task<Result<>> run_restic(ResticJob job, Source input, Sink output,
+                            std::shared_ptr<CancelToken> cancel) override;
+  Task<TreeChanges> scan(std::string dir, WallTime since) override;
+  Task<Result<>> sync_file_system(std::string dir) override;
+  Task<bool> share_file_system(std::string dir, std::string other_dir) override;
+
+ private:
+  AsioLoop& loop_;
+  const std::string unpack_path_;
+};
+
+}  // namespace panal
