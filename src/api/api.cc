@@ -64,6 +64,8 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_build_routes(*this);
   add_doctor_routes(*this);
   add_import_routes(*this);
+  add_offsite_backup_routes(*this);
+  add_alert_routes(*this);
   serve_forwarded_task_requests(*this);
 }
 

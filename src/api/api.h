@@ -20,6 +20,8 @@
 
 namespace panal {
 
+class Alerts;
+class Backups;
 class DiskUsage;
 class BuildKitServer;
 class IngressCertificates;
@@ -76,7 +78,10 @@ struct ApiDeps {
   ServeHttp serve_http;  // only for the task requests that managers forward over RPC
   DiskUsage& disk;
   VolumeOperations& volume_operations;
-  ProblemMonitor* problems = nullptr;  // set by the daemon before it serves requests
+  // The daemon sets these before it serves requests.
+  ProblemMonitor* problems = nullptr;
+  Backups* backups = nullptr;
+  Alerts* alerts = nullptr;
 };
 
 // Returns the minor version in the request's path (41 for "/v1.41/..."), or that of kDefaultApiVersion.
@@ -178,6 +183,8 @@ void add_node_resource_routes(Api&);
 void add_build_routes(Api&);
 void add_doctor_routes(Api&);
 void add_import_routes(Api&);
+void add_offsite_backup_routes(Api&);
+void add_alert_routes(Api&);
 // The daemon calls this one, because it creates `certificates` after the Api.
 void add_ingress_settings_routes(Api&, IngressCertificates& certificates);
 

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "daemon/config/reload.h"
+#include "daemon/recovery_services.h"
 #include "daemon/system_info.h"
 #include "sys/network/dns_servers.h"
 #include "sys/tls/openssl_web_crypto.h"
@@ -90,6 +91,7 @@ Task<Result<>> Daemon::start_services() {
   CO_TRYV(deps_.swarm.driver().resume());
   CO_TRYV(deps_.swarm.executor().ingress->start());
   monitoring_.start();
+  CO_TRYV(deps_.recovery.start());
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
   co_return Result<>{};
 }
@@ -136,6 +138,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
   monitoring_.stop();
+  deps_.recovery.stop();
   certificates_.stop();
   deps_.swarm.executor().ingress->stop();
   // A build cannot outlive the daemon, so its containers are killed even with live-restore.

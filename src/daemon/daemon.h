@@ -11,6 +11,7 @@
 namespace panal {
 
 class DnsServers;
+class RecoveryServices;
 
 struct DaemonDeps {
   AsioLoop& loop;
@@ -24,6 +25,7 @@ struct DaemonDeps {
   SwarmNode& swarm;
   Api& api;
   HttpServer& server;
+  RecoveryServices& recovery;
   // Passes reloaded settings to the device policy, the registry client and the cluster volumes.
   std::function<void(const DaemonOptions&)> on_reload;
 };

@@ -23,6 +23,7 @@
 #include "daemon/idle_memory.h"
 #include "daemon/kernel_entropy.h"
 #include "daemon/migration_commands.h"
+#include "daemon/recovery_services.h"
 #include "daemon/root_directories.h"
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
@@ -435,6 +436,8 @@ Result<> run(DaemonOptions options) {
   add_upgrade_routes(api, loop, program_dir);
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
+  RecoveryServices recovery(loop, options, *db, cluster_volumes.node.trees(), api.deps(),
+                            program_dir + "/panal-unpack");
   IdleMemory idle_memory(loop, events);
   HttpServer server(
       loop, [&](HttpExchange& exchange) { return idle_memory.track(api.handle(exchange)); },
@@ -447,7 +450,7 @@ Result<> run(DaemonOptions options) {
     cluster_volumes.set_options(new_options);
   };
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
-                 build_services.builder, swarm, api, server, on_reload});
+                 build_services.builder, swarm, api, server, recovery, on_reload});
   run_and_exit(daemon, kernel);
 }
 

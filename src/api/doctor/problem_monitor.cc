@@ -193,6 +193,7 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
     check_volumes(Store(), reports.volumes, report);
   check_images(reports.images, report);
   check_http_ingress(reports.ingress, report);
+  add_more(report);
   return report;
 }
 

@@ -41,6 +41,9 @@ class ProblemMonitor {
   Task<void> refresh_reports();
   void stop() { stop_.cancel(); }
 
+  // Adds the problems of backups and alerts to each list.
+  std::function<void(DoctorReport&)> add_more = [](DoctorReport&) {};
+
  private:
   struct Reports {
     SwarmPaths paths;

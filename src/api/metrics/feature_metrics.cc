@@ -134,6 +134,20 @@ void write_certificate_metrics(Exposition& out, const std::map<std::string, cons
       out.sample(to_timestamp(served.not_after), {{"host", name}, {"source", name_of(served_source(*host))}});
 }
 
+void write_backup_metrics(Exposition& out, const BackupStatus& status) {
+  if (status.target.empty()) return;
+  const BackupAttempt& last = status.state.last;
+  out.gauge("panal_backup_last_complete_timestamp_seconds",
+            "Unix time at which the last complete backup started, or 0.",
+            to_timestamp(status.state.last_complete));
+  if (last.finished == WallTime{}) return;
+  out.gauge("panal_backup_last_attempt_timestamp_seconds",
+            "Unix time at which the last attempt to back up started.", to_timestamp(last.started));
+  out.gauge("panal_backup_last_result",
+            "1, with the result of the last attempt: complete, partial or failed.", 1,
+            {{"result", last.result()}});
+}
+
 // The message is no label, because each change of it would start a new series and reset an alert.
 static MetricLabels problem_labels(const Problem& problem) {
   return {

@@ -2,6 +2,7 @@
 // docs/reference/metrics.md describes each one. Names and labels are frozen once released.
 #pragma once
 #include "api/metrics/exposition.h"
+#include "model/backups.h"
 #include "model/certificates.h"
 #include "model/doctor_report.h"
 #include "model/swarm_paths.h"
@@ -12,6 +13,8 @@ namespace panal {
 struct RouteMetrics;
 
 void write_path_metrics(Exposition& out, const SwarmPaths& paths);
+// Writes nothing unless backups are set up.
+void write_backup_metrics(Exposition& out, const BackupStatus& status);
 void write_problem_metrics(Exposition& out, const DoctorReport& report);
 
 // These functions write nothing if their list is empty.

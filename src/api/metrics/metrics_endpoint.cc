@@ -8,6 +8,8 @@
 #include "api/volumes/view.h"
 #include "base/version.h"
 #include "node/swarm_node.h"
+#include "recovery/backups.h"
+#include "recovery/backups/setup.h"
 
 namespace panal {
 
@@ -123,6 +125,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   write_route_metrics(out, routes);
   write_certificate_metrics(out, known_certificates(deps_.swarm));
   write_volume_metrics(out, volumes);
+  write_backup_metrics(out, read_backup_status(deps_.backups->context()));
   write_problem_metrics(out, problems);
   co_await http.reply(200, out.take(), kExpositionContentType);
 }

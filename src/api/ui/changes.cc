@@ -7,6 +7,8 @@
 #include "api/ui/engine_feed.h"
 #include "api/ui/line_stream.h"
 #include "base/json.h"
+#include "recovery/backups.h"
+#include "recovery/backups/setup.h"
 
 namespace panal {
 
@@ -43,6 +45,12 @@ static Task<std::string> fetch_problems_json(ApiDeps& deps) {
   co_return dump(rows);
 }
 
+static Task<std::string> fetch_backup_json(ApiDeps& deps) {
+  const BackupAttempt last = read_backup_status(deps.backups->context()).state.last;
+  if (last.finished == WallTime{}) co_return "{}";
+  co_return dump(JsonObject{{"time", last.started.time_since_epoch() / 1s}, {"result", last.result()}});
+}
+
 static Task<std::string> fetch_paths_json(ApiDeps& deps) {
   const SwarmPaths paths = co_await collect_paths(deps);
   JsonObject out;
@@ -69,6 +77,10 @@ class PolledFeed {
   // Even an empty list is sent once, because a client keeps its list when it reconnects.
   static PolledFeed problems(ApiDeps& deps, LineStream& stream) {
     return {deps, stream, "problems", fetch_problems_json, ""};
+  }
+
+  static PolledFeed backup(ApiDeps& deps, LineStream& stream) {
+    return {deps, stream, "backup", fetch_backup_json, "{}"};
   }
 
   Duration time_until_poll() const { return std::max<Duration>(next_poll_at_ - deps_.loop.now(), 0s); }
@@ -104,6 +116,7 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   CO_TRYV(co_await stream.send(snapshot));
   PolledFeed paths = PolledFeed::paths(deps, stream);
   PolledFeed problems = PolledFeed::problems(deps, stream);
+  PolledFeed backup = PolledFeed::backup(deps, stream);
   while (!stream.is_disconnected() && deps.swarm.manager() == manager) {
     if (paths.time_until_poll() == 0s) {
       CO_TRYV(co_await paths.poll());
@@ -111,6 +124,7 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
     }
     if (problems.time_until_poll() == 0s) {
       CO_TRYV(co_await problems.poll());
+      CO_TRYV(co_await backup.poll());
       continue;
     }
     CO_TRY(const ClusterFeed::Line line, subscription.next());
@@ -139,9 +153,11 @@ static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
   const std::string snapshot = feed.snapshot();
   CO_TRYV(co_await stream.send(snapshot));
   PolledFeed problems = PolledFeed::problems(deps, stream);
+  PolledFeed backup = PolledFeed::backup(deps, stream);
   while (!stream.is_disconnected() && !deps.swarm.manager() && deps.swarm.is_member() == in_swarm) {
     if (problems.time_until_poll() == 0s) {
       CO_TRYV(co_await problems.poll());
+      CO_TRYV(co_await backup.poll());
       continue;
     }
     if (const auto line = feed.changes()) {

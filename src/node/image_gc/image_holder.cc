@@ -92,19 +92,21 @@ static bool is_known_in_registry(const NamedImage& image, const std::string& ref
          });
 }
 
+std::optional<HeldImage> find_held_image(const Images& images, const std::string& reference) {
+  const auto image = images.catalog().resolve_content(reference);
+  if (!image) return std::nullopt;
+  HeldImage held{.is_copy = image->is_from_peer(), .is_in_registry = is_known_in_registry(*image, reference)};
+  for (const NamedImage& variant : images.catalog().variants_of(*image))
+    held.variants[normalize_platform(variant.platform()).text()] = variant.image->id;
+  return held;
+}
+
 Task<Result<std::string>> ImageHolder::on_list(std::string request) {
   CO_TRY(const auto references, decode_json<std::vector<std::string>>(request));
   if (references.size() > kMaxReferences) co_return fail(Code::kTooLarge, "too many images in one request");
   std::map<std::string, HeldImage> held;
-  for (const std::string& reference : references) {
-    const auto image = images_.catalog().resolve_content(reference);
-    if (!image) continue;
-    HeldImage& entry = held[reference];
-    entry.is_copy = image->is_from_peer();
-    entry.is_in_registry = is_known_in_registry(*image, reference);
-    for (const NamedImage& variant : images_.catalog().variants_of(*image))
-      entry.variants[normalize_platform(variant.platform()).text()] = variant.image->id;
-  }
+  for (const std::string& reference : references)
+    if (auto image = find_held_image(images_, reference)) held[reference] = std::move(*image);
   co_return encode_json(held);
 }
 

@@ -9,6 +9,9 @@ namespace panal {
 
 class SwarmNode;
 
+// Returns nullopt if this node has no image under the reference.
+std::optional<HeldImage> find_held_image(const Images& images, const std::string& reference);
+
 class ImageHolder {
  public:
   static constexpr size_t kMaxReferences = 10'000;  // in one request

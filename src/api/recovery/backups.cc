@@ -1,0 +1,121 @@
+// The routes of off-site backups. Those that take or return a secret, or read from the target, use POST,
+// which a read-only socket proxy does not pass.
+#include "recovery/backups.h"
+
+#include "api/body.h"
+#include "api/cluster/common.h"
+#include "recovery/backups/setup.h"
+#include "recovery/restore/commands.h"
+
+namespace panal {
+
+template <class T>
+static Task<Result<>> reply_with(Call& call, Task<Result<T>> work) {
+  CO_TRY(const T value, co_await std::move(work));
+  co_return co_await call.reply(200, encode_json(value));
+}
+
+static Task<Result<>> handle_backup_status(const BackupContext& context, Call& call) {
+  // Without a quorum, a manager's own store is the best answer.
+  if (const auto current = co_await context.documents.catch_up(); !current && !context.documents.store())
+    co_return current;
+  co_return co_await call.reply(200, encode_json(read_backup_status(context)));
+}
+
+static Task<Result<>> handle_set_target(const BackupContext& context, Call& call) {
+  CO_TRY(BackupSetup setup, co_await read_body_as<BackupSetup>(call));
+  co_return co_await reply_with(call,
+                                set_backup_target(context, std::move(setup), call.cancel_on_disconnect()));
+}
+
+static Task<Result<>> handle_remove_target(const BackupContext& context, Call&) {
+  return remove_backup_target(context);
+}
+
+static Task<Result<>> handle_recovery_key(const BackupContext& context, Call& call) {
+  if (const auto current = co_await context.documents.catch_up(); !current && !context.documents.store())
+    co_return current;
+  const std::string key = context.documents.get<BackupSettings>().key;
+  if (key.empty())
+    co_return fail(Code::kNotFound, "there is no recovery key yet: run \"panal backup target\"");
+  co_return co_await call.reply_json(200, Json(key));
+}
+
+static Task<Result<>> handle_pause_backups(const BackupContext& context, Call&) {
+  return pause_backups(context);
+}
+
+static Task<Result<>> handle_resume_backups(const BackupContext& context, Call& call) {
+  return resume_backups(context,
+                        call.request().flag("force") ? UnrestoredItems::kAbandon : UnrestoredItems::kRefuse);
+}
+
+static Task<Result<>> handle_run_backup(const BackupContext& context, Call& call) {
+  return reply_with(call, request_backup(context));
+}
+
+static Task<Result<>> handle_check_backups(const BackupContext& context, Call& call) {
+  return reply_with(call,
+                    request_backup_check(context, call.request().flag("all") ? 100 : kDefaultCheckPercent));
+}
+
+static Task<Result<>> handle_list_offsite_backups(const BackupContext& context, Call& call) {
+  CO_TRY(const auto location, co_await read_body_as<BackupLocation>(call));
+  CO_TRY(BackupArchive archive, co_await open_backups(context, location, call.cancel_on_disconnect()));
+  co_return co_await reply_with(call, archive.list());
+}
+
+static Task<Result<>> handle_show_backup(const BackupContext& context, Call& call) {
+  CO_TRY(const auto selection, co_await read_body_as<BackupSelection>(call));
+  CO_TRY(BackupArchive archive,
+         co_await open_backups(context, selection.location, call.cancel_on_disconnect()));
+  CO_TRY(BackupManifest manifest, co_await archive.select(selection));
+  manifest.documents.clear();
+  co_return co_await call.reply(200, encode_json(manifest));
+}
+
+static Task<Result<>> handle_restore_volume(const BackupContext& context, Call& call) {
+  CO_TRY(auto selection, co_await read_body_as<BackupSelection>(call));
+  co_return co_await reply_with(call,
+                                restore_volume(context, std::move(selection), call.cancel_on_disconnect()));
+}
+
+static Task<Result<>> handle_dump_file(const BackupContext& context, Call& call) {
+  CO_TRY(auto selection, co_await read_body_as<BackupSelection>(call));
+  const Sink sink = response_sink(call.http, "application/octet-stream");
+  CO_TRYV(co_await dump_from_backup(context, std::move(selection), sink, call.cancel_on_disconnect()));
+  if (!call.http.has_started()) co_return co_await call.reply(200, "", "application/octet-stream");
+  co_return co_await call.http.end_chunked();
+}
+
+static Task<Result<>> handle_restore_everything(ApiDeps& deps, Call& call) {
+  CO_TRY(auto selection, co_await read_body_as<BackupSelection>(call));
+  InitOptions options{.advertise = selection.advertise,
+                      .data_path = selection.data_path,
+                      .bridges = managed_bridges(deps.networks)};
+  if (!selection.listen.empty()) options.listen = selection.listen;
+  co_return co_await start_restore(deps.backups->context(), std::move(selection), std::move(options),
+                                   call.cancel_on_disconnect());
+}
+
+void add_offsite_backup_routes(Api& api) {
+  const auto route = [&api](const char* method, const std::string& path, auto handler) {
+    api.route(method, "/panal/backups" + path,
+              [handler](ApiDeps& deps, Call& call) { return handler(deps.backups->context(), call); });
+  };
+  route("GET", "", handle_backup_status);
+  route("POST", "/target", handle_set_target);
+  route("DELETE", "/target", handle_remove_target);
+  route("POST", "/key", handle_recovery_key);
+  route("POST", "/pause", handle_pause_backups);
+  route("POST", "/resume", handle_resume_backups);
+  route("POST", "/run", handle_run_backup);
+  route("POST", "/check", handle_check_backups);
+  route("POST", "/list", handle_list_offsite_backups);
+  route("POST", "/show", handle_show_backup);
+  route("POST", "/restore-volume", handle_restore_volume);
+  route("POST", "/dump", handle_dump_file);
+  api.route("POST", "/panal/backups/restore", handle_restore_everything);
+}
+
+}  // namespace panal

@@ -1,0 +1,37 @@
+// Connects off-site backups and alerts to the daemon.
+#pragma once
+#include "api/api.h"
+#include "daemon/config/options.h"
+#include "recovery/alerts/alerts.h"
+#include "recovery/backups.h"
+#include "sys/backup/linux_backup_host.h"
+
+namespace panal {
+
+// Must be created before the swarm resumes, and must live until the process exits.
+class RecoveryServices {
+ public:
+  RecoveryServices(AsioLoop& loop, const DaemonOptions& options, Database& db, VolumeTrees& trees,
+                   ApiDeps& deps, const std::string& unpack_path);
+
+  // Call it once the swarm has resumed.
+  Result<> start();
+  // Interrupts all work, which the next leader repeats.
+  void stop() { stop_.cancel(); }
+
+ private:
+  Task<DoctorReport> list_problems();
+  void add_problems(DoctorReport& report) const;
+
+  ApiDeps& deps_;
+  LinuxBackupHost host_;
+  const ResticHost restic_;
+  const BackupEngine engine_;
+  Documents documents_;
+  Backups backups_;
+  Alerts alerts_;
+  CancelToken stop_;
+  Scope scope_;
+};
+
+}  // namespace panal

@@ -1,0 +1,146 @@
+#include "recovery/alerts/alerts.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "recovery/alerts/channels.h"
+
+namespace panal {
+
+static constexpr size_t kMaxAlertChannels = 10;
+static constexpr Duration kMinAlertDelay = 1s, kMaxAlertDelay = 24h;
+
+static AlertChannel without_secrets(AlertChannel channel) {
+  channel.url = public_part_of(channel.url);
+  return channel;
+}
+
+AlertStatus Alerts::read_status() const {
+  const auto settings = context_.documents.get<AlertSettings>();
+  auto state = context_.documents.get<AlertState>();
+  AlertStatus status{.heartbeat = public_part_of(settings.heartbeat),
+                     .heartbeat_error = settings.heartbeat.empty() ? "" : state.heartbeat_error,
+                     .is_heartbeat_paused = settings.is_heartbeat_paused,
+                     .delay_ns = settings.delay_ns};
+  for (const AlertChannel& channel : settings.channels) {
+    const AlertState::Outbox& outbox = state.outboxes[channel.id];
+    status.channels.push_back(
+        {without_secrets(channel), outbox.error, static_cast<int64_t>(outbox.messages.size())});
+  }
+  for (const Incident& incident : state.incidents) status.open.push_back(incident.title);
+  return status;
+}
+
+Task<Result<AlertStatus>> Alerts::status() {
+  CO_TRYV(co_await context_.documents.catch_up());
+  co_return read_status();
+}
+
+Task<Result<>> Alerts::send_test(AlertChannel channel) {
+  const WallTime now = context_.loop.wall_now();
+  const AlertMessage message{context_.entropy.swarm_id(),
+                             AlertMessage::Status::kTest,
+                             "Alerts reach this channel",
+                             context_.hostname,
+                             now,
+                             now};
+  return send_request(context_.http, make_alert_request(channel, message));
+}
+
+Task<Result<AlertChannel>> Alerts::add(AlertChannel request) {
+  CO_TRY(AlertChannel channel, parse_alert_channel(std::move(request)));
+  CO_TRYV(co_await context_.documents.catch_up());
+  if (const auto sent = co_await send_test(channel); !sent)
+    co_return fail(Code::kInvalid, fmt::format("the test message to {} has failed, so nothing was added: {}",
+                                               public_part_of(channel.url), sent.error().message));
+  CO_TRYV(co_await context_.documents.edit<AlertSettings>([&](AlertSettings& settings) -> Result<> {
+    const auto same = std::ranges::find_if(settings.channels, [&channel](const AlertChannel& other) {
+      return other.url == channel.url && other.to == channel.to;
+    });
+    if (same == settings.channels.end() && settings.channels.size() == kMaxAlertChannels)
+      return fail(Code::kConflict, "there are ten channels already: remove one first");
+    channel.id = same == settings.channels.end() ? context_.entropy.swarm_id().substr(0, 8) : same->id;
+    (same == settings.channels.end() ? settings.channels.emplace_back() : *same) = channel;
+    return {};
+  }));
+  co_return without_secrets(channel);
+}
+
+Task<Result<>> Alerts::remove(std::string id) {
+  CO_TRYV(co_await context_.documents.catch_up());
+  co_return co_await context_.documents.edit<AlertSettings>([&id](AlertSettings& settings) -> Result<> {
+    if (std::erase_if(settings.channels, [&id](const AlertChannel& channel) { return channel.id == id; }) > 0)
+      return {};
+    return fail(Code::kNotFound, "no channel has this ID: \"panal alerts ls\" lists them");
+  });
+}
+
+Task<Result<AlertStatus>> Alerts::test() {
+  CO_TRY(AlertStatus result, co_await status());
+  const auto settings = context_.documents.get<AlertSettings>();
+  if (settings.channels.empty() && settings.heartbeat.empty())
+    co_return fail(Code::kConflict, "alerts are not set up: run \"panal alerts add\"");
+  for (size_t i = 0; i < settings.channels.size(); ++i) {
+    const auto sent = co_await send_test(settings.channels[i]);
+    result.channels[i].error = sent ? "" : sent.error().message;
+  }
+  if (!settings.heartbeat.empty() && !settings.is_heartbeat_paused) {
+    const auto sent =
+        co_await send_request(context_.http, {.url = settings.heartbeat, .response_timeout = 20s});
+    result.heartbeat_error = sent ? "" : sent.error().message;
+  }
+  CO_TRYV(co_await context_.documents.edit<AlertSettings>([](AlertSettings& stored) -> Result<> {
+    ++stored.test_count;
+    return {};
+  }));
+  co_return result;
+}
+
+Task<Result<>> Alerts::set_heartbeat(std::string url) {
+  CO_TRYV(co_await context_.documents.catch_up());
+  if (!url.empty()) {
+    CO_TRY(url, parse_heartbeat_url(url));
+    if (const auto sent = co_await send_request(context_.http, {.url = url, .response_timeout = 20s}); !sent)
+      co_return fail(Code::kInvalid, fmt::format("the request to {} has failed, so nothing was changed: {}",
+                                                 public_part_of(url), sent.error().message));
+  }
+  co_return co_await context_.documents.edit<AlertSettings>([&url](AlertSettings& settings) -> Result<> {
+    settings.heartbeat = url;
+    settings.is_heartbeat_paused = false;
+    return {};
+  });
+}
+
+Task<Result<>> Alerts::set_delay(Duration delay) {
+  if (delay < kMinAlertDelay || delay > kMaxAlertDelay)
+    co_return fail(Code::kInvalid, "the delay must be from 1s to 24h");
+  CO_TRYV(co_await context_.documents.catch_up());
+  co_return co_await context_.documents.edit<AlertSettings>([delay](AlertSettings& settings) -> Result<> {
+    settings.delay_ns = delay.count();
+    return {};
+  });
+}
+
+void Alerts::add_problems(DoctorReport& report) const {
+  const AlertStatus status = read_status();
+  for (const auto& [channel, error, queued] : status.channels)
+    if (!error.empty())
+      report.problems.push_back(
+          {.check = "alerts",
+           .message = fmt::format("Alerts do not reach {} (channel {}): {}.", channel.url, channel.id, error),
+           .fix = "Make that server work again, and test it. Otherwise, replace the channel.",
+           .commands = {"panal alerts test"},
+           .kind = "alert-delivery",
+           .object = "alert/" + channel.id});
+  if (!status.heartbeat_error.empty())
+    report.problems.push_back({.check = "alerts",
+                               .message = fmt::format("The heartbeat does not reach {}: {}.",
+                                                      status.heartbeat, status.heartbeat_error),
+                               .fix = "Make that server work again, and test it. Otherwise, set another URL.",
+                               .commands = {"panal alerts test"},
+                               .kind = "alert-heartbeat",
+                               .object = "alert/heartbeat"});
+}
+
+}  // namespace panal

@@ -1,0 +1,189 @@
+#include "recovery/alerts/channels.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ctime>
+
+#include "base/terminal_text.h"
+#include "image/url.h"
+
+namespace panal {
+
+static constexpr size_t kMaxAlertUrlBytes = 2048, kMaxRecipients = 10;
+// ntfy turns a longer message into an attachment.
+static constexpr size_t kMaxAlertTextBytes = 3500;
+
+// ---- Validation
+
+static bool is_visible_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
+}
+
+// Returns the URL with its scheme in lower case.
+static Result<std::string> parse_alert_url(std::string_view text,
+                                           std::initializer_list<std::string_view> schemes,
+                                           std::string_view example) {
+  text = trim(text);
+  const size_t scheme_end = text.find("://");
+  const std::string scheme = scheme_end == text.npos ? "" : lower(text.substr(0, scheme_end));
+  if (text.size() > kMaxAlertUrlBytes || !is_visible_ascii(text))
+    return fail(Code::kInvalid, "invalid URL: it must have at most 2048 ASCII characters, and no spaces");
+  if (std::ranges::count(schemes, scheme) == 0 || !endpoint_of(text))
+    return fail(Code::kInvalid,
+                fmt::format("invalid URL: expected one such as {}, with any special characters "
+                            "in its password percent-encoded",
+                            example));
+  return scheme + std::string(text.substr(scheme_end));
+}
+
+Result<std::string> parse_heartbeat_url(std::string_view text) {
+  return parse_alert_url(text, {"http", "https"}, "https://HOST/PATH");
+}
+
+std::string public_part_of(std::string_view url) {
+  return url.empty() ? "" : std::string(url.substr(0, url.find("://") + 3)) + authority_of(url);
+}
+
+static std::string detect_format(const std::string& url) {
+  if (url.starts_with("smtp")) return "mail";
+  const std::string host = endpoint_of(url)->host, address = redacted_url(url);
+  if (host.contains("ntfy")) return "ntfy";
+  // The others are the addresses of Mattermost and Rocket.Chat, and Discord's compatible one.
+  return host == "hooks.slack.com" || address.contains("/hooks/") || address.ends_with("/slack") ? "slack"
+                                                                                                 : "webhook";
+}
+
+static Result<> complete_mail_channel(AlertChannel& channel) {
+  if (channel.to.empty() || channel.to.size() > kMaxRecipients)
+    return fail(Code::kInvalid, "mail needs --to with one to ten addresses");
+  if (channel.from.empty()) channel.from = channel.to.front();
+  std::vector<std::string> addresses = channel.to;
+  addresses.push_back(channel.from);
+  for (const std::string& address : addresses)
+    if (address.size() > 254 || !is_visible_ascii(address) ||
+        address.find_first_of("<>,;\"()\\") != address.npos || std::ranges::count(address, '@') != 1 ||
+        address.starts_with('@') || address.ends_with('@'))
+      return fail(Code::kInvalid, "invalid mail address: use NAME@DOMAIN, without a display name");
+
+  if (channel.url.ends_with('/')) channel.url.pop_back();
+  if (channel.url.find_first_of("/?#", channel.url.find("://") + 3) != channel.url.npos)
+    return fail(Code::kInvalid,
+                "invalid URL: use smtp://USER:PASSWORD@HOST:PORT, and --to for the recipient");
+  const std::string authority = authority_of(channel.url);
+  if (!authority.contains(':') || authority.ends_with(']'))
+    channel.url += channel.url.starts_with("smtps:") ? ":465" : channel.url.contains('@') ? ":587" : ":25";
+  return {};
+}
+
+Result<AlertChannel> parse_alert_channel(AlertChannel request) {
+  AlertChannel channel{
+      .format = lower(request.format), .from = std::move(request.from), .to = std::move(request.to)};
+  TRY(channel.url, parse_alert_url(request.url, {"http", "https", "smtp", "smtps"},
+                                   "https://HOST/PATH or smtp://USER:PASSWORD@HOST"));
+  if (channel.format.empty()) channel.format = detect_format(channel.url);
+  if (channel.url.starts_with("smtp")) {
+    if (channel.format != "mail") return fail(Code::kInvalid, "an smtp URL needs the format mail");
+    TRYV(complete_mail_channel(channel));
+  } else if (channel.format != "webhook" && channel.format != "ntfy" && channel.format != "slack") {
+    return fail(Code::kInvalid, "the format of an HTTP URL must be webhook, ntfy or slack");
+  } else if (!channel.to.empty() || !channel.from.empty()) {
+    return fail(Code::kInvalid, "--to and --from apply only to an smtp URL");
+  }
+  return channel;
+}
+
+// ---- Formats
+
+static std::string_view status_label(const AlertMessage& message) {
+  using enum AlertMessage::Status;
+  return message.status == kFiring ? "Problem" : message.status == kResolved ? "Resolved" : "Test";
+}
+
+// A header has one line of ASCII, in which no "=?" may start an encoded word.
+static std::string subject_line(const AlertMessage& message) {
+  std::string subject = fmt::format("[Panal] {}: {}", status_label(message), message.title.substr(0, 150));
+  std::ranges::replace_if(subject, [](char c) { return c < ' ' || c >= 0x7f || c == '='; }, '?');
+  return subject;
+}
+
+static std::string format_alert_time(WallTime time, const char* format) {
+  const time_t seconds = time.time_since_epoch() / 1s;
+  std::tm parts{};
+  std::array<char, 64> text{};
+  ::gmtime_r(&seconds, &parts);
+  return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
+}
+
+static std::string plain_text(const AlertMessage& message) {
+  std::string text;
+  uint64_t omitted = message.omitted_count;
+  if (message.status != AlertMessage::Status::kFiring)
+    text = fmt::format("{}: {}\n\n", status_label(message), message.title);
+  for (const Problem& problem : message.problems) {
+    std::string part = problem.node.empty() ? problem.message : problem.node + ": " + problem.message;
+    part += "\nFix: " + problem.fix + "\n";
+    if (!problem.commands.empty() && !problem.run_on.empty()) part += "On " + problem.run_on + ":\n";
+    for (const std::string& command : problem.commands) part += "  " + command + "\n";
+    if (!text.empty() && text.size() + part.size() > kMaxAlertTextBytes)
+      ++omitted;
+    else
+      text += part + "\n";
+  }
+  if (omitted > 0) text += fmt::format("\"panal doctor\" lists {} more.\n", omitted);
+  text +=
+      fmt::format("Since {}. Sent by {}.\n", format_alert_time(message.since, "%F %R UTC"), message.sender);
+  return to_utf8(escape_control_characters(text));
+}
+
+static std::string replace_characters(std::string_view text,
+                                      const std::map<char, std::string_view>& replacements) {
+  std::string out;
+  for (const char& c : text) {
+    const auto replacement = replacements.find(c);
+    out += replacement == replacements.end() ? std::string_view(&c, 1) : replacement->second;
+  }
+  return out;
+}
+
+// In a code block, no chat interprets mentions, links or markup.
+static std::string slack_body(const AlertMessage& message) {
+  const std::string text =
+      replace_characters(plain_text(message), {{'&', "&amp;"}, {'<', "&lt;"}, {'>', "&gt;"}, {'`', "'"}});
+  return dump(JsonObject{{"text", fmt::format("*Panal: {}*\n```\n{}```", status_label(message), text)}});
+}
+
+static std::string mail_body(const AlertChannel& channel, const AlertMessage& message) {
+  const std::string mail = fmt::format(
+      "From: Panal <{}>\nTo: {}\nSubject: {}\nDate: {}\nMessage-ID: <{}.{}.{}>\nAuto-Submitted: "
+      "auto-generated\n"
+      "MIME-Version: 1.0\nContent-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n{}",
+      channel.from, join(channel.to, ",\n "), subject_line(message),
+      format_alert_time(message.time, "%a, %d %b %Y %T +0000"), message.id, name_of(message.status),
+      channel.from, plain_text(message));
+  return replace_characters(mail, {{'\n', "\r\n"}});
+}
+
+HttpClientRequest make_alert_request(const AlertChannel& channel, const AlertMessage& message) {
+  HttpClientRequest request{.method = "POST", .url = channel.url, .response_timeout = 20s};
+  if (channel.format == "mail") {
+    request.method = "GET";
+    request.body = mail_body(channel, message);
+    request.skip_proxy = true;
+    request.mail_from = channel.from;
+    request.mail_to = channel.to;
+  } else if (channel.format == "ntfy") {
+    const bool is_firing = message.status == AlertMessage::Status::kFiring;
+    request.headers = {{"Content-Type", "text/plain; charset=utf-8"},
+                       {"Title", subject_line(message)},
+                       {"Priority", is_firing ? "high" : "default"},
+                       {"Tags", is_firing ? "warning" : "white_check_mark"}};
+    request.body = plain_text(message);
+  } else {
+    request.headers = {{"Content-Type", "application/json"}};
+    request.body = channel.format == "slack" ? slack_body(message) : encode_json(message);
+  }
+  return request;
+}
+
+}  // namespace panal

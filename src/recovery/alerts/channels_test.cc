@@ -1,0 +1,26 @@
+#include "recovery/alerts/channels.h"
+
+#include "recovery/alerts/redaction.h"
+
+namespace panal {
+
+TEST_CASE("alert channels: the format follows from the URL") {
+  const auto format_of = [](const char* url) { return parse_alert_channel({.url = url})->format; };
+  CHECK(format_of("HTTPS://ntfy.sh/ops") == "ntfy");
+  CHECK(format_of("https://hooks.slack.com/services/a") == "slack");
+  CHECK(format_of("https://discord.com/api/webhooks/1/a/slack") == "slack");
+  CHECK(format_of("https://example.org/ntfy") == "webhook");
+  CHECK(parse_alert_channel({.url = "smtp://a:b@mail/", .to = {"a@b"}})->url == "smtp://a:b@mail:587");
+  CHECK(!parse_alert_channel({.url = "smtp://mail", .to = {"a@b>\r\nBcc: c"}}));
+  CHECK(!parse_alert_channel({.url = "file:///etc/passwd"}));
+  CHECK(public_part_of("https://ana:secret@host:8443/topic?token=secret") == "https://host:8443");
+}
+
+TEST_CASE("alert channels: a message hides secrets, but not its subject") {
+  const Problem problem{.message = "The service postgres fails: bad hunter2!, true",
+                        .object = "service/postgres"};
+  CHECK(redact_problem(problem, {"hunter2!", "postgres", "true", ""}).message ==
+        "The service postgres fails: bad ***, true");
+}
+
+}  // namespace panal

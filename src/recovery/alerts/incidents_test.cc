@@ -1,0 +1,95 @@
+#include "recovery/alerts/incidents.h"
+
+namespace panal {
+namespace {
+
+Problem node_down_problem(const std::string& name) {
+  return {.check = "node-down", .node = name, .kind = "node-down", .object = "node/" + name};
+}
+
+const Problem kCrashingService = {.check = "service", .kind = "service-tasks", .object = "service/web"};
+const Problem kMissingReplica = {.check = "volumes",
+                                 .message = "The replica on node2 is down.",
+                                 .node = "node1",
+                                 .kind = "volume-degraded",
+                                 .object = "volume/db"};
+
+struct IncidentFixture {
+  void pass(Duration duration, const std::vector<Problem>& problems) {
+    for (const MonoTime end = now + duration; now < end; now += 5s) {
+      IncidentTracker::Changes changes = tracker.step({problems, roaming_nodes, now}, open);
+      resolved_count += changes.resolved.size();
+      for (const auto& group : changes.opened) {
+        open.push_back({.problems = group});
+        sent.push_back(group);
+      }
+    }
+  }
+
+  IncidentTracker tracker;
+  std::vector<Incident> open;
+  std::set<std::string> roaming_nodes;
+  MonoTime now{1h};
+  std::vector<std::vector<Problem>> sent;
+  size_t resolved_count = 0;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: short problems are not sent") {
+  for (int i = 0; i < 10; ++i) {
+    pass(110s, {kCrashingService});
+    pass(40s, {});
+  }
+  CHECK(sent.empty());
+}
+
+TEST_CASE_FIXTURE(IncidentFixture,
+                  "incidents: a crash loop is one alert, also across a change of the leader") {
+  for (int i = 0; i < 20; ++i) {
+    pass(60s, {kCrashingService});
+    if (i % 5 == 4) tracker = {};
+    pass(20s, {});
+  }
+  CHECK((sent.size() == 1 && resolved_count == 0));
+  pass(2min, {});
+  CHECK((sent.size() == 1 && resolved_count == 1));
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: a dead node explains its effects, but no later fault") {
+  pass(15s, {kCrashingService});
+  pass(3min, {kCrashingService, node_down_problem("node2")});
+  REQUIRE(sent.size() == 1);
+  CHECK((sent[0].size() == 2 && sent[0][0].kind == "node-down"));
+  pass(1h, {node_down_problem("node2"), kMissingReplica});
+  CHECK(sent.size() == 1);
+
+  pass(3min, {node_down_problem("node2"),
+              {.check = "service", .kind = "service-tasks", .object = "service/other"}});
+  CHECK(sent.size() == 2);
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: an effect that outlasts its cause is sent") {
+  pass(3min, {node_down_problem("node2")});
+  pass(3min, {node_down_problem("node2"), kMissingReplica});
+  pass(3min, {kMissingReplica});
+  CHECK((sent.size() == 2 && resolved_count == 1));
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: a roaming node raises nothing by being away") {
+  roaming_nodes = {"node2"};
+  pass(1h, {node_down_problem("node2"), kMissingReplica});
+  CHECK(sent.empty());
+  pass(3min, {{.check = "disk", .node = "node2", .kind = "disk-full", .object = "node/node2"}});
+  pass(1h, {node_down_problem("node2")});
+  CHECK((sent.size() == 1 && resolved_count == 0));
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: many nodes that fail together are one alert") {
+  std::vector<Problem> problems;
+  for (int i = 0; i < 200; ++i) problems.push_back(node_down_problem("node" + std::to_string(i)));
+  pass(3min, problems);
+  CHECK(sent.size() == 1);
+}
+
+}  // namespace panal

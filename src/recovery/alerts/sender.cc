@@ -1,0 +1,173 @@
+#include "recovery/alerts/sender.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "model/cluster_state.h"
+#include "recovery/alerts/channels.h"
+#include "recovery/alerts/redaction.h"
+
+namespace panal {
+
+static constexpr Duration kAlertInterval = 5s, kHeartbeatUrlInterval = 1min;
+static constexpr size_t kMaxProblemsInMessage = 10, kMaxQueuedMessages = 20, kMaxTitleBytes = 200;
+
+Task<Result<>> send_request(HttpClient& http, HttpClientRequest request) {
+  const bool is_mail = !request.mail_to.empty();
+  CO_TRY(const HttpResponse response, co_await http.round_trip(std::move(request)));
+  if (is_mail || response.status / 100 == 2) co_return Result<>{};
+  co_return fail(Code::kUnavailable,
+                 "the server has responded with status " + std::to_string(response.status));
+}
+
+static std::string state_text(const DocumentTexts& texts) {
+  const auto text = texts.find(AlertState::kDocument);
+  return text == texts.end() ? "" : text->second;
+}
+
+Task<void> AlertSender::run(CancelToken& stop) {
+  Documents& documents = context_.documents;
+  while (!stop.is_cancelled()) {
+    const bool is_set_up = documents.is_leader() && documents.texts().contains(AlertSettings::kDocument);
+    // A new leader must know what its predecessor has sent.
+    if (is_set_up && (stored_state_ || co_await documents.catch_up()))
+      co_await step();
+    else
+      stored_state_.reset();
+    (void)co_await sleep_unless_cancelled(context_.loop,
+                                          std::min(kAlertInterval, Duration(settings_.delay_ns) / 8), stop);
+  }
+}
+
+void AlertSender::load() {
+  const Documents& documents = context_.documents;
+  if (auto settings = documents.get<AlertSettings>(); settings != settings_) {
+    settings_ = std::move(settings);
+    retries_.clear();
+    next_heartbeat_ = {};
+  }
+  if (const std::string stored = state_text(documents.texts()); stored_state_ != stored) {
+    state_ = documents.get<AlertState>();
+    stored_state_ = stored;
+    tracker_ = {};
+  }
+  std::erase_if(state_.outboxes, [this](const auto& entry) {
+    return std::ranges::count(settings_.channels, entry.first, &AlertChannel::id) == 0;
+  });
+  if (settings_.channels.empty()) state_.incidents.clear();
+  if (settings_.heartbeat.empty()) state_.heartbeat_error.clear();
+}
+
+static std::set<std::string> find_roaming_nodes(const Store* store) {
+  std::set<std::string> names;
+  if (!store) return names;
+  for (const auto& [id, node] : store->nodes)
+    if (const auto label = node.spec.labels.find(kRoamingLabel);
+        label != node.spec.labels.end() &&
+        (lower(label->second) == "yes" || parse_bool(label->second) == true))
+      names.insert(display_name(node));
+  return names;
+}
+
+Task<void> AlertSender::step() {
+  load();
+  if (!settings_.channels.empty()) {
+    DoctorReport report = co_await context_.list_problems();
+    if (!context_.documents.is_leader()) co_return;
+    const IncidentTracker::Input input{std::move(report.problems),
+                                       find_roaming_nodes(context_.documents.store()), context_.loop.now(),
+                                       Duration(settings_.delay_ns)};
+    IncidentTracker::Changes changes = tracker_.step(input, state_.incidents);
+    for (const Incident& incident : changes.resolved)
+      enqueue({.status = AlertMessage::Status::kResolved}, incident);
+    for (std::vector<Problem>& problems : changes.opened) open_incident(std::move(problems));
+  }
+  co_await save();
+  if (!context_.documents.is_leader()) co_return;
+
+  Scope scope;
+  for (const AlertChannel& channel : settings_.channels) scope.spawn(deliver(channel));
+  scope.spawn(send_heartbeat());
+  co_await scope.join();
+  co_await save();
+}
+
+void AlertSender::open_incident(std::vector<Problem> problems) {
+  const Store* store = context_.documents.store();
+  const std::vector<std::string> confidential =
+      store ? find_confidential_values(*store) : std::vector<std::string>();
+  Incident incident{.id = context_.entropy.swarm_id(), .since = problems.front().since};
+  AlertMessage message;
+  for (const Problem& problem : problems) {
+    incident.problems.push_back(
+        {.check = problem.check, .node = problem.node, .kind = problem.kind, .object = problem.object});
+    if (message.problems.size() < kMaxProblemsInMessage)
+      message.problems.push_back(redact_problem(problem, confidential));
+  }
+  message.omitted_count = problems.size() - message.problems.size();
+
+  const Problem& cause = message.problems.front();
+  const bool names_node = cause.node.empty() || cause.message.contains(cause.node);
+  incident.title = (names_node ? "" : cause.node + ": ") + cause.message;
+  incident.title = to_utf8(incident.title.substr(0, std::min(incident.title.find(". "), kMaxTitleBytes)));
+  if (incident.title.ends_with('.')) incident.title.pop_back();
+  enqueue(message, incident);
+  state_.incidents.push_back(std::move(incident));
+}
+
+void AlertSender::enqueue(const AlertMessage& content, const Incident& incident) {
+  AlertMessage message = content;
+  message.id = incident.id;
+  message.title = incident.title;
+  message.sender = context_.hostname;
+  message.since = incident.since;
+  message.time = context_.loop.wall_now();
+  log::info("sending an alert", {{"status", std::string(name_of(message.status))}, {"title", message.title}});
+  for (const AlertChannel& channel : settings_.channels) {
+    // A channel learns nothing from a message about its own failure.
+    if (incident.problems.size() == 1 && incident.problems.front().object == "alert/" + channel.id) continue;
+    std::vector<AlertMessage>& queue = state_.outboxes[channel.id].messages;
+    if (queue.size() == kMaxQueuedMessages) queue.erase(queue.begin());
+    queue.push_back(message);
+  }
+}
+
+Task<void> AlertSender::deliver(AlertChannel channel) {
+  AlertState::Outbox& outbox = state_.outboxes[channel.id];
+  Retry& retry = retries_[channel.id];
+  while (!outbox.messages.empty() && context_.loop.now() >= retry.at && context_.documents.is_leader()) {
+    const auto sent =
+        co_await send_request(context_.http, make_alert_request(channel, outbox.messages.front()));
+    outbox.error = sent ? "" : to_utf8(sent.error().message.substr(0, 300));
+    if (sent) {
+      outbox.messages.erase(outbox.messages.begin());
+      retry.backoff.reset();
+    } else {
+      log::warn("failed to send an alert", {{"channel", channel.id}, {"error", outbox.error}});
+      retry.at = context_.loop.now() + retry.backoff.next_delay();
+    }
+  }
+}
+
+Task<void> AlertSender::send_heartbeat() {
+  if (settings_.heartbeat.empty() || settings_.is_heartbeat_paused || context_.loop.now() < next_heartbeat_)
+    co_return;
+  next_heartbeat_ = context_.loop.now() + kHeartbeatUrlInterval - kAlertInterval / 2;
+  const auto sent =
+      co_await send_request(context_.http, {.url = settings_.heartbeat, .response_timeout = 20s});
+  state_.heartbeat_error = sent ? "" : to_utf8(sent.error().message.substr(0, 300));
+}
+
+Task<void> AlertSender::save() {
+  std::string text = encode_json(state_);
+  if (text == stored_state_) co_return;
+  Documents& documents = context_.documents;
+  // After a failure, the next step writes the state again.
+  (void)co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) {
+    texts[AlertState::kDocument] = text;
+    return documents.check_is_leader();
+  });
+  if (state_text(documents.texts()) == text) stored_state_ = std::move(text);
+}
+
+}  // namespace panal

@@ -1,0 +1,57 @@
+// On the leader, watches the list of problems, sends the alerts and requests the heartbeat. It is the only
+// writer of AlertState.
+//
+// A message is stored before it is sent, and removed afterwards, so a change of the leader loses none, and
+// repeats one only if it comes between the two. If the store fails, as on a full disk, it is sent anyway.
+#pragma once
+#include "base/backoff.h"
+#include "io/http_client.h"
+#include "recovery/alerts/incidents.h"
+#include "recovery/state/documents.h"
+
+namespace panal {
+
+// On a node, with the value "yes". Its absence raises no alert.
+inline constexpr const char* kRoamingLabel = "panal.roaming";
+
+struct AlertContext {
+  Loop& loop;
+  Entropy& entropy;
+  HttpClient& http;
+  Documents& documents;
+  std::function<Task<DoctorReport>()> list_problems;
+  std::string hostname;
+};
+
+// Any status but a success is an error.
+Task<Result<>> send_request(HttpClient& http, HttpClientRequest request);
+
+class AlertSender {
+ public:
+  explicit AlertSender(const AlertContext& context) : context_(context) {}
+  Task<void> run(CancelToken& stop);
+
+ private:
+  struct Retry {
+    Backoff backoff{5s, 5min};
+    MonoTime at;
+  };
+
+  void load();
+  Task<void> step();
+  void open_incident(std::vector<Problem> problems);
+  void enqueue(const AlertMessage& message, const Incident& incident);
+  Task<void> deliver(AlertChannel channel);
+  Task<void> send_heartbeat();
+  Task<void> save();
+
+  const AlertContext& context_;
+  AlertSettings settings_;
+  AlertState state_;
+  std::optional<std::string> stored_state_;  // as this leader last saw or wrote it; unset on other nodes
+  IncidentTracker tracker_;
+  std::map<std::string, Retry> retries_;  // by channel ID
+  MonoTime next_heartbeat_;
+};
+
+}  // namespace panal

@@ -1,0 +1,39 @@
+// Off-site backups on one node, for the daemon's whole life. It owns the components of this directory.
+#pragma once
+#include "recovery/backups/scheduler.h"
+#include "recovery/restore/restorer.h"
+
+namespace panal {
+
+class Backups {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    SwarmNode& swarm;
+    Documents& documents;
+    const BackupEngine& engine;
+    std::string hostname;
+  };
+  explicit Backups(const Deps& deps)
+      : nodes_(deps.engine, deps.swarm),
+        context_{deps.loop, deps.entropy, deps.swarm, deps.documents, nodes_, deps.engine, deps.hostname},
+        scheduler_(context_),
+        restorer_(context_) {}
+
+  // Call it once the engine has adopted its containers, and the swarm has resumed.
+  void start(Scope& scope, CancelToken& stop) {
+    scope.spawn(nodes_.recover());
+    scope.spawn(scheduler_.run(stop));
+    scope.spawn(restorer_.run(stop));
+  }
+  const BackupContext& context() const { return context_; }
+
+ private:
+  BackupNodes nodes_;
+  const BackupContext context_;
+  BackupScheduler scheduler_;
+  Restorer restorer_;
+};
+
+}  // namespace panal

@@ -1,0 +1,35 @@
+// What the leader's side of backups and restores works with. All of it lives as long as the daemon.
+#pragma once
+#include "recovery/backups/settings.h"
+#include "recovery/node/backup_nodes.h"
+#include "recovery/state/documents.h"
+#include "recovery/storage/archive.h"
+
+namespace panal {
+
+struct BackupContext {
+  Loop& loop;
+  Entropy& entropy;
+  SwarmNode& swarm;
+  Documents& documents;
+  BackupNodes& nodes;
+  const BackupEngine& engine;
+  std::string hostname;
+
+  BackupArchive open(const BackupSettings& settings, Cancel cancel) const {
+    return {engine.restic, settings.target, settings.key, settings.writer, std::move(cancel)};
+  }
+};
+
+// Returns the state of the current target. Only the requests outlast a change of the target.
+inline BackupState read_backup_state(const DocumentTexts& texts) {
+  BackupState state = read_document<BackupState>(texts);
+  const std::string target = read_document<BackupSettings>(texts).target.url;
+  if (state.target == target) return state;
+  return {.target = target, .served_backup = state.served_backup, .served_check = state.served_check};
+}
+
+// Reports what the leader is doing, for the status.
+using ReportActivity = std::function<void(std::string)>;
+
+}  // namespace panal

@@ -1,0 +1,27 @@
+// Decides what a backup has, and which node uploads each item. It does no I/O, and trusts a node only about
+// what that node may hold.
+//
+// An item that cannot be read now keeps its copy from the previous backup. The newest backup thus has the
+// last copy of everything, and expiry cannot take that.
+#pragma once
+#include "recovery/node/messages.h"
+#include "store/store.h"
+
+namespace panal {
+
+struct NodeSurveyResult {
+  std::string node_id, node;
+  bool is_down = false;
+  Result<NodeInventory> inventory;
+};
+
+struct BackupPlan {
+  BackupManifest manifest;  // The items have their previous copies, and no new repository names yet.
+  std::map<std::string, std::vector<size_t>> uploads;  // the indices of items, by node ID
+};
+
+// `store` is null outside a swarm.
+BackupPlan plan_backup(const Store* store, const std::vector<NodeSurveyResult>& nodes,
+                       const BackupManifest& previous);
+
+}  // namespace panal

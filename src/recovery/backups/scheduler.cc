@@ -1,0 +1,179 @@
+#include "recovery/backups/scheduler.h"
+
+#include <fmt/core.h>
+
+#include "base/log.h"
+#include "ca/rotation_status.h"
+#include "recovery/backups/backup_run.h"
+#include "recovery/backups/maintenance.h"
+
+namespace panal {
+
+static constexpr Duration kScheduleInterval = 5s, kSupervisionInterval = 1s;
+// A job whose outcome could not be stored is due again, and must not be repeated at once.
+static constexpr Duration kUnrecordedJobDelay = 1min;
+static constexpr size_t kMaxStatusEntries = 50;
+
+BackupScheduler::Job BackupScheduler::find_due_job() const {
+  const Documents& documents = context_.documents;
+  if (!documents.is_leader() || context_.loop.now() < idle_until_) return Job::kNone;
+  const auto settings = documents.get<BackupSettings>();
+  if (!settings.is_active()) return Job::kNone;
+  const BackupState state = read_backup_state(documents.texts());
+  const WallTime now = context_.loop.wall_now();
+  if (state.served_backup < settings.requested_backup) return Job::kBackup;
+  if (state.served_check < settings.requested_check) return Job::kCheck;
+  if (next_backup_time(settings, state, documents.store(), now) <= now) return Job::kBackup;
+  return is_check_due(state, now) && state.last.error.empty() ? Job::kCheck : Job::kNone;
+}
+
+Task<void> BackupScheduler::run(CancelToken& stop) {
+  Documents& documents = context_.documents;
+  while (!stop.is_cancelled()) {
+    // A new leader may not have applied its predecessor's last writes yet.
+    const Job job =
+        find_due_job() != Job::kNone && co_await documents.catch_up() ? find_due_job() : Job::kNone;
+    const auto settings = documents.get<BackupSettings>();
+    if (job == Job::kNone) {
+      if (documents.is_leader() && !read_backup_state(documents.texts()).activity.empty())
+        co_await edit_state(settings.target.url, [](BackupState& state) { state.activity.clear(); });
+      co_await documents.wait(kScheduleInterval, stop);
+      continue;
+    }
+    const auto cancel = std::make_shared<CancelToken>();
+    BackupArchive archive = context_.open(settings, cancel);
+    activity_ = job == Job::kBackup ? "starting a backup" : "starting a check";
+    Scope scope;
+    scope.spawn(supervise(settings, cancel, stop));
+    co_await (job == Job::kBackup ? back_up(settings, archive) : check(settings, archive));
+    cancel->cancel();
+    co_await scope.join();
+  }
+}
+
+// Publishes the job's progress until it ends, and cancels it if it is no longer this node's to do.
+Task<void> BackupScheduler::supervise(BackupSettings settings, Cancel cancel, CancelToken& stop) {
+  const Documents& documents = context_.documents;
+  const std::string cluster_id = context_.swarm.membership().cluster_id;
+  stop.on_cancel(this, [cancel] { cancel->cancel(); });
+  do {
+    const auto current = documents.get<BackupSettings>();
+    if (!documents.is_leader() || !current.is_active() || current.target != settings.target ||
+        context_.swarm.membership().cluster_id != cluster_id)
+      cancel->cancel();
+    else
+      co_await edit_state(settings.target.url, [this](BackupState& state) { state.activity = activity_; });
+  } while (co_await sleep_unless_cancelled(context_.loop, kSupervisionInterval, *cancel));
+  stop.remove_callback(this);
+}
+
+Task<void> BackupScheduler::edit_state(std::string target, std::function<void(BackupState&)> change) {
+  Documents& documents = context_.documents;
+  const auto edited = co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) -> Result<> {
+    TRYV(documents.check_is_leader());
+    BackupState state = read_backup_state(texts);
+    if (state.target != target) return {};
+    change(state);
+    write_document(texts, state);
+    return {};
+  });
+  if (edited || !documents.is_leader() || context_.loop.now() < idle_until_) co_return;
+  log::warn("failed to store the state of the backups", {{"error", edited.error().message}});
+  idle_until_ = context_.loop.now() + kUnrecordedJobDelay;
+}
+
+template <class T>
+static std::vector<T> first_entries(std::vector<T> entries) {
+  if (entries.size() > kMaxStatusEntries) entries.resize(kMaxStatusEntries);
+  return entries;
+}
+
+static void summarize_backup(const BackupManifest& manifest, BackupAttempt& attempt) {
+  attempt.id = manifest.id;
+  attempt.item_count = static_cast<int64_t>(manifest.items.size());
+  attempt.gaps = first_entries(manifest.gaps);
+  attempt.uncovered = first_entries(manifest.uncovered);
+  if (const size_t more = manifest.uncovered.size() - attempt.uncovered.size(); more > 0)
+    attempt.uncovered.push_back(fmt::format("{} more, which \"panal backup show\" lists", more));
+  for (const BackupItem& item : manifest.items) {
+    attempt.size_bytes += item.copy.size_bytes;
+    attempt.added_bytes += item.copy.added_bytes;
+    if (!item.copy.warning.empty() && attempt.warnings.size() < kMaxStatusEntries)
+      attempt.warnings.push_back(
+          fmt::format("{} on {}: {}", item.description(), item.node, item.copy.warning));
+  }
+}
+
+static void log_backup(const BackupAttempt& attempt) {
+  if (!attempt.error.empty())
+    log::error("failed to back up", {{"error", attempt.error}});
+  else if (!attempt.gaps.empty())
+    log::warn("wrote a partial backup", {{"backup", attempt.id}, {"error", attempt.gaps.front().message}});
+  else
+    log::info("wrote a backup", {{"backup", attempt.id}, {"items", attempt.item_count}});
+}
+
+Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& archive) {
+  const Store* store = context_.documents.store();
+  const std::string ca_certificate = store ? store->cluster.ca_certificate : "";
+  const bool is_sound = read_backup_state(context_.documents.texts()).check_error.empty();
+  BackupAttempt attempt{.started = context_.loop.wall_now()};
+  const auto manifest = co_await take_backup(
+      context_, settings, archive, is_sound ? PreviousCopies::kTrust : PreviousCopies::kDistrust,
+      [this](std::string activity) { activity_ = std::move(activity); });
+  if (archive.cancel()->is_cancelled() || !context_.documents.is_leader()) co_return;
+  attempt.finished = context_.loop.wall_now();
+  if (manifest) summarize_backup(*manifest, attempt);
+  if (!manifest) attempt.error = manifest.error().message;
+  log_backup(attempt);
+
+  if (manifest) co_await record_ca_backup(ca_certificate);
+  activity_ = manifest ? "expiring old backups" : "";
+  co_await edit_state(settings.target.url, [&](BackupState& state) {
+    state.activity = activity_;
+    state.last = attempt;
+    state.failures = attempt.is_complete() ? 0 : state.failures + 1;
+    state.served_backup = settings.requested_backup;
+    if (manifest) state.last_written = attempt.started;
+    if (attempt.is_complete()) state.last_complete = attempt.started;
+    // The monthly checks count from the first backup.
+    if (manifest && state.last_check == WallTime{}) state.last_check = attempt.finished;
+  });
+  // Older backups may be the only intact ones.
+  if (!manifest || !is_sound) co_return;
+
+  // The user may have asked to keep more in the meantime.
+  settings.keep = context_.documents.get<BackupSettings>().keep;
+  const auto expired = co_await expire_backups(archive, settings, *manifest);
+  if (archive.cancel()->is_cancelled()) co_return;
+  co_await edit_state(settings.target.url, [&](BackupState& state) {
+    state.expiry_error = expired ? "" : expired.error().message;
+  });
+}
+
+Task<void> BackupScheduler::record_ca_backup(std::string ca_certificate) {
+  const ManagerPtr manager = context_.swarm.manager();
+  if (!manager || manager->store().cluster.ca_certificate != ca_certificate) co_return;
+  // After a failure, the CA still counts as missing, which makes another backup due.
+  if (Command command = record_swarm_backup(manager->store(), context_.loop.wall_now()); !command.empty())
+    (void)co_await manager->propose(std::move(command));
+}
+
+Task<void> BackupScheduler::check(BackupSettings settings, BackupArchive& archive) {
+  const bool is_requested =
+      read_backup_state(context_.documents.texts()).served_check < settings.requested_check;
+  // A sample could miss the damage that an earlier check has found.
+  const bool is_sound = read_backup_state(context_.documents.texts()).check_error.empty();
+  const int percent = !is_sound ? 100 : is_requested ? settings.check_percent : kDefaultCheckPercent;
+  const auto checked = co_await check_backups(
+      archive, percent, [this](std::string activity) { activity_ = std::move(activity); });
+  if (archive.cancel()->is_cancelled()) co_return;
+  if (!checked) log::error("the check of the backups has failed", {{"error", checked.error().message}});
+  co_await edit_state(settings.target.url, [&](BackupState& state) {
+    state.last_check = context_.loop.wall_now();
+    state.check_error = checked ? "" : checked.error().message;
+    state.served_check = settings.requested_check;
+  });
+}
+
+}  // namespace panal

@@ -1,0 +1,27 @@
+// On the leader, takes the backups and runs the checks that are due or requested, one at a time. It is the
+// only writer of BackupState. A new leader repeats whatever was interrupted.
+#pragma once
+#include "recovery/backups/context.h"
+
+namespace panal {
+
+class BackupScheduler {
+ public:
+  explicit BackupScheduler(const BackupContext& context) : context_(context) {}
+  Task<void> run(CancelToken& stop);
+
+ private:
+  enum class Job { kNone, kBackup, kCheck };
+  Job find_due_job() const;
+  Task<void> supervise(BackupSettings settings, Cancel cancel, CancelToken& stop);
+  Task<void> back_up(BackupSettings settings, BackupArchive& archive);
+  Task<void> check(BackupSettings settings, BackupArchive& archive);
+  Task<void> record_ca_backup(std::string ca_certificate);
+  Task<void> edit_state(std::string target, std::function<void(BackupState&)> change);
+
+  const BackupContext& context_;
+  std::string activity_;
+  MonoTime idle_until_;
+};
+
+}  // namespace panal

@@ -1,0 +1,30 @@
+// The user's commands that change or read the settings of backups. They work on any manager, and outside a
+// swarm.
+#pragma once
+#include "recovery/backups/context.h"
+
+namespace panal {
+
+BackupStatus read_backup_status(const BackupContext& context);
+// Fails unless backups are set up.
+Task<Result<BackupSettings>> require_backup_settings(const BackupContext& context);
+
+// Tests the target, creates its index if it has none, and only then makes it the current one.
+Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
+                                                  Cancel cancel);
+// Ends the backups. It deletes none, and keeps the recovery key.
+Task<Result<>> remove_backup_target(const BackupContext& context);
+Task<Result<>> pause_backups(const BackupContext& context);
+enum class UnrestoredItems { kRefuse, kAbandon };
+// Also ends a restore.
+Task<Result<>> resume_backups(const BackupContext& context, UnrestoredItems unrestored);
+
+// These return the number that BackupState has once the request is served.
+Task<Result<uint64_t>> request_backup(const BackupContext& context);
+Task<Result<uint64_t>> request_backup_check(const BackupContext& context, int percent_of_data);
+
+// Opens the backups at the location, or the configured ones if it names no target.
+Task<Result<BackupArchive>> open_backups(const BackupContext& context, BackupLocation location,
+                                         Cancel cancel);
+
+}  // namespace panal

@@ -1,0 +1,20 @@
+// The parts of this node that backups read and restores write. They outlive everything that uses them.
+#pragma once
+#include "agent/volumes/trees.h"
+#include "engine/containers/containers.h"
+#include "recovery/storage/repository.h"
+
+namespace panal {
+
+struct BackupEngine {
+  const ResticHost& restic;
+  Database& db;
+  Containers& containers;
+  Volumes& volumes;
+  VolumeTrees& trees;
+  Images& images;
+  LayerStore& layers;
+  std::string data_root, exec_root;
+};
+
+}  // namespace panal

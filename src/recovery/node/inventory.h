@@ -1,0 +1,31 @@
+// Finds what this node has to back up, and how its labels want that done.
+#pragma once
+#include "recovery/node/engine.h"
+#include "recovery/node/messages.h"
+
+namespace panal {
+
+// What happens to the containers of an item while it is read. A later one overrides an earlier one.
+enum class BackupMode { kSkip, kLive, kInvalid, kPause, kStop };
+
+// The containers of this node at one moment, by the volumes and directories that they mount.
+class MountUsers {
+ public:
+  MountUsers(const Containers& containers, ServiceLabels service_labels);
+
+  // Includes the containers that do not run.
+  const std::vector<LivePtr>& of(const BackupItem& item) const;
+  BackupMode mode_of(const BackupItem& item) const;
+  // Returns the container's label, or else its service's.
+  std::string label_of(const Container& container, const char* key) const;
+
+ private:
+  const ServiceLabels service_labels_;
+  std::map<std::string, std::vector<LivePtr>> users_;  // by the name of a volume, or by an absolute path
+};
+
+// Only a node that the swarm trusts may add the images of its own containers, because a restore tags them.
+enum class OwnImages { kOmit, kInclude };
+NodeInventory take_inventory(const BackupEngine& engine, const NodeRequest& request, OwnImages own_images);
+
+}  // namespace panal

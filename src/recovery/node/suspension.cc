@@ -1,0 +1,53 @@
+#include "recovery/node/suspension.h"
+
+#include "base/log.h"
+
+namespace panal {
+
+// After this time, the last writes no longer look like changes during the backup.
+static constexpr Duration kFileTimeResolution = 20ms;
+static constexpr const char* kSuspensionRow = "backup-suspension";
+static constexpr const char* kPausedForBackup = "\"paused\"";
+static constexpr const char* kStoppedForBackup = "\"stopped\"";
+
+Task<Result<>> suspend_containers(const BackupEngine& engine, std::vector<LivePtr> containers,
+                                  BackupMode mode) {
+  Lifecycle& lifecycle = engine.containers.lifecycle();
+  for (const LivePtr& live : containers) {
+    const Container& container = live->record;
+    if (live->removed || container.state.phase != Phase::kRunning) continue;
+    // The swarm would replace a stopped task, and the engine would remove a container with --rm.
+    const bool stops =
+        mode == BackupMode::kStop && !container.managed_by_swarm && !container.host.auto_remove;
+    CO_TRYV(engine.db.put(kSuspensionRow, container.id, stops ? kStoppedForBackup : kPausedForBackup));
+    CO_TRYV(co_await engine.db.wait_synced(engine.db.begin_sync()));
+    const auto suspended =
+        co_await (stops ? lifecycle.stop(live, /*timeout_seconds=*/std::nullopt, /*signal=*/"")
+                        : lifecycle.pause(live));
+    if (!suspended && container.state.phase == Phase::kRunning)
+      co_return fail(wrap("suspend container " + container.name, suspended.error()));
+  }
+  co_await engine.restic.loop.sleep(kFileTimeResolution);
+  co_return Result<>{};
+}
+
+Task<void> resume_containers(const BackupEngine& engine) {
+  Lifecycle& lifecycle = engine.containers.lifecycle();
+  const auto rows = engine.db.list(kSuspensionRow);
+  if (!rows) co_return;
+  for (const auto& [id, action] : *rows) {
+    const LivePtr live = engine.containers.records().get(id);
+    Result<> resumed;
+    if (live && action == kPausedForBackup && live->record.state.phase == Phase::kPaused)
+      resumed = co_await lifecycle.unpause(live);
+    if (live && action == kStoppedForBackup && live->record.state.phase == Phase::kExited)
+      resumed = co_await lifecycle.start(live);
+    // After a failure, the row stays for the next backup or the next daemon.
+    if (resumed) resumed = engine.db.erase(kSuspensionRow, id);
+    if (!resumed)
+      log::error("failed to resume a container after a backup",
+                 {{"container", id}, {"error", resumed.error().message}});
+  }
+}
+
+}  // namespace panal

@@ -1,0 +1,78 @@
+#include "recovery/restore/plan.h"
+
+#include "swarm/spec/held_tasks.h"
+
+namespace panal {
+namespace {
+
+struct RestoreFixture {
+  RestoreFixture() {
+    for (const char* id : {"a", "b"}) {
+      store.nodes[id].meta.id = id;
+      store.nodes[id].state = NodeState::kReady;
+    }
+    Mount mount;
+    mount.type = "volume";
+    mount.source = "data-{{.Task.Slot}}";
+    store.services["s"].meta.id = "s";
+    store.services["s"].spec.task.container.mounts = {mount};
+    task.slot = 2;
+    task.spec = store.services["s"].spec.task;
+    task.status.state = TaskState::kAssigned;
+    task.node_id = "b";
+    manifest.items = {
+        {.name = "data-2", .node_id = "old", .node = "old", .is_in_use = true, .copy = {"0123abcd"}}};
+  }
+
+  bool is_held(const RestoreState& restore) {
+    store.cluster.restore_holds = find_restore_holds(restore);
+    return !find_restore_hold(store, task).empty();
+  }
+
+  Store store;
+  ClusterTask task;
+  BackupManifest manifest;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a local volume follows its task, which waits for it") {
+  RestoreState restore = begin_restore(manifest, &store);
+  place_items(&store, "a", "a", restore);
+  CHECK(restore.items[0].step == RestoreStep::kWaiting);
+  store.tasks["t"] = task;
+  place_items(&store, "a", "a", restore);
+  CHECK(restore.items[0].node_id == "b");
+  CHECK(is_held(restore));
+  restore.items[0].step = RestoreStep::kDone;
+  CHECK(!is_held(restore));
+}
+
+TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a copy that its service has left behind is not restored") {
+  manifest.items.insert(manifest.items.begin(),
+                        {.name = "data-2", .node_id = "b", .node = "b", .copy = {"4567abcd"}});
+  store.tasks["t"] = task;
+  RestoreState restore = begin_restore(manifest, &store);
+  place_items(&store, "a", "a", restore);
+  CHECK(restore.items[0].item.node == "old");
+  CHECK(restore.items[0].node_id == "b");
+  CHECK(restore.items[1].step == RestoreStep::kSkipped);
+}
+
+TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a volume without a copy keeps its task waiting") {
+  manifest.items[0].copy = {};
+  store.tasks["t"] = task;
+  RestoreState restore = begin_restore(manifest, &store);
+  place_items(&store, "a", "a", restore);
+  CHECK(restore.items[0].message.starts_with("the backup has no copy"));
+  CHECK(is_held(restore));
+  task.desired_state = TaskState::kShutdown;
+  CHECK(!is_held(restore));
+}
+
+TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a worker's own bind mount is written to no other node") {
+  manifest.items = {{.kind = BackupKind::kBind, .name = "/root/.ssh", .node_id = "b", .copy = {"0123abcd"}}};
+  CHECK(begin_restore(manifest, &store).items[0].step == RestoreStep::kSkipped);
+}
+
+}  // namespace panal

@@ -1,0 +1,76 @@
+// Stores the settings and the progress of backups and alerts: in the swarm's settings, or outside a swarm in
+// the node's database. A document is a type with a JSON codec and a name in `kDocument`.
+#pragma once
+#include "base/json.h"
+#include "io/database.h"
+#include "node/swarm_node.h"
+
+namespace panal {
+
+using DocumentTexts = std::map<std::string, std::string>;
+
+// A missing document has its default values.
+template <class T>
+T read_document(const DocumentTexts& texts) {
+  const auto text = texts.find(T::kDocument);
+  return text == texts.end() ? T{} : decode_json<T>(text->second).value_or(T{});
+}
+
+template <class T>
+void write_document(DocumentTexts& texts, const T& document) {
+  texts[T::kDocument] = encode_json(document);
+}
+
+class Documents {
+ public:
+  // Must be created before the swarm resumes.
+  Documents(Loop& loop, Database& db, SwarmNode& swarm);
+  Result<> load();
+  // Runs until `stop`. It moves this node's documents to a swarm that the node has created.
+  Task<void> hand_over_to_swarm(CancelToken& stop);
+
+  // Whether this node does the work: it is the leader, or in no swarm.
+  bool is_leader() const;
+  // Returns null unless this node is a manager.
+  const Store* store() const;
+  // Fails on a worker. On a manager, it waits for all writes that have been acknowledged.
+  Task<Result<>> catch_up();
+  // Returns after a change, or after the timeout. A change of the leader is no change.
+  Task<void> wait(Duration timeout, CancelToken& stop);
+
+  // They are empty on a worker.
+  const DocumentTexts& texts() const;
+  template <class T>
+  T get() const {
+    return read_document<T>(texts());
+  }
+  // Returns what this node had set up before it joined a swarm, and does not use while it is a member.
+  const DocumentTexts& dormant_texts() const;
+
+  // An edit is repeated if another write comes first. The holds exist only in a swarm.
+  using Edit = std::function<Result<>(DocumentTexts&, RestoreHolds&)>;
+  Task<Result<>> edit_all(Edit edit);
+  template <class T>
+  Task<Result<>> edit(std::function<Result<>(T&)> change) {
+    return edit_all([change](DocumentTexts& texts, RestoreHolds&) -> Result<> {
+      T document = read_document<T>(texts);
+      TRYV(change(document));
+      write_document(texts, document);
+      return {};
+    });
+  }
+  // For a document that only the leader writes.
+  Result<> check_is_leader() const;
+
+ private:
+  Task<Result<>> save_locally(DocumentTexts texts);
+
+  Loop& loop_;
+  Database& db_;
+  SwarmNode& swarm_;
+  DocumentTexts local_;
+  uint64_t settings_version_ = 0;
+  Event changed_;
+};
+
+}  // namespace panal

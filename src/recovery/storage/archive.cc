@@ -1,0 +1,137 @@
+#include "recovery/storage/archive.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "model/backups_json.h"
+
+namespace panal {
+
+static constexpr size_t kBackupIdLength = 8, kMaxManifestBytes = 64 << 20, kMaxSwarmStateBytes = 1 << 30;
+static constexpr const char* kManifestFile = "manifest.json";
+static constexpr const char* kSwarmFile = "swarm.backup";
+// With this line, `panal swarm restore` accepts the file.
+static constexpr std::string_view kSwarmFileHeader = "panal swarm backup\n";
+
+static std::string index_path(const char* file) { return fmt::format("{}/backup/{}", kResticFilesDir, file); }
+
+RepositoryAccess BackupArchive::access(const std::string& repository) const {
+  return {target_, repository,
+          repository == kIndexRepository ? key_ : host_.sha256_hex(repository + ":" + key_), writer_};
+}
+
+std::string BackupArchive::repository_name(const BackupItem& item) const {
+  std::string name = item.name;
+  // The versions of an image share their layers.
+  if (item.kind == BackupKind::kImage) name = name.substr(0, name.find('@'));
+  if (const size_t colon = name.rfind(':');
+      item.kind == BackupKind::kImage && colon != name.npos && name.find('/', colon) == name.npos)
+    name.resize(colon);
+  const std::string digest = host_.sha256_hex(
+      fmt::format("{}\n{}\n{}", name_of(item.kind), item.is_per_node() ? item.node_id : "", name));
+
+  name = name.substr(item.kind == BackupKind::kBind ? 1 : 0, 100);
+  std::ranges::replace_if(name, [](unsigned char c) { return !std::isalnum(c) && c != '_'; }, '-');
+  const char* prefix = item.kind == BackupKind::kImage  ? "image"
+                       : item.kind == BackupKind::kBind ? "bind"
+                                                        : "volume";
+  return fmt::format("{}-{}-{}", prefix, name, digest.substr(0, 16));
+}
+
+Error BackupArchive::explain(Error error) const {
+  if (error.is(kRepositoryMissing))
+    error.message = "there are no backups at " + target_.url;
+  else if (error.is(kWrongRepositoryPassword))
+    error.message = "the recovery key does not open the backups at " + target_.url;
+  else if (error.code != Code::kUnsupported)
+    return wrap(target_.url, std::move(error));
+  return error;
+}
+
+Task<Result<>> BackupArchive::create_if_missing() {
+  Repository index = repository(kIndexRepository);
+  if (auto created = co_await index.create_if_missing(); !created) co_return fail(explain(created.error()));
+  if (target_.is_sftp() && target_.known_hosts.empty()) target_.known_hosts = index.learned_host_key();
+  co_return Result<>{};
+}
+
+static int64_t number_in_tags(const std::vector<std::string>& tags, std::string_view prefix) {
+  for (const std::string& tag : tags)
+    if (tag.starts_with(prefix)) return parse_int(tag.substr(prefix.size())).value_or(0);
+  return 0;
+}
+
+Task<Result<std::vector<BackupSummary>>> BackupArchive::list() {
+  Repository index = repository(kIndexRepository);
+  const auto snapshots = co_await index.list();
+  if (!snapshots) co_return fail(explain(snapshots.error()));
+  if (target_.is_sftp() && target_.known_hosts.empty()) target_.known_hosts = index.learned_host_key();
+
+  std::vector<BackupSummary> backups;
+  for (const ResticSnapshot& snapshot : *snapshots) {
+    // A snapshot without this tag is not Panal's.
+    const int64_t started = number_in_tags(snapshot.tags, "started=");
+    if (started <= 0) continue;
+    backups.push_back({.id = snapshot.id.substr(0, kBackupIdLength),
+                       .time = WallTime(Duration(started)),
+                       .is_complete = std::ranges::count(snapshot.tags, "complete") > 0,
+                       .item_count = number_in_tags(snapshot.tags, "items="),
+                       .size_bytes = number_in_tags(snapshot.tags, "bytes="),
+                       .writer = snapshot.hostname});
+  }
+  std::ranges::stable_sort(backups, {}, &BackupSummary::time);
+  co_return backups;
+}
+
+Task<Result<BackupManifest>> BackupArchive::select(BackupSelection selection) {
+  CO_TRY(const auto backups, co_await list());
+  if (backups.empty()) co_return fail(Code::kNotFound, "there are no backups at " + target_.url + " yet");
+  const auto matches = [&](const BackupSummary& backup) {
+    if (!selection.id.empty()) return selection.id.starts_with(backup.id);
+    return selection.before == WallTime{} || backup.time <= selection.before;
+  };
+  const auto found = std::find_if(backups.rbegin(), backups.rend(), matches);
+  if (found != backups.rend()) co_return co_await read_manifest(found->id);
+  if (!selection.id.empty()) co_return fail(Code::kNotFound, "there is no backup " + selection.id);
+  co_return fail(Code::kNotFound,
+                 "there is no backup that old: the oldest is from " +
+                     rfc3339(std::chrono::floor<std::chrono::seconds>(backups.front().time)));
+}
+
+Task<Result<BackupManifest>> BackupArchive::read_manifest(std::string id) {
+  Repository index = repository(kIndexRepository);
+  const auto text = co_await index.read(id, index_path(kManifestFile), kMaxManifestBytes);
+  if (!text) co_return fail(wrap("read backup " + id, text.error()));
+  auto manifest = decode_json<BackupManifest>(*text);
+  if (!manifest || manifest->format != BackupManifest{}.format)
+    co_return fail(Code::kUnsupported, "backup " + id + " was written by a newer release: upgrade this node");
+  manifest->id = std::move(id);
+  co_return manifest;
+}
+
+Task<Result<std::string>> BackupArchive::read_swarm(std::string id) {
+  Repository index = repository(kIndexRepository);
+  auto text = co_await index.read(id, index_path(kSwarmFile), kMaxSwarmStateBytes);
+  if (!text) co_return fail(wrap("read the swarm's state from backup " + id, text.error()));
+  text->erase(0, kSwarmFileHeader.size());
+  co_return text;
+}
+
+Task<Result<std::string>> BackupArchive::add(BackupManifest manifest, std::string swarm) {
+  int64_t size_bytes = 0;
+  for (const BackupItem& item : manifest.items) size_bytes += item.copy.size_bytes;
+  const std::vector<std::string> tags = {manifest.gaps.empty() ? "complete" : "partial",
+                                         fmt::format("started={}", manifest.time.time_since_epoch().count()),
+                                         fmt::format("items={}", manifest.items.size()),
+                                         fmt::format("bytes={}", size_bytes)};
+  std::map<std::string, std::string> files = {{kManifestFile, encode_json(manifest)}};
+  if (manifest.has_swarm) files[kSwarmFile] = std::move(swarm.insert(0, kSwarmFileHeader));
+  Repository index = repository(kIndexRepository);
+  const auto added = co_await index.add_files(std::move(files), tags);
+  if (!added) co_return fail(explain(added.error()));
+  co_return added->snapshot.substr(0, kBackupIdLength);
+}
+
+}  // namespace panal

@@ -1,0 +1,51 @@
+// The backups at one target. Its index repository has one snapshot for each backup, with the manifest and the
+// swarm's state. Every item has a repository of its own, whose password is derived from the recovery key, so
+// a node that gets one password can read nothing else.
+#pragma once
+#include "recovery/storage/repository.h"
+
+namespace panal {
+
+inline constexpr size_t kMaxBackupItems = 10'000;
+
+class BackupArchive {
+ public:
+  BackupArchive(const ResticHost& host, BackupTarget target, std::string key, std::string writer,
+                Cancel cancel)
+      : host_(host),
+        target_(std::move(target)),
+        key_(std::move(key)),
+        writer_(std::move(writer)),
+        cancel_(std::move(cancel)) {}
+
+  const BackupTarget& target() const { return target_; }
+  const std::string& key() const { return key_; }
+  const std::string& writer() const { return writer_; }
+  const Cancel& cancel() const { return cancel_; }
+  RepositoryAccess access(const std::string& repository) const;
+  Repository repository(const std::string& name) const { return {host_, access(name), cancel_}; }
+  // The name is the same in every backup that has the item.
+  std::string repository_name(const BackupItem& item) const;
+
+  // Call one of these two first. They make the target remember the key of an SFTP server.
+  Task<Result<>> create_if_missing();
+  // The oldest comes first.
+  Task<Result<std::vector<BackupSummary>>> list();
+
+  Task<Result<BackupManifest>> select(BackupSelection selection);
+  Task<Result<BackupManifest>> read_manifest(std::string id);
+  // Returns the text for decode_swarm_backup().
+  Task<Result<std::string>> read_swarm(std::string id);
+  // The backup exists once this succeeds. Returns its ID.
+  Task<Result<std::string>> add(BackupManifest manifest, std::string swarm);
+
+ private:
+  Error explain(Error error) const;
+
+  const ResticHost& host_;
+  BackupTarget target_;
+  const std::string key_, writer_;
+  const Cancel cancel_;
+};
+
+}  // namespace panal

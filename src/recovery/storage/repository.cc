@@ -1,0 +1,188 @@
+#include "recovery/storage/repository.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/path.h"
+
+namespace panal {
+
+static constexpr Duration kTargetResponseTimeout = 30s;
+static constexpr size_t kMaxSnapshotListBytes = 16 << 20, kKeptOutputBytes = 8 << 10;
+static constexpr const char* kLearnedHostsFile = "/known_hosts";
+
+static Sink collect_into(std::string& text, size_t limit_bytes) {
+  return [&text, limit_bytes](std::string_view data) -> Task<Result<>> {
+    if (text.size() + data.size() > limit_bytes)
+      co_return fail(Code::kTooLarge,
+                     "restic's output exceeds " + human_size(static_cast<double>(limit_bytes)));
+    text += data;
+    co_return Result<>{};
+  };
+}
+
+static Sink keep_end_in(std::string& text) {
+  return [&text](std::string_view data) -> Task<Result<>> {
+    text += data;
+    if (text.size() > kKeptOutputBytes) text.erase(0, text.size() - kKeptOutputBytes);
+    co_return Result<>{};
+  };
+}
+
+static Task<Result<>> discard_output(std::string_view) { co_return Result<>{}; }
+
+// ---- Running restic
+
+// Adds the repository and its credentials to the job.
+Result<ResticJob> Repository::complete(ResticJob job) const {
+  if (!is_valid_name(access_.name)) return fail(Code::kInvalid, "invalid name of a repository");
+  const BackupTarget& target = access_.target;
+  job.hostname = access_.writer;
+  job.cache_dir = cache_dir();
+  TRYV(host_.files.make_dirs(job.cache_dir));
+  job.env = target.env;
+  job.env["RESTIC_PASSWORD"] = access_.password;
+  job.env["RESTIC_REPOSITORY"] =
+      target.is_directory() ? kResticRepositoryDir : repository_url(target, access_.name);
+  if (target.is_directory()) job.target_dir = target.url;
+  job.repository = access_.name;
+  if (!target.is_sftp()) return job;
+
+  const bool learns_host = target.known_hosts.empty();
+  if (learns_host) TRYV(host_.files.write_file(job.cache_dir + kLearnedHostsFile, ""));
+  job.files["ssh_key"] = target.ssh_key;
+  job.files["known_hosts"] = target.known_hosts;
+  job.ssh_config = fmt::format(
+      "IdentityFile {}/ssh_key\nUserKnownHostsFile {}{}\nStrictHostKeyChecking {}\nUpdateHostKeys no\n"
+      "BatchMode yes\nConnectTimeout 20\nServerAliveInterval 30\n",
+      kResticFilesDir, learns_host ? kResticCacheDir : kResticFilesDir, kLearnedHostsFile,
+      learns_host ? "accept-new" : "yes");
+  return job;
+}
+
+std::string Repository::learned_host_key() const {
+  return host_.files.read_file(cache_dir() + kLearnedHostsFile, kMaxCredentialsBytes).value_or("");
+}
+
+Task<Result<>> Repository::run(ResticJob job, Sink output, Producer input) {
+  CO_TRY(job, complete(std::move(job)));
+  const Consumer restic = [&](Source source) { return host_.host.run_restic(job, source, output, cancel_); };
+  const auto result = co_await (input ? run_pipe(host_.loop, input, restic) : restic(nullptr));
+  if (result) co_return result;
+  if (cancel_->is_cancelled()) co_return fail(Code::kCancelled, "the operation was interrupted");
+  co_return fail(explain_restic_error(result.error()));
+}
+
+// For a command that locks the repository. The leader runs one such command at a time, so a conflicting lock
+// of the same writer is left from a killed one. restic itself decides whether anyone else's lock is stale.
+Task<Result<>> Repository::run_locked(ResticJob job, Sink output, Producer input) {
+  const auto result = co_await run(job, output, input);
+  if (result || !result.error().is(kRepositoryLocked)) co_return result;
+  ResticJob unlock{.args = {"unlock"}};
+  if (result.error().message.contains(" on " + access_.writer + " "))
+    unlock.args.emplace_back("--remove-all");
+  CO_TRYV(co_await run(std::move(unlock), discard_output));
+  co_return co_await run(std::move(job), std::move(output), std::move(input));
+}
+
+// restic retries an unreachable target for up to 15 minutes.
+Task<Result<std::string>> Repository::run_briefly(ResticJob job) {
+  CO_TRY(job, complete(std::move(job)));
+  const auto stop = std::make_shared<CancelToken>();
+  cancel_->on_cancel(stop.get(), [stop] { stop->cancel(); });
+  const TimerId timer = host_.loop.call_after(kTargetResponseTimeout, [stop] { stop->cancel(); });
+  std::string output;
+  const auto result = co_await host_.host.run_restic(std::move(job), /*input=*/nullptr,
+                                                     collect_into(output, kMaxSnapshotListBytes), stop);
+  host_.loop.cancel(timer);
+  cancel_->remove_callback(stop.get());
+  if (result) co_return output;
+  if (cancel_->is_cancelled()) co_return fail(Code::kCancelled, "the operation was interrupted");
+  const bool has_message = !result.error().message.starts_with("panal-unpack exited");
+  if (stop->is_cancelled() && !has_message) co_return fail(Code::kTimeout, "the target does not respond");
+  co_return fail(explain_restic_error(result.error()));
+}
+
+// ---- Commands
+
+Task<Result<std::vector<ResticSnapshot>>> Repository::list() {
+  CO_TRY(const std::string output, co_await run_briefly({.args = {"snapshots", "--no-lock", "--json"}}));
+  co_return parse_snapshots(output);
+}
+
+Task<Result<>> Repository::create_if_missing() {
+  const auto snapshots = co_await list();
+  if (snapshots) co_return Result<>{};
+  if (!snapshots.error().is(kRepositoryMissing)) co_return fail(snapshots.error());
+  CO_TRYV(co_await run_briefly({.args = {"init"}, .creates_repository = true}));
+  co_return Result<>{};
+}
+
+Task<Result<BackupCopy>> Repository::add(ResticJob job, Producer input) {
+  job.args.insert(job.args.begin(), {"backup", "--json", "--quiet"});
+  std::string output;
+  const auto added = co_await run_locked(std::move(job), keep_end_in(output), std::move(input));
+  if (!added && !added.error().is(kFilesVanished)) co_return fail(added.error());
+  co_return parse_backup_summary(output);
+}
+
+Task<Result<BackupCopy>> Repository::add_directory(std::string dir, Reading reading) {
+  // A clone of a snapshot has new inodes and ctimes each time.
+  const char* detection = reading == Reading::kAll ? "--force" : "--ignore-inode";
+  return add({.args = {detection, kResticDataDir}, .source_dir = std::move(dir)});
+}
+
+Task<Result<BackupCopy>> Repository::add_files(std::map<std::string, std::string> files,
+                                               std::vector<std::string> tags) {
+  ResticJob job{.args = {"--force", "--tag", join(tags, ","), fmt::format("{}/backup", kResticFilesDir)}};
+  for (auto& [name, content] : files) job.files["backup/" + name] = std::move(content);
+  return add(std::move(job));
+}
+
+Task<Result<BackupCopy>> Repository::add_stream(std::string file_name, Producer producer) {
+  return add({.args = {"--stdin", "--stdin-filename", std::move(file_name)}}, std::move(producer));
+}
+
+Task<Result<>> Repository::extract(std::string snapshot, std::string dir) {
+  ResticJob job{.args = {"restore", "--no-lock", "--target", kResticRestoreDir, snapshot, "--sparse"},
+                .destination_dir = dir};
+  auto restored = co_await run(job, discard_output);
+  // Release 0.14 cannot restore holes.
+  if (!restored && restored.error().message.contains("unknown flag")) {
+    job.args.pop_back();
+    restored = co_await run(job, discard_output);
+  }
+  CO_TRYV(restored);
+  co_return co_await host_.host.sync_file_system(dir);
+}
+
+Task<Result<>> Repository::dump(std::string snapshot, std::string path, Sink sink) {
+  return run({.args = {"dump", "--no-lock", std::move(snapshot), std::move(path)}}, std::move(sink));
+}
+
+Task<Result<std::string>> Repository::read(std::string snapshot, std::string path, size_t limit_bytes) {
+  std::string text;
+  CO_TRYV(co_await dump(std::move(snapshot), std::move(path), collect_into(text, limit_bytes)));
+  co_return text;
+}
+
+Task<Result<>> Repository::remove(std::vector<std::string> snapshots) {
+  snapshots.insert(snapshots.begin(), {"forget", "--prune"});
+  return run_locked({.args = std::move(snapshots)}, discard_output);
+}
+
+Task<Result<>> Repository::check(int percent_of_data) {
+  return run_locked({.args = {"check", fmt::format("--read-data-subset={}%", percent_of_data)}},
+                    discard_output);
+}
+
+Task<void> remove_other_caches(const ResticHost& host, std::vector<std::string> repositories) {
+  for (const std::string& name : host.files.list_dir(host.cache_dir)) {
+    if (name == kIndexRepository || std::ranges::count(repositories, name) > 0) continue;
+    const auto remove = [&] { return host.files.remove_tree(host.cache_dir + "/" + name); };
+    (void)co_await blocking(host.loop, remove, Lane::kLong);  // The next backup tries again.
+  }
+}
+
+}  // namespace panal

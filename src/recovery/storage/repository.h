@@ -1,0 +1,80 @@
+// One restic repository below a backup target. Each method runs restic.
+#pragma once
+#include "io/backup_host.h"
+#include "io/host_files.h"
+#include "recovery/storage/pipe.h"
+#include "recovery/storage/restic_output.h"
+#include "recovery/storage/target.h"
+
+namespace panal {
+
+using Cancel = std::shared_ptr<CancelToken>;
+
+// What this node needs to run restic. It outlives all repositories.
+struct ResticHost {
+  Loop& loop;
+  BackupHost& host;
+  HostFiles& files;
+  std::string cache_dir;
+  std::function<std::string(std::string_view)> sha256_hex;
+};
+
+struct RepositoryAccess {
+  BackupTarget target;
+  std::string name, password;
+  std::string writer;  // the host name of new snapshots and locks
+};
+
+template <class A>
+void fields(A& a, RepositoryAccess& access) {
+  a("Target", access.target);
+  a("Name", access.name);
+  a("Password", access.password);
+  a("Writer", access.writer);
+}
+
+class Repository {
+ public:
+  Repository(const ResticHost& host, RepositoryAccess access, Cancel cancel)
+      : host_(host), access_(std::move(access)), cancel_(std::move(cancel)) {}
+
+  // Call one of these two first. Unlike the others, they give up on an unreachable target within a minute.
+  Task<Result<std::vector<ResticSnapshot>>> list();
+  Task<Result<>> create_if_missing();
+  // Returns the key of an SFTP server that the target does not know yet, after a first call.
+  std::string learned_host_key() const;
+
+  // With kChanged, restic trusts that a file with the same size and mtime as in the last snapshot is equal.
+  enum class Reading { kChanged, kAll };
+  Task<Result<BackupCopy>> add_directory(std::string dir, Reading reading);
+  // The snapshot has the files in kResticFilesDir + "/backup".
+  Task<Result<BackupCopy>> add_files(std::map<std::string, std::string> files, std::vector<std::string> tags);
+  Task<Result<BackupCopy>> add_stream(std::string file_name, Producer producer);
+
+  // Restores a snapshot of add_directory() into `dir`, and syncs it.
+  Task<Result<>> extract(std::string snapshot, std::string dir);
+  // Writes a file, or a directory as a tar archive.
+  Task<Result<>> dump(std::string snapshot, std::string path, Sink sink);
+  Task<Result<std::string>> read(std::string snapshot, std::string path, size_t limit_bytes);
+
+  // Also deletes the data that no other snapshot has.
+  Task<Result<>> remove(std::vector<std::string> snapshots);
+  Task<Result<>> check(int percent_of_data);
+
+ private:
+  std::string cache_dir() const { return host_.cache_dir + "/" + access_.name; }
+  Result<ResticJob> complete(ResticJob job) const;
+  Task<Result<>> run(ResticJob job, Sink output, Producer input = nullptr);
+  Task<Result<>> run_locked(ResticJob job, Sink output, Producer input = nullptr);
+  Task<Result<std::string>> run_briefly(ResticJob job);
+  Task<Result<BackupCopy>> add(ResticJob job, Producer input = nullptr);
+
+  const ResticHost& host_;
+  const RepositoryAccess access_;
+  const Cancel cancel_;
+};
+
+// Deletes the caches of all repositories but these.
+Task<void> remove_other_caches(const ResticHost& host, std::vector<std::string> repositories);
+
+}  // namespace panal

@@ -1,0 +1,138 @@
+#include "recovery/storage/restic_output.h"
+
+#include <algorithm>
+
+#include "base/json_path.h"
+#include "base/text.h"
+
+namespace panal {
+
+static constexpr size_t kMaxResticErrorLines = 3, kMaxResticLineBytes = 300;
+
+static bool contains_any(std::string_view text, std::initializer_list<std::string_view> parts) {
+  return std::ranges::any_of(parts, [text](std::string_view part) { return text.contains(part); });
+}
+
+// With --json, later releases print errors as objects.
+static std::string plain_error_line(std::string_view line) {
+  if (!line.starts_with('{')) return std::string(line);
+  const Json json = parse_json(line).value_or(Json());
+  if (std::string message = string_at(json, {"message"}); !message.empty()) return message;
+  if (std::string message = string_at(json, {"error", "message"}); !message.empty()) return message;
+  // Release 0.14 prints Go's error structure, which has the number of a system error.
+  const int64_t number = int_at(json, {"error", "Err"});
+  if (number <= 0 || number > 200) return std::string(line);
+  return sys_error(static_cast<int>(number), "read", string_at(json, {"item"})).message;
+}
+
+static std::vector<std::string> meaningful_lines(const std::string& text) {
+  std::vector<std::string> lines;
+  for (const std::string& raw : split(text, '\n')) {
+    for (const std::string& part : split(plain_error_line(trim(raw)), '\n')) {
+      std::string line(trim(part));
+      // The rest is the repository's address, or a stack trace.
+      if (line.starts_with("Is there a repository") || line.starts_with("github.com/") ||
+          line.starts_with("goroutine "))
+        return lines;
+      for (const std::string_view prefix : {"Fatal: ", "Fatal: ", "subprocess "})
+        if (line.starts_with(prefix)) line.erase(0, prefix.size());
+      if (const size_t retry = line.find("retrying after "); retry != line.npos)
+        line.erase(0, std::min(line.find(": ", retry), line.size() - 2) + 2);
+      const bool is_noise =
+          line.empty() || contains_any(line, {"/dev/tty", "Permanently added", "@@@", "panal-unpack exited"});
+      if (!is_noise && std::ranges::count(lines, line) == 0) lines.push_back(std::move(line));
+    }
+  }
+  return lines;
+}
+
+// Any doubt must count as "exists": after a network error, release 0.14 would initialize a repository again.
+static bool says_repository_is_missing(const std::string& line) {
+  if (line.contains("specified bucket does not exist")) return true;
+  return line.contains("unable to open config file") &&
+         contains_any(line, {"no such file or directory", "file does not exist", "key does not exist",
+                             "> does not exist"});
+}
+
+static bool says_files_have_vanished(const std::vector<std::string>& lines) {
+  const auto is_warning = [](const std::string& line) {
+    return line.contains("source file could not be read");
+  };
+  return std::ranges::any_of(lines, is_warning) && std::ranges::all_of(lines, [&](const std::string& line) {
+           return is_warning(line) || line.contains("no such file or directory");
+         });
+}
+
+// restic may exit before it has passed on what ssh has printed.
+static Error explain_ssh_error(const std::string& text, const std::vector<std::string>& lines) {
+  const auto line =
+      std::ranges::find_if(lines, [](const std::string& other) { return other.starts_with("ssh: "); });
+  const bool has_other_host_key = text.contains("@@@@");
+  if (line != lines.end() && !has_other_host_key)
+    return {Code::kUnavailable,
+            to_utf8(line->substr(line->starts_with("ssh: ssh: ") ? 5 : 0, kMaxResticLineBytes))};
+  return {Code::kUnavailable,
+          std::string(has_other_host_key
+                          ? "the SFTP server has"
+                          : "ssh has failed, because the server is unreachable, refuses the key or has") +
+              " another host key: to accept a new host key, run \"panal backup target\" again with "
+              "--credentials"};
+}
+
+Error explain_restic_error(Error error) {
+  std::vector<std::string> lines = meaningful_lines(error.message);
+  if (std::ranges::any_of(lines, says_repository_is_missing))
+    return {Code::kNotFound, "the repository does not exist", &kRepositoryMissing};
+  if (error.message.contains("wrong password or no key found"))
+    return {Code::kForbidden, "the key does not open the repository", &kWrongRepositoryPassword};
+  if (error.message.contains("unable to start the sftp session"))
+    return explain_ssh_error(error.message, lines);
+  if (error.message.contains("repository is already locked")) error.reason = &kRepositoryLocked;
+  if (says_files_have_vanished(lines)) error.reason = &kFilesVanished;
+
+  // The first lines have the cause, and the last one restic's conclusion.
+  if (lines.size() > kMaxResticErrorLines)
+    lines.erase(lines.begin() + kMaxResticErrorLines - 1, lines.end() - 1);
+  for (std::string& line : lines) {
+    while (line.ends_with('.')) line.pop_back();
+    line = to_utf8(line.substr(0, kMaxResticLineBytes));
+  }
+  error.message = lines.empty() ? "restic has failed without a message" : join(lines, "; ");
+  return error;
+}
+
+bool is_snapshot_id(std::string_view text) {
+  return text.size() >= 8 && text.size() <= 64 && text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
+Result<std::vector<ResticSnapshot>> parse_snapshots(std::string_view text) {
+  const auto json = parse_json(text);
+  if (!json) return fail(wrap("read restic's list of snapshots", json.error()));
+  std::vector<ResticSnapshot> snapshots;
+  for (const Json& entry : array_at(*json, {})) {
+    const auto time = parse_rfc3339(string_at(entry, {"time"}));
+    ResticSnapshot snapshot{string_at(entry, {"id"}), string_at(entry, {"hostname"}),
+                            time.value_or(WallTime{})};
+    if (!time || !is_snapshot_id(snapshot.id))
+      return fail(Code::kInternal, "restic lists an invalid snapshot");
+    for (const Json& tag : array_at(entry, {"tags"})) snapshot.tags.push_back(str(tag));
+    snapshots.push_back(std::move(snapshot));
+  }
+  std::ranges::stable_sort(snapshots, {}, &ResticSnapshot::time);
+  return snapshots;
+}
+
+Result<BackupCopy> parse_backup_summary(std::string_view text) {
+  for (const std::string& line : split(text, '\n')) {
+    if (!line.contains("\"summary\"")) continue;
+    const Json json = parse_json(line).value_or(Json());
+    const int64_t packed = int_at(json, {"data_added_packed"});
+    BackupCopy copy{.snapshot = string_at(json, {"snapshot_id"}),
+                    .size_bytes = int_at(json, {"total_bytes_processed"}),
+                    .added_bytes = packed > 0 ? packed : int_at(json, {"data_added"})};
+    if (is_snapshot_id(copy.snapshot)) return copy;
+  }
+  return fail(Code::kInternal, "restic has not reported a snapshot");
+}
+
+}  // namespace panal

@@ -1,0 +1,31 @@
+// Interprets what restic 0.14 and later print. It does no I/O.
+#pragma once
+#include <vector>
+
+#include "base/result.h"
+#include "model/backups.h"
+
+namespace panal {
+
+inline constexpr ErrorReason kRepositoryMissing{"the repository does not exist"};
+inline constexpr ErrorReason kWrongRepositoryPassword{"the password does not open the repository"};
+inline constexpr ErrorReason kRepositoryLocked{"the repository is locked"};
+// restic has saved a snapshot, which lacks only files that were deleted while it ran.
+inline constexpr ErrorReason kFilesVanished{"files have vanished during the backup"};
+
+struct ResticSnapshot {
+  std::string id, hostname;
+  WallTime time;
+  std::vector<std::string> tags;
+};
+
+// Reduces restic's standard error to its cause, and sets one of the reasons above if it applies.
+Error explain_restic_error(Error error);
+// Reads the output of `restic snapshots --json`. The oldest comes first.
+Result<std::vector<ResticSnapshot>> parse_snapshots(std::string_view text);
+// Reads the summary from the end of the output of `restic backup --json`.
+Result<BackupCopy> parse_backup_summary(std::string_view text);
+// Whether the text can be passed to restic as a snapshot's ID.
+bool is_snapshot_id(std::string_view text);
+
+}  // namespace panal

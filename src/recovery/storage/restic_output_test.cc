@@ -1,0 +1,39 @@
+#include "recovery/storage/restic_output.h"
+
+namespace panal {
+
+static Error explained(std::string text) { return explain_restic_error({Code::kInternal, std::move(text)}); }
+
+TEST_CASE("restic output: only a definite answer means that a repository is missing") {
+  const std::string question =
+      "\nIs there a repository at the following location?\nrest:http://ana:secret@host/a";
+  CHECK(explained("Fatal: unable to open config file: Stat: The specified key does not exist." + question)
+            .is(kRepositoryMissing));
+  const Error denied = explained("Fatal: unable to open config file: Stat: Access Denied." + question);
+  CHECK(!denied.is(kRepositoryMissing));
+  CHECK(denied.message == "unable to open config file: Stat: Access Denied");
+  CHECK(!explained("Fatal: unable to open config file: dial tcp: lookup s3: no such host")
+             .is(kRepositoryMissing));
+}
+
+TEST_CASE("restic output: a backup may lack only files that have vanished") {
+  const std::string vanished =
+      R"({"message_type":"error","error":{"Op":"lstat","Path":"/data/a","Err":2},"item":"/data/a"})"
+      "\n";
+  const std::string unreadable =
+      R"({"message_type":"error","error":{"message":"read /data/b: input/output error"}})"
+      "\n";
+  const std::string warning = "Warning: at least one source file could not be read\n";
+  CHECK(explained(vanished + warning).is(kFilesVanished));
+  CHECK(!explained(vanished + unreadable + warning).is(kFilesVanished));
+  CHECK(!explained(vanished).is(kFilesVanished));
+}
+
+TEST_CASE("restic output: retries are reported once") {
+  CHECK(explained(
+            "Save(<data/1>) returned error, retrying after 1s: disk full\n"
+            "Save(<data/2>) returned error, retrying after 2.5s: disk full\nFatal: unable to save snapshot")
+            .message == "disk full; unable to save snapshot");
+}
+
+}  // namespace panal

@@ -1,0 +1,42 @@
+// Parses what a user types for a backup target: its address, its credentials and the recovery key. It does no
+// I/O, and no error repeats a secret.
+#pragma once
+#include <map>
+#include <string>
+
+#include "base/result.h"
+#include "io/entropy.h"
+
+namespace panal {
+
+inline constexpr size_t kMaxCredentialsBytes = 64 << 10;
+
+struct BackupTarget {
+  std::string url;  // as restic takes it, without a final slash; empty if there is no target
+  std::map<std::string, std::string> env;
+  std::string ssh_key, known_hosts;
+
+  bool is_directory() const { return url.starts_with('/'); }
+  bool is_sftp() const { return url.starts_with("sftp:"); }
+  bool operator==(const BackupTarget&) const = default;
+};
+
+template <class A>
+void fields(A& a, BackupTarget& target) {
+  a("URL", target.url);
+  a.opt("Env", target.env);
+  a.opt("SSHKey", target.ssh_key);
+  a.opt("KnownHosts", target.known_hosts);
+}
+
+Result<std::string> parse_target_url(std::string_view text);
+// `credentials` is the content of a file: an SSH private key, or lines such as AWS_ACCESS_KEY_ID=VALUE.
+Result<BackupTarget> parse_target(std::string_view url, std::string_view credentials);
+// Returns the address of one repository, with the password if restic takes it only there.
+std::string repository_url(const BackupTarget& target, const std::string& repository);
+
+std::string generate_recovery_key(Entropy& entropy);
+// Returns the key as it was generated, whatever its letter case, spaces and dashes are.
+Result<std::string> parse_recovery_key(std::string_view text);
+
+}  // namespace panal
