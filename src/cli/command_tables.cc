@@ -27,6 +27,8 @@ std::span<const CommandTable> all_commands() {
       swarm_maintenance_commands(),
       swarm_upgrade_commands(),
       migrate_commands(),
+      backup_commands(),
+      alert_commands(),
       ui_commands(),
       doctor_commands(),
       ingress_commands(),
@@ -52,6 +54,8 @@ std::string_view group_description(std::string_view group) {
       {"ingress", "Serve services by host name, over HTTP and HTTPS"},
       {"secret", "Manage secrets, such as passwords and keys, for services"},
       {"config", "Manage configuration files for services"},
+      {"backup", "Back up everything to another place, and restore it"},
+      {"alerts", "Send problems to a chat, a phone or a mailbox"},
       {"migrate", "Switch from Docker to Panal, and back"},
   };
   const auto found = std::ranges::find(kGroups, group, &std::pair<std::string_view, std::string_view>::first);

@@ -189,13 +189,13 @@ std::string root_help(const std::string& program) {
   constexpr std::pair<std::string_view, std::string_view> kSections[] = {
       {"Common commands", "run ps logs exec stop rm build pull images compose"},
       {"Run services on a swarm", "swarm node service stack ingress secret config"},
-      {"Monitor and troubleshoot", "top ui doctor stats events inspect info version"},
+      {"Monitor and troubleshoot", "top ui doctor alerts stats events inspect info version"},
       {"Work with containers",
        "container create start restart kill pause unpause attach wait rename update port cp diff export "
        "commit"},
       {"Work with images and registries",
        "image builder login logout push tag search history save load import rmi"},
-      {"Manage networks and storage", "network volume system"},
+      {"Manage networks and storage", "network volume backup system"},
       {"Set up", "install migrate uninstall daemon lab context completion"},
   };
   std::string out =

@@ -71,6 +71,8 @@ CommandTable config_commands();
 CommandTable swarm_maintenance_commands();
 CommandTable swarm_upgrade_commands();
 CommandTable migrate_commands();
+CommandTable backup_commands();
+CommandTable alert_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable ingress_commands();
