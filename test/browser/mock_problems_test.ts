@@ -36,3 +36,8 @@ clusterTest('a problem that has a live notice is counted once', { world: () => h
   await page.locator('.notice', { hasText: 'Volume db' }).waitFor();
   assert.equal(await page.locator('.health-summary h1').innerText(), '3 problems');
 });
+
+clusterTest('the summary has the age and the result of the last backup', {}, async (page, world) => {
+  world.setBackup({ time: since, result: 'complete' });
+  assert.match(await page.locator('.notice', { hasText: 'Last backup' }).innerText(), /Last backup 2 h ago\s+It is complete\./);
+});

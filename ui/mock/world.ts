@@ -1,7 +1,7 @@
 // A simulated swarm that schedules, replaces and moves tasks much faster than a real one.
 import { satisfiesConstraint } from '../src/actions/constraints';
 import { type ServiceSpec, hasSameTasks } from '../src/actions/spec';
-import { type Change, type NodeRow, type PathState, type Problem, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
+import { type BackupState, type Change, type NodeRow, type PathState, type Problem, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
 import { Images } from './images';
 import { rowOfSpec, specOfRow } from './specs';
 import { MockResources } from './resources';
@@ -35,6 +35,7 @@ export class World {
   readonly resources = new MockResources((line) => this.emit(line));
   paths: PathState = {};
   private problems: Problem[] = [];
+  private backup: BackupState = {};
   private readonly listeners = new Set<(line: Change) => void>();
   private readonly dirty = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
   private readonly gone = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
@@ -71,6 +72,11 @@ export class World {
     this.emit({ problems });
   }
 
+  setBackup(backup: BackupState): void {
+    this.backup = backup;
+    this.emit({ backup });
+  }
+
   private emit(line: Change): void {
     for (const listener of this.listeners) listener(line);
   }
@@ -83,6 +89,7 @@ export class World {
       cluster: { id: 'mock', name: this.name },
       paths: this.paths,
       problems: this.problems,
+      backup: this.backup,
       nodes: [...this.nodes.values()],
       services: [...this.services.values()],
       tasks: [...this.tasks.values()],

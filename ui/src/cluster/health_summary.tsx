@@ -34,6 +34,10 @@ const msg = defineMessages({
   worker: ["Showing only this worker's tasks", 'Solo las tareas de este worker'],
   workerWhy: ['To see the whole swarm, connect to a manager: {managers}.', 'Para ver todo el swarm, conéctate a un manager: {managers}.'],
   ago: ['{t} ago', 'hace {t}'],
+  backup: ['Last backup {t} ago', 'Última copia hace {t}'],
+  complete: ['It is complete.', 'Está completa.'],
+  partial: ['It is partial.', 'Está incompleta.'],
+  failed: ['It has failed.', 'Ha fallado.'],
   last: ['Last change {t} ago', 'Último cambio hace {t}'],
 });
 
@@ -60,12 +64,13 @@ function Fact({ title, detail, shape = 'ok' }: { title: preact.ComponentChildren
   );
 }
 
-function Facts({ cluster }: { cluster: Cluster }) {
+function Facts({ cluster, capacity }: { cluster: Cluster; capacity: number }) {
   void cluster.cardsVersion.value;
   const nodes = cluster.nodes.value;
   const managers = nodes.filter((node) => node.role === 'manager').length;
   const cards = [...cluster.allCards()].filter((card) => card.shape !== 'gone' && card.shape !== 'fail' && card.shape !== 'done');
   const [last] = cluster.events.value;
+  const backup = cluster.backup.value;
   const mayFail = Math.floor((managers - 1) / 2);
   const about = cluster.info.value;
   const nodeFacts = {
@@ -78,7 +83,8 @@ function Facts({ cluster }: { cluster: Cluster }) {
     <>
       <Fact title={title} detail={detail} />
       {cards.length > 0 && <Fact title={msg('tasks', { a: cards.filter((card) => card.shape === 'run').length, b: cards.length })} detail={msg('services', { n: cluster.services.value.length })} />}
-      {last && <Fact title={<Age since={last.time} format={(t) => msg('last', { t })} />} detail={describeEvent(cluster, last)} />}
+      {backup.time && backup.result && <Fact title={<Age since={backup.time} format={(t) => msg('backup', { t })} />} detail={msg(backup.result)} />}
+      {last && (!backup.time || capacity > 3) && <Fact title={<Age since={last.time} format={(t) => msg('last', { t })} />} detail={describeEvent(cluster, last)} />}
     </>
   );
 }
@@ -128,7 +134,7 @@ export function HealthSummary() {
         <p class="muted" title={subtitle}>{subtitle}</p>
       </div>
       <div class="notices">
-        {!notices.length && <Facts cluster={cluster} />}
+        {!notices.length && <Facts cluster={cluster} capacity={capacity} />}
         {positions.current.map((key, position) => {
           const notice = shown.find((item) => item.key === key);
           return notice ? <NoticeButton key={notice.key} notice={notice} /> : <span key={position} />;

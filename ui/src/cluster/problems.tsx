@@ -13,6 +13,8 @@ const msg = defineMessages({
   certificate: ['Certificate of {name}', 'Certificado de {name}'],
   image: ['Image {name}', 'Imagen {name}'],
   node: ['Node {name}', 'Nodo {name}'],
+  backups: ['Backups', 'Copias de seguridad'],
+  alert: ['Alerts', 'Alertas'],
   swarm: ['Swarm', 'Swarm'],
   fixes: ['Causes and fixes', 'Causas y soluciones'],
   since: ['for {t}', 'desde hace {t}'],
@@ -28,6 +30,7 @@ const liveKinds = new Set(['node-down', 'node-left', 'path-blocked', 'update-pau
 function titleOf(problem: Problem): string {
   if (problem.service) return msg('service', { name: problem.service });
   const [type = '', name = '', ...rest] = (problem.object ?? '').split('/');
+  if (type === 'backups' || type === 'alert') return msg(type);
   if (type === 'image') return msg(type, { name: [name, ...rest].join('/') });
   if (type === 'volume' || type === 'route' || type === 'certificate') return msg(type, { name });
   return problem.node ? msg('node', { name: problem.node }) : msg('swarm');

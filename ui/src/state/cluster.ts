@@ -6,7 +6,7 @@ import { Feed } from '../api/feed';
 import { type Card, cardsOf, nextVisibleAt } from './cards';
 import { now, setClock, tick } from './clock';
 import { type ClusterEvent, isTransient, cardEvents, nodeEvents, serviceEvents, taskEvents, mergeEvents } from './events';
-import type { Change, NetworkRow, NodeRow, PathState, Problem, SecretRow, ServiceRow, TaskRow, VolumeRow } from './rows';
+import type { BackupState, Change, NetworkRow, NodeRow, PathState, Problem, SecretRow, ServiceRow, TaskRow, VolumeRow } from './rows';
 
 export interface ClusterInfo {
   name: string;
@@ -46,6 +46,7 @@ export class Cluster {
   readonly secrets = signal<readonly SecretRow[]>([]);
   readonly configs = signal<readonly SecretRow[]>([]);
   readonly paths = signal<PathState>({});
+  readonly backup = signal<BackupState>({});
   readonly problems = signal<readonly Problem[]>([]);
   /** Service names without their stack prefix, where that is unambiguous. Cards have little room. */
   readonly shortNames = signal<ReadonlyMap<string, string>>(new Map());
@@ -136,6 +137,7 @@ export class Cluster {
       this.applyTasks(change, events, dirtySlots);
       this.applyResources(change);
       if (change.paths || change.all) this.paths.value = change.paths ?? {};
+      if (change.backup || change.all) this.backup.value = change.backup ?? {};
       if (change.problems) this.problems.value = change.problems;
       events.push(...this.refresh(dirtySlots));
       const before = this.events.value;

@@ -161,6 +161,12 @@ export interface PathProblem {
   port: number;
 }
 
+/** The last attempt at an off-site backup. It is empty if there has been none. */
+export interface BackupState {
+  time?: number;
+  result?: 'complete' | 'partial' | 'failed';
+}
+
 export interface PathState {
   problems?: PathProblem[];
   /** About public addresses and NAT, in English. */
@@ -193,5 +199,6 @@ export type Change = { [name in keyof Tables]?: Tables[name][] } & {
   managers?: string[];
   paths?: PathState;
   problems?: Problem[];
+  backup?: BackupState;
   gone?: { [name in keyof Tables]?: string[] };
 };
