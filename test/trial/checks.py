@@ -1,4 +1,4 @@
-"""The four rules that the trial checks after each step."""
+"""The five rules that the trial checks after each step."""
 
 import time
 
@@ -6,8 +6,10 @@ from data import Data
 from doctor import Doctor
 from household import Household
 from ledger import Ledger
+from machines import MANAGER
+from outside import ALERT_DELAY_SECONDS
 from probes import PasswordWatch, find_faults
-from talk import SLOW
+from talk import SLOW, until
 
 # For this long, the doctor and the probes may disagree, because they notice a change at different times.
 GRACE_SECONDS = 45 * SLOW
@@ -25,15 +27,50 @@ class Trial:
         self.household, self.machines, self.watch = household, household.machines, watch
         self.ledger = Ledger()
         self.data = Data(household, self.ledger)
+        self.outside = household.outside
+        self._alert_count = 0  # before this step
 
-    def check(self) -> None:
+    def check(self, is_routine: bool) -> None:
+        has_lasted = self.wait_for_alert()
         self.settle()
+        self.check_alerts(1 if has_lasted else 0 if is_routine else None)
         saved_count, lost = self.ledger.audit(self.data.live_writes())
         if lost:
             raise Violation(f"{len(lost)} of {len(self.ledger.acknowledged_at)} acknowledged writes are lost: {', '.join(map(str, lost[:10]))}")
         if saved_count:
             print(f"    {saved_count} writes were only in a copy that the status named", flush=True)
         self.household.wait(lambda: self.watch.refused_count, "the site asks for its password")
+
+    def has_lasting_fault(self) -> bool:
+        """A manager that is locked cannot send anything."""
+        return not self.machines.is_locked(MANAGER) and bool(self.household.open_chores() or len(self.machines.running()) < len(self.machines.numbers))
+
+    def wait_for_alert(self) -> bool:
+        """The operator leaves a fault alone until an alert arrives. Returns false if there is no fault, or if it ends by itself."""
+        deadline = time.monotonic() + ALERT_DELAY_SECONDS + RECOVERY_SECONDS
+        while self.has_lasting_fault():
+            if self.outside.titles(since=self._alert_count):
+                time.sleep(ALERT_DELAY_SECONDS / 2)  # Its consequences must not follow as further alerts.
+                return True
+            if time.monotonic() > deadline:
+                raise Violation("a lasting fault has raised no alert")
+            time.sleep(1)
+        return False
+
+    def check_alerts(self, expected_count: int | None) -> None:
+        """A step that the operator repairs by itself may take long enough for alerts, so it has no expected count."""
+        def are_resolved() -> bool:
+            time.sleep(0.5)
+            return self.outside.message_counts("firing").keys() == self.outside.message_counts("resolved").keys()
+        until(are_resolved, "every alert is resolved", (ALERT_DELAY_SECONDS + RECOVERY_SECONDS) / SLOW)
+        titles = self.outside.titles(since=self._alert_count)
+        self._alert_count += len(titles)
+        for title in titles:
+            print(f"    alert: {title}", flush=True)
+        if expected_count is not None and len(titles) != expected_count:
+            raise Violation(f"expected {expected_count} alerts, but got {len(titles)}")
+        if any(count > 1 for status in ("firing", "resolved") for count in self.outside.message_counts(status).values()):
+            raise Violation("a message was sent twice")
 
     def wait_until_working(self) -> None:
         """Ignores the doctor, for a fault that Panal may or may not have noticed yet."""

@@ -1,8 +1,9 @@
 """Failures of machines, disks and networks. Most steps leave the repair to the doctor's fixes."""
 
+import time
 from random import Random
 
-from checks import Trial
+from checks import Trial, Violation
 from data import photo_content
 from household import VOLUMES, Chore
 from lab import LabError
@@ -123,4 +124,36 @@ def stay_offline(trial: Trial, _: Random) -> None:
     trial.household.rotate_ca()
 
 
-STEPS = (power_cut, blackout, failover, restore_old_disk, damage_primary, damage_replica, fill_disk, reinstall, new_lease, move_laptop, stay_offline)
+def lose_backup_target(trial: Trial, _: Random) -> None:
+    def repair() -> None:
+        trial.outside.storage.sftp()
+        trial.household.back_up_off_site()
+    trial.outside.storage.stop(22)
+    trial.household.chores.append(Chore("the backup server is off", repair))
+    trial.household.back_up_off_site()
+
+
+def lose_everything(trial: Trial, _: Random) -> None:
+    """A fire takes all machines. The operator has only the recovery key and the SSH key, and the new servers get other addresses."""
+    household, machines = trial.household, trial.machines
+    backed_up_at = time.time()
+    household.back_up_off_site()
+    if not trial.outside.has_complete_backup():
+        raise Violation(f"the backup is not complete: {household.backup_status()['State']['Last']}")
+    trial.data.write()
+    for node in machines.numbers:
+        destroy_disk(trial, node)
+    print(f"    {trial.ledger.release_writes_after(backed_up_at)} writes were newer than the backup", flush=True)
+
+    for node in SERVERS:
+        machines.move(node)
+    for node in machines.numbers:
+        machines.power_on(node)
+    machines.shell(MANAGER, "panal backup restore " + " ".join(trial.outside.target.arguments), trial.outside.key).check(1)  # The database needs a server.
+    for node in (*SERVERS, LAPTOP):
+        household.join(node)
+    household.run("panal backup restore; panal backup resume")
+
+
+STEPS = (power_cut, blackout, failover, restore_old_disk, damage_primary, damage_replica, fill_disk, reinstall, new_lease, move_laptop, stay_offline,
+         lose_backup_target, lose_everything)

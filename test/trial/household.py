@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from machines import LAPTOP, MANAGER, SERVERS, Machines, number_of
+from outside import ALERT_DELAY_SECONDS, Outside
 from talk import Result, until
 
 SITE = "home.test"
@@ -61,8 +62,8 @@ class Chore:
 
 
 class Household:
-    def __init__(self, machines: Machines) -> None:
-        self.machines = machines
+    def __init__(self, machines: Machines, outside: Outside) -> None:
+        self.machines, self.outside = machines, outside
         self.nas = os.path.join(machines.switch.scratch, "nas")
         self.swarm_backup = os.path.join(machines.switch.scratch, "swarm.backup")
         self.stack = Stack(self.new_backup_dir())
@@ -80,6 +81,10 @@ class Household:
         self.load_images()
         self.build()
         self.deploy()
+
+    def set_up_recovery(self) -> None:
+        self.outside.key = self.run("panal backup target --keep last:2 " + " ".join(self.outside.target.arguments))
+        self.run(f"panal alerts delay {ALERT_DELAY_SECONDS}s; panal alerts add {self.outside.receiver.url}/hook")
 
     def run(self, script: str, node: int = MANAGER, stdin: str | None = None) -> str:
         return str(self.machines.shell(node, script, stdin).check().line)
@@ -116,8 +121,6 @@ class Household:
 
     def rotate_ca(self) -> None:
         self.run("panal swarm ca --rotate --detach")
-        if os.path.exists(self.swarm_backup):
-            self.chores.append(Chore("the swarm's backup has an old CA", self.back_up_swarm))
 
     def set_transport(self, transport: str) -> None:
         if transport != self.transport:
@@ -170,6 +173,13 @@ class Household:
         """The swarm refuses while it still knows of a task that mounts them."""
         for name in names:
             self.wait(lambda: self.machines.shell(MANAGER, "panal volume rm -f " + name).code == 0, f"{name} can be removed")
+
+    def backup_status(self) -> dict[str, Any]:
+        return dict(self.machines.host(MANAGER).api("GET", "/panal/backups").expect().json)
+
+    def back_up_off_site(self) -> None:
+        request = self.machines.host(MANAGER).api("POST", "/panal/backups/run").expect().json
+        self.wait(lambda: self.backup_status()["State"]["ServedBackup"] >= request, "the backup ends")
 
     def primary(self) -> int:
         return number_of(self.volume_status(VOLUMES[0])["Primary"])

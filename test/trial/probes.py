@@ -66,6 +66,8 @@ def data_faults(household: Household, data: Data, since: float) -> Iterator[str]
         yield "the database does not accept requests"
     if data.replicated_until() <= since:
         yield "a replica has not caught up"
+    if household.outside.key and not household.outside.has_complete_backup():
+        yield "the newest off-site backup is not complete"
     for volume in VOLUMES:
         if household.volume_status(volume).get("Diverged"):
             yield f"{volume} has diverged data"

@@ -2,7 +2,8 @@
 
 from random import Random
 
-from checks import Trial
+from checks import Trial, Violation
+from data import photo_content
 from household import VOLUMES
 from machines import LAPTOP, MANAGER, SERVERS
 
@@ -84,6 +85,14 @@ def back_up(trial: Trial, _: Random) -> None:
     household.deploy()
 
 
+def back_up_off_site(trial: Trial, _: Random) -> None:
+    photo = trial.data.write()
+    trial.household.back_up_off_site()
+    if trial.household.run(f"panal backup restore --volume {VOLUMES[0]} --path photos/{photo.number}").encode() != photo_content(photo):
+        raise Violation(f"the backup does not have {photo}")
+    trial.household.run("panal backup check")
+
+
 def switch_transport(trial: Trial, _: Random) -> None:
     """The plain transport does not cross NAT, so the laptop comes home first."""
     if trial.machines.places[LAPTOP] != "home":
@@ -99,4 +108,4 @@ def await_job(trial: Trial, _: Random) -> None:
     trial.household.wait(lambda: completed() - before, "the cron job runs")
 
 
-STEPS = (deploy, rebuild, prune, roll_back, drain, promote, rotate_keys, back_up, switch_transport, await_job)
+STEPS = (deploy, rebuild, prune, roll_back, drain, promote, rotate_keys, back_up, back_up_off_site, switch_transport, await_job)
