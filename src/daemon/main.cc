@@ -376,7 +376,7 @@ Result<> run(DaemonOptions options) {
   ImagePeers peers(loop, transport, images, layers);
   const std::string secrets_dir = options.exec_root + "/secrets";
   TRYV(mount_secrets_tmpfs(secrets_dir));
-  FetchClient http(loop, entropy, program_dir + "/panal-unpack", options.data_root + "/ingest");
+  FetchClient http(loop, entropy, program_dir + "/panal-unpack", options.exec_root + "/fetch");
   RegistryServices registry(loop, http, options, images, layers, events);
   peers.pull = std::bind_front(&ImagePuller::pull_for_task, &registry.pull);
   GitCli repositories(loop);

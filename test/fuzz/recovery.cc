@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string first = text.substr(0, line_end), rest = text.substr(std::min(line_end + 1, text.size()));
 
   if (const auto target = parse_target(first, rest)) (void)repository_url(*target, "index");
-  if (const auto key = parse_recovery_key(text)) MUST(parse_recovery_key(*key) == key);
+  if (const auto key = parse_recovery_key(text)) MUST(parse_recovery_key(*key) == *key);
   (void)parse_keep(first);
   (void)parse_snapshots(text);
   if (const auto copy = parse_backup_summary(text)) MUST(is_snapshot_id(copy->snapshot));

@@ -10,6 +10,8 @@
 namespace panal {
 
 static constexpr Duration kAlertInterval = 5s, kHeartbeatUrlInterval = 1min;
+// On a full disk, each write blocks until its timeout.
+static constexpr Duration kFailedSaveDelay = 1min;
 static constexpr size_t kMaxProblemsInMessage = 10, kMaxQueuedMessages = 20, kMaxTitleBytes = 200;
 
 Task<Result<>> send_request(HttpClient& http, HttpClientRequest request) {
@@ -27,13 +29,11 @@ static std::string state_text(const DocumentTexts& texts) {
 
 Task<void> AlertSender::run(CancelToken& stop) {
   Documents& documents = context_.documents;
-  while (!stop.is_cancelled()) {
+  for (bool is_current = false; !stop.is_cancelled();) {
     const bool is_set_up = documents.is_leader() && documents.texts().contains(AlertSettings::kDocument);
     // A new leader must know what its predecessor has sent.
-    if (is_set_up && (stored_state_ || co_await documents.catch_up()))
-      co_await step();
-    else
-      stored_state_.reset();
+    is_current = is_set_up && (is_current || co_await documents.catch_up());
+    if (is_current) co_await step();
     (void)co_await sleep_unless_cancelled(context_.loop,
                                           std::min(kAlertInterval, Duration(settings_.delay_ns) / 8), stop);
   }
@@ -46,11 +46,18 @@ void AlertSender::load() {
     retries_.clear();
     next_heartbeat_ = {};
   }
-  if (const std::string stored = state_text(documents.texts()); stored_state_ != stored) {
-    state_ = documents.get<AlertState>();
-    stored_state_ = stored;
+  // This daemon's own writes may be committed late, and are then older than its memory.
+  if (auto stored = documents.get<AlertState>();
+      stored.author != author_ && state_text(documents.texts()) != loaded_state_) {
+    state_ = std::move(stored);
+    loaded_state_ = state_text(documents.texts());
     tracker_ = {};
   }
+  state_.author = author_;
+  // After a time without leading, the tracker's sightings are outdated.
+  if (context_.loop.now() - last_step_ > std::max(Duration(settings_.delay_ns), kFailedSaveDelay))
+    tracker_ = {};
+  last_step_ = context_.loop.now();
   std::erase_if(state_.outboxes, [this](const auto& entry) {
     return std::ranges::count(settings_.channels, entry.first, &AlertChannel::id) == 0;
   });
@@ -159,15 +166,13 @@ Task<void> AlertSender::send_heartbeat() {
 }
 
 Task<void> AlertSender::save() {
-  std::string text = encode_json(state_);
-  if (text == stored_state_) co_return;
+  if (context_.loop.now() < next_save_) co_return;
   Documents& documents = context_.documents;
-  // After a failure, the next step writes the state again.
-  (void)co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) {
-    texts[AlertState::kDocument] = text;
+  const auto saved = co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) {
+    write_document(texts, state_);
     return documents.check_is_leader();
   });
-  if (state_text(documents.texts()) == text) stored_state_ = std::move(text);
+  if (!saved && documents.is_leader()) next_save_ = context_.loop.now() + kFailedSaveDelay;
 }
 
 }  // namespace panal

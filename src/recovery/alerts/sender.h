@@ -28,7 +28,8 @@ Task<Result<>> send_request(HttpClient& http, HttpClientRequest request);
 
 class AlertSender {
  public:
-  explicit AlertSender(const AlertContext& context) : context_(context) {}
+  explicit AlertSender(const AlertContext& context)
+      : context_(context), author_(context.entropy.swarm_id()) {}
   Task<void> run(CancelToken& stop);
 
  private:
@@ -46,12 +47,13 @@ class AlertSender {
   Task<void> save();
 
   const AlertContext& context_;
+  const std::string author_;
   AlertSettings settings_;
   AlertState state_;
-  std::optional<std::string> stored_state_;  // as this leader last saw or wrote it; unset on other nodes
+  std::string loaded_state_;  // the last one of another author
   IncidentTracker tracker_;
   std::map<std::string, Retry> retries_;  // by channel ID
-  MonoTime next_heartbeat_;
+  MonoTime last_step_, next_heartbeat_, next_save_;
 };
 
 }  // namespace panal

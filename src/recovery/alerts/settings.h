@@ -53,6 +53,7 @@ struct AlertState {
   std::vector<Incident> incidents;
   std::map<std::string, Outbox> outboxes;  // by channel ID
   std::string heartbeat_error;
+  std::string author;  // identifies the daemon process that has written it
 };
 
 template <class A>
@@ -92,6 +93,7 @@ void fields(A& a, AlertState& s) {
   a("Incidents", s.incidents);
   a("Outboxes", s.outboxes);
   a.opt("HeartbeatError", s.heartbeat_error);
+  a("Author", s.author);
 }
 
 }  // namespace panal

@@ -22,7 +22,7 @@ TEST_CASE("backup target: credentials may be saved in any usual way") {
                            "AWS_ACCESS_KEY_ID=a\r\nAWS_SECRET_ACCESS_KEY=b=",
                            "# keys\rexport AWS_ACCESS_KEY_ID='a'\rexport AWS_SECRET_ACCESS_KEY=\"b=\"\r",
                            "[default]\naws_access_key_id = a\n\naws_secret_access_key = b=\n"})
-    CHECK(parse_target("s3:host/b", text) == expected);
+    CHECK(parse_target("s3:host/b", text) == *expected);
   CHECK(parse_target("sftp:a@b:c", "-----BEGIN PRIVATE KEY-----\r\nx")->ssh_key ==
         "-----BEGIN PRIVATE KEY-----\nx\n");
 

@@ -9,7 +9,8 @@ namespace panal {
 
 class FetchClient final : public HttpClient {
  public:
-  // `sandboxes_dir` must exist. The empty directories are created in it.
+  // The empty directories are created in `sandboxes_dir`. It should be in memory, so that an alert about a
+  // full disk can be sent.
   FetchClient(AsioLoop& loop, Entropy& entropy, std::string unpack_path, std::string sandboxes_dir)
       : loop_(loop),
         entropy_(entropy),
