@@ -61,6 +61,8 @@ struct BackupManifest {
   std::vector<BackupItem> items;
   std::vector<BackupGap> gaps;         // empty if the backup is complete
   std::vector<std::string> uncovered;  // what is left out on purpose, each with the reason
+  // The repositories in which a check has ever found damage. Nothing more is written to them.
+  std::vector<std::string> retired_repositories;
 };
 
 struct BackupSummary {
@@ -93,7 +95,8 @@ struct BackupState {
   uint64_t failures = 0;  // consecutive attempts that were not complete
   WallTime last_written, last_complete, last_check;
   std::string check_error, expiry_error;
-  uint64_t served_backup = 0, served_check = 0;  // the latest requests that have been carried out
+  std::vector<std::string> damaged_repositories;  // of the last check
+  uint64_t served_backup = 0, served_check = 0;   // the latest requests that have been carried out
 };
 
 enum class RestoreStep { kPending, kRunning, kWaiting, kFailed, kDone, kSkipped };

@@ -45,6 +45,7 @@ void fields(A& a, BackupManifest& m) {
   a("Items", m.items);
   a("Gaps", m.gaps);
   a("Uncovered", m.uncovered);
+  a.opt("RetiredRepositories", m.retired_repositories);
 }
 template <class A>
 void fields(A& a, BackupSummary& s) {
@@ -78,6 +79,7 @@ void fields(A& a, BackupState& s) {
   optional_time_field(a, "LastCompleteAt", s.last_complete);
   optional_time_field(a, "LastCheckAt", s.last_check);
   a("CheckError", s.check_error);
+  a.opt("DamagedRepositories", s.damaged_repositories);
   a("ExpiryError", s.expiry_error);
   a("ServedBackup", s.served_backup);
   a("ServedCheck", s.served_check);

@@ -105,7 +105,8 @@ Result<BackupSelection> selection_from(const Session& session) {
     // A date includes its whole day.
     const bool is_date = at.size() == 10 && at[4] == '-';
     const auto time = parse_timestamp(is_date ? at + "T23:59:59" : at, wall_time_now());
-    if (!time || *time <= WallTime{})
+    // The start of an ID can pass for a number of seconds.
+    if (!time || *time < WallTime(std::chrono::years(30)))
       return invalid_flag_value("--at", at,
                                 "use a backup's ID, a date such as 2027-01-31, a time such as "
                                 "2027-01-31T14:00, or an age such as 48h");
@@ -246,6 +247,8 @@ Result<> check_restore_flags(const Args& args) {
   if (args.has("output") && !args.has("path")) return fail(Code::kInvalid, "--output needs --path");
   if (args.has("to") && args.has("path"))
     return fail(Code::kInvalid, "use --output instead of --to for the file of --path");
+  if (!args.positional.empty() && args.positional[0].find_first_of(":/") == std::string::npos)
+    return fail(Code::kInvalid, args.positional[0] + " is no target: name a volume with --volume");
   if (args.has("at") && args.positional.empty() && !args.has("volume"))
     return fail(Code::kInvalid, "name the TARGET to restore everything from, or one volume with --volume");
   return {};

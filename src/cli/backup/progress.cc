@@ -143,7 +143,7 @@ static void print_restore_outcome(const RestoreState& restore, const std::vector
   print_section("Not restored yet", left);
   if (!left.empty())
     return print_escaped_line(
-        "\nThe restore continues by itself once the causes are removed, and services wait for their data.\n"
+        "\nThe restore tries again at least once a minute, and services wait for their data.\n"
         "Run \"panal backup restore\" to follow it again.");
   print_escaped_line(
       restore.has_swarm

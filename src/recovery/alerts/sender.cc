@@ -116,8 +116,11 @@ void AlertSender::open_incident(std::vector<Problem> problems) {
   const Problem& cause = message.problems.front();
   const bool names_node = cause.node.empty() || cause.message.contains(cause.node);
   incident.title = (names_node ? "" : cause.node + ": ") + cause.message;
-  incident.title = to_utf8(incident.title.substr(0, std::min(incident.title.find(". "), kMaxTitleBytes)));
-  if (incident.title.ends_with('.')) incident.title.pop_back();
+  std::string& title = incident.title;
+  title = title.substr(0, title.find(". "));
+  if (title.ends_with('.')) title.pop_back();
+  if (title.size() > kMaxTitleBytes)
+    title = to_utf8(title.substr(0, std::min(title.rfind(' ', kMaxTitleBytes), kMaxTitleBytes))) + " ...";
   enqueue(message, incident);
   state_.incidents.push_back(std::move(incident));
 }

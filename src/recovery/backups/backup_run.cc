@@ -39,7 +39,7 @@ class BackupRun {
   BackupRun(const BackupContext& context, BackupArchive& archive, ReportActivity report)
       : context_(context), archive_(archive), report_(std::move(report)) {}
 
-  Task<Result<BackupManifest>> run(BackupSettings settings, PreviousCopies previous_copies) {
+  Task<Result<BackupManifest>> run(BackupSettings settings, std::vector<std::string> damaged_repositories) {
     CO_TRY(const BackupManifest previous, co_await read_previous(std::move(settings)));
     // The order of the backups must not depend on the clock.
     const WallTime time = std::max(context_.loop.wall_now(), previous.time + 1ms);
@@ -52,7 +52,10 @@ class BackupRun {
     plan_.manifest.time = time;
     plan_.manifest.has_swarm = store != nullptr;
     if (!store) plan_.manifest.documents = context_.documents.texts();
-    if (previous_copies == PreviousCopies::kDistrust) upload_stored_images(nodes);
+    retired_.insert(previous.retired_repositories.begin(), previous.retired_repositories.end());
+    retired_.insert(damaged_repositories.begin(), damaged_repositories.end());
+    plan_.manifest.retired_repositories.assign(retired_.begin(), retired_.end());
+    co_await confirm_reused_copies(nodes);
     CO_TRYV(co_await prepare_repositories());
 
     const std::vector<std::pair<std::string, std::vector<size_t>>> uploads(plan_.uploads.begin(),
@@ -60,7 +63,7 @@ class BackupRun {
     for (const auto& [node_id, indices] : uploads) upload_count_ += indices.size();
     report_progress();
     co_await for_each_concurrently(uploads.size(), kConcurrentUploads, [&](size_t i) {
-      return upload_from(uploads[i].first, uploads[i].second, previous_copies);
+      return upload_from(uploads[i].first, uploads[i].second);
     });
     CO_TRYV(check_not_cancelled());
     CO_TRY(plan_.manifest.id, co_await archive_.add(plan_.manifest, std::move(swarm)));
@@ -105,14 +108,31 @@ class BackupRun {
     return store && store->node(node_id) && store->node(node_id)->state == NodeState::kDown;
   }
 
-  void upload_stored_images(const std::vector<NodeSurveyResult>& nodes) {
+  // A copy that the backup lists without an upload, such as an image's, may have been lost meanwhile.
+  Task<void> confirm_reused_copies(const std::vector<NodeSurveyResult>& nodes) {
+    std::set<size_t> uploaded;
+    for (const auto& [node_id, indices] : plan_.uploads) uploaded.insert(indices.begin(), indices.end());
     for (size_t index = 0; index < plan_.manifest.items.size(); ++index) {
-      const BackupItem& item = plan_.manifest.items[index];
+      BackupItem& item = plan_.manifest.items[index];
+      if (uploaded.contains(index) || !item.error.empty()) continue;
+      Repository repository = archive_.repository(item.repository);
+      Result<> confirmed = fail(Code::kInternal, "a check has found damage in its repository");
+      if (!retired_.contains(item.repository)) confirmed = co_await repository.find({item.copy.snapshot});
+      if (confirmed) continue;
       const auto node = std::ranges::find(nodes, item.node_id, &NodeSurveyResult::node_id);
-      if (item.kind != BackupKind::kImage || node == nodes.end() || !node->inventory) continue;
-      if (std::ranges::count(plan_.uploads[item.node_id], index) == 0)
+      if (node != nodes.end() && node->inventory)
         plan_.uploads[item.node_id].push_back(index);
+      else
+        record_gap(item, confirmed.error().message);
     }
+  }
+
+  std::string repository_for(const BackupItem& item) const {
+    const std::string first = archive_.repository_name(item);
+    std::string name = first;
+    for (int generation = 2; retired_.contains(name); ++generation)
+      name = fmt::format("{}-{}", first, generation);
+    return name;
   }
 
   // Two nodes may upload versions of one image, and must not both create its repository.
@@ -121,8 +141,8 @@ class BackupRun {
     for (const auto& [node_id, indices] : plan_.uploads)
       for (const size_t index : indices) {
         BackupItem& item = plan_.manifest.items[index];
-        item.repository = archive_.repository_name(item);
-        if (item.kind == BackupKind::kImage) shared.insert(item.repository);
+        if (item.copy.snapshot.empty()) item.repository = repository_for(item);
+        if (item.kind == BackupKind::kImage) shared.insert(repository_for(item));
       }
     for (const std::string& name : shared) {
       Repository repository = archive_.repository(name);
@@ -132,7 +152,7 @@ class BackupRun {
     co_return check_not_cancelled();
   }
 
-  Task<void> upload_from(std::string node_id, std::vector<size_t> indices, PreviousCopies previous_copies) {
+  Task<void> upload_from(std::string node_id, std::vector<size_t> indices) {
     NodeRequest request{.operation = "upload",
                         .service_labels = service_labels_,
                         .target = archive_.target(),
@@ -140,8 +160,8 @@ class BackupRun {
     std::map<uint64_t, size_t> awaited;
     for (const size_t index : indices) {
       Transfer transfer{plan_.manifest.items[index]};
+      transfer.item.repository = repository_for(transfer.item);
       transfer.password = archive_.access(transfer.item.repository).password;
-      if (previous_copies == PreviousCopies::kDistrust) transfer.item.copy = {};
       awaited[request.transfers.size()] = index;
       request.transfers.push_back(std::move(transfer));
     }
@@ -161,16 +181,21 @@ class BackupRun {
     if (reply.error.empty() && !is_snapshot_id(reply.copy.snapshot))
       reply.error = "the node has named no snapshot";
     if (reply.error.empty()) {
+      item.repository = repository_for(item);
       item.copy = std::move(reply.copy);
       item.copy.warning = to_utf8(item.copy.warning.substr(0, kMaxNodeTextBytes));
     } else {
-      item.error = to_utf8(reply.error.substr(0, kMaxNodeTextBytes));
-      plan_.manifest.gaps.push_back({item.node_id, item.node, is_down(item.node_id),
-                                     fmt::format("{} on {}: {}", item.description(), item.node, item.error)});
+      record_gap(item, reply.error);
     }
     ++finished_count_;
     finished_bytes_ += item.copy.size_bytes;
     report_progress();
+  }
+
+  void record_gap(BackupItem& item, const std::string& error) {
+    item.error = to_utf8(error.substr(0, kMaxNodeTextBytes));
+    plan_.manifest.gaps.push_back({item.node_id, item.node, is_down(item.node_id),
+                                   fmt::format("{} on {}: {}", item.description(), item.node, item.error)});
   }
 
   void report_progress() const {
@@ -182,6 +207,7 @@ class BackupRun {
   BackupArchive& archive_;
   const ReportActivity report_;
   ServiceLabels service_labels_;
+  std::set<std::string> retired_;
   BackupPlan plan_;
   size_t upload_count_ = 0, finished_count_ = 0;
   int64_t finished_bytes_ = 0;
@@ -190,10 +216,11 @@ class BackupRun {
 }  // namespace
 
 Task<Result<BackupManifest>> take_backup(const BackupContext& context, BackupSettings settings,
-                                         BackupArchive& archive, PreviousCopies previous_copies,
+                                         BackupArchive& archive,
+                                         std::vector<std::string> damaged_repositories,
                                          ReportActivity report) {
   BackupRun run(context, archive, std::move(report));
-  co_return co_await run.run(std::move(settings), previous_copies);
+  co_return co_await run.run(std::move(settings), std::move(damaged_repositories));
 }
 
 }  // namespace panal

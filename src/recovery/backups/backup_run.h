@@ -5,11 +5,10 @@
 
 namespace panal {
 
-// Reads and uploads everything again, because a check has found that the target lacks some of it.
-enum class PreviousCopies { kTrust, kDistrust };
-
+// The items in `damaged_repositories` move to new ones, because restic does not write again what it lists.
 Task<Result<BackupManifest>> take_backup(const BackupContext& context, BackupSettings settings,
-                                         BackupArchive& archive, PreviousCopies previous_copies,
+                                         BackupArchive& archive,
+                                         std::vector<std::string> damaged_repositories,
                                          ReportActivity report);
 
 }  // namespace panal

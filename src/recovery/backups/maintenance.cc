@@ -6,6 +6,8 @@
 
 namespace panal {
 
+static constexpr size_t kMaxNamedRepositories = 20;
+
 using SnapshotsByRepository = std::map<std::string, std::set<std::string>>;
 
 static void add_copies(const BackupManifest& manifest, SnapshotsByRepository& copies) {
@@ -63,33 +65,33 @@ Task<Result<>> expire_backups(BackupArchive& archive, BackupSettings settings, B
   co_return result;
 }
 
-static Task<Result<>> check_repository(Repository repository, std::set<std::string> copies,
-                                       int percent_of_data) {
-  CO_TRY(const auto snapshots, co_await repository.list());
-  for (const std::string& id : copies)
-    if (std::ranges::none_of(snapshots,
-                             [&id](const ResticSnapshot& other) { return other.id.starts_with(id); }))
-      co_return fail(Code::kNotFound, "snapshot " + id + " is missing");
-  co_return co_await repository.check(percent_of_data);
-}
-
-Task<Result<>> check_backups(BackupArchive& archive, int percent_of_data, ReportActivity report) {
-  CO_TRY(const BackupManifest latest, co_await archive.select({}));
+Task<CheckResult> check_backups(BackupArchive& archive, int percent_of_data, ReportActivity report) {
+  const auto latest = co_await archive.select({});
+  if (!latest) co_return CheckResult{latest.error().message};
   SnapshotsByRepository copies = {{kIndexRepository, {}}};
-  add_copies(latest, copies);
+  add_copies(*latest, copies);
 
-  std::vector<std::string> errors;
+  CheckResult result;
+  std::vector<std::string> others;
   size_t checked_count = 0;
   for (const auto& [name, snapshots] : copies) {
     report(fmt::format("checking: {} of {} repositories are done", checked_count++, copies.size()));
-    const auto checked = co_await check_repository(archive.repository(name), snapshots, percent_of_data);
-    if (!checked && checked.error().code == Code::kCancelled) co_return checked;
-    if (!checked) errors.push_back(fmt::format("repository {}: {}", name, checked.error().message));
+    Repository repository = archive.repository(name);
+    Result<> checked = co_await repository.find(snapshots);
+    if (checked) checked = co_await repository.check(percent_of_data);
+    if (archive.cancel()->is_cancelled()) break;
+    if (checked) continue;
+    // An outage of the target must not make the next backup write everything again.
+    Repository index = archive.repository(kIndexRepository);
+    if (name != kIndexRepository && !checked.error().is(kRepositoryLocked) && co_await index.list())
+      result.damaged_repositories.push_back(name);
+    if (result.error.empty())
+      result.error = fmt::format("repository {}: {}", name, checked.error().message);
+    else if (others.size() < kMaxNamedRepositories)
+      others.push_back(name);
   }
-  if (errors.empty()) co_return Result<>{};
-  co_return fail(Code::kInternal, errors.size() == 1 ? errors.front()
-                                                     : fmt::format("{}; {} more have failed", errors.front(),
-                                                                   errors.size() - 1));
+  if (!others.empty()) result.error += "; it has also failed for " + join(others, ", ");
+  co_return result;
 }
 
 }  // namespace panal

@@ -6,6 +6,7 @@
 
 #include "base/path.h"
 #include "node/image_gc/copy_plan.h"
+#include "recovery/state/item_users.h"
 #include "recovery/storage/archive.h"
 #include "swarm/volumes/mounts.h"
 
@@ -47,6 +48,7 @@ class BackupPlanner {
   BackupPlan run() {
     for (const NodeSurveyResult& node : nodes_)
       if (!node.inventory) add_absent_node(node);
+    if (store_) add_items_of_removed_nodes();
     if (store_) add_cluster_volumes();
     add_images();
     for (const BackupKind kind : {BackupKind::kClusterVolume, BackupKind::kLocalVolume, BackupKind::kBind})
@@ -79,6 +81,11 @@ class BackupPlanner {
     plan_.manifest.items.push_back(std::move(item));
   }
 
+  void keep_last_copy(BackupItem item) {
+    item.error.clear();
+    add(std::move(item), Source::kPreviousCopy);
+  }
+
   void leave_out(const NodeSurveyResult& node, const std::string& text) {
     if (plan_.manifest.uncovered.size() < kMaxBackupItems)
       plan_.manifest.uncovered.push_back(to_utf8((store_ ? node.node + ": " + text : text).substr(0, 500)));
@@ -101,6 +108,18 @@ class BackupPlanner {
       for (const LocalVolumeUse& use : stored->local_volumes)
         add({.name = use.volume, .node_id = node.node_id, .node = node.node, .error = error},
             Source::kPreviousCopy);
+  }
+
+  // Until a service starts elsewhere, the backup may have the only copy of its data.
+  void add_items_of_removed_nodes() {
+    for (const auto& [key, item] : previous_) {
+      if (!item->is_per_node() || item->copy.snapshot.empty() || store_->node(item->node_id) ||
+          holders_[item->kind].contains(item->name) || services_needing(*store_, *item).empty())
+        continue;
+      leave_out({.node = item->node},
+                item->description() + ": the node was removed, so the backup has only its last copy");
+      keep_last_copy(*item);
+    }
   }
 
   // Returns the primary, or else the newest replica.
@@ -165,7 +184,7 @@ class BackupPlanner {
     // The backup may have the only copy of an image that a service names.
     for (const auto& [key, item] : previous_)
       if (item->kind == BackupKind::kImage && !held.contains(item->name) && wanted.contains(item->name))
-        add(*item, Source::kPreviousCopy);
+        keep_last_copy(*item);
   }
 
   // Adds an item that only this node knows of.

@@ -21,6 +21,19 @@ TEST_CASE("backup plan: an absent node's items keep their copies, and a removed 
   CHECK(plan.uploads.empty());
 }
 
+TEST_CASE("backup plan: a removed node's volume keeps its copy while a service mounts it") {
+  Store store;
+  BackupManifest previous;
+  previous.items = {{.name = "db", .node_id = "gone", .node = "b", .copy = {"0123abcd"}}};
+  const auto plan = [&] { return plan_backup(&store, {surveyed("a", {})}, previous).manifest; };
+  CHECK(plan().items.empty());
+  Mount& mount = store.services["s"].spec.task.container.mounts.emplace_back();
+  mount.type = "volume";
+  mount.source = "db";
+  CHECK(plan().items.at(0).copy.snapshot == "0123abcd");
+  CHECK(plan().uncovered.at(0).starts_with("b: local volume db: the node was removed"));
+}
+
 TEST_CASE("backup plan: a worker gets no password for what it only claims to hold") {
   Store store;
   store.nodes["a"].spec.role = NodeRole::kManager;

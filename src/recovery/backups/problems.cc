@@ -67,10 +67,14 @@ static void check_restore(const RestoreState& restore, const Store* store, Docto
     return entry.step == RestoreStep::kFailed || entry.step == RestoreStep::kWaiting;
   });
   const auto ended = std::ranges::count_if(restore.items, &RestoreItem::has_ended);
+  std::set<std::string> held;
+  if (store)
+    for (const auto& [id, task] : store->tasks)
+      if (!find_restore_hold(*store, task).empty()) held.insert("service/" + task.service_name);
   Problem problem =
       backup_problem("restore",
-                     fmt::format("The restore has done {} of {} items, and services wait for the others.",
-                                 ended, restore.items.size()),
+                     fmt::format("The restore has done {} of {} items{}.", ended, restore.items.size(),
+                                 held.empty() ? "" : ", and services wait for the others"),
                      "Wait until it has finished.", {"panal backup status"});
   problem.remedy = Remedy::kWait;
   if (stuck != restore.items.end()) {
@@ -84,9 +88,6 @@ static void check_restore(const RestoreState& restore, const Store* store, Docto
   if (!store) return;
 
   // The restore is the cause of these services' problems.
-  std::set<std::string> held;
-  for (const auto& [id, task] : store->tasks)
-    if (!find_restore_hold(*store, task).empty()) held.insert("service/" + task.service_name);
   std::erase_if(report.problems, [&](const Problem& other) {
     return other.kind == "service-tasks" ? held.contains(other.object) : other.kind == "image-missing";
   });
@@ -98,6 +99,9 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   std::vector<Problem>& problems = report.problems;
   // An off-site backup needs none of the old nodes, and one follows each rotation anyway.
   std::erase_if(problems, [](const Problem& problem) { return problem.kind == "swarm-backup"; });
+  for (Problem& problem : problems)
+    if (problem.kind == "volume-data-left")
+      problem.fix += " `panal backup restore --volume NAME --at TIME` restores the data of an earlier time.";
   if (!std::ranges::all_of(status.restore.items, &RestoreItem::has_ended))
     return check_restore(status.restore, store, report);
   if (status.is_paused) {
@@ -126,8 +130,8 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
     problems.push_back(backup_problem(
         "backup-check",
         fmt::format("The check of the backups has failed: {}. Nothing expires meanwhile.", state.check_error),
-        "If a repository is damaged, rename its directory at the target, so that the next backup writes a "
-        "new one. Then back up and check again.",
+        "The next backup writes the data of a damaged repository to a new one, but older backups may lack "
+        "that data. Back up and check again. If the repository `index` is damaged, set up another target.",
         {"panal backup now", "panal backup check"}));
   if (!state.expiry_error.empty())
     problems.push_back(backup_problem(

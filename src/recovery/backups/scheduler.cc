@@ -116,11 +116,11 @@ static void log_backup(const BackupAttempt& attempt) {
 Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& archive) {
   const Store* store = context_.documents.store();
   const std::string ca_certificate = store ? store->cluster.ca_certificate : "";
-  const bool is_sound = read_backup_state(context_.documents.texts()).check_error.empty();
+  const BackupState before = read_backup_state(context_.documents.texts());
   BackupAttempt attempt{.started = context_.loop.wall_now()};
-  const auto manifest = co_await take_backup(
-      context_, settings, archive, is_sound ? PreviousCopies::kTrust : PreviousCopies::kDistrust,
-      [this](std::string activity) { activity_ = std::move(activity); });
+  const auto manifest =
+      co_await take_backup(context_, settings, archive, before.damaged_repositories,
+                           [this](std::string activity) { activity_ = std::move(activity); });
   if (archive.cancel()->is_cancelled() || !context_.documents.is_leader()) co_return;
   attempt.finished = context_.loop.wall_now();
   if (manifest) summarize_backup(*manifest, attempt);
@@ -140,7 +140,7 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
     if (manifest && state.last_check == WallTime{}) state.last_check = attempt.finished;
   });
   // Older backups may be the only intact ones.
-  if (!manifest || !is_sound) co_return;
+  if (!manifest || !before.check_error.empty()) co_return;
 
   // The user may have asked to keep more in the meantime.
   settings.keep = context_.documents.get<BackupSettings>().keep;
@@ -168,10 +168,11 @@ Task<void> BackupScheduler::check(BackupSettings settings, BackupArchive& archiv
   const auto checked = co_await check_backups(
       archive, percent, [this](std::string activity) { activity_ = std::move(activity); });
   if (archive.cancel()->is_cancelled()) co_return;
-  if (!checked) log::error("the check of the backups has failed", {{"error", checked.error().message}});
+  if (!checked.error.empty()) log::error("the check of the backups has failed", {{"error", checked.error}});
   co_await edit_state(settings.target.url, [&](BackupState& state) {
     state.last_check = context_.loop.wall_now();
-    state.check_error = checked ? "" : checked.error().message;
+    state.check_error = checked.error;
+    state.damaged_repositories = checked.damaged_repositories;
     state.served_check = settings.requested_check;
   });
 }

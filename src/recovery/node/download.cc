@@ -1,7 +1,5 @@
 #include "recovery/node/download.h"
 
-#include <algorithm>
-
 #include "agent/volumes/retention.h"
 #include "engine/images/load.h"
 
@@ -108,12 +106,10 @@ static Task<Result<>> download_image(const BackupEngine& engine, BackupItem item
 }
 
 Task<Result<std::string>> download_item(const BackupEngine& engine, BackupItem item, Repository repository) {
-  CO_TRY(const auto snapshots, co_await repository.list());
-  const auto is_wanted = [&item](const ResticSnapshot& other) {
-    return other.id.starts_with(item.copy.snapshot);
-  };
-  if (!is_snapshot_id(item.copy.snapshot) || std::ranges::none_of(snapshots, is_wanted))
-    co_return fail(Code::kNotFound, "its copy is missing from the repository " + item.repository);
+  if (auto found = co_await repository.find({item.copy.snapshot}); !found) {
+    if (found.error().code == Code::kNotFound) found.error().message += ", and --at selects another backup";
+    co_return fail(found.error());
+  }
 
   if (item.kind == BackupKind::kLocalVolume)
     co_return co_await download_local_volume(engine, item, repository);

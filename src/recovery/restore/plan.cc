@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "base/path.h"
 #include "model/cluster_state.h"
+#include "recovery/state/item_users.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/held_tasks.h"
 
@@ -16,24 +16,6 @@ static constexpr size_t kMaxMissingEntries = 50;
 static std::string hold_key(const BackupItem& item) {
   if (item.kind == BackupKind::kBind) return "bind" + item.name;
   return (item.kind == BackupKind::kImage ? "image/" : "volume/") + item.name;
-}
-
-static bool may_expand_to(std::string source, const std::string& name) {
-  for (size_t open = source.find("{{"); open != source.npos; open = source.find("{{", open))
-    source.replace(open, std::min(source.find("}}", open), source.size()) + 2 - open, "*");
-  return glob_match(source, name);
-}
-
-std::vector<const Service*> services_needing(const Store& store, const BackupItem& item) {
-  const auto is_item = [&item](const Mount& mount) {
-    if (item.kind == BackupKind::kBind)
-      return mount.type == "bind" && may_expand_to("/" + clean_path(mount.source), item.name);
-    return mount.type == "volume" && may_expand_to(mount.source, item.name);
-  };
-  std::vector<const Service*> services;
-  for (const auto& [id, service] : store.services)
-    if (std::ranges::any_of(service.spec.task.container.mounts, is_item)) services.push_back(&service);
-  return services;
 }
 
 // ---- The start
@@ -218,7 +200,8 @@ class ItemPlacer {
 
   std::string explain_wait(const std::string& key, const Service* service) const {
     if (const auto other = taken_.lower_bound({key, ""}); other != taken_.end() && other->first == key)
-      return "another copy has taken its place, so it needs one more node";
+      return "another copy has taken its place, so it needs one more node, or a restore with --volume, "
+             "--node and --to";
     if (!service) return "no node can take it";
     return fmt::format("no node can run service {} yet, and \"panal doctor\" says why", service->spec.name);
   }

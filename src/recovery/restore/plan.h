@@ -20,7 +20,4 @@ RestoreHolds find_restore_holds(const RestoreState& restore);
 void place_items(const Store* store, const std::string& own_id, const std::string& own_name,
                  RestoreState& restore);
 
-// Returns the services that mount a volume or a directory, or that may do so through a template.
-std::vector<const Service*> services_needing(const Store& store, const BackupItem& item);
-
 }  // namespace panal

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "recovery/restore/plan.h"
+#include "recovery/state/item_users.h"
 #include "swarm/spec/local_volumes.h"
 
 namespace panal {

@@ -119,6 +119,19 @@ Task<Result<>> Repository::create_if_missing() {
   co_return Result<>{};
 }
 
+Task<Result<>> Repository::find(std::set<std::string> snapshots) {
+  const auto listed = co_await list();
+  if (!listed && listed.error().is(kRepositoryMissing))
+    co_return fail(Code::kNotFound, "the repository " + access_.name + " does not exist");
+  CO_TRYV(Result(listed));
+  for (const std::string& id : snapshots)
+    if (!is_snapshot_id(id) || std::ranges::none_of(*listed, [&id](const ResticSnapshot& other) {
+          return other.id.starts_with(id);
+        }))
+      co_return fail(Code::kNotFound, "its copy is missing from the repository " + access_.name);
+  co_return Result<>{};
+}
+
 Task<Result<BackupCopy>> Repository::add(ResticJob job, Producer input) {
   job.args.insert(job.args.begin(), {"backup", "--json", "--quiet"});
   std::string output;

@@ -1,5 +1,7 @@
 // One restic repository below a backup target. Each method runs restic.
 #pragma once
+#include <set>
+
 #include "io/backup_host.h"
 #include "io/host_files.h"
 #include "recovery/storage/pipe.h"
@@ -38,9 +40,11 @@ class Repository {
   Repository(const ResticHost& host, RepositoryAccess access, Cancel cancel)
       : host_(host), access_(std::move(access)), cancel_(std::move(cancel)) {}
 
-  // Call one of these two first. Unlike the others, they give up on an unreachable target within a minute.
+  // Call one of these three first. Unlike the others, they give up on an unreachable target within a minute.
   Task<Result<std::vector<ResticSnapshot>>> list();
   Task<Result<>> create_if_missing();
+  // Fails with kNotFound if the repository or one of the snapshots is missing.
+  Task<Result<>> find(std::set<std::string> snapshots);
   // Returns the key of an SFTP server that the target does not know yet, after a first call.
   std::string learned_host_key() const;
 

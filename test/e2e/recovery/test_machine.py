@@ -4,6 +4,7 @@ import contextlib
 import glob
 import hashlib
 import os
+import shutil
 import subprocess
 
 import lab
@@ -154,11 +155,21 @@ class HistoryTest(RecoveryCase):
         self.assertFails(self.panal("backup", "check", "--all"), "repository volume-big-")
         self.assertFails(self.panal("backup", "restore", "--volume", "big", "--to", "copy"), "restore copy")
         self.assertNotIn("copy", self.panal("volume", "ls", "-q").lines)
-        repository = pack.partition("/data/")[0]
-        os.rename(repository, repository + ".damaged")
         for command in self.problems()["backup-check"]["Commands"]:
             self.panal(*command.split()[1:]).check()
         self.assertEqual(self.problems(), {})
+        self.back_up()
+        self.panal("backup", "restore", "--volume", "big", "--to", "copy").check()
+
+    def test_an_image_whose_copy_is_lost_is_uploaded_again(self):
+        self.panal("create", "alpine", "true").check()
+        target = self.storage.directory()
+        self.set_target(target)
+        [repository] = glob.glob(target.directory + "/image-alpine-*")
+        shutil.rmtree(repository)
+        self.back_up()
+        self.assertGreater(self.status()["State"]["Last"]["AddedBytes"], 500_000)
+        self.panal("backup", "check", "--all").check()
 
     def test_a_label_suspends_the_writers_and_a_crash_does_not_leave_them_so(self):
         host = self.cluster.host(1)
