@@ -37,16 +37,17 @@ static int cause_rank(const Problem& problem) {
   if (problem.check == "node-down") return 1;
   if (problem.check == "disk") return 2;
   if (problem.kind == "volume-unavailable") return 3;
-  return problem.check == "service" ? 4 : 0;
+  if (problem.check == "service") return 4;
+  return problem.check == "update" ? 5 : 0;
 }
 
 // `is_simultaneous` is true if both problems have appeared at about the same time.
 static bool explains(const Problem& cause, const Problem& other, bool is_simultaneous) {
   if (cause_rank(other) != 0 && cause_rank(other) <= cause_rank(cause)) return false;
   const std::string name = subject_of(cause).substr(cause.object.find('/') + 1);
-  if (cause.check == "service")
+  if (is_one_of(cause.check, {"service", "update"}))
     return subject_of(other) == subject_of(cause) ||
-           (other.check == "ingress" && mentions(other.message, name));
+           ((other.check == "ingress" || other.kind == "image-missing") && mentions(other.message, name));
   if (cause.kind == "volume-unavailable")
     return subject_of(other) == subject_of(cause) ||
            (is_one_of(other.check, {"service", "update", "ingress", "backup"}) &&

@@ -36,6 +36,16 @@ struct IncidentFixture {
 
 }  // namespace
 
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: an update to a missing image is one alert") {
+  pass(10min, {{.check = "update", .kind = "update-paused", .object = "service/web"},
+               {.check = "images",
+                .message = "No available node has the image wbe of the service web: it does not exist.",
+                .kind = "image-missing",
+                .object = "image/wbe"}});
+  REQUIRE(sent.size() == 1);
+  CHECK(sent[0].size() == 2);
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: short problems are not sent") {
   for (int i = 0; i < 10; ++i) {
     pass(110s, {kCrashingService});
