@@ -54,13 +54,22 @@ static bool explains(const Problem& cause, const Problem& other, bool is_simulta
             (is_simultaneous || mentions(other.message, name)));
   if (cause.check == "disk")
     return other.node == cause.node ? is_one_of(other.check, {"volumes", "quorum", "managers", "backup"})
-                                    : is_simultaneous && is_one_of(other.check, {"service", "volumes"});
+                                    : is_one_of(other.check, {"service", "volumes"}) &&
+                                          (is_simultaneous || mentions(other.message, cause.node));
   if (other.node == cause.node || (other.node.empty() && other.remedy == Remedy::kWait)) return true;
   if (is_one_of(other.check, {"service", "update", "volumes", "images", "ingress", "managers"}) &&
       is_simultaneous)
     return true;
   return is_one_of(other.check, {"volumes", "images", "ports", "mtu", "managers", "quorum", "certificate"}) &&
          mentions(other.message, cause.node);
+}
+
+// The problems of one service or route go together, and so do those of the volumes on one node. Other
+// problems of a node need not be related.
+static std::string group_key(const Problem& cause) {
+  if (cause.check == "volumes" && !cause.node.empty()) return "volumes " + cause.node;
+  const bool is_of_node = cause.object.starts_with("node/") || !cause.object.contains('/');
+  return is_of_node ? cause.check + " " + subject_of(cause) : subject_of(cause);
 }
 
 void IncidentTracker::observe(const Input& input, const std::vector<Incident>& open) {
@@ -119,9 +128,7 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
     const Problem& cause = find_cause(&sighting)->problem;
     if (reported_.contains(identity_of(cause))) continue;
     if (cause.check == "node-down" && input.roaming_nodes.contains(cause.node)) continue;
-    // The problems of one volume or route go together, but those of one node need not be related.
-    const bool is_of_node = cause.object.starts_with("node/") || !cause.object.contains('/');
-    Group& group = groups[is_of_node ? cause.check + " " + subject_of(cause) : subject_of(cause)];
+    Group& group = groups[group_key(cause)];
     const bool is_cause = &cause == &sighting.problem;
     group.problems.insert(is_cause ? group.problems.begin() : group.problems.end(), sighting.problem);
     const Duration delay = cause.remedy == Remedy::kWait ? kPatienceFactor * input.delay : input.delay;

@@ -46,6 +46,20 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: an update to a missing image is o
   CHECK(sent[0].size() == 2);
 }
 
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: a full disk explains a replica that had lagged before") {
+  pass(100s, {kMissingReplica});
+  pass(10min, {kMissingReplica, {.check = "disk", .node = "node2", .kind = "disk", .object = "node/node2"}});
+  REQUIRE(sent.size() == 1);
+  CHECK(sent[0].at(0).check == "disk");
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: the volumes of one node share an alert") {
+  Problem other = kMissingReplica;
+  other.object = "volume/wal";
+  pass(10min, {kMissingReplica, other});
+  CHECK(sent.size() == 1);
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: short problems are not sent") {
   for (int i = 0; i < 10; ++i) {
     pass(110s, {kCrashingService});
