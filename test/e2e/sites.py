@@ -139,6 +139,8 @@ class SiteCluster(Cluster):
     # --- hosts
     def _plug_in(self, number):
         self._create_routers()
+        # A socket that was closed after the cut keeps the old namespace for minutes, while it retransmits.
+        self.switch.run_in("ip", "link", "del", f"n{number}")
         until(lambda: f"n{number}" not in net.links(self.switch), f"the old link of node{number} is gone")
         # The peer's namespace is named by a PID of the machine, which the switch's own PID namespace does not know.
         command = f"ip link add n{number} type veth peer name eth0 netns {self.host(number).init_pid}"

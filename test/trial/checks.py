@@ -13,6 +13,8 @@ from talk import SLOW, until
 
 # For this long, the doctor and the probes may disagree, because they notice a change at different times.
 GRACE_SECONDS = 45 * SLOW
+# Three power cuts in quick succession are a crash loop, which the doctor reports until a task has run for a minute.
+CRASH_LOOP_SECONDS = 75
 RECOVERY_SECONDS = 180 * SLOW
 
 
@@ -95,7 +97,8 @@ class Trial:
             details = "".join(f"\n  doctor: {problem.message}" for problem in problems) + "".join(f"\n  probe: {fault}" for fault in faults)
             if not problems and now - changed_at > GRACE_SECONDS:
                 raise Violation("the doctor finds no problem, but the probes fail:" + details)
-            if not faults and now - changed_at > GRACE_SECONDS:
+            is_crash_loop = all("its tasks keep failing" in problem.message for problem in problems)
+            if not faults and now - changed_at > max(GRACE_SECONDS, CRASH_LOOP_SECONDS if is_crash_loop else 0):
                 raise Violation("the doctor reports a problem, but all probes succeed:" + details)
             if now - start > RECOVERY_SECONDS:
                 raise Violation("the doctor's fixes do not end the problems:" + details)

@@ -84,6 +84,7 @@ class Household:
 
     def set_up_recovery(self) -> None:
         self.outside.key = self.run("panal backup target --keep last:2 " + " ".join(self.outside.target.arguments))
+        self.wait(lambda: self.backup_status()["State"]["Last"].get("FinishedAt"), "the first backup ends")
         self.run(f"panal alerts delay {ALERT_DELAY_SECONDS}s; panal alerts add {self.outside.receiver.url}/hook")
 
     def run(self, script: str, node: int = MANAGER, stdin: str | None = None) -> str:

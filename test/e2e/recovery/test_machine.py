@@ -67,7 +67,7 @@ class HistoryTest(RecoveryCase):
     def test_every_view_has_the_age_and_the_result(self):
         host, target = self.cluster.host(1), self.storage.directory()
         self.set_target(target)
-        self.assertRegex(self.panal("doctor").out, "The last backup to .* is from .* ago, and is complete")
+        self.assertRegex(self.panal("doctor").err, "The last backup to .* is from .* ago, and is complete")
         completed_at = Scrape(host).value("panal_backup_last_complete_timestamp_seconds")
         changes = Page(host, "--no-browser").enter().changes()
         self.assertEqual(next(line["backup"] for line in iter(changes.next, None) if "backup" in line), {"time": completed_at, "result": "complete"})
