@@ -52,6 +52,7 @@ static bool explains(const Problem& cause, const Problem& other, bool is_simulta
     return subject_of(other) == subject_of(cause) ||
            (is_one_of(other.check, {"service", "update", "ingress", "backup"}) &&
             (is_simultaneous || mentions(other.message, name)));
+  if (cause.check == "disk" && other.message.contains("no space left on device")) return true;
   if (cause.check == "disk")
     return other.node == cause.node ? is_one_of(other.check, {"volumes", "quorum", "managers", "backup"})
                                     : is_one_of(other.check, {"service", "volumes"}) &&
@@ -101,7 +102,7 @@ void IncidentTracker::observe(const Input& input, const std::vector<Incident>& o
   });
 }
 
-std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& input) const {
+std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& input) {
   std::vector<const Sighting*> causes;
   for (const auto& [identity, sighting] : sightings_)
     if (cause_rank(sighting.problem) != 0) causes.push_back(&sighting);
@@ -123,16 +124,19 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
     bool is_due = false;
   };
   std::map<std::string, Group> groups;
-  for (const auto& [identity, sighting] : sightings_) {
+  for (auto& [identity, sighting] : sightings_) {
     if (sighting.last != input.now || reported_.contains(identity)) continue;
     const Problem& cause = find_cause(&sighting)->problem;
-    if (reported_.contains(identity_of(cause))) continue;
+    if (reported_.contains(identity_of(cause))) {
+      sighting.last_explained = input.now;
+      continue;
+    }
     if (cause.check == "node-down" && input.roaming_nodes.contains(cause.node)) continue;
     Group& group = groups[group_key(cause)];
     const bool is_cause = &cause == &sighting.problem;
     group.problems.insert(is_cause ? group.problems.begin() : group.problems.end(), sighting.problem);
     const Duration delay = cause.remedy == Remedy::kWait ? kPatienceFactor * input.delay : input.delay;
-    group.is_due |= is_cause && input.now - sighting.first >= delay;
+    group.is_due |= is_cause && input.now - std::max(sighting.first, sighting.last_explained) >= delay;
   }
 
   std::vector<std::vector<Problem>> due;

@@ -2,7 +2,7 @@
 //
 // A problem counts once it has lasted for the delay, and an incident ends once all its problems have been
 // gone for as long, so a crash loop is one incident. A cause, such as a node that is down, explains other
-// problems. They go into its message, or are not sent at all if they appear later.
+// problems. They go into its message. One that appears later is sent only if it outlasts the incident.
 #pragma once
 #include <set>
 
@@ -31,10 +31,11 @@ class IncidentTracker {
   struct Sighting {
     Problem problem;
     MonoTime first, last;
+    MonoTime last_explained;  // by the cause of an open incident
   };
 
   void observe(const Input& input, const std::vector<Incident>& open);
-  std::vector<std::vector<Problem>> find_new_groups(const Input& input) const;
+  std::vector<std::vector<Problem>> find_new_groups(const Input& input);
 
   std::map<Identity, Sighting> sightings_;
   std::set<Identity> reported_;  // the problems of the open incidents, as of the last step

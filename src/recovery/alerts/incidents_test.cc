@@ -60,6 +60,18 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: the volumes of one node share an 
   CHECK(sent.size() == 1);
 }
 
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: a late consequence is sent only if it outlasts its cause") {
+  const Problem disk = {.check = "disk", .node = "node2", .kind = "disk", .object = "node/node2"};
+  Problem service = kCrashingService;
+  service.message = "mkdir: no space left on device";
+  pass(5min, {disk});
+  pass(5min, {disk, service});
+  pass(3min, {service});
+  CHECK(sent.size() == 1);
+  pass(2min, {service});
+  CHECK(sent.size() == 2);
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: short problems are not sent") {
   for (int i = 0; i < 10; ++i) {
     pass(110s, {kCrashingService});
@@ -96,7 +108,7 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: a dead node explains its effects,
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: an effect that outlasts its cause is sent") {
   pass(3min, {node_down_problem("node2")});
   pass(3min, {node_down_problem("node2"), kMissingReplica});
-  pass(3min, {kMissingReplica});
+  pass(5min, {kMissingReplica});
   CHECK((sent.size() == 2 && resolved_count == 1));
 }
 
