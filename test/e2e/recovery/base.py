@@ -1,14 +1,26 @@
 """The base of the tests of backups and alerts."""
 
+import contextlib
 import json
 import os
 from typing import Any
 
 import cluster
+import lab
+import net
 from case import OwnClusterCase
 from panal_cli import panal
 from recovery.offsite import Storage, Target
 from talk import Result, until
+
+
+def sandboxed_pids(host: lab.Host) -> list[int]:
+    """Returns the processes that the host's `panal-unpack restic` helpers have started."""
+    pids: list[int] = []
+    for helper, line in net.pid_namespace_processes(host).items():
+        with contextlib.suppress(OSError):
+            pids += lab.children_of(helper) if "panal-unpack restic" in line else []
+    return pids
 
 
 class RecoveryCase(OwnClusterCase):

@@ -128,7 +128,7 @@ class IncidentTest(AlertCase):
 
         self.wait(lambda: not nodes.host(1).api("GET", "/panal/alerts").json["Channels"][0]["Queued"], "the delivery is recorded")
         self.panal("node", "demote", "node1", node=2).check()
-        self.assertNotEqual(nodes.leader(asked=[2, 3]), 1)
+        self.wait(lambda: nodes.leader(asked=[2, 3]) != 1, "another manager leads")
         self.panal("node", "promote", "node1", node=2).check()
         time.sleep(self.DELAY_SECONDS + 5)  # A repeated alert would come within this time.
         nodes.power_on(4)

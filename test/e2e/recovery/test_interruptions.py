@@ -6,9 +6,7 @@ import os
 import signal
 import time
 
-import lab
-import net
-from recovery.base import RecoveryCase
+from recovery.base import RecoveryCase, sandboxed_pids
 
 STRIDE = 1 if float(os.environ.get("PANAL_E2E_SCALE", "1")) >= 1 else 8
 
@@ -22,11 +20,10 @@ class InterruptionTest(RecoveryCase):
         """Returns the node, the PID and the command of each."""
         found = set()
         for node in filter(self.cluster.is_on, self.cluster.numbers):
-            for helper, line in net.pid_namespace_processes(self.cluster.host(node)).items():
-                for pid in lab.children_of(helper) if "panal-unpack restic" in line else ():
-                    with contextlib.suppress(OSError), open(f"/proc/{pid}/cmdline", encoding="utf-8") as file:
-                        if (words := file.read().split("\0"))[0] == "/bin/restic":
-                            found.add((node, pid, words[1]))
+            for pid in sandboxed_pids(self.cluster.host(node)):
+                with contextlib.suppress(OSError), open(f"/proc/{pid}/cmdline", encoding="utf-8") as file:
+                    if (words := file.read().split("\0"))[0] == "/bin/restic":
+                        found.add((node, pid, words[1]))
         return found
 
     def interrupt(self, step, party, has_ended):
@@ -35,6 +32,7 @@ class InterruptionTest(RecoveryCase):
         while len(seen) <= step:
             if has_ended():
                 return False
+            time.sleep(0.05)
             new = self.restic_processes() - seen
             seen |= new
         node, pid, command = new.pop()

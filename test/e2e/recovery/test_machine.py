@@ -7,10 +7,9 @@ import os
 import shutil
 import subprocess
 
-import lab
 import net
 from diagnostics.test_metrics import METRICS_FLAGS, Scrape
-from recovery.base import RecoveryCase, tree_size
+from recovery.base import RecoveryCase, sandboxed_pids, tree_size
 from web_ui.client import Page
 
 FILES = """echo one > note; mkdir -m 750 private; echo x > private/x; chown -R 1000:1001 private; ln -s note link; ln note hard; mkfifo fifo
@@ -84,11 +83,10 @@ class HistoryTest(RecoveryCase):
         self.panal("backup", "target", self.storage.directory().url).check()
 
         def observe():
-            for helper, line in net.pid_namespace_processes(host).items():
-                for pid in lab.children_of(helper) if "panal-unpack restic" in line else ():
-                    with contextlib.suppress(OSError), open(f"/proc/{pid}/status") as status:
-                        if os.listdir(f"/proc/{pid}/root/data") == ["file"] and os.readlink(f"/proc/{pid}/exe").endswith("restic"):
-                            return set(os.listdir(f"/proc/{pid}/root")), os.listdir(f"/proc/{pid}/root/repository"), status.read()
+            for pid in sandboxed_pids(host):
+                with contextlib.suppress(OSError), open(f"/proc/{pid}/status") as status:
+                    if os.listdir(f"/proc/{pid}/root/data") == ["file"] and os.readlink(f"/proc/{pid}/exe").endswith("restic"):
+                        return set(os.listdir(f"/proc/{pid}/root")), os.listdir(f"/proc/{pid}/root/repository"), status.read()
         root, repository, status = self.wait(observe, "restic reads the volume")
         self.assertLessEqual(root, {"bin", "cache", "data", "dev", "etc", "lib", "lib64", "repository", "usr"})
         self.assertIn("config", repository)
