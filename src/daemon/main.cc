@@ -330,6 +330,12 @@ void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
   std::_Exit(result ? 0 : 1);
 }
 
+Result<std::string> prepare_secrets_dir(const DaemonOptions& options) {
+  const std::string dir = options.exec_root + "/secrets";
+  TRYV(mount_secrets_tmpfs(dir));
+  return dir;
+}
+
 // Constructs all components in the order of their dependencies, and runs the daemon. It returns only if that
 // construction fails.
 Result<> run(DaemonOptions options) {
@@ -374,8 +380,7 @@ Result<> run(DaemonOptions options) {
   connect_transport(transport, kernel);
   const auto crypto = make_openssl_crypto();
   ImagePeers peers(loop, transport, images, layers);
-  const std::string secrets_dir = options.exec_root + "/secrets";
-  TRYV(mount_secrets_tmpfs(secrets_dir));
+  TRY(const std::string secrets_dir, prepare_secrets_dir(options));
   FetchClient http(loop, entropy, program_dir + "/panal-unpack", options.exec_root + "/fetch");
   RegistryServices registry(loop, http, options, images, layers, events);
   peers.pull = std::bind_front(&ImagePuller::pull_for_task, &registry.pull);

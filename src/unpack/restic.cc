@@ -17,8 +17,8 @@
 #include "base/json.h"
 #include "io/backup_host.h"
 #include "unpack/commands.h"
-#include "unpack/fetch/system_cas.h"
 #include "unpack/sandbox.h"
+#include "unpack/system_cas.h"
 
 namespace panal {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "base/fd.h"
 #include "base/text_encoding.h"
-#include "unpack/fetch/system_cas.h"
+#include "unpack/system_cas.h"
 
 namespace panal {
 

@@ -1,4 +1,4 @@
-#include "unpack/fetch/system_cas.h"
+#include "unpack/system_cas.h"
 
 #include <cctype>
 #include <cstdlib>
