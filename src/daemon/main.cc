@@ -331,7 +331,7 @@ void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
 }
 
 Result<std::string> prepare_secrets_dir(const DaemonOptions& options) {
-  const std::string dir = options.exec_root + "/secrets";
+  std::string dir = options.exec_root + "/secrets";
   TRYV(mount_secrets_tmpfs(dir));
   return dir;
 }

@@ -123,6 +123,7 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: a roaming node raises nothing by 
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: many nodes that fail together are one alert") {
   std::vector<Problem> problems;
+  problems.reserve(200);
   for (int i = 0; i < 200; ++i) problems.push_back(node_down_problem("node" + std::to_string(i)));
   pass(3min, problems);
   CHECK(sent.size() == 1);

@@ -16,6 +16,7 @@ TEST_CASE("backup retention: rules are validated") {
 
 TEST_CASE("backup retention: a burst of backups displaces no earlier one") {
   std::vector<BackupSummary> backups;
+  backups.reserve(3);
   for (int day = 0; day < 3; ++day)
     backups.push_back({"day" + std::to_string(day), kFirstBackupDay + day * 24h, true});
   for (int i = 1; i < 10; ++i)
