@@ -129,7 +129,9 @@ class Debian13Test(_Lifecycle, _SystemCase):
         self.sh(f"printf '[Service]\\nExecStart=/bin/true\\n' > {unit}; systemctl daemon-reload; rm {unit}; systemctl daemon-reload").check()
         self.assertEqual(self.sh("systemctl show -P Id docker; systemctl show -P MainPID panal").lines, ["docker.service", before])
         self.assertNotIn(self.sh("systemctl restart docker && systemctl reload docker && systemctl show -P MainPID panal").check().line, (before, "0"))
-        self.assertEqual(self.sh("systemctl stop docker && systemctl daemon-reload && systemctl show -P Id docker").check().line, "panal.service")
+        self.sh("systemctl stop docker").check()
+        until(lambda: self.sh("systemctl is-active panal").line == "inactive", "Panal stops")
+        self.assertEqual(self.sh("systemctl daemon-reload && systemctl show -P Id docker").check().line, "panal.service")
 
     def test_dns_queries_wait_for_a_crashed_daemon(self):
         self.system.install().check()
