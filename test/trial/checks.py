@@ -25,17 +25,19 @@ class Violation(Exception):
 class Trial:
     """What the steps work with."""
 
-    def __init__(self, household: Household, watch: PasswordWatch) -> None:
+    def __init__(self, household: Household, watch: PasswordWatch, checks_alerts: bool) -> None:
         self.household, self.machines, self.watch = household, household.machines, watch
         self.ledger = Ledger()
         self.data = Data(household, self.ledger)
         self.outside = household.outside
+        self._checks_alerts = checks_alerts
         self._alert_count = 0  # before this step
 
     def check(self, is_routine: bool) -> None:
-        has_lasted = self.wait_for_alert()
+        has_lasted = self._checks_alerts and self.wait_for_alert()
         self.settle()
-        self.check_alerts(1 if has_lasted else 0 if is_routine else None)
+        if self._checks_alerts:
+            self.check_alerts(1 if has_lasted else 0 if is_routine else None)
         saved_count, lost = self.ledger.audit(self.data.live_writes())
         if lost:
             raise Violation(f"{len(lost)} of {len(self.ledger.acknowledged_at)} acknowledged writes are lost: {', '.join(map(str, lost[:10]))}")
