@@ -15,10 +15,14 @@ static Task<Result<>> reply_with(Call& call, Task<Result<T>> work) {
   co_return co_await call.reply(200, encode_json(value));
 }
 
+// Without a quorum, a manager's own store is the best answer.
+static Task<Result<>> catch_up_if_possible(Documents& documents) {
+  const auto current = co_await documents.catch_up();
+  co_return documents.store() ? Result<>{} : current;
+}
+
 static Task<Result<>> handle_backup_status(const BackupContext& context, Call& call) {
-  // Without a quorum, a manager's own store is the best answer.
-  if (const auto current = co_await context.documents.catch_up(); !current && !context.documents.store())
-    co_return current;
+  CO_TRYV(co_await catch_up_if_possible(context.documents));
   co_return co_await call.reply(200, encode_json(read_backup_status(context)));
 }
 
@@ -33,8 +37,7 @@ static Task<Result<>> handle_remove_target(const BackupContext& context, Call&) 
 }
 
 static Task<Result<>> handle_recovery_key(const BackupContext& context, Call& call) {
-  if (const auto current = co_await context.documents.catch_up(); !current && !context.documents.store())
-    co_return current;
+  CO_TRYV(co_await catch_up_if_possible(context.documents));
   const std::string key = context.documents.get<BackupSettings>().key;
   if (key.empty())
     co_return fail(Code::kNotFound, "there is no recovery key yet: run \"panal backup target\"");

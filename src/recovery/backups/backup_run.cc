@@ -52,9 +52,9 @@ class BackupRun {
     plan_.manifest.time = time;
     plan_.manifest.has_swarm = store != nullptr;
     if (!store) plan_.manifest.documents = context_.documents.texts();
-    retired_.insert(previous.retired_repositories.begin(), previous.retired_repositories.end());
-    retired_.insert(damaged_repositories.begin(), damaged_repositories.end());
-    plan_.manifest.retired_repositories.assign(retired_.begin(), retired_.end());
+    plan_.manifest.retired_repositories = previous.retired_repositories;
+    for (std::string& name : damaged_repositories)
+      if (!is_retired(name)) plan_.manifest.retired_repositories.push_back(std::move(name));
     co_await confirm_reused_copies(nodes);
     CO_TRYV(co_await prepare_repositories());
 
@@ -117,7 +117,7 @@ class BackupRun {
       if (uploaded.contains(index) || !item.error.empty()) continue;
       Repository repository = archive_.repository(item.repository);
       Result<> confirmed = fail(Code::kInternal, "a check has found damage in its repository");
-      if (!retired_.contains(item.repository)) confirmed = co_await repository.find({item.copy.snapshot});
+      if (!is_retired(item.repository)) confirmed = co_await repository.find({item.copy.snapshot});
       if (confirmed) continue;
       const auto node = std::ranges::find(nodes, item.node_id, &NodeSurveyResult::node_id);
       if (node != nodes.end() && node->inventory)
@@ -127,11 +127,14 @@ class BackupRun {
     }
   }
 
+  bool is_retired(const std::string& repository) const {
+    return std::ranges::count(plan_.manifest.retired_repositories, repository) > 0;
+  }
+
   std::string repository_for(const BackupItem& item) const {
     const std::string first = archive_.repository_name(item);
     std::string name = first;
-    for (int generation = 2; retired_.contains(name); ++generation)
-      name = fmt::format("{}-{}", first, generation);
+    for (int generation = 2; is_retired(name); ++generation) name = fmt::format("{}-{}", first, generation);
     return name;
   }
 
@@ -207,7 +210,6 @@ class BackupRun {
   BackupArchive& archive_;
   const ReportActivity report_;
   ServiceLabels service_labels_;
-  std::set<std::string> retired_;
   BackupPlan plan_;
   size_t upload_count_ = 0, finished_count_ = 0;
   int64_t finished_bytes_ = 0;
