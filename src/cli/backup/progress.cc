@@ -12,7 +12,7 @@ namespace panal::cli {
 
 static constexpr Duration kBackupPollInterval = 200ms;
 // The daemon may restart, or the swarm may elect another leader.
-static constexpr Duration kBackupStatusPatience = 1min;
+static constexpr Duration kBackupStatusTimeout = 1min;
 // Tasks and volumes get their nodes within this time if they can.
 static constexpr Duration kRestoreSettleTime = 8s;
 
@@ -97,7 +97,7 @@ static Result<BackupStatus> poll_backup_status(const client::BackupApi& api,
        std::this_thread::sleep_for(kBackupPollInterval)) {
     auto status = api.status();
     const MonoTime now = std::chrono::steady_clock::now();
-    if (status ? is_finished(*status) : now - last_answer > kBackupStatusPatience) return status;
+    if (status ? is_finished(*status) : now - last_answer > kBackupStatusTimeout) return status;
     if (status) last_answer = now;
   }
 }
@@ -149,7 +149,7 @@ static void print_restore_outcome(const RestoreState& restore, const std::vector
       restore.has_swarm
           ? "\nAll data is back, and the services are starting. Other machines can join the swarm."
           : "\nAll data is back. Start your containers again from their Compose files.");
-  print_escaped_line("Unless this is a rehearsal, run \"panal backup resume\".");
+  print_escaped_line("Unless you are only testing the restore, run \"panal backup resume\".");
 }
 
 Result<int> follow_restore(const client::BackupApi& api) {

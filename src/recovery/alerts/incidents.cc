@@ -7,7 +7,7 @@ namespace panal {
 // More causes at once, as after a power cut, form one message.
 static constexpr size_t kMaxSeparateAlerts = 3;
 // A problem that ends by itself, such as the first copy of a large volume, must last this many delays.
-static constexpr int kPatienceFactor = 15;
+static constexpr int kSelfResolvingDelayFactor = 15;
 
 static std::pair<std::string, std::string> identity_of(const Problem& problem) {
   return {problem.kind, problem.object};
@@ -135,7 +135,8 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
     Group& group = groups[group_key(cause)];
     const bool is_cause = &cause == &sighting.problem;
     group.problems.insert(is_cause ? group.problems.begin() : group.problems.end(), sighting.problem);
-    const Duration delay = cause.remedy == Remedy::kWait ? kPatienceFactor * input.delay : input.delay;
+    const Duration delay =
+        cause.remedy == Remedy::kWait ? kSelfResolvingDelayFactor * input.delay : input.delay;
     group.is_due |= is_cause && input.now - std::max(sighting.first, sighting.last_explained) >= delay;
   }
 

@@ -108,7 +108,8 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
     const bool is_restored = !status.restore.backup_id.empty();
     return problems.push_back(backup_problem(
         "backup-paused", is_restored ? "Backups have been paused since the restore." : "Backups are paused.",
-        is_restored ? "Unless this is a rehearsal, resume them." : "Resume them.", {"panal backup resume"}));
+        is_restored ? "Resume them, unless you are only testing the restore." : "Resume them.",
+        {"panal backup resume"}));
   }
 
   if (state.last.finished == WallTime{})

@@ -17,7 +17,7 @@ namespace panal {
 
 // ---- A whole backup
 
-// The backups and the heartbeat stay paused, so that a rehearsal neither harms nor hides the original.
+// The backups and the heartbeat stay paused, so that a test restore neither harms nor hides the original.
 static void write_restore(const BackupContext& context, const BackupArchive& archive,
                           const RestoreState& restore, DocumentTexts& texts) {
   auto settings = read_document<BackupSettings>(texts);

@@ -99,7 +99,7 @@ class PartialBackupTest(RecoveryCase):
         self.wait(lambda: self.panal("backup", "ls", "-q").lines == [complete, self.status()["State"]["Last"]["ID"]], "the first partial backup expires")
         self.assertFails(self.panal("backup", "restore", "--volume", "agent"), "choose one with --node")
 
-        # The original keeps running during this rehearsal.
+        # The original keeps running during this test restore.
         self.panal("backup", "restore", target.url, "--key-file", key, "--advertise-addr", cluster.address(4), node=4).check(1)
         cluster.join(5, "worker", through=4)
         self.assertEqual(self.read_starts("db", 5), "later")
