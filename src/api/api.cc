@@ -56,6 +56,7 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_ingress_report_routes(*this);
   add_service_routes(*this);
   add_service_log_routes(*this);
+  add_stack_routes(*this);
   add_task_routes(*this);
   add_secret_routes(*this);
   add_change_routes(*this);

@@ -17,6 +17,7 @@
 #include "model/api_version.h"
 #include "model/named_runtime.h"
 #include "model/task_options.h"
+#include "swarm/stacks/deployment_tracker.h"
 
 namespace panal {
 
@@ -78,6 +79,7 @@ struct ApiDeps {
   ServeHttp serve_http;  // only for the task requests that managers forward over RPC
   DiskUsage& disk;
   VolumeOperations& volume_operations;
+  std::shared_ptr<DeploymentTracker> deployments = std::make_shared<DeploymentTracker>(entropy);
   // The daemon sets these before it serves requests.
   ProblemMonitor* problems = nullptr;
   Backups* backups = nullptr;
@@ -175,6 +177,7 @@ void add_path_routes(Api&);
 void add_ingress_report_routes(Api&);
 void add_service_routes(Api&);
 void add_service_log_routes(Api&);
+void add_stack_routes(Api&);
 void add_task_routes(Api&);
 void add_secret_routes(Api&);
 void add_change_routes(Api&);

@@ -87,6 +87,12 @@ Client Client::intercepted(Interceptor interceptor) const {
   return copy;
 }
 
+Client Client::with_header(std::string name, std::string value) const {
+  Client copy = *this;
+  copy.headers_.emplace_back(std::move(name), std::move(value));
+  return copy;
+}
+
 Result<Client> Client::with_api_version(const std::string& version, const std::string& feature) const {
   // A version that the user has fixed is the limit. Otherwise, a ping returns the daemon's newest version.
   std::string available = version_->value();

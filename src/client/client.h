@@ -46,6 +46,8 @@ class Client {
   // this to hold back the requests that would change something.
   Client intercepted(Interceptor interceptor) const;
 
+  Client with_header(std::string name, std::string value) const;
+
   // Returns a copy that requests `version` or later, for a feature that the default version lacks. Fails with
   // kUnsupported, naming the feature, if the daemon is older or the user has fixed an older version.
   Result<Client> with_api_version(const std::string& version, const std::string& feature) const;

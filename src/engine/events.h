@@ -17,6 +17,7 @@ struct EngineEvent {
   std::string type, action, id, scope = "local";
   std::map<std::string, std::string> attributes;
   WallTime time;
+  std::string stack = {};  // of a swarm object, whose labels are not among the attributes
 };
 
 class Events {

@@ -53,6 +53,8 @@ struct HttpRequest {
   std::map<std::string, std::string> headers;  // Names are lowercase.
   // The client's address, for the request log.
   std::string remote;
+  // The common name and the organization in the client's verified certificate, if it has one.
+  std::string certificate_name, certificate_organization;
   bool has_body = false;
 
   std::string param(const std::string& name, std::string fallback = {}) const {
@@ -103,6 +105,8 @@ class HttpExchange {
   // before starting the response, whose header then announces that the connection will close.
   virtual void on_close(std::function<void()> fn) = 0;
   virtual bool is_closed() const = 0;
+  // Closes the connection, which fails the handler's reads and writes.
+  virtual void abort() {}
 };
 
 }  // namespace panal

@@ -32,7 +32,7 @@ static bool is_serving(const ClusterTask& t, const Node* n) {
 }
 
 static std::string stack_of(const ContainerSpec& spec) {
-  const auto label = spec.labels.find(kStackNamespaceLabel);
+  const auto label = spec.labels.find(kStackLabel);
   return label == spec.labels.end() ? "" : label->second;
 }
 

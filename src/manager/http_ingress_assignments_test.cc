@@ -171,8 +171,8 @@ TEST_CASE("http ingress: a route in a stack names the stack's secrets without th
   c.put_secret("global", "$6$salt$global");
   c.put(Kind::kSecret, SecretObject{.meta = {.id = "own"}, .name = "shop_admins", .data = "bo:$6$salt$own"});
   c.put(Kind::kSecret, SecretObject{.meta = {.id = "pem"}, .name = "shop_site", .data = "pem"});
-  REQUIRE(c.create("web", {{"panal.ingress", "shop.org auth=admins tls=secret:site"},
-                           {kStackNamespaceLabel, "shop"}}) == "");
+  REQUIRE(c.create("web",
+                   {{"panal.ingress", "shop.org auth=admins tls=secret:site"}, {kStackLabel, "shop"}}) == "");
   const HttpRoute route = resolve_routes(c.table()->sources, {}).at(0);
   CHECK(route.tls_secret == "shop_site");
   CHECK(std::get<middleware::BasicAuth>(route.middlewares.at(0)).users.contains("bo"));

@@ -122,6 +122,7 @@ void LeaderLoop::end_term() {
   planner_.reset();
   prefetcher_.clear();
   transport_controller_ = {};
+  atomic_watcher_ = {};
   deps_.policies = {};
   deps_.nodes.end_term();
   deps_.volumes.end_term();
@@ -212,12 +213,14 @@ Command LeaderLoop::next_command(WallTime now) {
   return plan.command.empty() ? plan_policies(now, agents) : std::move(plan.command);
 }
 
-// Runs the label policies, such as autoscaling, and returns their changes. Returns an empty command if they
-// have run within the last kPolicyInterval.
+// Ends atomic deployments and runs the label policies, such as autoscaling, and returns their changes.
+// Returns an empty command if they have run within the last kPolicyInterval.
 Command LeaderLoop::plan_policies(WallTime now, const AgentProgress& agents) {
   if (deps_.loop.now() < next_policy_run_) return {};
   next_policy_run_ = deps_.loop.now() + kPolicyInterval;
   scope_.spawn(resolve_followed_tag());
+  if (Command ending = atomic_watcher_.next_command({store(), deps_.entropy, now}); !ending.empty())
+    return ending;
 
   Plan plan = planner_->plan_policies(now, deps_.entropy, [&](Draft& draft) {
     run_policies(draft, agents, deps_.policies, deps_.loop.now());

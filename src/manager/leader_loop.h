@@ -18,6 +18,7 @@
 #include "manager/transport_controller.h"
 #include "swarm/planner.h"
 #include "swarm/policy/policy_runner.h"
+#include "swarm/stacks/atomic_watcher.h"
 
 namespace panal {
 
@@ -74,6 +75,7 @@ class LeaderLoop {
   CancelToken stop_;
   ImagePrefetcher prefetcher_;
   TransportController transport_controller_;
+  AtomicWatcher atomic_watcher_;
   std::unique_ptr<Planner> planner_;          // Null unless the loop is running.
   bool has_known_leader_ = false;             // since this manager started
   std::optional<MonoTime> leaderless_since_;  // unset while a leader is known

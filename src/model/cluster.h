@@ -176,6 +176,14 @@ struct LogDriver {
 // The overlay network that the swarm creates for the HTTP ingress.
 constexpr const char* kHttpIngressNetwork = "panal-ingress";
 
+// What a node must check before it mounts something for a user with limited rights, because only the node
+// knows its volumes and symbolic links. It depends on who wrote the spec, so a change replaces no task.
+struct MountConfinement {
+  // By the mount's target: the stack that must own the volume, or the directory that must contain the source.
+  std::map<std::string, std::string> by_target;
+  bool operator==(const MountConfinement&) const { return true; }
+};
+
 struct TaskSpec {
   PANAL_RECORD(TaskSpec);
   ContainerSpec container;
@@ -193,6 +201,8 @@ struct TaskSpec {
   // The service has HTTP routes but no overlay network, so its tasks also join kHttpIngressNetwork. Like
   // `devices`, this is derived.
   bool joins_http_network = false;
+  bool has_read_api = false;  // derived from the label kApiLabel
+  MountConfinement confinement;
   bool operator==(const TaskSpec&) const = default;
 };
 
@@ -482,7 +492,7 @@ struct ClusterSettings {
   TransportSettings transport;
   std::vector<LocalVolumeUse> lost_volumes;  // the `local` volumes of removed nodes, oldest first
   IngressSettings ingress;
-  // The settings and the progress of backups and alerts, as JSON by name. See recovery/documents.h.
+  // The users, and the settings and progress of backups and alerts, as JSON by name.
   std::map<std::string, std::string> documents;
   RestoreHolds restore_holds;
 };

@@ -215,9 +215,11 @@ void fields(A& a, TaskSpec& t) {
   a.opt("Networks", t.networks);
   a.opt("LogDriver", t.log_driver);
   a.opt("Runtime", t.runtime);
-  // These two are derived from the service's labels and are not part of the Docker API.
+  // The daemon derives these four, which are not part of the Docker API.
   if (A::kReading || !t.devices.empty()) a("HostDevices", t.devices);
   a.opt("HTTPNetwork", t.joins_http_network);
+  a.opt("ReadAPI", t.has_read_api);
+  a.opt("Confinement", t.confinement.by_target);
   a.reject("PluginSpec");
   a.reject("NetworkAttachmentSpec");
 }

@@ -54,6 +54,9 @@ struct RestartPolicy {
 // The options of a tmpfs mount. Each is a flag, such as "noexec", or a key and a value.
 using TmpfsOptions = std::vector<std::vector<std::string>>;
 
+// With the value "read" on a container or a service, the API socket in its containers can only read.
+constexpr const char* kApiLabel = "panal.api";
+
 struct Mount {  // a mount as the client requested it
   PANAL_RECORD(Mount);
   std::string type, source, target, consistency;  // bind, volume, tmpfs, image
@@ -61,7 +64,7 @@ struct Mount {  // a mount as the client requested it
   std::string propagation;
   bool non_recursive = false, create_mountpoint = false, ro_non_recursive = false, ro_force_recursive = false;
   bool no_copy = false;
-  std::string subpath, image_subpath;
+  std::string subpath, image_subpath;  // The agent also sets `subpath` for a bind mount that it confines.
   std::map<std::string, std::string> volume_labels, driver_options;
   std::string driver_name;
   int64_t tmpfs_size_bytes = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "image/reference.h"
+#include "store/stack_recorder.h"
 
 namespace panal {
 
@@ -42,6 +43,7 @@ ImageReferences references_in_use(const Store& store) {
     references.add(service.spec.task);
     if (service.previous) references.add(service.previous->task);
   }
+  for (const RecordedSpec* recorded : specs_with_images(store)) references.add(recorded->spec.task);
   for (const auto& [id, task] : store.tasks)
     if (!is_terminal(task.status.state)) references.add(task.spec);
   return references;

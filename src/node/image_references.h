@@ -24,8 +24,8 @@ class ImageReferences {
   std::set<std::string> id_prefixes_;
 };
 
-// Returns the references in the current and previous spec of every service, and in every task that is not in
-// a terminal state.
+// Returns the references in the current and previous spec of every service, in the latest revisions of every
+// stack, and in every task that is not in a terminal state.
 ImageReferences references_in_use(const Store& store);
 
 }  // namespace panal

@@ -33,6 +33,7 @@ void Indexes::for_each_key(Kind, const Node& n, const Visit& visit) {
 
 void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
   visit(services_by_name, s.spec.name);
+  if (const std::string stack = stack_of(s.spec.labels); !stack.empty()) visit(services_by_stack, stack);
   // The spec's ports count too, so that a port conflicts with other services even before it is allocated.
   for (const auto* ports : {&s.ports, &s.spec.ports})
     for (const auto& p : *ports)
@@ -78,6 +79,13 @@ void Indexes::for_each_key(Kind, const ClusterVolume& v, const Visit& visit) {
   for (const auto& node_id : member_nodes(v)) visit(volumes_by_node, node_id);
 }
 
+void Indexes::for_each_key(Kind, const StackHistory& history, const Visit& visit) {
+  if (history.atomic && history.atomic->is_active())
+    visit(atomic_stacks, "");
+  else if (!history.has_services())
+    visit(removed_stacks, "");
+}
+
 void Indexes::merge(Indexes& other) {
   tasks_by_service.merge(other.tasks_by_service);
   tasks_by_node.merge(other.tasks_by_node);
@@ -98,6 +106,9 @@ void Indexes::merge(Indexes& other) {
   ingress_networks.merge(other.ingress_networks);
   services_by_label.merge(other.services_by_label);
   replacement_tasks.merge(other.replacement_tasks);
+  services_by_stack.merge(other.services_by_stack);
+  atomic_stacks.merge(other.atomic_stacks);
+  removed_stacks.merge(other.removed_stacks);
 }
 
 }  // namespace panal

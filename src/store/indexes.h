@@ -9,6 +9,7 @@
 #include "model/certificates.h"
 #include "model/cluster.h"
 #include "model/cluster_volume.h"
+#include "model/stack.h"
 
 namespace panal {
 
@@ -23,6 +24,7 @@ enum class Kind {
   kCertificate,
   kIssuer,
   kVolume,
+  kStack,  // Derived from other changes, and never part of a command.
   kCluster
 };
 
@@ -63,6 +65,9 @@ struct Indexes {
   Index services_by_label;
   // A plain set of the tasks that are about to replace another task. Rebalancing waits until it is empty.
   Index replacement_tasks;
+  Index services_by_stack;
+  // Plain sets of the stacks with an active atomic deployment, and of the others that have no service left.
+  Index atomic_stacks, removed_stacks;
 
   // Returns the port's key in `services_by_port`, such as "tcp/8080".
   static std::string published_key(const PortConfig& port);
@@ -86,6 +91,7 @@ struct Indexes {
   void for_each_key(Kind kind, const ClusterNetwork& network, const Visit& visit);
   void for_each_key(Kind kind, const SecretObject& object, const Visit& visit);
   void for_each_key(Kind kind, const ClusterVolume& volume, const Visit& visit);
+  void for_each_key(Kind kind, const StackHistory& history, const Visit& visit);
   void for_each_key(Kind, const HostCertificate&, const Visit&) {}
   void for_each_key(Kind, const CertificateIssuer&, const Visit&) {}
 };

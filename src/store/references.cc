@@ -47,9 +47,12 @@ static bool is_in_use(const Store& store, const std::string& id) {
 }
 
 bool is_needed_for_rollback(const Store& store, const std::string& id) {
-  return std::ranges::any_of(store.services, [&id](const auto& entry) {
-    return entry.second.previous && referenced_ids(*entry.second.previous).contains(id);
-  });
+  for (const auto& [service_id, service] : store.services)
+    if (service.previous && referenced_ids(*service.previous).contains(id)) return true;
+  for (const auto& [stack, history] : store.stacks)
+    for (const RecordedSpec& recorded : history.specs)
+      if (referenced_ids(recorded.spec).contains(id)) return true;
+  return false;
 }
 
 static bool is_stored(const Store& store, const std::string& id) {

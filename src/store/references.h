@@ -19,7 +19,7 @@ struct References {
 // `store` is the state before the command. A reference that a service already has does not count as added.
 References references_of(const Store& store, const Command& command);
 
-// Returns true if the previous spec of any service references the object.
+// Returns true if the previous spec of any service, or a revision of any stack, references the object.
 bool is_needed_for_rollback(const Store& store, const std::string& id);
 // Returns true if an object that only the previous spec references has been removed. A failed update then
 // pauses instead of rolling back.

@@ -4,6 +4,7 @@
 #include "model/certificates_json.h"
 #include "model/cluster_json.h"
 #include "model/cluster_volume_json.h"
+#include "model/stack_json.h"
 
 namespace panal {
 
@@ -24,6 +25,7 @@ void fields(A& a, StoreFields& t) {
   a.opt("certificates", t.s.certificates);
   a.opt("issuers", t.s.issuers);
   a.opt("volumes", t.s.volumes);
+  a.opt("stacks", t.s.stacks);
   a("cluster", t.s.cluster);
 }
 
@@ -40,6 +42,22 @@ static void index_all(Store& s) {
   index_table(Kind::kSecret, s.secrets);
   index_table(Kind::kConfig, s.configs);
   index_table(Kind::kVolume, s.volumes);
+  index_table(Kind::kStack, s.stacks);
+}
+
+Store Store::copy_without_tasks() const {
+  Store copy;
+  copy.nodes = nodes;
+  copy.services = services;
+  copy.networks = networks;
+  copy.secrets = secrets;
+  copy.configs = configs;
+  copy.volumes = volumes;
+  copy.stacks = stacks;
+  copy.cluster = cluster;
+  copy.index = index;
+  index_all(copy);
+  return copy;
 }
 
 Result<> Store::restore(const std::string& data) {
@@ -69,6 +87,8 @@ template <class T>
 static size_t estimate_size(const T& object) {
   if constexpr (std::is_same_v<T, SecretObject>)
     return 500 + object.data.size();
+  else if constexpr (std::is_same_v<T, StackHistory>)
+    return 2000 * (1 + object.specs.size());
   else
     return 2000;
 }
@@ -103,6 +123,8 @@ std::optional<Object> StoreSnapshotSource::find_object(Kind kind, const std::str
       return find_in(store_.issuers);
     case Kind::kVolume:
       return find_in(store_.volumes);
+    case Kind::kStack:
+      return find_in(store_.stacks);
     case Kind::kCluster:
       return store_.cluster;
   }
@@ -165,6 +187,8 @@ bool StoreSnapshotSource::copy_current_table(Store& out) {
       return copy_table(store_.issuers, out.issuers);
     case Kind::kVolume:
       return copy_table(store_.volumes, out.volumes);
+    case Kind::kStack:
+      return copy_table(store_.stacks, out.stacks);
     case Kind::kCluster: {
       const auto& preserved = preserved_[current_kind_];
       out.cluster =
@@ -204,6 +228,7 @@ Result<> StoreSnapshotBuilder::add_chunk(const std::string& chunk) {
   store_.certificates.merge(decoded.certificates);
   store_.issuers.merge(decoded.issuers);
   store_.volumes.merge(decoded.volumes);
+  store_.stacks.merge(decoded.stacks);
   // Only the last chunk has the cluster settings.
   if (!decoded.cluster.meta.id.empty()) store_.cluster = std::move(decoded.cluster);
   return {};

@@ -5,13 +5,16 @@
 #include "model/certificates_json.h"
 #include "model/cluster_json.h"
 #include "model/cluster_volume_json.h"
+#include "model/stack_json.h"
 #include "store/rules.h"
 #include "store/snapshot.h"
+#include "store/stack_recorder.h"
 
 namespace panal {
 
-static constexpr auto kKinds = std::to_array<std::string_view>(
-    {"node", "service", "task", "network", "secret", "config", "certificate", "issuer", "volume", "cluster"});
+static constexpr auto kKinds =
+    std::to_array<std::string_view>({"node", "service", "task", "network", "secret", "config", "certificate",
+                                     "issuer", "volume", "stack", "cluster"});
 std::string_view name_of(Kind kind) { return kKinds[static_cast<size_t>(kind)]; }
 bool from_name(std::string_view name, Kind& out) {
   for (size_t i = 0; i < kKinds.size(); ++i)
@@ -65,6 +68,8 @@ static void object_field(JsonReader& reader, Change& change) {
       return read_object<CertificateIssuer>(reader, change);
     case Kind::kVolume:
       return read_object<ClusterVolume>(reader, change);
+    case Kind::kStack:
+      return read_object<StackHistory>(reader, change);
     case Kind::kCluster:
       return read_object<ClusterSettings>(reader, change);
   }
@@ -86,6 +91,10 @@ void fields(A& a, Command& c) {
   time_field(a, "time", c.time);
   a("changes", c.changes);
   a.opt("base", c.base_index);
+  a.opt("user", c.author.user);
+  a.opt("deployment", c.author.deployment);
+  if (A::kReading || c.author.restored_revision) a("restored", c.author.restored_revision);
+  a.opt("atomic", c.atomic);
 }
 
 std::string encode(const Command& command) { return encode_json(command); }
@@ -114,6 +123,8 @@ static void visit_table(Store& store, Kind kind, const Visit& visit) {
       return visit(store.issuers);
     case Kind::kVolume:
       return visit(store.volumes);
+    case Kind::kStack:
+      return visit(store.stacks);
     case Kind::kCluster:
       return;
   }
@@ -151,6 +162,8 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
     if (version != *c.base_version) return out_of_sequence();
     TRYV(check_change(*this, c));
   }
+  replaced_by = command.author.user;
+  record_stack_changes(*this, command);
   for (const auto& c : command.changes) {
     touched[c.kind].insert(c.id);
     // Both are notified first, so that they can still read the old value.

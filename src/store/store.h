@@ -16,7 +16,7 @@
 namespace panal {
 
 using Object = std::variant<Node, Service, ClusterTask, ClusterNetwork, SecretObject, HostCertificate,
-                            CertificateIssuer, ClusterVolume, ClusterSettings>;
+                            CertificateIssuer, ClusterVolume, StackHistory, ClusterSettings>;
 std::string_view name_of(Kind);
 bool from_name(std::string_view, Kind&);
 
@@ -37,9 +37,11 @@ struct Command {
   std::vector<Change> changes;
   // Set for a plan of the leader. The command fails if the store has moved past this index.
   std::optional<uint64_t> base_index;
+  Author author;
+  std::optional<AtomicTransition> atomic;
   void put(Kind kind, Object object, std::optional<uint64_t> base_version = std::nullopt);
   void remove(Kind kind, std::string id);
-  bool empty() const { return changes.empty(); }
+  bool empty() const { return changes.empty() && !atomic; }
 };
 std::string encode(const Command& command);
 Result<Command> decode_command(const std::string& bytes);
@@ -81,6 +83,7 @@ class Store {
   std::map<std::string, HostCertificate> certificates;
   std::map<std::string, CertificateIssuer> issuers;  // Empty, or only kCertificateIssuerId.
   std::map<std::string, ClusterVolume> volumes;
+  std::map<std::string, StackHistory> stacks;  // By name. See stack_recorder.h.
   ClusterSettings cluster;
   uint64_t index = 0;
 
@@ -91,6 +94,8 @@ class Store {
   // Replaces the whole state with the result of snapshot(), and rebuilds the indexes. On an error, the store
   // is unchanged.
   Result<> restore(const std::string& data);
+  // Returns a copy on which commands can be tried. It lacks the tasks, which are most of a large store.
+  Store copy_without_tasks() const;
   // Marks all tables as replaced in `touched`, and notifies the observer.
   void touch_all();
   // Returns a hash that is equal on all managers at the same index. Tests use it to compare stores.
@@ -109,6 +114,7 @@ class Store {
   // also omits certificates and issuers, and the first one lists nothing. Cluster events and the certificate
   // controller of the HTTP ingress read it.
   std::vector<Replaced> replaced;
+  std::string replaced_by;  // The user who wrote them, if any.
 
   const Node* node(const std::string& id) const { return find(nodes, id); }
   const Service* service(const std::string& id) const { return find(services, id); }

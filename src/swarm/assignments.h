@@ -38,9 +38,6 @@ struct EndpointRow {
   bool operator==(const EndpointRow&) const = default;
 };
 
-// The label that names the stack of a service and of its containers.
-constexpr const char* kStackNamespaceLabel = "com.docker.stack.namespace";
-
 // The DNS names of a stack's service on one network. They belong to the stack even while it has no task.
 struct StackServiceRow {
   std::string service_id, stack;

@@ -14,11 +14,11 @@ Task<Result<ManagerPtr>> synced_manager(ApiDeps& deps) {
   co_return manager;
 }
 
-control::Context control_context(ApiDeps& deps, const Manager& manager) {
+control::Context control_context(ApiDeps& deps, const Manager& manager, const Store* store) {
   const auto find_local_network = [&deps](const std::string& name) -> const Network* {
     return deps.networks.find(name).value_or(nullptr);
   };
-  return {.store = manager.store(),
+  return {.store = store ? *store : manager.store(),
           .entropy = deps.entropy,
           .now = deps.loop.wall_now(),
           .data_port = deps.swarm.membership().data_port,

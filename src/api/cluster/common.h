@@ -12,7 +12,8 @@ namespace panal {
 // with Docker's error on other nodes.
 Task<Result<ManagerPtr>> synced_manager(ApiDeps& deps);
 // The context refers to `deps` and `manager`, and holds the current time. Do not keep it across a co_await.
-control::Context control_context(ApiDeps& deps, const Manager& manager);
+// `store` replaces the manager's.
+control::Context control_context(ApiDeps& deps, const Manager& manager, const Store* store = nullptr);
 
 // How often a request is repeated after it has lost a race with another write.
 constexpr int kMaxProposalRetries = 20;

@@ -1,39 +1,13 @@
 // Handles /secrets and /configs. Both store the same kind of object, but the API never returns a secret's
 // data.
-#include "swarm/control/secrets.h"
-
 #include "api/body.h"
-#include "api/cluster/common.h"
+#include "api/cluster/secret_request.h"
+#include "api/cluster/swarm_writer.h"
 #include "base/text.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/secret_versions.h"
 
 namespace panal {
-
-struct TemplatingSection {
-  std::string name;
-  std::map<std::string, std::string> options;
-};
-template <class A>
-void fields(A& a, TemplatingSection& section) {
-  a("Name", section.name);
-  a.opt("Options", section.options);
-}
-
-struct SecretRequest {
-  control::SecretSpec spec;
-};
-template <class A>
-void fields(A& a, SecretRequest& request) {
-  TemplatingSection templating;
-  a("Name", request.spec.name);
-  a("Labels", request.spec.labels);
-  a("Data", request.spec.data);
-  a("Templating", templating);
-  // Secret drivers are not supported.
-  a.reject("Driver");
-  request.spec.template_driver = templating.name;
-}
 
 static Json secret_json(Kind kind, const SecretObject& secret) {
   JsonObject spec{{"Name", secret.name}, {"Labels", to_json(secret.labels)}};
@@ -64,32 +38,30 @@ static Task<Result<>> handle_inspect_secret(ApiDeps& deps, Call& call, Kind kind
 }
 
 static Task<Result<>> handle_create_secret(ApiDeps& deps, Call& call, Kind kind) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   CO_TRY(const auto request, co_await read_body_as<SecretRequest>(call));
-  CO_TRY(Command command, control::create_secret(control_context(deps, *manager), kind, request.spec));
+  CO_TRY(const Command command, co_await writer.propose(control::create_secret, kind, request.spec));
   // The first change of the command creates the object.
-  const std::string id = command.changes.front().id;
-  CO_TRYV(co_await manager->propose(std::move(command)));
-  co_return co_await call.reply_json(201, JsonObject{{"ID", id}});
+  co_return co_await call.reply_json(201, JsonObject{{"ID", command.changes.front().id}});
 }
 
 static Task<Result<>> handle_update_secret(ApiDeps& deps, Call& call, Kind kind) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   control::SecretUpdate update;
   CO_TRY(update.version, parse_version_param(call.request(), name_of(kind)));
   CO_TRY(const auto request, co_await read_body_as<SecretRequest>(call));
   CO_TRY(const bool is_rollback, parse_rollback_param(call.request()));
   // update_secret() takes an update without a spec as a rollback to the previous version.
   if (!is_rollback) update.spec = request.spec;
-  CO_TRYV(co_await propose_with_retry(deps, *manager, control::update_secret, kind, call.arg(), update));
+  CO_TRYV(co_await writer.propose(control::update_secret, kind, call.arg(), update));
   co_return co_await call.reply(200);
 }
 
 static Task<Result<>> handle_remove_secret(ApiDeps& deps, Call& call, Kind kind, RemovedVersions& removed) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   // `docker stack rm` lists first and then removes each entry, so it may name a previous version that was
   // just removed together with its object. That request succeeds.
-  if (!control::find_secret(manager->store(), kind, call.arg()) && removed.take(call.arg(), deps.loop.now()))
+  if (!control::find_secret(writer.store(), kind, call.arg()) && removed.take(call.arg(), deps.loop.now()))
     co_return Result<>{};
 
   std::vector<SecretObject> versions;
@@ -98,7 +70,7 @@ static Task<Result<>> handle_remove_secret(ApiDeps& deps, Call& call, Kind kind,
     versions = std::move(removal.versions);
     return std::move(removal.command);
   };
-  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  CO_TRYV(co_await writer.propose(build));
   removed.add(versions, deps.loop.now());
   co_return Result<>{};
 }

@@ -232,16 +232,21 @@ Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec ne
   co_return task;
 }
 
+Task<Result<>> check_image_exists(ApiDeps& deps, std::string service, std::string image,
+                                  std::string registry_auth) {
+  const auto ref = parse_tagged_reference(image);
+  if (!ref || co_await deps.swarm.images().find(image, PeerScope::kAll)) co_return Result<>{};
+  if (co_await is_in_registry(deps, *ref, std::move(registry_auth))) co_return Result<>{};
+  co_return control::failed_precondition(
+      "cannot roll back service " + service + ": no node has the image " + image +
+      ", and its registry did not supply it; load or push the image first");
+}
+
 Task<Result<>> check_rollback_image(ApiDeps& deps, const Store& store, Service service) {
   if (!service.previous || count_replicas(store, service).running == 0) co_return Result<>{};
   const std::string& image = service.previous->task.container.image;
-  const auto ref = parse_tagged_reference(image);
-  if (!ref || image == service.spec.task.container.image) co_return Result<>{};
-  if (co_await deps.swarm.images().find(image, PeerScope::kAll)) co_return Result<>{};
-  if (co_await is_in_registry(deps, *ref, service.previous_auth)) co_return Result<>{};
-  co_return control::failed_precondition(
-      "cannot roll back service " + service.spec.name + ": no node has the image " + image +
-      ", and its registry did not supply it; load or push the image first");
+  if (image == service.spec.task.container.image) co_return Result<>{};
+  co_return co_await check_image_exists(deps, service.spec.name, image, service.previous_auth);
 }
 
 }  // namespace panal

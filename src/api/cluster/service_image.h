@@ -26,6 +26,9 @@ Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string i
 Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec next,
                                   std::string registry_auth);
 
+// Fails if no node and no registry has the image to which a service would roll back.
+Task<Result<>> check_image_exists(ApiDeps& deps, std::string service, std::string image,
+                                  std::string registry_auth);
 // Fails if a rollback would replace running tasks with an image that no node and no registry has.
 Task<Result<>> check_rollback_image(ApiDeps& deps, const Store& store, Service service);
 

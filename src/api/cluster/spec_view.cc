@@ -115,10 +115,11 @@ static std::vector<std::string> sections_in(const Json& request, const ServiceSp
 Json spec_view(ServiceSpec spec, Defaults defaults) {
   if (defaults == Defaults::kInsert) insert_defaults(spec);
   const auto sent = std::exchange(spec.sent_sections, std::nullopt);
-  // The daemon derives these three fields, so they are not part of the API's spec.
+  // The daemon derives these fields, so they are not part of the API's spec.
   spec.task.placement.image_platforms.clear();
   spec.task.devices = {};  // Clients see them as labels.
-  spec.task.joins_http_network = false;
+  spec.task.joins_http_network = spec.task.has_read_api = false;
+  spec.task.confinement = {};
   Json out = to_json(spec);
   JsonObject& object = out.get_object();
   // A spec that release 0.5.0 or earlier stored has no such list, and is shown in full.
@@ -151,7 +152,9 @@ Result<ServiceSpec> parse_service_spec(const control::Context& context, const Js
   const Json* mode = request.is_object() ? find_field(request.get_object(), "Mode") : nullptr;
   if (mode && mode->is_object() && has_field(*mode, "Replicated") && has_field(*mode, "Global"))
     return fail(Code::kInvalid, "must specify only one service mode");
-  spec.task.placement.image_platforms.clear();  // Only the daemon sets them.
+  // Only the daemon sets these.
+  spec.task.placement.image_platforms.clear();
+  spec.task.confinement = {};
   control::normalize_service_spec(context, spec);
   spec.sent_sections = sections_in(request, spec);
   return spec;

@@ -20,7 +20,6 @@ struct ServiceRow {
 };
 
 std::vector<ServiceRow> service_rows(const Store& store) {
-  static const std::string kStackLabel = "com.docker.stack.namespace";
   std::vector<ServiceRow> rows;
   rows.reserve(store.services.size());
   for (const auto& [id, service] : store.services) {

@@ -1,15 +1,9 @@
 // Lists, creates and removes swarm-scoped networks on behalf of the /networks routes.
 #pragma once
-#include "api/api.h"
+#include "api/networks/network_request.h"
 #include "node/swarm_node.h"
 
 namespace panal {
-
-struct NetworkCreateOptions {
-  Network network;
-  std::string scope;
-  std::optional<bool> enable_ipv4, enable_ipv6;
-};
 
 // Returns the networks in the store, or none if this node is not a manager.
 std::vector<Network> cluster_networks(ApiDeps& deps);

@@ -4,6 +4,7 @@
 #include "agent/http_ingress/proxy_container.h"
 #include "api/api.h"
 #include "api/body.h"
+#include "api/cluster/swarm_writer.h"
 #include "api/networks/cluster_networks.h"
 #include "api/networks/network_inspect.h"
 #include "model/network_json.h"
@@ -11,34 +12,6 @@
 #include "node/swarm_node.h"
 
 namespace panal {
-
-struct IpamConfig {
-  std::string driver;
-  std::map<std::string, std::string> options;
-  std::vector<Json> config;
-};
-template <class A>
-void fields(A& a, IpamConfig& ipam) {
-  a("Driver", ipam.driver);
-  a("Options", ipam.options);
-  a("Config", ipam.config);
-}
-template <class A>
-void fields(A& a, NetworkCreateOptions& request) {
-  OneFieldSection source{"Network", request.network.config_from};
-  a("Name", request.network.name);
-  a("Driver", request.network.driver);
-  a("Scope", request.scope);
-  a("Internal", request.network.internal);
-  a("Attachable", request.network.attachable);
-  a("Ingress", request.network.ingress);
-  a("EnableIPv4", request.enable_ipv4);
-  a("EnableIPv6", request.enable_ipv6);
-  a("Options", request.network.options);
-  a("Labels", request.network.labels);
-  a("ConfigFrom", source);
-  a("ConfigOnly", request.network.config_only);
-}
 
 // Returns IPAM.Options, or null if the user set none. Otherwise, as in Docker, an overlay network also shows
 // the option for sequential allocation, which the swarm uses.
@@ -118,6 +91,7 @@ static Task<Result<>> list_networks(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"dangling", "driver", "id", "label", "name", "scope", "type"}));
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
+  track_stack_listing(deps, call, filters);
   for (const auto& type : filters.get("type"))
     if (type != "builtin" && type != "custom")
       co_return fail(Code::kInvalid, "invalid filter: 'type'='" + type + "'");
@@ -188,69 +162,11 @@ static Task<Result<>> inspect_network(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, response);
 }
 
-// Returns whether an IP family is enabled. The request's field takes precedence and removes the equivalent
-// driver option.
-static Result<bool> resolve_ip_family(NetworkCreateOptions& request, const char* option,
-                                      std::optional<bool> field, bool fallback) {
-  if (field) {
-    request.network.options.erase(option);
-    return *field;
-  }
-  TRY(const auto from_option, parse_ip_version_option(request.network.options, option));
-  return from_option.value_or(fallback);
-}
-
-// A network takes its settings either from a config-only network or from the request, never from both. The
-// ingress, internal, attachable and scope fields belong to the actual network, not to a config-only one.
-static Result<> validate_config_network(const NetworkCreateOptions& request) {
-  const Network& network = request.network;
-  if (network.config_only &&
-      (network.ingress || network.internal || network.attachable || !request.scope.empty()))
-    return fail(
-        Code::kForbidden,
-        "configuration network can only contain network specific fields. Network operator fields like "
-        "[ ingress | internal | attachable | scope ] are not supported.");
-  if (network.config_from.empty()) return {};
-  if (network.config_only)
-    return fail(Code::kForbidden, "a configuration network cannot depend on another configuration network");
-  if (!request.enable_ipv4.value_or(true) || request.enable_ipv6.value_or(false) || !network.labels.empty() ||
-      !network.ipam_options.empty() || !network.pools.empty())
-    return fail(Code::kForbidden,
-                "user specified configurations are not supported if the network depends on a configuration "
-                "network");
-  if (!network.options.empty())
-    return fail(Code::kForbidden,
-                "network driver options are not supported if the network depends on a configuration network");
-  return {};
-}
-
 static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(auto request, from_json<NetworkCreateOptions>(json));
-  if (api_minor_version(call.request()) < 48)
-    request.enable_ipv4.reset();  // The field was added in API 1.48.
-  if (const Json* ipam = find_field(json.get_object(), "IPAM"); ipam && ipam->is_object()) {
-    CO_TRY(const auto config, from_json<IpamConfig>(*ipam));
-    if (!config.driver.empty() && config.driver != "default")
-      co_return fail(Code::kUnsupported, "IPAM driver " + config.driver + " is not supported yet");
-    request.network.ipam_options = config.options;
-    for (const auto& entry : config.config) {
-      CO_TRY(const auto pool, from_json<IpamPool>(entry));
-      request.network.pools.push_back(pool);
-    }
-  }
-  CO_TRYV(validate_config_network(request));
-  if (!request.network.config_only && request.network.config_from.empty())
-    deps.networks.add_default_options(request.network.driver, request.network.options);
-  CO_TRY(request.network.enable_ipv4, resolve_ip_family(request, "com.docker.network.enable_ipv4",
-                                                        request.enable_ipv4, /*fallback=*/true));
-  CO_TRY(request.network.enable_ipv6, resolve_ip_family(request, "com.docker.network.enable_ipv6",
-                                                        request.enable_ipv6, /*fallback=*/false));
-  if (request.network.ingress && request.network.driver != "overlay")
-    co_return fail(Code::kInvalid, "an ingress network must use the overlay driver");
+  CO_TRY(NetworkCreateOptions request, parse_network_request(deps, call.request(), json));
   std::string id;
-  // A config-only network is always local, because each node defines its own.
-  if (!request.network.config_only && (request.network.driver == "overlay" || request.scope == "swarm")) {
+  if (is_cluster_network(request)) {
     CO_TRY(id, co_await create_cluster_network(deps, std::move(request)));
   } else {
     if (is_cluster_network_name(deps, request.network.name))
@@ -262,6 +178,7 @@ static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
 
 static Task<Result<>> remove_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Network network, find_network(deps, call.arg(), /*scope=*/""));
+  deps.deployments->on_network_removed("", stack_of(network.labels));
   if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, /*timeout=*/2s);
   // If only the ingress proxy is left, it is disconnected here. It would leave by itself, but its last routed
   // container may have stopped just now. If the disconnect fails, the removal reports that.

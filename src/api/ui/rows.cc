@@ -126,13 +126,12 @@ static Json policies_json(const Labels& labels) {
 }
 
 Json service_row(const Store& store, const Service& service) {
-  const auto stack = service.spec.labels.find("com.docker.stack.namespace");
   const JobProgress count = count_tasks(store, service);
   return Row()
       .with("id", service.meta.id)
       .with("name", service.spec.name)
       .with("index", service.meta.version)
-      .with("stack", stack == service.spec.labels.end() ? "" : stack->second)
+      .with("stack", stack_of(service.spec.labels))
       .with("mode", mode_name(service.spec.mode))
       .with("wanted", count.desired)
       .with("running", count.running)

@@ -73,6 +73,7 @@ constexpr Example kExamples[] = {
     {"service rollback", "Undo the last update of the service \"web\"", "web"},
     {"service ps", "Show where the tasks run and why any of them failed", "--no-trunc web"},
     {"service logs", "Follow the logs of all tasks, starting ten minutes ago", "--since 10m -f web"},
+    {"stack rollback", "Undo the last deployment of the stack \"shop\"", "shop"},
     {"stack deploy", "Deploy the stack \"shop\" and wait for the result", "-c compose.yaml --wait shop"},
     {"secret create", "Store the content of a file as a secret", "db-password password.txt"},
     {"config create", "Store a configuration file in the swarm", "nginx-conf nginx.conf"},

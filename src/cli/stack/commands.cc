@@ -10,13 +10,14 @@
 #include "cli/command/tables.h"
 #include "cli/compose/operations/containers.h"
 #include "cli/compose/swarm/deployer.h"
+#include "cli/compose/swarm/preview.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
 #include "cli/service/commands.h"
 #include "cli/service/list.h"
-#include "cli/service/progress.h"
+#include "cli/stack/revisions.h"
 #include "client/swarm.h"
 #include "compose/print/print.h"
 #include "compose/stack/stack.h"
@@ -41,6 +42,9 @@ Result<compose::DeployOptions> stack_deploy_options(const Args& args) {
       .prune = args.get_bool("prune"),
       .images = {.force_build = args.get_bool("build"), .quiet_build = args.get_bool("quiet")},
       .send_credentials = args.get_bool("with-registry-auth")};
+  const bool detaches = args.has("detach") && args.get_bool("detach") && !args.get_bool("wait");
+  if (args.get_bool("atomic"))
+    options.atomic = detaches ? compose::Atomic::kDetached : compose::Atomic::kAwaited;
   const std::string policy = args.get("resolve-image");
   if (policy == "always") return options;
   if (policy != "changed" && policy != "never")
@@ -54,18 +58,23 @@ Result<compose::DeployOptions> stack_deploy_options(const Args& args) {
   return options;
 }
 
-// Shows the progress of each service in turn, and returns the highest exit code.
-Result<int> wait_for_stack(Session& session, const std::string& stack) {
-  TRY(const auto services, session.client.services().list(compose::stack_filter(stack)));
-  int exit_code = 0;
-  for (const client::ServiceInfo& service : services) {
-    const auto result =
-        wait_for_service(session.client, service.id,
-                         {.quiet = session.args.get_bool("quiet"), .strict = session.args.get_bool("wait")});
-    if (!result) print_error(service.name + ": " + result.error().message);
-    exit_code = std::max(exit_code, result.value_or(1));
-  }
-  return exit_code;
+// Exits with 1 if the swarm would reject a change.
+Result<int> preview_stack(const compose::Context& ctx, const compose::Project& project,
+                          compose::DeployOptions options) {
+  options.resolves_in_dry_run = true;
+  TRY(const compose::Plan plan, compose::preview_deployment(ctx, project, options));
+  print_plan(plan);
+  for (const YamlEntry& service : project.section("services").entries)
+    if (options.images.force_build && service.value.find("build"))
+      print_escaped_line("A dry run builds nothing. The tasks of " + service.key +
+                         " also restart if the build changes its image.");
+  const auto rejected = std::ranges::count_if(plan, [](const auto& change) { return !change.error.empty(); });
+  if (rejected > 0)
+    return fail(Code::kInvalid, "the swarm would reject " + std::to_string(rejected) +
+                                    " of these changes; nothing was changed");
+  print_escaped_line(compose::changes_nothing(plan) ? "The deployment would change nothing."
+                                                    : "This was a dry run, so nothing was changed.");
+  return 0;
 }
 
 Result<int> deploy_stack(Session& session) {
@@ -77,10 +86,18 @@ Result<int> deploy_stack(Session& session) {
   TRY(const compose::Project project, compose::load_local_project(load_options));
 
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
+  const Args& args = session.args;
+  if (args.get_bool("dry-run")) return preview_stack(ctx, project, options);
   TRY(const int code, compose::deploy_stack(ctx, project, options));
+  const bool is_quiet = args.get_bool("quiet");
+  if (code != 0 && options.atomic != compose::Atomic::kNo) {
+    TRY(const int restored,
+        wait_for_stack(session.client, stack, {.quiet = is_quiet, .strict = true, .expects_rollback = true}));
+    return restored == 0 ? code : 1;
+  }
   // --detach is true by default, so either --detach=false or --wait makes the command wait.
-  if (code != 0 || (session.args.get_bool("detach") && !session.args.get_bool("wait"))) return code;
-  return wait_for_stack(session, stack);
+  if (code != 0 || (args.get_bool("detach") && !args.get_bool("wait"))) return code;
+  return wait_for_stack(session.client, stack, {.quiet = is_quiet, .strict = args.get_bool("wait")});
 }
 
 Result<int> show_stack_config(Session& session) {
@@ -108,8 +125,11 @@ constexpr Flag kFiles[] = {
     {"profile", 0, FlagType::kStringList, "Enable the services of this Compose profile"},
 };
 constexpr Flag kDeploy[] = {
+    {"atomic", 0, FlagType::kBool,
+     "Roll the whole stack back if one service fails; waits for the result unless --detach is given"},
     {"build", 0, FlagType::kBool, "Build images before deploying, even if they already exist"},
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to run", "true"},
+    {"dry-run", 0, FlagType::kBool, "Show what would change, restart or be rejected, and change nothing"},
     {"prune", 0, FlagType::kBool, "Remove services that are no longer in the Compose file"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
     {"resolve-image", 0, FlagType::kString,
@@ -128,20 +148,26 @@ constexpr Flag kList[] = {
     {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
     {"quiet", 'q', FlagType::kBool, "Print only IDs"},
 };
+constexpr Flag kQuietRevisions[] = {
+    {"quiet", 'q', FlagType::kBool, "Print only the numbers of the revisions"}};
+constexpr Flag kStackRollback[] = {
+    {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to run"},
+    {"dry-run", 0, FlagType::kBool, "Check the rollback and show what would change, but change nothing"},
+    {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
+};
 constexpr Flag kRemove[] = {
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to stop", "true"}};
 
 // Selects the stack's objects that also match the user's --filter flags.
 client::Filters stack_object_filter(const Args& args) {
-  return parse_filter_flags(args).add("label", compose::kStackLabel + "=" + args.positional[0]);
+  return parse_filter_flags(args).add("label", kStackLabel + "=" + args.positional[0]);
 }
 
 Result<int> list_stacks(Session& session) {
-  TRY(const auto services,
-      session.client.services().list(client::Filters().add("label", compose::kStackLabel)));
+  TRY(const auto services, session.client.services().list(client::Filters().add("label", kStackLabel)));
   std::map<std::string, int> counts;
   for (const client::ServiceInfo& service : services)
-    ++counts[compose::label_value(service.labels, compose::kStackLabel)];
+    ++counts[compose::label_value(service.labels, kStackLabel)];
   std::vector<JsonObject> rows;
   rows.reserve(counts.size());
   for (const auto& [name, count] : counts)
@@ -204,6 +230,25 @@ CommandTable stack_commands() {
        "Print the merged configuration that \"stack deploy\" would use",
        {kFiles, kConfig},
        show_stack_config},
+      {"stack history",
+       "",
+       "STACK",
+       "List the last revisions of a stack",
+       {kFormat, kQuietRevisions},
+       list_revisions},
+      {"stack diff",
+       "",
+       "STACK [FROM] [TO]",
+       "Show how two revisions differ, by default the last two",
+       {},
+       diff_stack},
+      {"stack rollback",
+       "",
+       "STACK [REVISION]",
+       "Return the services of a stack to an earlier revision",
+       {kStackRollback},
+       roll_back_stack},
+      {"stack export", "", "STACK", "Print a Compose file for a running stack", {}, export_stack},
       {"stack ls", "stack list", "", "List stacks", {kFormat}, list_stacks},
       {"stack services", "", "STACK", "List the services of a stack", {kList}, list_stack_services},
       {"stack ps", "", "STACK", "List the tasks of a stack", {kList, kTaskListFlags}, list_stack_tasks},

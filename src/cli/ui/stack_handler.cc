@@ -6,10 +6,10 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "cli/compose/swarm/deployer.h"
+#include "cli/compose/swarm/preview.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/ui/http/proxy.h"
-#include "client/networks.h"
-#include "compose/stack/diff.h"
+#include "client/stacks.h"
 #include "compose/stack/stack.h"
 #include "compose/stack/upload.h"
 #include "io/event.h"
@@ -18,106 +18,6 @@ namespace panal::cli {
 
 namespace {
 
-// Records mutating requests and responds in place of the daemon.
-class ChangeRecorder {
- public:
-  explicit ChangeRecorder(const client::Client& daemon) : daemon_(daemon) {}
-
-  std::optional<Result<std::string>> intercept(const std::string& method, const std::string& path,
-                                               const std::string& body) {
-    if (method == "GET" || method == "HEAD") return std::nullopt;
-    return record(method, path, body);
-  }
-
-  JsonArray take_changes() { return std::move(changes_); }
-
- private:
-  // Records one change and returns the simulated response body. The path has the form /COLLECTION/create,
-  // /COLLECTION/ID or /COLLECTION/ID/update.
-  Result<std::string> record(const std::string& method, const std::string& path, const std::string& body) {
-    const std::vector<std::string> parts = split(path.substr(0, path.find('?')), '/');
-    if (parts.size() < 3)
-      return fail(Code::kUnsupported, method + " " + path + ": this request is not supported in a preview");
-    // The kind is the singular of the collection, such as "service".
-    const std::string kind = parts[1].substr(0, parts[1].size() - 1);
-    const std::string& id = parts[2];
-    if (method == "DELETE") {
-      TRY(const Json current, daemon_.get("/" + parts[1] + "/" + id));
-      add_change("remove", kind, string_at(current, {"Spec", "Name"}));
-      return "";
-    }
-    TRY(const Json request, parse_json(body));
-    if (id != "create") return record_update(parts[1], kind, id, request);
-    JsonObject& created = add_change("create", kind, string_at(request, {"Name"}));
-    if (kind == "service") created["image"] = string_at(request, {"TaskTemplate", "ContainerSpec", "Image"});
-    // The deployment expects the ID of the new object, so it gets a placeholder.
-    return dump(JsonObject{{"ID", "planned"}});
-  }
-
-  JsonObject& add_change(const char* action, const std::string& kind, const std::string& name) {
-    changes_.push_back(JsonObject{{"act", action}, {"kind", kind}, {"name", name}});
-    return changes_.back().get_object();
-  }
-
-  // Compares an update request with the current object, and records it as "keep", "update" or "stuck".
-  Result<std::string> record_update(const std::string& collection, const std::string& kind,
-                                    const std::string& id, const Json& request) {
-    TRY(const Json current, daemon_.get("/" + collection + "/" + id));
-    const std::string name = string_at(request, {"Name"});
-    if (kind != "service") {
-      // The API never returns the data of a secret, so only the real deployment can detect a change.
-      const bool is_same =
-          kind == "secret" || string_at(current, {"Spec", "Data"}) == string_at(request, {"Data"});
-      const bool is_owned = string_at(current, {"Spec", "Labels", compose::kStackLabel}) ==
-                            string_at(request, {"Labels", compose::kStackLabel});
-      const char* const change =
-          is_owned || find_at(request, {"Labels", kVersionsLabel}) ? "update" : "stuck";
-      add_change(is_same ? "keep" : change, kind, name);
-      return "{}";
-    }
-    // The swarm stores network IDs where the request has names, so the IDs are replaced before the
-    // comparison.
-    for (const Json& network : array_at(current, {"Spec", "TaskTemplate", "Networks"}))
-      TRYV(look_up_network(string_at(network, {"Target"})));
-    const Json spec = compose::with_network_names(object_at(current, {"Spec"}), networks_);
-    JsonArray changes;
-    for (const compose::FieldChange& change : compose::diff_service_specs(spec, request))
-      changes.push_back(
-          JsonObject{{"field", change.field}, {"before", change.before}, {"after", change.after}});
-    add_change(changes.empty() ? "keep" : "update", kind, name)["changes"] = std::move(changes);
-    return "{}";
-  }
-
-  // Stores the network's name in `networks_`. A network that no longer exists keeps its ID as its name.
-  Result<> look_up_network(const std::string& id) {
-    if (networks_.contains(id)) return {};
-    const auto network = daemon_.networks().inspect(id);
-    if (!network && network.error().code != Code::kNotFound) return fail(network.error());
-    networks_[id] = network ? network->name : id;
-    return {};
-  }
-
-  const client::Client& daemon_;
-  std::map<std::string, std::string> networks_;  // names by ID
-  JsonArray changes_;
-};
-
-// Previews a stack deployment by running the real deployment code as a dry run and recording its requests.
-// Returns objects {act, kind, name}. A new service also has `image`, and an updated one has `changes`, a list
-// of {field, before, after}. `act` is "create", "update", "keep", "remove" (applies only with pruning) or
-// "stuck", which is a config whose content the daemon would refuse to change. An existing secret is always
-// "keep", because the API does not return its content.
-Result<JsonArray> preview_deployment(const compose::Context& ctx, const compose::Project& project,
-                                     const compose::MessageSink& warn) {
-  ChangeRecorder recorder(ctx.client);
-  compose::Context dry_run = ctx;
-  dry_run.client = ctx.client.intercepted(std::bind_front(&ChangeRecorder::intercept, &recorder));
-  dry_run.dry_run = true;
-  TRYV(compose::deploy_stack(dry_run, project,
-                             {.prune = true, .report = [](const std::string&) {}, .warn = warn}));
-  return recorder.take_changes();
-}
-
 constexpr size_t kMaxBodyBytes = 2 << 20;     // a 1 MB file after JSON escaping
 constexpr Duration kKeepAliveInterval = 30s;  // between empty objects on an idle stream
 
@@ -125,6 +25,7 @@ struct StackRequest {
   compose::UploadedFile upload;
   bool prune = false;
   bool with_registry_auth = false;
+  std::string revision;
 };
 
 Result<StackRequest> parse_stack_request(const std::string& body) {
@@ -135,6 +36,7 @@ Result<StackRequest> parse_stack_request(const std::string& body) {
   for (const auto& [name, value] : object_at(json, {"values"})) out.upload.values[name] = str(value);
   out.prune = string_at(json, {"prune"}) == "true";
   out.with_registry_auth = string_at(json, {"login"}) == "true";
+  out.revision = string_at(json, {"revision"});
   if (out.upload.stack.empty()) return fail(Code::kInvalid, "a stack name is required");
   return out;
 }
@@ -173,13 +75,45 @@ std::string preview_stack(const compose::Context& ctx, const StackRequest& stack
   const auto project = compose::load_upload(stack_request.upload);
   if (project)
     for (const std::string& warning : project->warnings) warn(warning);
-  auto plan = project ? preview_deployment(ctx, *project, warn) : Result<JsonArray>(fail(project.error()));
+  const auto plan = project ? compose::preview_deployment(ctx, *project, {.prune = true, .warn = warn})
+                            : Result<compose::Plan>(fail(project.error()));
   if (plan)
-    out["plan"] = std::move(*plan);
+    out["plan"] = compose::plan_json(*plan);
   else
     out["fault"] = diagnostic_json(plan.error());
   out["warnings"] = std::move(warnings);
   return dump(out) + "\n";
+}
+
+// Returns the changes that the requested revision has made.
+Result<compose::Plan> diff_revision(const client::StackApi& stack, const std::string& revision) {
+  const int64_t number = parse_int(revision).value_or(0);
+  TRY(const JsonArray after, stack.specs(revision));
+  TRY(const JsonArray before, number == 1 ? JsonArray{} : stack.specs(std::to_string(number - 1)));
+  return compose::diff_revisions(before, after);
+}
+
+Result<compose::Plan> roll_back(const client::StackApi& stack, const std::string& revision,
+                                client::StackApi::Mode mode) {
+  TRY(const auto rollback, stack.roll_back(revision, mode));
+  compose::Plan plan;
+  for (const Json& service : rollback.services) plan.push_back(compose::read_service_change(service));
+  return plan;
+}
+
+constexpr std::string_view kRevisionRoutes[] = {"/stacks/diff", "/stacks/preview-rollback",
+                                                "/stacks/rollback"};
+
+// Returns the response to one of kRevisionRoutes, which has a "plan".
+Result<std::string> serve_revision(const client::Client& client, const std::string& path,
+                                   const StackRequest& request) {
+  using enum client::StackApi::Mode;
+  const client::StackApi stack(client, request.upload.stack);
+  TRY(const compose::Plan plan,
+      path == "/stacks/diff"
+          ? diff_revision(stack, request.revision)
+          : roll_back(stack, request.revision, path == "/stacks/rollback" ? kApply : kDryRun));
+  return dump(JsonObject{{"plan", compose::plan_json(plan)}}) + "\n";
 }
 
 }  // namespace
@@ -238,11 +172,19 @@ Task<Result<>> StackHandler::stream_operation(HttpExchange& http, Work work) {
 Task<Result<>> StackHandler::route(HttpExchange& http) {
   const HttpRequest& request = http.request();
   const bool is_preview = request.path == "/stacks/look", is_removal = request.path == "/stacks/remove";
-  if (request.method != "POST" || !(is_preview || is_removal || request.path == "/stacks/deploy"))
+  const bool is_about_revision = std::ranges::count(kRevisionRoutes, request.path) > 0;
+  if (request.method != "POST" ||
+      !(is_preview || is_removal || is_about_revision || request.path == "/stacks/deploy"))
     co_return fail(Code::kNotFound, "page not found");
   CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
   CO_TRY(const StackRequest stack_request, parse_stack_request(body));
   const compose::Context ctx = make_deploy_context(session_);
+  if (is_about_revision) {
+    const auto serve = [&] { return serve_revision(ctx.client, request.path, stack_request); };
+    CO_TRY(std::string response, co_await blocking(loop_, serve, Lane::kRemote));
+    co_await http.reply(200, std::move(response));
+    co_return Result<>{};
+  }
   if (is_preview) {
     const std::function<std::string()> preview = [&] { return preview_stack(ctx, stack_request); };
     co_await http.reply(200, co_await blocking(loop_, preview, Lane::kRemote));

@@ -7,8 +7,10 @@
 namespace panal::compose {
 
 struct FieldChange {
-  std::string field;          // such as "deploy.replicas"
-  std::string before, after;  // set only for `image` and `deploy.replicas`
+  std::string field;  // such as "deploy.replicas"
+  // diff_service_specs() sets these only for `image` and `deploy.replicas`.
+  std::string before = {}, after = {};
+  std::string detail = {};  // in place of the values, such as "added PORT; changed PASSWORD"
 };
 
 // Reports the changes under the field names of the Compose file. Both arguments are service specs in the

@@ -3,6 +3,7 @@
 #pragma once
 #include "compose/load/loader.h"
 #include "model/service_request.h"
+#include "model/stack.h"
 
 namespace panal::compose {
 
@@ -11,10 +12,6 @@ struct StackIds {
   std::map<std::string, std::string> secrets;
   std::map<std::string, std::string> configs;
 };
-
-inline const std::string kStackLabel = "com.docker.stack.namespace";
-// The image as the file names it, before the client resolves its digest.
-inline const std::string kStackImageLabel = "com.docker.stack.image";
 
 // Loads the files by the rules of `docker stack deploy`, and warns about every field for which Compose's
 // rules give another value. Files that only Compose's rules accept are loaded by those.

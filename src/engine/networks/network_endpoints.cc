@@ -37,7 +37,7 @@ static NetworkMember member_of(const Container& container, const Endpoint& endpo
   if (network.name == "bridge" || network.ingress || is_egress_endpoint(container, network.name))
     return member;
   member.names = endpoint.dns_names;
-  if (const auto stack = container.config.labels.find(kStackNamespaceLabel);
+  if (const auto stack = container.config.labels.find(kStackLabel);
       container.managed_by_swarm && stack != container.config.labels.end())
     member.stack = stack->second;
   return member;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "store/stack_recorder.h"
 #include "swarm/spec/image_platforms.h"
 
 namespace panal {
@@ -18,6 +19,8 @@ std::map<std::string, SpecImage> spec_images(const Store& store) {
   for (const auto& [id, service] : store.services)
     if (service.previous)
       add(service.previous->task, {service.spec.name, service.previous_auth, /*is_previous=*/true});
+  for (const RecordedSpec* recorded : specs_with_images(store))
+    add(recorded->spec.task, {recorded->spec.name, recorded->registry_auth, /*is_previous=*/true});
   return images;
 }
 

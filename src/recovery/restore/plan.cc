@@ -76,6 +76,8 @@ void forget_nodes(Store& backup, Entropy& entropy) {
   std::erase_if(backup.tasks,
                 [](const auto& entry) { return entry.second.status.state != TaskState::kComplete; });
   for (auto& [id, service] : backup.services) service.rebalance.reset();
+  // The tasks wait for their data, which an atomic deployment would take for a failure.
+  for (auto& [name, history] : backup.stacks) history.atomic.reset();
   backup.cluster.lost_volumes.clear();
   backup.cluster.has_outdated_backup = false;
 

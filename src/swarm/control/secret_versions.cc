@@ -128,6 +128,28 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
   return command;
 }
 
+Command restore_version(const Store& store, Kind kind, const NamedReference& reference,
+                        const std::string& stack) {
+  const auto earlier = earlier_versions(store, kind, reference.name);
+  const auto wanted = std::ranges::find_if(
+      earlier, [&reference](const auto& entry) { return entry.second->meta.id == reference.id; });
+  const auto current = control::find_secret(store, kind, reference.name);
+  if (wanted == earlier.end() || !current || (*current)->name != reference.name ||
+      stack_of((*current)->labels) != stack)
+    return {};
+
+  SecretObject replaced = **current, restored = *wanted->second;
+  replaced.name = free_version_name(store, kind, reference.name, earlier.rbegin()->first + 1);
+  replaced.labels[kVersionOfLabel] = reference.name;
+  restored.name = reference.name;
+  restored.labels = (*current)->labels;
+  Command command;
+  command.put(kind, std::move(replaced), (*current)->meta.version);
+  // No base version is given, because the name becomes free only with this command.
+  command.put(kind, std::move(restored));
+  return command;
+}
+
 // Adds a change that turns a previous version into an ordinary object.
 static void detach(Kind kind, SecretObject version, Command& command) {
   version.labels.erase(kVersionOfLabel);

@@ -19,6 +19,11 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
 // Returns the version before the last change, or null if there is none.
 const SecretObject* previous_version(const Store& store, Kind kind, const SecretObject& current);
 
+// Returns the changes that make the previous version which `reference` uses the current one again, without a
+// new ID. There are none unless the object belongs to `stack`, and the reference has its plain name.
+Command restore_version(const Store& store, Kind kind, const NamedReference& reference,
+                        const std::string& stack);
+
 // Extends the removal of `name` to its earlier versions, and returns those that it removes. A version that a
 // service uses stays as an ordinary object.
 std::vector<SecretObject> remove_versions(const Store& store, Kind kind, const std::string& name,

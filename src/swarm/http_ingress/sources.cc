@@ -54,7 +54,7 @@ static std::vector<RouteNetwork> overlay_networks_of(const Store& store, const T
 static Labels labels_with_full_secret_names(const Store& store, const ServiceSpec& spec,
                                             const IngressSettings& settings) {
   Labels labels = routing_labels(spec.labels, settings);
-  if (const auto stack = spec.labels.find("com.docker.stack.namespace"); stack != spec.labels.end())
+  if (const auto stack = spec.labels.find(kStackLabel); stack != spec.labels.end())
     rename_route_secrets(labels, [&](const std::string& name) {
       const std::string scoped = stack->second + "_" + name;
       return store.indexes.secrets_by_name(scoped).empty() ? name : scoped;

@@ -1,8 +1,10 @@
 #include "cli/compose/swarm/deployer.h"
 
 #include <algorithm>
+#include <random>
 
 #include "base/text.h"
+#include "cli/compose/swarm/atomic.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/service_images.h"
 #include "cli/compose/swarm/service_wait.h"
@@ -141,27 +143,37 @@ class StackDeployer {
   StackDeployer(const Context& ctx, const Project& project, const DeployOptions& options)
       : ctx_(ctx), project_(project), options_(options), images_(ctx, project, options) {}
 
-  Result<> run() {
+  Result<> run(const std::string& id) {
     TRYV(check_deployable());
     TRYV(choose_device_labels());
-    if (options_.prune) TRYV(prune());
-    for (const YamlEntry& network : project_.section("networks").entries) TRYV(ensure_network(network));
-    TRY(ids_, ensure_secrets_and_configs(ctx_, project_, options_));
-
     const std::vector<std::string> services =
         options_.services.empty() ? dependency_order(project_.section("services")) : options_.services;
-    TRY(const ServicesByName existing, list_services());
-    for (const std::string& service : services) {
-      TRYV(wait_for_dependencies(service));
-      const auto current = existing.find(scoped_name(project_.name, service));
-      TRYV(ensure_service(service, current == existing.end() ? nullptr : &current->second));
+    if (options_.atomic != Atomic::kNo) {
+      // The leader gives up on a client that is silent for as long as a build may take.
+      for (const std::string& service : services) TRYV(images_.prepare(service));
+      return deploy_atomically(ctx_.client, project_.name, id, options_, [&] { return send(services); });
     }
+    TRYV(send(services));
     if (!options_.wait || ctx_.dry_run) return {};
     for (const std::string& service : services) TRYV(wait_for(service, Condition::kHealthy));
     return {};
   }
 
  private:
+  Result<> send(const std::vector<std::string>& services) {
+    if (options_.prune) TRYV(prune());
+    for (const YamlEntry& network : project_.section("networks").entries) TRYV(ensure_network(network));
+    TRY(ids_, ensure_secrets_and_configs(ctx_, project_, options_));
+
+    TRY(const ServicesByName existing, list_services());
+    for (const std::string& service : services) {
+      TRYV(wait_for_dependencies(service));
+      const auto current = existing.find(scoped_name(project_.name, service));
+      TRYV(ensure_service(service, current == existing.end() ? nullptr : &current->second));
+    }
+    return {};
+  }
+
   // Fails unless the daemon is a manager and a swarm can run the file. It warns about the options that the
   // deployment ignores.
   Result<> check_deployable() const {
@@ -251,7 +263,7 @@ class StackDeployer {
   // exist yet.
   Result<> ensure_service(const std::string& service, const client::ServiceInfo* current) {
     if (current && recreate_policy(service) == RecreatePolicy::kNever) return {};
-    TRYV(images_.prepare(service));
+    if (options_.atomic == Atomic::kNo) TRYV(images_.prepare(service));
     TRY(ServiceRequest request,
         make_stack_service_request(project_, project_.name, service, service_image(project_, service), ids_));
     for (const auto& [label, value] : device_labels_[service]) request.spec.labels[label] = value;
@@ -265,7 +277,7 @@ class StackDeployer {
   }
 
   Result<client::WriteResult> create_service(ServiceRequest request) const {
-    images_.resolve(request.spec.task, /*current=*/nullptr);
+    images_.resolve(request.spec, /*current=*/nullptr);
     return ctx_.client.services().create(request.body(), images_.credentials_for(request.spec.task));
   }
 
@@ -276,7 +288,7 @@ class StackDeployer {
     for (int attempt = 1;; ++attempt) {
       ServiceRequest request = desired;
       preserve_current_settings(service, current, request);
-      images_.resolve(request.spec.task, &current);
+      images_.resolve(request.spec, &current);
       auto updated = ctx_.client.services().update(current, request.body(),
                                                    {.auth = images_.credentials_for(request.spec.task)});
       if (updated || attempt == kMaxUpdateAttempts) return updated;
@@ -326,10 +338,22 @@ class StackDeployer {
   std::map<std::string, std::string> network_names_;    // by ID
 };
 
+// Has the form of the swarm's IDs.
+std::string new_deployment_id() {
+  constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
+  std::random_device random;
+  std::string id(25, '0');
+  for (char& digit : id) digit = kDigits[random() % kDigits.size()];
+  return id;
+}
+
 }  // namespace
 
 Result<int> deploy_stack(const Context& ctx, const Project& project, const DeployOptions& options) {
-  const auto deployed = StackDeployer(ctx, project, options).run();
+  const std::string id = new_deployment_id();
+  Context deployment = ctx;
+  deployment.client = ctx.client.with_header(kDeploymentHeader, id);
+  const auto deployed = StackDeployer(deployment, project, options).run(id);
   if (deployed) return 0;
   if (!deployed.error().is(kUpdateRolledBack)) return fail(deployed.error());
   options.warn(deployed.error().message);

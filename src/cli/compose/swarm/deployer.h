@@ -5,7 +5,8 @@
 
 namespace panal::compose {
 
-// Returns the exit code: 0, or 2 if an awaited service was rolled back. A warning then gives the reason.
+// Returns the exit code: 0, or 2 if an awaited service or an atomic deployment was rolled back. A warning
+// then gives the reason.
 Result<int> deploy_stack(const Context& ctx, const Project& project, const DeployOptions& options);
 
 }  // namespace panal::compose

@@ -11,6 +11,9 @@ using MessageSink = std::function<void(const std::string&)>;
 // When a service's image is pinned to its current digest in the registry.
 enum class ResolveImage { kAlways, kIfChanged, kNever };
 
+// Whether the swarm rolls the whole stack back if one service fails, and whether the client waits for that.
+enum class Atomic { kNo, kDetached, kAwaited };
+
 struct DeployOptions {
   std::vector<std::string> services = {};               // in deployment order; empty selects all
   std::map<std::string, RecreatePolicy> recreate = {};  // by service; the default is kIfChanged
@@ -19,10 +22,12 @@ struct DeployOptions {
   bool wait = false;                                    // waits until all services have converged
   bool wait_for_dependencies = true;
   int wait_timeout_seconds = 0;  // for each service; 0 is unlimited
+  Atomic atomic = Atomic::kNo;
 
   ImageOptions images = {};  // PullPolicy::kMissing keeps the digest of an unchanged image.
   ResolveImage resolve_image = ResolveImage::kAlways;
-  bool send_credentials = false;  // gives the nodes the user's registry credentials
+  bool resolves_in_dry_run = false;  // Otherwise, a dry run assumes that no tag has moved.
+  bool send_credentials = false;     // gives the nodes the user's registry credentials
 
   MessageSink report = print_line;
   MessageSink warn = compose::warn;

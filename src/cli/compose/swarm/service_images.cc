@@ -70,9 +70,22 @@ bool ServiceImages::is_local_only(const std::string& image) const {
   return inspected && array_at(*inspected, {"RepoDigests"}).empty();
 }
 
-void ServiceImages::resolve(TaskSpec& task, const client::ServiceInfo* current) const {
-  if (ctx_.dry_run) return;
+void ServiceImages::resolve(ServiceSpec& spec, const client::ServiceInfo* current) const {
+  TaskSpec& task = spec.task;
   const std::string image = task.container.image;
+  // A file that names the pinned image, as one from `stack export` does, keeps what was resolved with it.
+  if (current && image == current->image() && image.contains('@')) {
+    if (const std::string name = label_value(current->labels, kStackImageLabel); !name.empty())
+      spec.labels[kStackImageLabel] = name;
+    if (task.placement.platforms.empty())
+      task.placement.platforms = current->typed_spec.task.placement.platforms;
+    return;
+  }
+  if (ctx_.dry_run && !options_.resolves_in_dry_run) {
+    if (current && keep_current_image(*current, image, task))
+      task.placement.platforms = current->typed_spec.task.placement.platforms;
+    return;
+  }
   // Unless the image must always be resolved, a service whose image name is unchanged keeps its digest.
   if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, task))
     return;

@@ -21,9 +21,8 @@ class ServiceImages {
   // With --pull missing, keeps the digest that the service already runs if the file names the same image and
   // the service has no `build` section.
   void preserve_digest(const std::string& service, const client::ServiceInfo& current, TaskSpec& task) const;
-  // Pins the image in `task` as `resolve_image` specifies. `current` is null for a new service. A dry run
-  // does not query the registry.
-  void resolve(TaskSpec& task, const client::ServiceInfo* current) const;
+  // Pins the spec's image as `resolve_image` specifies. `current` is null for a new service.
+  void resolve(ServiceSpec& spec, const client::ServiceInfo* current) const;
   // Returns the registry credentials for the nodes, if the user chose to send them.
   client::Headers credentials_for(const TaskSpec& task) const;
 

@@ -1,0 +1,79 @@
+#include "api/cluster/swarm_writer.h"
+
+#include "swarm/control/lookup.h"
+
+namespace panal {
+
+Task<Result<SwarmWriter>> SwarmWriter::open(ApiDeps& deps, Call& call) {
+  CO_TRY(ManagerPtr manager, co_await synced_manager(deps));
+  co_return SwarmWriter(deps, call, std::move(manager));
+}
+
+SwarmWriter::SwarmWriter(ApiDeps& deps, Call& call, ManagerPtr manager)
+    : deps_(deps), call_(call), manager_(std::move(manager)) {}
+
+Result<const Service*> SwarmWriter::find_service(const std::string& name) const {
+  return control::find_service(store(), name);
+}
+
+Result<const SecretObject*> SwarmWriter::find_secret(Kind kind, const std::string& name) const {
+  return control::find_secret(store(), kind, name);
+}
+
+Task<Result<Command>> SwarmWriter::propose(CommandBuilder build) {
+  const auto build_and_sign = [&](const control::Context& context) -> Result<Command> {
+    TRY(Command command, build(context));
+    return sign(std::move(command));
+  };
+  if (!trial_) co_return co_await propose_with_retry(deps_, *manager_, build_and_sign);
+  CO_TRY(Command command, build_and_sign(context()));
+  CO_TRYV(trial_->apply(trial_->index + 1, command));
+  co_return command;
+}
+
+Result<Command> SwarmWriter::sign(Command command) {
+  if (!trial_ && !deployment_) deployment_ = find_deployment(command);
+  command.author.deployment = deployment_.value_or("");
+  if (!command.author.deployment.empty()) TRYV(check_swarm_id(command.author.deployment));
+  TRYV(check_deployment_is_open(command));
+  return command;
+}
+
+// Returns the stack of the first service that the command changes, or an empty string.
+static std::string changed_stack(const Store& store, const Command& command) {
+  const auto change = std::ranges::find(command.changes, Kind::kService, &Change::kind);
+  if (change == command.changes.end()) return "";
+  const Service* service = change->object ? &std::get<Service>(*change->object) : store.service(change->id);
+  return service ? stack_of(service->spec.labels) : "";
+}
+
+std::string SwarmWriter::find_deployment(const Command& command) const {
+  const HttpRequest& request = call_.request();
+  if (request.headers.contains(kDeploymentHeader)) return request.header(kDeploymentHeader);
+  // Of Docker's commands, only `service update` sends this parameter.
+  if (command.author.restored_revision || request.query.contains("registryAuthFrom")) return "";
+  const std::string stack = changed_stack(store(), command);
+  if (stack.empty()) return "";
+  const std::optional<Object>& first = command.changes.front().object;
+  const Service* service = first ? std::get_if<Service>(&*first) : nullptr;
+  return deps_.deployments->on_write(command.author.user, stack, service ? service->spec.name : "",
+                                     deps_.loop.now());
+}
+
+Result<> SwarmWriter::check_deployment_is_open(const Command& command) const {
+  const auto history = store().stacks.find(changed_stack(store(), command));
+  if (history == store().stacks.end()) return {};
+  const std::optional<AtomicDeployment>& atomic = history->second.atomic;
+  if (!atomic || atomic->id != command.author.deployment || atomic->state == AtomicState::kSending) return {};
+  return fail(Code::kConflict, "the atomic deployment has ended: " + atomic->message);
+}
+
+void track_stack_listing(ApiDeps& deps, const Call& call, const Filters& filters) {
+  // `stack services` and `service ls` ask for the status, and may run during a deployment.
+  if (call.request().flag("status") || call.request().headers.contains(kDeploymentHeader)) return;
+  for (const std::string& label : filters.get("label"))
+    if (label.starts_with(kStackLabel + "="))
+      deps.deployments->on_stack_listed("", label.substr(kStackLabel.size() + 1), deps.loop.now());
+}
+
+}  // namespace panal

@@ -1,0 +1,51 @@
+// Commits the commands of one request, and names their author. In a dry run, it applies them to a copy of the
+// store instead, so that a preview runs the same code as the request.
+#pragma once
+#include "api/cluster/common.h"
+
+namespace panal {
+
+class SwarmWriter {
+ public:
+  // Like synced_manager(). The writer must not outlive the request.
+  static Task<Result<SwarmWriter>> open(ApiDeps& deps, Call& call);
+  // `manager` may lag behind the leader.
+  SwarmWriter(ApiDeps& deps, Call& call, ManagerPtr manager);
+
+  void begin_dry_run() { trial_ = std::make_unique<Store>(manager_->store().copy_without_tasks()); }
+
+  ApiDeps& deps() const { return deps_; }
+  const Call& call() const { return call_; }
+  Manager& manager() const { return *manager_; }
+  const Store& store() const { return trial_ ? *trial_ : manager_->store(); }
+  // Like control_context().
+  control::Context context() const { return control_context(deps_, *manager_, &store()); }
+
+  Result<const Service*> find_service(const std::string& name) const;
+  Result<const SecretObject*> find_secret(Kind kind, const std::string& name) const;
+
+  // Like propose_with_retry().
+  Task<Result<Command>> propose(CommandBuilder build);
+  template <class... Params, class... Args>
+  Task<Result<Command>> propose(Result<Command> (*build)(const control::Context&, Params...),
+                                const Args&... args) {
+    return propose([build, &args...](const auto& context) { return build(context, args...); });
+  }
+  // Sets the command's author, for a caller that proposes it by itself.
+  Result<Command> sign(Command command);
+
+ private:
+  std::string find_deployment(const Command& command) const;
+  Result<> check_deployment_is_open(const Command& command) const;
+
+  ApiDeps& deps_;
+  Call& call_;
+  ManagerPtr manager_;
+  std::unique_ptr<Store> trial_;
+  std::optional<std::string> deployment_;  // A retry keeps that of the first attempt.
+};
+
+// Lets the DeploymentTracker see a request that lists services or networks.
+void track_stack_listing(ApiDeps& deps, const Call& call, const Filters& filters);
+
+}  // namespace panal

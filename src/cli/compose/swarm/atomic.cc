@@ -1,0 +1,64 @@
+#include "cli/compose/swarm/atomic.h"
+
+#include <fmt/core.h>
+
+#include <thread>
+
+#include "cli/compose/swarm/service_wait.h"
+#include "client/stacks.h"
+
+namespace panal::compose {
+
+static constexpr Duration kOutcomePollInterval = 250ms;
+// Outlasts the election of a leader and the restart of a daemon.
+static constexpr Duration kDaemonOutageTimeout = 30s;
+
+static Result<AtomicDeployment> wait_for_outcome(const client::StackApi& stack, const std::string& id) {
+  for (MonoTime last_response = std::chrono::steady_clock::now();;
+       std::this_thread::sleep_for(kOutcomePollInterval)) {
+    const auto history = stack.history();
+    const MonoTime now = std::chrono::steady_clock::now();
+    if (!history) {
+      const Code code = history.error().code;
+      const bool is_final = code == Code::kForbidden || code == Code::kUnauthorized;
+      if (!is_final && now - last_response < kDaemonOutageTimeout) continue;
+      return fail(wrap("the swarm continues the deployment, but its result is unknown", history.error()));
+    }
+    last_response = now;
+    if (!history->atomic || history->atomic->id != id)
+      return AtomicDeployment{.state = AtomicState::kSuperseded};
+    if (!history->atomic->is_active()) return *history->atomic;
+  }
+}
+
+Result<> deploy_atomically(const client::Client& client, const std::string& stack, const std::string& id,
+                           const DeployOptions& options, const std::function<Result<>()>& send) {
+  const client::StackApi api(client, stack);
+  TRYV(api.set_atomic_state(id, AtomicState::kSending));
+  if (const Result<> sent = send(); !sent) {
+    // Without this request, the leader rolls back once it has given up on the client.
+    if (!api.set_atomic_state(id, AtomicState::kFailed, sent.error().message)) return sent;
+  } else {
+    TRYV(api.set_atomic_state(id, AtomicState::kWatching));
+    if (options.atomic == Atomic::kDetached) return {};
+    options.report("Waiting for the services. If one fails, the swarm rolls the stack back.");
+  }
+
+  TRY(const AtomicDeployment outcome, wait_for_outcome(api, id));
+  if (outcome.state == AtomicState::kSucceeded) return {};
+  if (outcome.state == AtomicState::kSuperseded)
+    return fail(Code::kConflict,
+                "another request has changed the stack, so the swarm no longer watches this "
+                "deployment and will not roll it back");
+  if (outcome.state == AtomicState::kRollbackFailed)
+    return fail(Code::kConflict, "the deployment has failed: " + outcome.message);
+  const std::string result =
+      outcome.base_revision == 0
+          ? fmt::format("The services of the new stack {} were removed.", stack)
+          : fmt::format("The stack {} returns to revision {}.", stack, outcome.base_revision);
+  return fail(
+      Code::kConflict, kUpdateRolledBack,
+      fmt::format("The deployment has failed: {}. {} Volume data is unchanged.", outcome.message, result));
+}
+
+}  // namespace panal::compose

@@ -1,0 +1,13 @@
+// The client's part of an atomic deployment. The leader decides how it ends, so the client may go at any
+// time.
+#pragma once
+#include "cli/compose/swarm/options.h"
+
+namespace panal::compose {
+
+// Announces the deployment `id`, calls `send` for its requests, and waits for the outcome as the options say.
+// A rollback is an error with the reason kUpdateRolledBack.
+Result<> deploy_atomically(const client::Client& client, const std::string& stack, const std::string& id,
+                           const DeployOptions& options, const std::function<Result<>()>& send);
+
+}  // namespace panal::compose

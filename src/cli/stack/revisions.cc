@@ -1,0 +1,192 @@
+#include "cli/stack/revisions.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "cli/compose/swarm/preview.h"
+#include "cli/compose/swarm/removal.h"
+#include "cli/format/list.h"
+#include "cli/format/values.h"
+#include "client/stacks.h"
+#include "client/swarm.h"
+#include "compose/print/print.h"
+#include "compose/stack/export.h"
+#include "compose/stack/stack.h"
+
+namespace panal::cli {
+
+using PlanAction = compose::PlannedChange::Action;
+
+void print_plan(const compose::Plan& plan) {
+  for (const std::string& line : compose::format_plan(plan)) print_escaped_line(line);
+}
+
+Result<int> wait_for_stack(const client::Client& client, const std::string& stack,
+                           const ServiceWaitOptions& options, const std::set<std::string>* names) {
+  TRY(const auto services, client.services().list_with_status(compose::stack_filter(stack)));
+  int exit_code = 0;
+  for (const client::ServiceInfo& service : services) {
+    if (names && !names->contains(service.name)) continue;
+    const auto result = wait_for_service(client, service.id, options);
+    if (!result) print_error(service.name + ": " + result.error().message);
+    exit_code = std::max(exit_code, result.value_or(1));
+  }
+  return exit_code;
+}
+
+// ---- stack history
+
+static std::string describe_cause(const client::RevisionInfo& revision) {
+  if (revision.cause != name_of(RevisionCause::kRollback)) return revision.cause;
+  return revision.restored == 0 ? "rollback" : fmt::format("rollback to {}", revision.restored);
+}
+
+Result<int> list_revisions(Session& session) {
+  const std::string& stack = session.args.positional[0];
+  TRY(const client::StackHistoryInfo history, client::StackApi(session.client, stack).history());
+  std::vector<JsonObject> rows;
+  for (const client::RevisionInfo& revision : history.revisions) {
+    std::vector<std::string> states, changed;
+    if (&revision == &history.revisions.back()) states.emplace_back("current");
+    if (revision.number == history.previous) states.emplace_back("previous");
+    if (revision.has_failed) states.emplace_back("failed");
+    for (const std::string& name : revision.changed)
+      changed.push_back(name.starts_with(stack + "_") ? name.substr(stack.size() + 1) : name);
+    rows.push_back({{"Cause", describe_cause(revision)},
+                    {"Changed", join(changed, ", ")},
+                    {"CreatedAt", format_go_time(revision.time)},
+                    {"CreatedSince", format_time_since(revision.time)},
+                    {"Revision", std::to_string(revision.number)},
+                    {"State", join(states, ", ")},
+                    {"User", revision.user}});
+  }
+  const ListSpec list_spec{.go_type = "*stack.revisionContext",
+                           .columns = {{"REVISION", "Revision"},
+                                       {"CREATED", "CreatedSince"},
+                                       {"USER", "User"},
+                                       {"CAUSE", "Cause"},
+                                       {"STATE", "State"},
+                                       {"CHANGED", "Changed"}},
+                           .extra_columns = {{"CREATED AT", "CreatedAt"}},
+                           .quiet_field = "Revision"};
+  TRYV(print_list(session, list_spec, rows));
+
+  if (!history.atomic || session.args.has("format") || session.args.get_bool("quiet")) return 0;
+  const AtomicDeployment& atomic = *history.atomic;
+  if (atomic.is_active())
+    print_escaped_line("An atomic deployment is in progress.");
+  else if (!atomic.message.empty())
+    print_escaped_line("The last atomic deployment has failed: " + atomic.message);
+  return 0;
+}
+
+// ---- stack diff
+
+Result<int> diff_stack(Session& session) {
+  const std::vector<std::string>& words = session.args.positional;
+  const client::StackApi stack(session.client, words[0]);
+  TRY(const client::StackHistoryInfo history, stack.history());
+  if (words.size() == 1 && history.revisions.size() < 2)
+    return fail(Code::kConflict, "stack " + words[0] + " has no earlier revision");
+  const uint64_t latest = history.revisions.empty() ? 0 : history.revisions.back().number;
+  const std::string from = words.size() > 1 ? words[1] : std::to_string(latest - 1);
+  const std::string to = words.size() > 2 ? words[2] : std::to_string(latest);
+  TRY(const JsonArray before, stack.specs(from));
+  TRY(const JsonArray after, stack.specs(to));
+
+  const compose::Plan plan = compose::diff_revisions(before, after);
+  print_escaped_line(compose::changes_nothing(plan)
+                         ? fmt::format("The revisions {} and {} are equal.", from, to)
+                         : fmt::format("From revision {} to {}:", from, to));
+  print_plan(plan);
+  return 0;
+}
+
+// ---- stack rollback
+
+Result<int> roll_back_stack(Session& session) {
+  const Args& args = session.args;
+  const std::string& stack = args.positional[0];
+  const bool is_dry_run = args.get_bool("dry-run");
+  TRY(const auto rollback,
+      client::StackApi(session.client, stack)
+          .roll_back(args.positional.size() > 1 ? args.positional[1] : "",
+                     is_dry_run ? client::StackApi::Mode::kDryRun : client::StackApi::Mode::kApply));
+  if (rollback.services.empty()) {
+    print_escaped_line(fmt::format("The stack {} already equals revision {}.", stack, rollback.revision));
+    return 0;
+  }
+
+  compose::Plan plan;
+  std::set<std::string> names;
+  for (const Json& service : rollback.services) {
+    plan.push_back(compose::read_service_change(service));
+    names.insert(plan.back().name);
+  }
+  print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack,
+                                 is_dry_run ? "would return" : "returns", rollback.revision));
+  print_plan(plan);
+  print_escaped_line("A rollback does not touch volume data. It stays as the later revisions have left it.");
+  if (is_dry_run || args.get_bool("detach")) return 0;
+  return wait_for_stack(session.client, stack,
+                        {.quiet = args.get_bool("quiet"), .strict = true, .expects_rollback = true}, &names);
+}
+
+// ---- stack export
+
+static Result<compose::DeployedStack> read_deployed_stack(const client::Client& client,
+                                                          const std::string& name) {
+  compose::DeployedStack stack{.name = name};
+  TRY(const auto services, client.services().list_with_status(compose::stack_filter(name)));
+  if (services.empty()) return fail(Code::kNotFound, "nothing found in stack: " + name);
+  TRY(const Json networks, client.get("/networks"));
+  stack.networks = array_at(networks, {});
+  std::map<std::string, std::string> network_names;
+  for (const Json& network : stack.networks)
+    network_names[string_at(network, {"Id"})] = string_at(network, {"Name"});
+
+  for (const client::ServiceInfo& service : services)
+    stack.specs.push_back(compose::with_network_names(service.spec, network_names));
+  std::ranges::sort(stack.specs, {}, [](const Json& spec) { return string_at(spec, {"Name"}); });
+  for (const client::SecretApi& api : {client.secrets(), client.configs()}) {
+    TRY(const auto objects, api.list());
+    for (const client::SecretInfo& object : objects) stack.secret_names[object.id] = object.name;
+  }
+  return stack;
+}
+
+// Previews a deployment of the text, and warns of what a stack file cannot express.
+static Result<> check_export(const Session& session, const std::string& stack, const std::string& text) {
+  compose::LoadOptions options{.files = {"-"}, .name = stack, .working_dir = "/"};
+  options.environment["COMPOSE_DISABLE_ENV_FILE"] = "true";
+  TRY(const compose::Project project, compose::load_stack(options, [&text](const std::string& path) {
+        return path == "-" ? Result<std::string>(text) : fail(Code::kNotFound, path);
+      }));
+  const auto ignore = [](const std::string&) {};
+  TRY(compose::Plan plan,
+      compose::preview_deployment({session.client, session.config, session.bin_dir, session.connection},
+                                  project, {.prune = true, .warn = ignore, .warn_about_image = ignore}));
+  // Every deployment runs a job again, and the user may lack the rights for this one.
+  for (compose::PlannedChange& change : plan) {
+    change.error.clear();
+    if (change.action == PlanAction::kUpdate && change.fields.empty()) change.action = PlanAction::kKeep;
+  }
+  if (compose::changes_nothing(plan)) return {};
+  print_error("WARNING: a stack file cannot express everything, so \"stack deploy\" with this one would:");
+  for (const std::string& line : compose::format_plan(plan)) print_error("  " + line);
+  return {};
+}
+
+Result<int> export_stack(Session& session) {
+  TRY(const compose::DeployedStack stack, read_deployed_stack(session.client, session.args.positional[0]));
+  const std::string text =
+      compose::to_yaml(compose::printable_model(compose::export_stack(stack), compose::OutputFormat::kYaml));
+  std::fwrite(text.data(), 1, text.size(), stdout);
+  std::fflush(stdout);
+  if (const auto checked = check_export(session, stack.name, text); !checked)
+    print_error("WARNING: the file was not checked against the stack: " + checked.error().message);
+  return 0;
+}
+
+}  // namespace panal::cli

@@ -1,0 +1,20 @@
+// Returns the services of a stack to an earlier revision, in one command. It creates, changes and removes no
+// volume, so that it cannot touch their data.
+#pragma once
+#include "swarm/control/context.h"
+
+namespace panal::control {
+
+// Fails with kNotFound if the stack has no revision.
+Result<StackHistory> find_stack_history(const Store& store, const std::string& stack);
+// Fails with kNotFound unless the history has the revision.
+Result<const Revision*> find_revision(const StackHistory& history, uint64_t number);
+
+// Called for each spec that a rollback writes, before it is validated. It may complete or reject the spec.
+using AdmitSpec = std::function<Result<>(ServiceSpec&)>;
+// Validates every service before it returns. The revision 0 removes all of them. The command has no changes
+// if the stack already equals the revision.
+Result<Command> roll_back_stack(const Context& context, const std::string& stack, uint64_t revision,
+                                const AdmitSpec& admit = nullptr);
+
+}  // namespace panal::control

@@ -1,0 +1,250 @@
+#include "store/stack_recorder.h"
+#include "swarm/control/lookup.h"
+#include "swarm/control/services.h"
+#include "swarm/stacks/atomic_watcher.h"
+#include "swarm/stacks/deployment_tracker.h"
+#include "swarm/stacks/rollback.h"
+#include "swarm/testing/fake_cluster_test.h"
+
+namespace panal::test {
+namespace {
+
+using Images = std::map<std::string, std::string>;  // by service
+
+struct StackCluster : Cluster {
+  explicit StackCluster(uint64_t seed = 1) : Cluster(seed) {
+    add_node("node");
+    add_network("ingress", "10.0.0.0/24", /*ingress=*/true);
+    should_fail = [](const ClusterTask& task) { return task.spec.container.image == "bad"; };
+  }
+
+  control::Context context() { return {.store = store, .entropy = random, .now = now}; }
+  const StackHistory& history() const { return store.stacks.at("shop"); }
+
+  ServiceSpec spec_of(const std::string& name, const std::string& image) {
+    ServiceSpec spec = make_spec("shop_" + name, 1);
+    spec.labels[kStackLabel] = "shop";
+    spec.task.container.image = image;
+    control::normalize_service_spec(context(), spec);
+    return spec;
+  }
+
+  void write(const ServiceSpec& spec, const std::string& deployment) {
+    const auto current = control::find_service(store, spec.name);
+    auto command = current ? control::update_service(context(), spec.name, {(*current)->meta.version, spec})
+                           : control::create_service(context(), *control::new_service(context(), spec));
+    REQUIRE(command);
+    command->author.deployment = deployment;
+    apply(std::move(*command));
+  }
+
+  // Like `stack deploy --prune`.
+  void deploy(const Images& wanted, const std::string& id) {
+    for (const auto& [name, image] : images()) {
+      if (wanted.contains(name)) continue;
+      Command removal = *control::remove_service(context(), "shop_" + name);
+      removal.author.deployment = id;
+      apply(std::move(removal));
+    }
+    for (const auto& [name, image] : wanted) write(spec_of(name, image), id);
+  }
+
+  void announce(const std::string& id, AtomicState state) {
+    Command command;
+    command.atomic = {"shop", id, state};
+    apply(std::move(command));
+  }
+
+  void watch(Duration time) {
+    for (const WallTime end = now + time; now < end; advance(1s))
+      if (Command command = watcher.next_command(context()); !command.empty()) apply(std::move(command));
+  }
+
+  Images images() const {
+    Images out;
+    for (const auto& [id, service] : store.services)
+      out[service.spec.name.substr(5)] = service.spec.task.container.image;
+    return out;
+  }
+
+  AtomicWatcher watcher;
+};
+
+}  // namespace
+
+TEST_CASE("stack history: a rollback restores each of the last ten revisions, also after a snapshot") {
+  for (uint64_t seed = 1; seed <= seed_count(30); ++seed) {
+    CAPTURE(seed);
+    StackCluster cluster(seed);
+    std::vector<Images> revisions;
+    for (int step = 0; step < 25; ++step) {
+      Images wanted;
+      if (!revisions.empty() && cluster.random.chance(30)) {
+        const size_t index =
+            revisions.size() - 1 - cluster.random.below(std::min(revisions.size(), kMaxRevisions));
+        wanted = revisions[index];
+        cluster.apply(*control::roll_back_stack(cluster.context(), "shop", index + 1));
+      } else {
+        for (int i = 0; i < 3; ++i)
+          wanted["s" + std::to_string(cluster.random.below(4))] =
+              "image:" + std::to_string(cluster.random.below(2));
+        cluster.deploy(wanted, std::to_string(step));
+      }
+      if (revisions.empty() || revisions.back() != wanted) revisions.push_back(wanted);
+      REQUIRE(cluster.images() == wanted);
+      REQUIRE(cluster.history().latest() == revisions.size());
+      REQUIRE(cluster.history().revisions.size() == std::min(revisions.size(), kMaxRevisions));
+      REQUIRE(cluster.history().specs.size() <= 3 * kMaxRevisions);
+    }
+    Store copy;
+    REQUIRE(copy.restore(cluster.store.snapshot()));
+    CHECK(copy.hash() == cluster.store.hash());
+    CHECK(copy.stacks.at("shop").latest() == revisions.size());
+  }
+}
+
+TEST_CASE("stack history: autoscaling and scheduled runs create no revision") {
+  StackCluster cluster;
+  ServiceSpec job = cluster.spec_of("job", "image:1"), web = cluster.spec_of("web", "image:1");
+  job.mode = ServiceMode::kReplicatedJob;
+  job.labels["panal.schedule"] = "* * * * *";
+  web.labels["panal.autoscale"] = "1..5 cpu=50%";
+  cluster.should_complete = [](const ClusterTask& task) { return task.belongs_to_job; };
+  cluster.write(job, "first");
+  cluster.write(web, "first");
+  cluster.advance(5min);
+  Service scaled = **control::find_service(cluster.store, "shop_web");
+  scaled.scaled_replicas = 4;
+  cluster.put(Kind::kService, scaled);
+  CHECK((*control::find_service(cluster.store, "shop_job"))->spec_version > 3);
+  CHECK(cluster.history().latest() == 1);
+}
+
+TEST_CASE(
+    "stack history: the default rollback skips a failed deployment, even one that rolled a service back") {
+  StackCluster cluster;
+  cluster.deploy({{"a", "image:1"}, {"b", "image:1"}}, "first");
+  cluster.settle();
+  ServiceSpec bad = cluster.spec_of("a", "bad");
+  bad.update = UpdateConfig{.failure_action = FailureAction::kRollback};
+  cluster.write(bad, "second");
+  cluster.settle();
+  cluster.write(cluster.spec_of("b", "image:2"), "second");
+  CHECK(cluster.history().latest() == 3);
+  CHECK(cluster.history().revisions.back().cause == RevisionCause::kServiceRollback);
+  CHECK(cluster.history().previous() == 1);
+}
+
+TEST_CASE("stack history: two services trade a port in a rollback") {
+  StackCluster cluster;
+  ServiceSpec a = cluster.spec_of("a", "image:1"), b = cluster.spec_of("b", "image:1");
+  a.ports = {{.target = 80, .published = 8080}};
+  for (const char* id : {"first", "second"}) {
+    cluster.write(a, id);
+    cluster.settle();
+    cluster.write(b, id);
+    cluster.settle();
+    std::swap(a.ports, b.ports);
+  }
+  const auto command = control::roll_back_stack(cluster.context(), "shop", 1);
+  REQUIRE(command);
+  cluster.apply(*command);
+  cluster.settle();
+  CHECK((*control::find_service(cluster.store, "shop_a"))->ports == a.ports);
+  CHECK((*control::find_service(cluster.store, "shop_b"))->ports.empty());
+}
+
+TEST_CASE("stack history: that of a removed stack expires, and an older manager ends all") {
+  StackCluster cluster;
+  cluster.deploy({{"a", "image:1"}}, "first");
+  cluster.deploy({}, "second");
+  cluster.now += kRemovedStackRetention;
+  cluster.add_node("other");
+  CHECK(cluster.store.stacks.empty());
+
+  cluster.deploy({{"a", "image:1"}}, "third");
+  Node old = *cluster.store.node("other");
+  old.raft_id = 7;
+  old.description.engine_version = "0.10.0";
+  cluster.put(Kind::kNode, old);
+  cluster.deploy({{"a", "image:2"}}, "fourth");
+  CHECK(cluster.store.stacks.empty());
+
+  old.description.engine_version = "0.11.0";
+  cluster.put(Kind::kNode, old);
+  cluster.deploy({{"a", "image:3"}}, "fifth");
+  CHECK(cluster.history().specs_of(1).at("shop_a")->spec.task.container.image == "image:2");
+  CHECK(cluster.history().latest() == 2);
+}
+
+TEST_CASE("atomic deployment: the leader decides how it ends") {
+  const Images good = {{"a", "image:1"}, {"b", "image:1"}};
+  StackCluster cluster;
+  cluster.deploy(good, "first");
+  cluster.settle();
+  cluster.announce("second", AtomicState::kSending);
+  Images expected = good;
+  AtomicState outcome = AtomicState::kRolledBack;
+
+  SUBCASE("all services work") {
+    cluster.deploy(expected = {{"a", "image:2"}, {"c", "image:1"}}, "second");
+    cluster.announce("second", AtomicState::kWatching);
+    outcome = AtomicState::kSucceeded;
+  }
+  SUBCASE("an update fails") { cluster.deploy({{"a", "image:2"}, {"b", "bad"}}, "second"); }
+  SUBCASE("a new service fails") {
+    cluster.deploy({{"a", "image:2"}, {"c", "bad"}}, "second");
+    cluster.announce("second", AtomicState::kWatching);
+  }
+  SUBCASE("a new service has no node") {
+    ServiceSpec spec = cluster.spec_of("c", "image:1");
+    spec.task.placement.constraints = {"node.hostname==none"};
+    cluster.write(spec, "second");
+    cluster.announce("second", AtomicState::kWatching);
+  }
+  SUBCASE("a job fails") {
+    ServiceSpec spec = cluster.spec_of("c", "bad");
+    spec.mode = ServiceMode::kReplicatedJob;
+    spec.task.restart.condition = RestartCondition::kNone;
+    cluster.write(spec, "second");
+    cluster.announce("second", AtomicState::kWatching);
+  }
+  SUBCASE("the client goes") { cluster.write(cluster.spec_of("a", "image:2"), "second"); }
+  SUBCASE("a request arrives after the rollback") {
+    cluster.write(cluster.spec_of("a", "bad"), "second");
+    cluster.watch(30s);
+    cluster.write(cluster.spec_of("b", "image:2"), "second");
+  }
+  SUBCASE("a second deployment fails before the first has ended") {
+    cluster.write(cluster.spec_of("a", "image:2"), "second");
+    cluster.announce("third", AtomicState::kSending);
+    cluster.write(cluster.spec_of("b", "bad"), "third");
+  }
+  SUBCASE("an operator steps in") {
+    cluster.write(cluster.spec_of("a", "bad"), "second");
+    cluster.write(cluster.spec_of("a", expected["a"] = "image:3"), "");
+    outcome = AtomicState::kSuperseded;
+  }
+  cluster.watch(2min);
+  CHECK(cluster.history().atomic->state == outcome);
+  CHECK(cluster.images() == expected);
+  CHECK(cluster.store.indexes.atomic_stacks.members().empty());
+}
+
+TEST_CASE("deployment tracker: a deployment writes each service once, after its removals") {
+  SeededEntropy entropy(1);
+  DeploymentTracker tracker(entropy);
+  const MonoTime now;
+  CHECK(tracker.on_write("ci", "shop", "a", now).empty());
+  tracker.on_stack_listed("ci", "shop", now);
+  const std::string id = tracker.on_write("ci", "shop", "", now);
+  tracker.on_stack_listed("ci", "shop", now);
+  CHECK(tracker.on_write("ci", "shop", "a", now) == id);
+  CHECK(tracker.on_write("other", "shop", "b", now).empty());
+  CHECK(tracker.on_write("ci", "shop", "b", now) == id);
+  CHECK(tracker.on_write("ci", "shop", "a", now).empty());
+  tracker.on_stack_listed("ci", "shop", now);
+  CHECK(tracker.on_write("ci", "shop", "a", now + 2min).empty());
+}
+
+}  // namespace panal::test
