@@ -104,6 +104,7 @@ TaskContainer make_unexpanded_container(const ClusterTask& task, const std::stri
   if (!spec.command.empty()) config.entrypoint = spec.command;
   if (!spec.args.empty()) config.cmd = spec.args;
   config.labels = spec.labels;
+  if (task.spec.has_read_api) config.labels[kApiLabel] = "read";
   config.labels[kTaskLabel] = task.meta.id;
   config.labels[kServiceLabel] = task.service_id;
   config.labels["com.docker.swarm.task"] = "";

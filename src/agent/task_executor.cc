@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/http_ingress/node_ingress.h"
+#include "agent/task_confinement.h"
 #include "agent/task_readiness.h"
 #include "base/backoff.h"
 #include "base/host_port.h"
@@ -174,6 +175,7 @@ void TaskExecutor::cancel_prepare(const std::string& task_id) {
 Task<Result<std::string>> TaskExecutor::create_container(const ClusterTask& task) {
   TaskContainer container = make_task_container(task, tables_.node_id, deps_.description);
   CO_TRYV(deps_.devices.admit(container.host, container.config));
+  CO_TRYV(co_await confine_mounts(deps_.containers.volumes(), task.spec, container.host.mounts));
   CO_TRYV(secrets_.write(task, {task, tables_.node_id, deps_.description}, tables_.assignments, container));
   CO_TRY(auto endpoints, co_await make_endpoints(task, container.host));
   CO_TRY(const auto created, co_await deps_.containers.create(container.name, std::move(container.config),

@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include "access/redaction.h"
+#include "api/access/caller.h"
+#include "api/access/gate.h"
+#include "api/access/read_proxy.h"
 #include "api/task_proxy.h"
 #include "base/json.h"
 #include "base/log.h"
@@ -18,6 +22,11 @@ std::string uname_architecture(const std::string& architecture) {
 }
 
 Task<Result<>> Call::reply(int status, std::string body, std::string content_type) {
+  if (redacts && !body.empty() && content_type == "application/json") {
+    Json json = parse_written_json(body);
+    access::redact(json);
+    body = dump(json);
+  }
   co_await http.reply(status, std::move(body), std::move(content_type));
   co_return Result<>{};
 }
@@ -67,11 +76,27 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_import_routes(*this);
   add_offsite_backup_routes(*this);
   add_alert_routes(*this);
+  add_user_routes(*this);
+  add_audit_routes(*this);
+  route("GET", "/panal/routes", Access::kAdmin,
+        [this](ApiDeps&, Call& call) { return call.reply_json(200, describe_routes()); });
   serve_forwarded_task_requests(*this);
+  serve_forwarded_reads(*this);
 }
 
-void Api::route(std::string method, std::string pattern, Handler handler, RouteScope scope) {
-  routes_.push_back({std::move(method), split(pattern.substr(1), '/'), std::move(handler), scope});
+void Api::route(std::string method, std::string pattern, Permission permission, Handler handler,
+                RouteScope scope) {
+  routes_.push_back(
+      {std::move(method), split(pattern.substr(1), '/'), permission, std::move(handler), scope});
+}
+
+Json Api::describe_routes() const {
+  JsonArray out;
+  for (const Route& route : routes_)
+    out.push_back(JsonObject{{"Method", route.method},
+                             {"Path", "/" + join(route.segments, "/")},
+                             {"Access", kAccessNames[static_cast<size_t>(route.permission.access)]}});
+  return out;
 }
 
 static Task<Result<>> reject_backup_get(Call& call) {
@@ -80,11 +105,11 @@ static Task<Result<>> reject_backup_get(Call& call) {
                      call.request().path + ": use a panal client of release 0.9.0 or later");
 }
 
-void Api::route_backup(const std::string& pattern, Handler handler) {
-  route("GET", pattern, [handler](ApiDeps& deps, Call& call) {
+void Api::route_backup(const std::string& pattern, Permission permission, Handler handler) {
+  route("GET", pattern, permission, [handler](ApiDeps& deps, Call& call) {
     return deps.system_info.allow_backup_get ? handler(deps, call) : reject_backup_get(call);
   });
-  route("POST", "/panal" + pattern, std::move(handler));
+  route("POST", "/panal" + pattern, permission, std::move(handler));
 }
 
 // Returns the values of the pattern's placeholders, or nullopt if the path does not match.
@@ -125,6 +150,9 @@ int api_minor_version(const HttpRequest& request) {
 // Runs the route's handler. A request about another node or a task on it is forwarded to that node instead. A
 // request that a manager forwarded may only address this node or its task containers.
 Task<Result<>> Api::dispatch(const Route& route, Call& call, Origin origin) {
+  call.redacts = must_redact(call.user, route.permission);
+  // A manager has admitted the request that it forwards.
+  if (call.user && origin != Origin::kManager) CO_TRYV(admit_request(deps_, call, route.permission));
   if (route.scope == RouteScope::kSwarmNodes) {
     CO_TRY(const bool was_forwarded, co_await forward_to_node(deps_, call, route.segments, origin));
     if (was_forwarded) co_return Result<>{};
@@ -137,6 +165,7 @@ Task<Result<>> Api::dispatch(const Route& route, Call& call, Origin origin) {
     CO_TRY(const bool was_forwarded, co_await forward_to_task(deps_, call, route.segments));
     if (was_forwarded) co_return Result<>{};
   }
+  if (call.user) CO_TRYV(admit_on_node(deps_, call, route.permission));
   co_return co_await route.handler(deps_, call);
 }
 
@@ -155,22 +184,28 @@ static Result<> check_api_version(const std::string& requested) {
 }
 
 // Runs the matching route. An OPTIONS request without a route gets an empty response with status 200.
-Task<Result<>> Api::route_request(HttpExchange& http, Origin origin) {
-  const HttpRequest& request = http.request();
+Task<Result<>> Api::route_request(Call& call, Origin origin) {
+  const HttpRequest& request = call.request();
   CO_TRYV(check_api_version(request.api_version));
+  if (origin == Origin::kContainer) {
+    CO_TRY(const bool was_forwarded, co_await forward_read_to_manager(deps_, call));
+    if (was_forwarded) co_return Result<>{};
+  }
   const auto path = split(std::string_view(request.path).substr(1), '/');
   for (const Route& route : routes_) {
     if (route.method != request.method && !(request.method == "HEAD" && route.method == "GET")) continue;
-    if (auto args = match_path(route.segments, path)) {
-      Call call{http, std::move(*args)};
-      co_return co_await dispatch(route, call, origin);
-    }
+    auto args = match_path(route.segments, path);
+    if (!args) continue;
+    call.args = std::move(*args);
+    if (!call.args.empty()) call.object = call.arg();
+    Result<> result = co_await dispatch(route, call, origin);
+    if (origin != Origin::kManager) audit_request(deps_, call, route.segments, route.permission, result);
+    co_return result;
   }
 
   // Docker also responds with 404 if only the method is wrong.
   if (request.method != "OPTIONS") co_return fail(Code::kNotFound, "page not found");
-  co_await http.reply(200, "");
-  co_return Result<>{};
+  co_return co_await call.reply(200);
 }
 
 // Sends the error response, unless the handler has already started another one.
@@ -189,7 +224,7 @@ static Task<void> send_error(HttpExchange& http, const Error& error) {
   co_await http.reply(status, std::move(body));
 }
 
-Task<void> Api::handle(HttpExchange& http, Origin origin) {
+Task<void> Api::serve(HttpExchange& http, Origin origin, std::optional<Credential> credential) {
   const HttpRequest& request = http.request();
   const uint64_t id = ++request_count_;
   const MonoTime start = deps_.loop.now();
@@ -201,7 +236,12 @@ Task<void> Api::handle(HttpExchange& http, Origin origin) {
                                   {"remote", request.remote}});
   if (deps_.system_info.experimental) http.add_header("Docker-Experimental", "true");
 
-  const Result<> result = co_await route_request(http, origin);
+  std::optional<ApiUser> user;
+  Call call{http};
+  Result<> result;
+  if (credential || origin != Origin::kClient)
+    result = co_await identify_caller(deps_, call, origin, std::move(credential), user);
+  if (result) result = co_await route_request(call, origin);
   if (!result) {
     co_await send_error(http, result.error());
   } else if (!http.has_started()) {

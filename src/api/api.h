@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/permission.h"
 #include "api/query_parameters.h"
 #include "base/json.h"
 #include "builder/build.h"
@@ -17,17 +18,21 @@
 #include "model/api_version.h"
 #include "model/named_runtime.h"
 #include "model/task_options.h"
+#include "model/users.h"
 #include "swarm/stacks/deployment_tracker.h"
 
 namespace panal {
 
 class Alerts;
+class AuditLog;
 class Backups;
 class DiskUsage;
 class BuildKitServer;
 class IngressCertificates;
 class ProblemMonitor;
 class SwarmNode;
+class UserCertificates;
+class UserDirectory;
 class VolumeOperations;
 
 // Describes the host and the daemon's configuration for GET /info and GET /version.
@@ -56,6 +61,19 @@ struct Component {
 using ServeHttp =
     std::function<Task<void>(Stream&, std::string remote, const std::function<Task<void>(HttpExchange&)>&)>;
 
+// Where users reach this daemon over TLS.
+struct UserEndpoint {
+  std::string address;
+  uint16_t port = 0;
+  std::string error;  // why they cannot
+};
+
+// How a connection says who it is.
+struct Credential {
+  std::string user;
+  std::optional<std::string> certificate_id = {};  // unset if a client with full access vouches for the user
+};
+
 // The components that handlers use. They all outlive the Api.
 struct ApiDeps {
   Loop& loop;
@@ -76,7 +94,7 @@ struct ApiDeps {
   BuildKitServer& buildkit;
   SwarmNode& swarm;
   std::function<Task<std::vector<Component>>()> components;
-  ServeHttp serve_http;  // only for the task requests that managers forward over RPC
+  ServeHttp serve_http;  // for the requests that arrive within an RPC or another request
   DiskUsage& disk;
   VolumeOperations& volume_operations;
   std::shared_ptr<DeploymentTracker> deployments = std::make_shared<DeploymentTracker>(entropy);
@@ -84,6 +102,10 @@ struct ApiDeps {
   ProblemMonitor* problems = nullptr;
   Backups* backups = nullptr;
   Alerts* alerts = nullptr;
+  UserDirectory* users = nullptr;
+  UserCertificates* user_certificates = nullptr;
+  AuditLog* audit = nullptr;
+  std::function<UserEndpoint()> open_user_endpoint = nullptr;
 };
 
 // Returns the minor version in the request's path (41 for "/v1.41/..."), or that of kDefaultApiVersion.
@@ -94,10 +116,20 @@ constexpr size_t kMaxJsonBody = 4 << 20;
 // One request: the HTTP exchange and the path segments that the route's placeholders matched.
 struct Call {
   HttpExchange& http;
-  std::vector<std::string> args;
-  std::string node_id = {};  // this node's ID if a manager forwarded the request
+  std::vector<std::string> args = {};
+  std::string node_id = {};            // this node's ID if a manager forwarded the request
+  const ApiUser* user = nullptr;       // null for a client with full access
+  bool redacts = false;                // reply() does so by itself, and a handler that streams must do it
+  std::shared_ptr<void> session = {};  // While it exists, a change of the user ends the request.
+
+  // For the audit log. A denial is recorded in any case.
+  bool is_audited = true;
+  std::string object = {};
+  int relayed_status = 0;  // of the node to which the request was forwarded
+
   const HttpRequest& request() const { return http.request(); }
   const std::string& arg(size_t i = 0) const { return args.at(i); }
+  std::string user_name() const { return user ? user->name : ""; }
 
   // Sends a whole response, and returns success for the handler to return.
   Task<Result<>> reply(int status, std::string body = "", std::string content_type = "application/json");
@@ -122,26 +154,37 @@ class Api {
   // Registers the routes of all resources.
   explicit Api(ApiDeps deps);
 
-  enum class Origin { kClient, kManager };  // kManager: a manager forwarded a client's request
+  enum class Origin {
+    kClient,
+    kManager,    // A manager has forwarded a client's request.
+    kContainer,  // One with the label panal.api=read.
+  };
   // Serves one request. If the handler fails or sends nothing, this sends the error or "204 No Content".
-  Task<void> handle(HttpExchange& http, Origin origin = Origin::kClient);
+  Task<void> handle(HttpExchange& http, Origin origin = Origin::kClient) { return serve(http, origin, {}); }
+  Task<void> handle_user(HttpExchange& http, Credential credential) {
+    return serve(http, Origin::kClient, std::move(credential));
+  }
   // Registers a route. In a pattern such as "/containers/{}/start", "{}" matches one path segment and "{*}"
   // matches one or more. The first matching route wins, and a GET route also matches a HEAD request.
-  void route(std::string method, std::string pattern, Handler handler, RouteScope scope = RouteScope::kLocal);
+  void route(std::string method, std::string pattern, Permission permission, Handler handler,
+             RouteScope scope = RouteScope::kLocal);
   // Registers a route whose response has secrets or the data of a volume. A read-only socket proxy passes GET
   // requests below Docker's prefixes, so this is "POST /panal" followed by `pattern`. "GET `pattern`" works
   // only with the setting allow-backup-get.
-  void route_backup(const std::string& pattern, Handler handler);
+  void route_backup(const std::string& pattern, Permission permission, Handler handler);
   ApiDeps& deps() { return deps_; }
 
  private:
   struct Route {
     std::string method;
     std::vector<std::string> segments;
+    Permission permission;
     Handler handler;
     RouteScope scope;
   };
-  Task<Result<>> route_request(HttpExchange& http, Origin origin);
+  Task<void> serve(HttpExchange& http, Origin origin, std::optional<Credential> credential);
+  Task<Result<>> route_request(Call& call, Origin origin);
+  Json describe_routes() const;
   Task<Result<>> dispatch(const Route& route, Call& call, Origin origin);
 
   ApiDeps deps_;
@@ -188,6 +231,8 @@ void add_doctor_routes(Api&);
 void add_import_routes(Api&);
 void add_offsite_backup_routes(Api&);
 void add_alert_routes(Api&);
+void add_user_routes(Api&);
+void add_audit_routes(Api&);
 // The daemon calls this one, because it creates `certificates` after the Api.
 void add_ingress_settings_routes(Api&, IngressCertificates& certificates);
 

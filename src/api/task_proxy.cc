@@ -4,9 +4,8 @@
 
 #include <array>
 
+#include "api/http_relay.h"
 #include "base/text.h"
-#include "io/request_head.h"
-#include "io/rpc/rpc_byte_stream.h"
 #include "node/swarm_node.h"
 #include "swarm/control/lookup.h"
 #include "swarm/spec/feature_gates.h"
@@ -33,6 +32,7 @@ struct TaskLocation {
   std::string node_id, hostname, address, release;
   bool is_up = false;
   bool serves_newest_api = true;  // false for a node of release 0.6 or earlier
+  bool knows_users = true;
 };
 
 Result<TaskLocation> location_on(const Store& store, const std::string& node_id, std::string name,
@@ -46,7 +46,8 @@ Result<TaskLocation> location_on(const Store& store, const std::string& node_id,
                       rpc_host(store.cluster.transport, *node),
                       node->description.engine_version,
                       node->state == NodeState::kReady,
-                      !is_older(*node, kRelease7)};
+                      !is_older(*node, kRelease7),
+                      !is_older(*node, kRelease11)};
 }
 
 }  // namespace
@@ -75,8 +76,7 @@ static bool is_better(const ClusterTask& task, const ClusterTask* best) {
   return rank(task) > rank(*best);
 }
 
-// Finds a task by its container's name, or by at least kShortIdLength digits of the container's ID.
-static const ClusterTask* find_task_by_container(const Store& store, std::string name) {
+const ClusterTask* find_task_by_container(const Store& store, std::string name) {
   if (name.starts_with('/')) name.erase(0, 1);
   const bool may_be_id = name.size() >= kShortIdLength;
   const ClusterTask* best = nullptr;
@@ -120,22 +120,12 @@ static bool is_local(ApiDeps& deps, const Call& call, const std::vector<std::str
 
 static constexpr int kLastMinorVersionOfRelease6 = 51;
 
-// Builds the request line and headers to forward. The connection closes after the response, because the
-// client's next request may be for another node.
-static std::string serialize_request_head(const HttpRequest& request, const TaskLocation& location,
-                                          const std::string& path) {
-  std::string query;
-  for (const auto& [name, value] : request.query)
-    query += (query.empty() ? "?" : "&") + url_encode(name) + "=" + url_encode(value);
-  // The client has negotiated its version with this node. An older node gets the request without one, and
-  // serves its own newest version.
+// The client has negotiated its version with this node. An older node gets the request without one, and
+// serves its own newest version.
+static std::string forwarded_version(const HttpRequest& request, const TaskLocation& location) {
   const bool is_too_new =
       !location.serves_newest_api && api_minor_version(request) > kLastMinorVersionOfRelease6;
-  const std::string version = request.api_version.empty() || is_too_new ? "" : "/v" + request.api_version;
-  RequestHead head(request.method, version + path + query);
-  for (const auto& [name, value] : request.headers)
-    if (name != "connection") head.add(name, value);
-  return head.add("connection", request.headers.contains("upgrade") ? "close, upgrade" : "close").text();
+  return is_too_new ? "" : request.api_version;
 }
 
 // Returns the route's path with `id` in place of its placeholder.
@@ -144,69 +134,6 @@ static std::string expand_path(const std::vector<std::string>& pattern, const st
   for (const auto& part : pattern) path += "/" + (part.starts_with('{') ? url_encode(id) : part);
   return path;
 }
-
-namespace {
-
-// Copies bytes in both directions between the client's connection and the RPC to the node, until both have
-// ended.
-class ProxyPipe {
- public:
-  ProxyPipe(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
-
-  // Sends `head`, the request line and headers, and then copies both directions. Calls `on_failure` if the
-  // node sends no response at all.
-  Task<void> run(std::string head, std::function<Task<void>(Error)> on_failure) {
-    Scope pumps;
-    pumps.spawn(pump_request(std::move(head)));
-    pumps.spawn(watch_client());
-    const auto responded = co_await pump_response();
-    if (responded) {
-      client_.close_write();
-      co_await call_.wait_closed();
-    } else {
-      co_await on_failure(responded.error());
-    }
-    client_.close();
-    call_.cancel();
-    co_await pumps.join();
-    co_await node_.join();
-  }
-
- private:
-  Task<void> pump_request(std::string head) {
-    auto sent = co_await node_.write(head);
-    std::string chunk(kChunkBytes, '\0');
-    while (sent) {
-      const auto size = co_await client_.read(chunk);
-      if (!size || *size == 0) break;
-      sent = co_await node_.write(std::string_view(chunk).substr(0, *size));
-    }
-    node_.close_write();
-  }
-  // Copies the node's response to the client. It fails only if the node sends nothing. After that, the client
-  // has part of a response and cannot be sent an error.
-  Task<Result<>> pump_response() {
-    std::string chunk(kChunkBytes, '\0');
-    for (bool first = true;; first = false) {
-      const auto size = co_await node_.read(chunk);
-      if (first && !size) co_return std::unexpected(size.error());
-      if (first && *size == 0) co_return fail(Code::kUnavailable, "no response");
-      if (!size || *size == 0) co_return Result<>{};
-      if (!co_await client_.write(std::string_view(chunk).substr(0, *size))) co_return Result<>{};
-    }
-  }
-  Task<void> watch_client() {
-    co_await client_.wait_for_hangup();
-    call_.cancel();
-  }
-
-  static constexpr size_t kChunkBytes = 32 << 10;
-  Stream& client_;
-  RpcStream& call_;
-  RpcByteStream node_;
-};
-
-}  // namespace
 
 // Returns an error such as "web.1 is on node pi, which is down", or "node pi is down".
 static Error unavailable_node(const TaskLocation& location, const std::string& state) {
@@ -230,16 +157,17 @@ static Error node_error(const TaskLocation& location, const Error& cause) {
 static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location,
                                       const std::vector<std::string>& pattern) {
   if (!location.is_up) co_return fail(unavailable_node(location, "down"));
-  std::string head = serialize_request_head(call.request(), location, expand_path(pattern, location.id));
+  const ApiUser* user = call.user && call.user->role != UserRole::kAdmin ? call.user : nullptr;
+  // An older node would serve the request with full access.
+  if (user && !location.knows_users)
+    co_return fail(Code::kUnsupported, "node " + location.hostname + " runs Panal " + location.release +
+                                           ", which does not support users: upgrade it first");
+  std::string head = relayed_request_head(call.request(), forwarded_version(call.request(), location),
+                                          expand_path(pattern, location.id), user);
   auto opened =
       co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
   if (!opened) co_return fail(node_error(location, opened.error()));
-  ProxyPipe pipe(*call.http.take_connection(), **opened);
-  const auto send_failure = [&](const Error& cause) -> Task<void> {
-    const Error error = node_error(location, cause);
-    co_await call.http.reply(http_status(error.code), error_json(error.message));
-  };
-  co_await pipe.run(std::move(head), send_failure);
+  co_await relay_request(call, **opened, std::move(head), std::bind_front(node_error, location));
   co_return Result<>{};
 }
 
@@ -297,14 +225,9 @@ Result<> reject_forwarded_request(const Call& call) {
 // Serves HTTP on an RPC stream from a manager, as if the stream were a client's connection. `remote` is the
 // manager's address.
 static Task<Result<>> serve_forwarded_request(Api& api, std::string remote, RpcStream& call) {
-  RpcByteStream bytes(call);
-  const std::function<Task<void>(HttpExchange&)> handler = [&api](HttpExchange& http) {
+  co_await serve_relayed_request(api.deps(), call, std::move(remote), [&api](HttpExchange& http) {
     return api.handle(http, Api::Origin::kManager);
-  };
-  co_await api.deps().serve_http(bytes, std::move(remote), handler);
-  bytes.close_write();
-  bytes.close();
-  co_await bytes.join();
+  });
   co_return Result<>{};
 }
 

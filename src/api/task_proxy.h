@@ -2,8 +2,12 @@
 // node. The manager forwards the request unchanged, and the API of that node responds.
 #pragma once
 #include "api/api.h"
+#include "store/store.h"
 
 namespace panal {
+
+// Finds a task by its container's name, or by at least 12 digits of the container's ID.
+const ClusterTask* find_task_by_container(const Store& store, std::string name);
 
 // Forwards the request if this node is a manager and the container or exec belongs to a task on another node.
 // Returns true if it has done so. Returns false if this node should handle the request; if the client named a

@@ -45,7 +45,7 @@ Build::Build(BuildDeps& deps, CacheMounts& cache_mounts, CopyDigestCache& copy_d
       arguments_(request_.args),
       workspace_(deps),
       base_images_(deps, request_, client, cancel_),
-      fetcher_(deps, workspace_, client, cancel_),
+      fetcher_(deps, workspace_, client, request_.policy.get(), cancel_),
       contexts_(deps.loop, workspace_, fetcher_, base_images_, client, request_.platform) {}
 
 // ---- Opening
@@ -57,6 +57,7 @@ Result<> Build::prepare() {
     if (!ref.digest.empty()) return fail(Code::kInvalid, "refusing to create a tag with a digest reference");
     tag = ref.familiar();
   }
+  if (request_.policy) TRYV(request_.policy->check_request(request_));
   return workspace_.create();
 }
 

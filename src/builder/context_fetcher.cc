@@ -56,6 +56,7 @@ static Task<Result<>> check_out_with_client_credentials(BuildDeps& deps, BuildCl
 
 Task<Result<std::string>> ContextFetcher::check_out(std::string remote, bool keep_git_dir,
                                                     std::string commit) {
+  if (policy_) CO_TRYV(policy_->check_download());
   CO_TRY(const GitReference reference, parse_git_reference(remote));
   if (!commit.empty() && !reference.commit.empty() && commit != reference.commit)
     co_return fail(Code::kInvalid,
@@ -148,6 +149,7 @@ Task<Result<BuildContext>> ContextFetcher::read_body(Source body) {
 }
 
 Task<Result<BuildContext>> ContextFetcher::fetch(std::string url, bool keep_git_dir) {
+  if (policy_) CO_TRYV(policy_->check_download());
   BuildContext out;
   if (is_git_repository(url)) {
     CO_TRY(out.root, co_await check_out(url, keep_git_dir));

@@ -2,6 +2,7 @@
 // new directory. Archives are extracted in the sandbox of panal-unpack.
 #pragma once
 #include "builder/build_client.h"
+#include "builder/build_policy.h"
 #include "builder/workspace.h"
 
 namespace panal {
@@ -9,9 +10,9 @@ namespace panal {
 class ContextFetcher {
  public:
   // `client` is null for a classic build. Otherwise it provides the credentials for Git.
-  ContextFetcher(BuildDeps& deps, BuildWorkspace& workspace, BuildClient* client,
+  ContextFetcher(BuildDeps& deps, BuildWorkspace& workspace, BuildClient* client, const BuildPolicy* policy,
                  std::shared_ptr<CancelToken> cancel)
-      : deps_(deps), workspace_(workspace), client_(client), cancel_(std::move(cancel)) {}
+      : deps_(deps), workspace_(workspace), client_(client), policy_(policy), cancel_(std::move(cancel)) {}
 
   // Extracts a tar archive. BuildKit also accepts a Dockerfile in place of the archive.
   Task<Result<BuildContext>> read_body(Source body);
@@ -27,6 +28,7 @@ class ContextFetcher {
   BuildDeps& deps_;
   BuildWorkspace& workspace_;
   BuildClient* client_;
+  const BuildPolicy* policy_;
   std::shared_ptr<CancelToken> cancel_;
 };
 

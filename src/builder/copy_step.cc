@@ -191,6 +191,7 @@ Task<Result<CopySource>> CopyStep::check_out(std::string remote) {
 
 // Adds the download to the request as a new tree, and returns the source that names the file.
 Task<Result<CopySource>> CopyStep::download(std::string url) {
+  if (deps_.request.policy) CO_TRYV(deps_.request.policy->check_download());
   // For a URL without a file name, BuildKit uses a placeholder. The classic builder needs the destination to
   // name the file.
   std::string name = url_file_name(url);

@@ -1,9 +1,11 @@
 // The parameters of one build, as POST /build and the BuildKit frontend options provide them.
 #pragma once
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 
+#include "builder/build_policy.h"
 #include "image/index.h"
 #include "image/registry_auth.h"
 #include "model/container.h"
@@ -26,6 +28,7 @@ struct BuildRequest {
   bool allow_host_network = false;            // the client granted the network.host entitlement
   HostConfig host;                            // limits and options for RUN containers
   std::map<std::string, RegistryAuth> auths;  // by registry, from X-Registry-Config
+  std::shared_ptr<const BuildPolicy> policy;  // null for a client that may build anything
 };
 
 }  // namespace panal

@@ -101,7 +101,7 @@ std::string RunMounts::cache_directory_key(const RunMount& mount) const {
   const std::string cache_namespace = deps_.arguments.provided("BUILDKIT_CACHE_MOUNT_NS").value_or("");
   if (!cache_namespace.empty()) id = cache_namespace + "/" + id;
   // The key is the first 32 hex digits of the ID's digest, after "sha256:".
-  return layers_.sha256(id).substr(7, 32);
+  return layers_.sha256(scoped_key(deps_.request.policy.get(), id)).substr(7, 32);
 }
 
 // Acquires each cache of the instruction once, with the sharing mode of its first mount. All instructions

@@ -59,10 +59,16 @@ bool StageImage::is_cache_source(const std::string& id) const {
   return false;
 }
 
+static std::string step_key_of_user(const StageDeps& deps, const std::string& key) {
+  const BuildPolicy* policy = deps.request.policy.get();
+  return policy && !key.empty() ? deps.engine.layers.sha256(scoped_key(policy, key)) : key;
+}
+
 // Makes the step image with this key the current one, and returns false if there is none that this build may
 // reuse.
 bool StageImage::try_local_cache(const std::string& key) {
-  const std::string id = StepCache(deps_.engine.loop, deps_.engine.images).find(id_, key, platform_);
+  const std::string id =
+      StepCache(deps_.engine.loop, deps_.engine.images).find(id_, step_key_of_user(deps_, key), platform_);
   if (id.empty()) return false;
   // A key is derived from the history text, which is the same for `ENV A=1 B=2` and `ENV A="1 B=2"`.
   const ContainerConfig& cached = deps_.engine.images.catalog().get(id)->config;
@@ -156,7 +162,7 @@ Result<ImageCommitOptions> StageImage::commit_options(const Step& step) const {
   options.config = draft_.config;
   options.author = draft_.author;
   options.created_by = step.created_by;
-  options.build_key = step.key;
+  options.build_key = step_key_of_user(deps_, step.key);
   options.platform = platform_;
   return options;
 }
@@ -184,7 +190,11 @@ Task<Result<>> StageImage::commit(Step step, LayerProducer write_layer) {
 
 Task<Result<>> StageImage::commit_with_late_key(BuildStepKeyProvider step, LayerProducer write_layer) {
   CO_TRY(ImageCommitOptions options, commit_options({}));
-  options.late_step_key = std::move(step);
+  options.late_step_key = [this, &step]() -> Task<Result<BuildStepKey>> {
+    CO_TRY(BuildStepKey late, co_await step());
+    late.key = step_key_of_user(deps_, late.key);
+    co_return late;
+  };
   co_return co_await commit_new_step(std::move(options), std::move(write_layer));
 }
 

@@ -29,6 +29,7 @@ std::span<const CommandTable> all_commands() {
       migrate_commands(),
       backup_commands(),
       alert_commands(),
+      user_commands(),
       ui_commands(),
       doctor_commands(),
       ingress_commands(),
@@ -55,6 +56,7 @@ std::string_view group_description(std::string_view group) {
       {"secret", "Manage secrets, such as passwords and keys, for services"},
       {"config", "Manage configuration files for services"},
       {"backup", "Back up everything to another place, and restore it"},
+      {"user", "Give people and pipelines limited access"},
       {"alerts", "Send problems to a chat, a phone or a mailbox"},
       {"migrate", "Switch from Docker to Panal, and back"},
   };

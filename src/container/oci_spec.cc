@@ -37,6 +37,10 @@ bool is_known_capability(const std::string& name) {
   return normalized == "ALL" || std::ranges::find(kCapabilities, normalized) != kCapabilities.end();
 }
 
+bool is_default_capability(const std::string& name) {
+  return std::ranges::count(kDefaultCapabilities, normalize_capability(name)) > 0;
+}
+
 std::vector<std::string> capability_set(const HostConfig& host,
                                         const std::vector<std::string>& daemon_capabilities) {
   std::set<std::string> out;

@@ -69,6 +69,7 @@ std::optional<std::string> env_value(const std::vector<std::string>& env, const 
 std::vector<std::string> process_env(const Container& c, const ResolvedUser& user,
                                      const std::vector<std::string>& extra_env = {}, bool tty = false);
 bool is_known_capability(const std::string& name);
+bool is_default_capability(const std::string& name);
 // Applies --privileged, --cap-add and --cap-drop to Docker's default capabilities. The result contains only
 // capabilities that the daemon has.
 std::vector<std::string> capability_set(const HostConfig& host,

@@ -58,7 +58,8 @@ Daemon::Daemon(DaemonDeps deps)
       signals_(deps_.loop, open_signal_fd()),
       monitoring_(deps_.loop, deps_.options, deps_.api.deps()),
       web_crypto_(make_openssl_web_crypto()),
-      certificates_(certificate_deps(deps_.api.deps(), *web_crypto_)) {
+      certificates_(certificate_deps(deps_.api.deps(), *web_crypto_)),
+      access_(deps_.loop, deps_.options, deps_.recovery.documents(), deps_.api) {
   add_ingress_settings_routes(deps_.api, certificates_);
 }
 
@@ -81,6 +82,7 @@ Task<Result<>> Daemon::start_services() {
   CO_TRYV(co_await deps_.networks.setup(has_running_containers));
   deps_.dns_servers.take_over(deps_.supervisor);
   co_await deps_.api.deps().images.recover();
+  access_.restore_read_socket();
   const DaemonOptions& options = deps_.options;
   // Without live-restore, the containers that still run are stopped with this timeout.
   CO_TRYV(co_await deps_.containers.adopt(
@@ -93,6 +95,7 @@ Task<Result<>> Daemon::start_services() {
   monitoring_.start();
   CO_TRYV(deps_.recovery.start());
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
+  access_.start();
   co_return Result<>{};
 }
 
@@ -137,6 +140,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   log::info("stopping", {{"signal", signal}});
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
+  access_.stop();
   monitoring_.stop();
   deps_.recovery.stop();
   certificates_.stop();

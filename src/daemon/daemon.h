@@ -3,6 +3,7 @@
 // systemd.
 #pragma once
 #include "api/api.h"
+#include "daemon/access_services.h"
 #include "daemon/listeners.h"
 #include "daemon/monitoring.h"
 #include "node/http_ingress/certificates.h"
@@ -55,6 +56,7 @@ class Daemon {
   Monitoring monitoring_;
   const std::unique_ptr<WebCrypto> web_crypto_;
   IngressCertificates certificates_;
+  AccessServices access_;
   Scope scope_;
   ApiListeners listeners_;
   std::optional<Error> start_error_;

@@ -36,7 +36,7 @@ Task<HostFacts> Monitoring::collect_facts() {
 // Makes one attempt to serve the metrics on `metrics-addr`. As in Docker, an empty host means all addresses,
 // and a name means its first address, preferably IPv4.
 Task<Result<>> Monitoring::listen() {
-  CO_TRY(const HostPort address, parse_metrics_address(options_.metrics_addr));
+  CO_TRY(const HostPort address, parse_listen_address("metrics-addr", options_.metrics_addr));
   std::vector<std::string> hosts = {address.host};
   if (address.host.empty()) {
     hosts = {"::", "0.0.0.0"};

@@ -24,7 +24,7 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
 
 Result<> RecoveryServices::start() {
   TRYV(documents_.load());
-  deps_.problems->add_more = [this](DoctorReport& report) { add_problems(report); };
+  deps_.problems->more_checks.emplace_back([this](DoctorReport& report) { add_problems(report); });
   scope_.spawn(documents_.hand_over_to_swarm(stop_));
   backups_.start(scope_, stop_);
   alerts_.start(scope_, stop_);

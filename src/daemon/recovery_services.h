@@ -18,6 +18,7 @@ class RecoveryServices {
   Result<> start();
   // Interrupts all work, which the next leader repeats.
   void stop() { stop_.cancel(); }
+  Documents& documents() { return documents_; }
 
  private:
   Task<DoctorReport> list_problems();

@@ -120,7 +120,7 @@ Task<Result<>> start_upgrade(UpgradeScript script, ApiDeps& deps, Call& call) {
 void add_upgrade_routes(Api& api, AsioLoop& loop, const std::string& program_dir) {
   const UpgradeScript script{loop, program_dir + "/setup/node-upgrade"};
   const auto add = [&](const char* method, const char* pattern, auto handler) {
-    api.route(method, pattern, std::bind_front(handler, script), RouteScope::kSwarmNodes);
+    api.route(method, pattern, Access::kAdmin, std::bind_front(handler, script), RouteScope::kSwarmNodes);
   };
   add("PUT", "/panal/nodes/{}/release", receive_release);
   add("GET", "/panal/nodes/{}/upgrade", report_upgrade);

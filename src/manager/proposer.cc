@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "access/command_policy.h"
 #include "io/dial_error.h"
 #include "manager/leader_errors.h"
 #include "store/rules.h"
@@ -94,9 +95,19 @@ Task<Result<std::string>> Proposer::on_propose(std::string bytes) {
   co_return std::to_string(raft_.store().index);
 }
 
+// The manager that has built the command may not have known the latest grants.
+static Result<> reauthorize(const Store& store, Command& command) {
+  const auto& documents = store.cluster.documents;
+  const bool depends_on_users = documents.contains(UserDocument::kDocument) &&
+                                std::ranges::count(command.changes, Kind::kService, &Change::kind) > 0;
+  if (command.author.user.empty() && !depends_on_users) return {};
+  return access::authorize_command(store, access::read_users(documents), command);
+}
+
 // The reference check is valid only after all conflicting writes are applied, including those of the previous
 // leader, so this first waits for them.
 Task<Result<>> Proposer::commit(Command command) {
+  CO_TRYV(reauthorize(raft_.store(), command));
   References references = references_of(raft_.store(), command);
   // A command that both adds and removes a reference conflicts with all others that have it.
   const auto claim_exclusively = [&references](const char* reference) {

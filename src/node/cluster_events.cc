@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/stack.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -22,6 +23,11 @@ std::string event_name(const Node& n) { return n.spec.name.empty() ? n.descripti
 std::string event_name(const Service& s) { return s.spec.name; }
 std::string event_name(const ClusterNetwork& n) { return n.network.name; }
 std::string event_name(const SecretObject& s) { return s.name; }
+
+std::string event_stack(const Node&) { return ""; }
+std::string event_stack(const Service& s) { return stack_of(s.spec.labels); }
+std::string event_stack(const ClusterNetwork& n) { return stack_of(n.network.labels); }
+std::string event_stack(const SecretObject& s) { return stack_of(s.labels); }
 
 void add_changes(Attributes& attributes, const Node& before, const Node& after) {
   // The role changes when the node gets or loses its Raft ID, which is later than the user's request.
@@ -90,6 +96,7 @@ void append_event(const std::map<std::string, T>& table, const Replaced& change,
   } else {
     return;
   }
+  event.stack = event_stack(after != table.end() ? after->second : *before);
   out.push_back(std::move(event));
 }
 
@@ -173,6 +180,8 @@ std::vector<EngineEvent> cluster_events(const Store& store) {
     if (change.kind == Kind::kConfig) append_event(store.configs, change, out);
     if (change.kind == Kind::kVolume) append_volume_events(store, change, out);
   }
+  if (!store.replaced_by.empty())
+    for (EngineEvent& event : out) event.attributes["user"] = store.replaced_by;
   return out;
 }
 

@@ -30,7 +30,8 @@ FLOORS = {
     "dockerfile": _LOW + _MIDDLE,
     "engine": _LOW + ["container", "image", "network", "dockerfile", "swarm"],
     "ca": _LOW + _MIDDLE + ["swarm"],
-    "manager": _LOW + _MIDDLE + ["swarm", "ca"],
+    "access": _LOW + _MIDDLE + ["swarm"],
+    "manager": _LOW + _MIDDLE + ["swarm", "ca", "access"],
     "agent": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager"],
     "node": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent"],
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
@@ -40,7 +41,7 @@ FLOORS = {
     "builder": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats, network for addresses
     "sys": _LOW + ["raft", "image", "network", "filetree"],
-    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "manager", "agent", "node", "doctor", "recovery", "builder"],
+    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "recovery", "builder"],
     "compose": ["base", "model"],
     "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone

@@ -6,6 +6,7 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/cluster/paths.h"
+#include "api/cluster/swarm_writer.h"
 #include "api/plugins.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
@@ -126,29 +127,29 @@ static Result<NodeSpec> parse_node_spec(Json json) {
 }
 
 static Task<Result<>> handle_update_node(ApiDeps& deps, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   CO_TRY(const uint64_t version, parse_version_param(call.request(), "node"));
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const NodeSpec spec, parse_node_spec(json));
   const std::string name = resolve_self(deps, call.arg());
-  CO_TRYV(co_await propose_with_retry(deps, *manager, control::update_node, name, version, spec));
+  CO_TRYV(co_await writer.propose(control::update_node, name, version, spec));
   co_return co_await call.reply(200);
 }
 
 static Task<Result<>> handle_remove_node(ApiDeps& deps, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   const std::string name = resolve_self(deps, call.arg());
   const auto mode =
       call.request().flag("force") ? control::NodeRemoval::kForce : control::NodeRemoval::kIfDown;
-  CO_TRYV(co_await propose_with_retry(deps, *manager, control::remove_node, name, mode));
+  CO_TRYV(co_await writer.propose(control::remove_node, name, mode));
   co_return co_await call.reply(200);
 }
 
 void add_node_routes(Api& api) {
-  api.route("GET", "/nodes", handle_list_nodes);
-  api.route("GET", "/nodes/{}", handle_inspect_node);
-  api.route("POST", "/nodes/{}/update", handle_update_node);
-  api.route("DELETE", "/nodes/{}", handle_remove_node);
+  api.route("GET", "/nodes", Access::kShared, handle_list_nodes);
+  api.route("GET", "/nodes/{}", Access::kShared, handle_inspect_node);
+  api.route("POST", "/nodes/{}/update", Access::kAdmin, handle_update_node);
+  api.route("DELETE", "/nodes/{}", Access::kAdmin, handle_remove_node);
 }
 
 }  // namespace panal

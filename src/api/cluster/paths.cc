@@ -63,6 +63,6 @@ static Task<Result<>> handle_paths(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200, encode_json(paths));
 }
 
-void add_path_routes(Api& api) { api.route("GET", "/panal/paths", handle_paths); }
+void add_path_routes(Api& api) { api.route("GET", "/panal/paths", Access::kOverview, handle_paths); }
 
 }  // namespace panal

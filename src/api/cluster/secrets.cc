@@ -1,5 +1,7 @@
 // Handles /secrets and /configs. Both store the same kind of object, but the API never returns a secret's
 // data.
+#include "access/object_policy.h"
+#include "api/access/gate.h"
 #include "api/body.h"
 #include "api/cluster/secret_request.h"
 #include "api/cluster/swarm_writer.h"
@@ -21,12 +23,13 @@ static Json secret_json(Kind kind, const SecretObject& secret) {
 static Task<Result<>> handle_list_secrets(ApiDeps& deps, Call& call, Kind kind) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"id", "label", "name", "names"}));
+  const access::Rights rights = rights_of(deps, call.user);
   JsonArray out;
   for (const auto& [id, secret] : control::secret_table(manager->store(), kind)) {
     const bool is_match = filters.matches_prefix("id", id) && filters.matches_prefix("name", secret.name) &&
                           filters.matches_exactly("names", secret.name) &&
                           filters.matches_labels("label", secret.labels);
-    if (is_match) out.push_back(secret_json(kind, secret));
+    if (is_match && rights.sees(secret.labels, secret.name)) out.push_back(secret_json(kind, secret));
   }
   co_return co_await call.reply_json(200, out);
 }
@@ -40,6 +43,8 @@ static Task<Result<>> handle_inspect_secret(ApiDeps& deps, Call& call, Kind kind
 static Task<Result<>> handle_create_secret(ApiDeps& deps, Call& call, Kind kind) {
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   CO_TRY(const auto request, co_await read_body_as<SecretRequest>(call));
+  call.object = request.spec.name;
+  CO_TRYV(access::check_new_name(writer.rights(), name_of(kind), request.spec.name, request.spec.labels));
   CO_TRY(const Command command, co_await writer.propose(control::create_secret, kind, request.spec));
   // The first change of the command creates the object.
   co_return co_await call.reply_json(201, JsonObject{{"ID", command.changes.front().id}});
@@ -82,11 +87,12 @@ void add_secret_routes(Api& api) {
     const auto bind = [kind](auto handler) {
       return [kind, handler](ApiDeps& deps, Call& call) { return handler(deps, call, kind); };
     };
-    api.route("GET", base, bind(handle_list_secrets));
-    api.route("POST", base + "/create", bind(handle_create_secret));
-    api.route("GET", base + "/{}", bind(handle_inspect_secret));
-    api.route("POST", base + "/{}/update", bind(handle_update_secret));
-    api.route("DELETE", base + "/{}", [kind, removed](ApiDeps& deps, Call& call) {
+    const Subject subject = kind == Kind::kSecret ? Subject::kSecret : Subject::kConfig;
+    api.route("GET", base, Access::kRead, bind(handle_list_secrets));
+    api.route("POST", base + "/create", Access::kDeploy, bind(handle_create_secret));
+    api.route("GET", base + "/{}", {Access::kRead, subject}, bind(handle_inspect_secret));
+    api.route("POST", base + "/{}/update", {Access::kDeploy, subject}, bind(handle_update_secret));
+    api.route("DELETE", base + "/{}", {Access::kDeploy, subject}, [kind, removed](ApiDeps& deps, Call& call) {
       return handle_remove_secret(deps, call, kind, *removed);
     });
   }

@@ -337,8 +337,8 @@ static Task<Result<>> task_logs(ApiDeps& deps, Call& call) {
 }
 
 void add_service_log_routes(Api& api) {
-  api.route("GET", "/services/{}/logs", service_logs);
-  api.route("GET", "/tasks/{}/logs", task_logs);
+  api.route("GET", "/services/{}/logs", {Access::kLogs, Subject::kService}, service_logs);
+  api.route("GET", "/tasks/{}/logs", {Access::kLogs, Subject::kTask}, task_logs);
   api.deps().swarm.transport().serve_stream(
       "/panal.Node/Logs", {"manager"},
       [&deps = api.deps()](Peer, RpcStream& stream) { return serve_task_log(deps, stream); });

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "access/service_policy.h"
 #include "agent/volumes/operations.h"
 #include "api/cluster/service_image.h"
 #include "api/cluster/spec_view.h"
@@ -98,6 +99,9 @@ Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequ
     return !writer.store().indexes.services_by_name(name).empty();
   };
   if (spec.name.empty()) spec.name = random_name(deps.entropy, is_taken);
+  writer.call().object = spec.name;
+  // This precedes the validation, whose errors could describe the objects of other stacks.
+  CO_TRYV(access::admit_service(writer.rights(), spec, /*current=*/nullptr));
   CO_TRY(Service service, control::new_service(writer.context(), std::move(spec)));
   CO_TRY(service.registry_auth, registry_auth_header(request));
 
@@ -148,12 +152,14 @@ Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpR
   CO_TRY(const Service* found, writer.find_service(name));
   // The service is copied, because the store can change while this handler is suspended.
   const Service before = *found;
+  writer.call().object = before.spec.name;
 
   std::vector<std::string> warnings;
   // A rollback has no spec.
   if (update.spec) {
     CO_TRY(update.spec, parse_updated_spec(writer.context(), body, before));
     if (complete) complete(*update.spec);
+    CO_TRYV(access::admit_service(writer.rights(), *update.spec, &before));
     warnings = spec_warnings(deps, writer.store(), *update.spec);
     CO_TRYV(check_http_routes(deps, writer.store(), *update.spec, &before, warnings));
     CO_TRYV(check_volume_namesakes(deps, writer.store(), *update.spec));

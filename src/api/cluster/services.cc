@@ -1,4 +1,5 @@
 // Handles /services. POST /services/{id}/rebalance and the field RebalanceStatus are Panal extensions.
+#include "api/access/gate.h"
 #include "api/body.h"
 #include "api/cluster/job_status.h"
 #include "api/cluster/service_writes.h"
@@ -73,6 +74,7 @@ static Task<Result<>> handle_list_services(ApiDeps& deps, Call& call) {
   CO_TRY(Filters filters, Filters::parse(call.request(), {"id", "label", "mode", "name", "runtime"}));
   CO_TRYV(filters.restrict_to("mode", {"replicated", "global", "replicated-job", "global-job"}));
   track_stack_listing(deps, call, filters);
+  const access::Rights rights = rights_of(deps, call.user);
   JsonArray out;
   for (const auto& [id, service] : manager->store().services) {
     const bool is_match = filters.matches_prefix("id", id) &&
@@ -80,7 +82,8 @@ static Task<Result<>> handle_list_services(ApiDeps& deps, Call& call) {
                           filters.matches_exactly("mode", mode_name(service.spec.mode)) &&
                           filters.matches_exactly("runtime", "container") &&
                           filters.matches_labels("label", service.spec.labels);
-    if (is_match) out.push_back(service_json(*manager, service, call.request().flag("status")));
+    if (is_match && rights.sees(service))
+      out.push_back(service_json(*manager, service, call.request().flag("status")));
   }
   co_return co_await call.reply_json(200, out);
 }
@@ -125,12 +128,12 @@ static Task<Result<>> handle_remove_service(ApiDeps& deps, Call& call) {
 }
 
 void add_service_routes(Api& api) {
-  api.route("GET", "/services", handle_list_services);
-  api.route("POST", "/services/create", handle_create_service);
-  api.route("GET", "/services/{}", handle_inspect_service);
-  api.route("POST", "/services/{}/update", handle_update_service);
-  api.route("DELETE", "/services/{}", handle_remove_service);
-  api.route("POST", "/services/{}/rebalance", handle_rebalance_service);
+  api.route("GET", "/services", Access::kRead, handle_list_services);
+  api.route("POST", "/services/create", Access::kDeploy, handle_create_service);
+  api.route("GET", "/services/{}", {Access::kRead, Subject::kService}, handle_inspect_service);
+  api.route("POST", "/services/{}/update", {Access::kDeploy, Subject::kService}, handle_update_service);
+  api.route("DELETE", "/services/{}", {Access::kDeploy, Subject::kService}, handle_remove_service);
+  api.route("POST", "/services/{}/rebalance", {Access::kDeploy, Subject::kService}, handle_rebalance_service);
 }
 
 }  // namespace panal

@@ -286,14 +286,14 @@ static Task<Result<>> handle_update_addresses(ApiDeps& deps, Call& call) {
 }
 
 void add_swarm_routes(Api& api) {
-  api.route("GET", "/swarm", handle_inspect_swarm);
-  api.route("POST", "/swarm/init", handle_init);
-  api.route("POST", "/swarm/join", handle_join);
-  api.route("POST", "/swarm/leave", handle_leave);
-  api.route("POST", "/swarm/update", handle_update_swarm);
-  api.route("GET", "/swarm/unlockkey", handle_get_unlock_key);
-  api.route("POST", "/swarm/unlock", handle_unlock);
-  api.route("POST", "/swarm/addresses", handle_update_addresses);
+  api.route("GET", "/swarm", Access::kShared, handle_inspect_swarm);
+  api.route("POST", "/swarm/init", Access::kAdmin, handle_init);
+  api.route("POST", "/swarm/join", Access::kAdmin, handle_join);
+  api.route("POST", "/swarm/leave", Access::kAdmin, handle_leave);
+  api.route("POST", "/swarm/update", Access::kAdmin, handle_update_swarm);
+  api.route("GET", "/swarm/unlockkey", Access::kAdmin, handle_get_unlock_key);
+  api.route("POST", "/swarm/unlock", Access::kAdmin, handle_unlock);
+  api.route("POST", "/swarm/addresses", Access::kAdmin, handle_update_addresses);
 }
 
 }  // namespace panal

@@ -1,5 +1,7 @@
 #include "api/cluster/swarm_writer.h"
 
+#include "access/command_policy.h"
+#include "api/access/user_directory.h"
 #include "swarm/control/lookup.h"
 
 namespace panal {
@@ -12,12 +14,16 @@ Task<Result<SwarmWriter>> SwarmWriter::open(ApiDeps& deps, Call& call) {
 SwarmWriter::SwarmWriter(ApiDeps& deps, Call& call, ManagerPtr manager)
     : deps_(deps), call_(call), manager_(std::move(manager)) {}
 
+access::Rights SwarmWriter::rights() const { return {call_.user, deps_.users->current(), &store()}; }
+
 Result<const Service*> SwarmWriter::find_service(const std::string& name) const {
-  return control::find_service(store(), name);
+  return rights().find_service(store(), name);
 }
 
 Result<const SecretObject*> SwarmWriter::find_secret(Kind kind, const std::string& name) const {
-  return control::find_secret(store(), kind, name);
+  auto found = control::find_secret(store(), kind, name);
+  if (!found || rights().sees((*found)->labels, (*found)->name)) return found;
+  return fail(Code::kNotFound, std::string(name_of(kind)) + " " + name + " not found");
 }
 
 Task<Result<Command>> SwarmWriter::propose(CommandBuilder build) {
@@ -31,7 +37,25 @@ Task<Result<Command>> SwarmWriter::propose(CommandBuilder build) {
   co_return command;
 }
 
+// Returns the name of the object in the command's first change, or an empty string.
+static std::string changed_name(const Store& store, const Command& command) {
+  if (command.changes.empty()) return "";
+  const Change& change = command.changes.front();
+  const Service* service = change.object ? std::get_if<Service>(&*change.object) : store.service(change.id);
+  if (service) return service->spec.name;
+  if (change.kind != Kind::kSecret && change.kind != Kind::kConfig) return "";
+  const auto& stored = control::secret_table(store, change.kind);
+  return stored.contains(change.id) ? stored.at(change.id).name : "";
+}
+
 Result<Command> SwarmWriter::sign(Command command) {
+  command.author.user = call_.user_name();
+  // The audit log names the object, although the request may have its ID.
+  if (std::string name = changed_name(store(), command);
+      !name.empty() && !trial_ && !command.author.restored_revision)
+    call_.object = std::move(name);
+  if (call_.user || deps_.users->has_users())
+    TRYV(access::authorize_command(store(), deps_.users->current(), command));
   if (!trial_ && !deployment_) deployment_ = find_deployment(command);
   command.author.deployment = deployment_.value_or("");
   if (!command.author.deployment.empty()) TRYV(check_swarm_id(command.author.deployment));
@@ -73,7 +97,8 @@ void track_stack_listing(ApiDeps& deps, const Call& call, const Filters& filters
   if (call.request().flag("status") || call.request().headers.contains(kDeploymentHeader)) return;
   for (const std::string& label : filters.get("label"))
     if (label.starts_with(kStackLabel + "="))
-      deps.deployments->on_stack_listed("", label.substr(kStackLabel.size() + 1), deps.loop.now());
+      deps.deployments->on_stack_listed(call.user_name(), label.substr(kStackLabel.size() + 1),
+                                        deps.loop.now());
 }
 
 }  // namespace panal

@@ -1,6 +1,7 @@
-// Commits the commands of one request, and names their author. In a dry run, it applies them to a copy of the
-// store instead, so that a preview runs the same code as the request.
+// Commits the commands of one request, once it has authorized them and named their author. In a dry run, it
+// applies them to a copy of the store instead, so that a preview runs the same code as the request.
 #pragma once
+#include "access/rights.h"
 #include "api/cluster/common.h"
 
 namespace panal {
@@ -15,12 +16,16 @@ class SwarmWriter {
   void begin_dry_run() { trial_ = std::make_unique<Store>(manager_->store().copy_without_tasks()); }
 
   ApiDeps& deps() const { return deps_; }
-  const Call& call() const { return call_; }
+  Call& call() const { return call_; }
   Manager& manager() const { return *manager_; }
   const Store& store() const { return trial_ ? *trial_ : manager_->store(); }
   // Like control_context().
   control::Context context() const { return control_context(deps_, *manager_, &store()); }
 
+  // Do not keep them across a co_await.
+  access::Rights rights() const;
+
+  // Neither finds an object that the user does not see.
   Result<const Service*> find_service(const std::string& name) const;
   Result<const SecretObject*> find_secret(Kind kind, const std::string& name) const;
 
@@ -31,7 +36,7 @@ class SwarmWriter {
                                 const Args&... args) {
     return propose([build, &args...](const auto& context) { return build(context, args...); });
   }
-  // Sets the command's author, for a caller that proposes it by itself.
+  // Authorizes the command and sets its author, for a caller that proposes it by itself.
   Result<Command> sign(Command command);
 
  private:

@@ -1,6 +1,7 @@
 // Handles /tasks.
 #include <algorithm>
 
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/cluster/common.h"
 #include "api/cluster/job_status.h"
@@ -181,16 +182,17 @@ static Task<Result<>> handle_list_tasks(ApiDeps& deps, Call& call) {
     if (const auto node = control::find_node(manager->store(), resolve_self(deps, name));
         !node && node.error().code == Code::kNotFound)
       if (manager->store().indexes.tasks_by_node(name).empty()) co_return std::unexpected(node.error());
+  const access::Rights rights = rights_of(deps, call.user);
   Index::Ids service_tasks;  // a service filter avoids a scan of all tasks
   for (const auto& name : filters.get("service")) {
-    CO_TRY(const Service* service, control::find_service(manager->store(), name));
+    CO_TRY(const Service* service, rights.find_service(manager->store(), name));
     const auto& tasks = manager->store().indexes.tasks_by_service(service->meta.id);
     service_tasks.insert(tasks.begin(), tasks.end());
   }
   CO_TRY(const auto states, desired_states(filters));
   JsonArray out;
   const auto add_if_matching = [&](const std::string& id, const ClusterTask& task) {
-    if (is_attachment(task)) return;
+    if (is_attachment(task) || !rights.sees(task)) return;
     const Service* service = manager->store().service(task.service_id);
     const std::string name =
         task.service_name + "." + (task.slot ? std::to_string(task.slot) : task.node_id) + "." + id;
@@ -220,8 +222,8 @@ static Task<Result<>> handle_inspect_task(ApiDeps& deps, Call& call) {
 }
 
 void add_task_routes(Api& api) {
-  api.route("GET", "/tasks", handle_list_tasks);
-  api.route("GET", "/tasks/{}", handle_inspect_task);
+  api.route("GET", "/tasks", Access::kRead, handle_list_tasks);
+  api.route("GET", "/tasks/{}", {Access::kRead, Subject::kTask}, handle_inspect_task);
 }
 
 }  // namespace panal

@@ -1,6 +1,7 @@
 // The container endpoints that list, inspect, update, remove and prune containers or change their state.
 #include <algorithm>
 
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/containers/view.h"
@@ -124,6 +125,7 @@ static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
   const int64_t limit = parse_int(call.request().param("limit", "0")).value_or(0);
   // As in Docker, a limit or a status filter also selects stopped containers.
   const bool all = call.request().flag("all") || limit > 0 || filters.has("status");
+  const auto is_visible = [&](const Container& c) { return sees_container(rights_of(deps, call.user), c); };
   std::vector<LivePtr> found;
   std::optional<Container> copy;
   for (const auto& [id, live] : deps.containers.all()) {
@@ -132,11 +134,12 @@ static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
     if (filters.has("is-task") &&
         (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") != c.managed_by_swarm)
       continue;
-    if (matches_filters(deps, filters, c)) found.push_back(live);
+    if (matches_filters(deps, filters, c) && is_visible(c)) found.push_back(live);
   }
   for (const char* key : {"before", "since"})
     for (const auto& name : filters.get(key)) {
       CO_TRY(const LivePtr boundary, deps.containers.find(name));
+      if (!is_visible(boundary->record)) co_return fail(Code::kNotFound, "No such container: " + name);
       std::erase_if(found, [&](const LivePtr& l) {
         return std::string(key) == "before" ? l->record.created >= boundary->record.created
                                             : l->record.created <= boundary->record.created;
@@ -318,19 +321,27 @@ static Task<Result<>> handle_resize(ApiDeps& deps, Call& call) {
 
 void add_container_routes(Api& api) {
   // Inspect and remove use "{*}", because the name of a legacy link contains a slash.
-  api.route("GET", "/containers/json", handle_list_containers);
-  api.route("POST", "/containers/prune", prune_containers);
-  api.route("GET", "/containers/{*}/json", handle_inspect_container, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/start", handle_start, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/stop", handle_stop, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/restart", handle_restart, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/kill", handle_kill, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/pause", handle_pause, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/unpause", handle_unpause, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/update", handle_update_container, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/rename", handle_rename, RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/resize", handle_resize, RouteScope::kSwarmTasks);
-  api.route("DELETE", "/containers/{*}", handle_remove_container, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/json", Access::kRead, handle_list_containers);
+  api.route("POST", "/containers/prune", Access::kAdmin, prune_containers);
+  api.route("GET", "/containers/{*}/json", {Access::kRead, Subject::kContainer}, handle_inspect_container,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/start", Access::kAdmin, handle_start, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/stop", {Access::kControl, Subject::kContainer}, handle_stop,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/restart", {Access::kControl, Subject::kContainer}, handle_restart,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/kill", {Access::kControl, Subject::kContainer}, handle_kill,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/pause", {Access::kControl, Subject::kContainer}, handle_pause,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/unpause", {Access::kControl, Subject::kContainer}, handle_unpause,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/update", Access::kAdmin, handle_update_container,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/rename", Access::kAdmin, handle_rename, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/resize", {Access::kControl, Subject::kContainer}, handle_resize,
+            RouteScope::kSwarmTasks);
+  api.route("DELETE", "/containers/{*}", Access::kAdmin, handle_remove_container, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

@@ -215,7 +215,7 @@ static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
 }
 
 void add_container_create_route(Api& api) {
-  api.route("POST", "/containers/create", handle_create_container);
+  api.route("POST", "/containers/create", Access::kAdmin, handle_create_container);
 }
 
 }  // namespace panal

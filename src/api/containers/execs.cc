@@ -1,6 +1,7 @@
 // The exec endpoints, which start a process in a running container and connect the client to it.
 #include <signal.h>
 
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/containers/streams.h"
@@ -54,10 +55,13 @@ static Task<Result<>> handle_create_exec(ApiDeps& deps, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(auto body, from_json<ExecBody>(json));
   CO_TRYV(decode_detach_keys(body.keys));  // The keys are stored as text, and decoded again at the start.
+  if (const auto rights = rights_of(deps, call.user); body.config.privileged && rights.is_limited())
+    co_return rights.deny_without_admin("a privileged exec");
   const Execs::Attach attach{body.attach_stdin, body.attach_stdout, body.attach_stderr};
   CO_TRY(const ExecPtr exec, co_await deps.containers.execs().create(live, std::move(body.config), attach));
   set_console_size(*exec, body.console);
   exec->detach_keys = body.keys;
+  exec->creator = call.user_name();
   co_return co_await call.reply_json(201, JsonObject{{"Id", qualified_exec_id(call, exec->id)}});
 }
 
@@ -218,11 +222,16 @@ static Task<Result<>> handle_resize_exec(ApiDeps& deps, Call& call) {
 }
 
 void add_exec_routes(Api& api) {
-  api.route("POST", "/containers/{}/exec", handle_create_exec, RouteScope::kSwarmTasks);
-  api.route("POST", "/exec/{}/start", handle_start_exec, RouteScope::kSwarmTasks);
-  api.route("GET", "/exec/{}/ws", start_over_websocket, RouteScope::kSwarmTasks);
-  api.route("GET", "/exec/{}/json", handle_inspect_exec, RouteScope::kSwarmTasks);
-  api.route("POST", "/exec/{}/resize", handle_resize_exec, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/exec", {Access::kControl, Subject::kContainer}, handle_create_exec,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/exec/{}/start", {Access::kControl, Subject::kExec}, handle_start_exec,
+            RouteScope::kSwarmTasks);
+  api.route("GET", "/exec/{}/ws", {Access::kControl, Subject::kExec}, start_over_websocket,
+            RouteScope::kSwarmTasks);
+  api.route("GET", "/exec/{}/json", {Access::kControl, Subject::kExec}, handle_inspect_exec,
+            RouteScope::kSwarmTasks);
+  api.route("POST", "/exec/{}/resize", {Access::kControl, Subject::kExec}, handle_resize_exec,
+            RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

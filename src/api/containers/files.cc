@@ -78,11 +78,16 @@ static Task<Result<>> handle_diff(ApiDeps& deps, Call& call) {
 }
 
 void add_file_routes(Api& api) {
-  api.route("HEAD", "/containers/{}/archive", handle_stat_archive, RouteScope::kSwarmTasks);
-  api.route("GET", "/containers/{}/archive", handle_get_archive, RouteScope::kSwarmTasks);
-  api.route("PUT", "/containers/{}/archive", handle_put_archive, RouteScope::kSwarmTasks);
-  api.route("GET", "/containers/{}/export", handle_export, RouteScope::kSwarmTasks);
-  api.route("GET", "/containers/{}/changes", handle_diff, RouteScope::kSwarmTasks);
+  api.route("HEAD", "/containers/{}/archive", {Access::kControl, Subject::kContainer}, handle_stat_archive,
+            RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/archive", {Access::kControl, Subject::kContainer}, handle_get_archive,
+            RouteScope::kSwarmTasks);
+  api.route("PUT", "/containers/{}/archive", {Access::kControl, Subject::kContainer}, handle_put_archive,
+            RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/export", {Access::kControl, Subject::kContainer}, handle_export,
+            RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/changes", {Access::kControl, Subject::kContainer}, handle_diff,
+            RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

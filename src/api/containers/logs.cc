@@ -198,7 +198,8 @@ Task<Result<>> follow_log(ApiDeps& deps, LivePtr live, LogQuery query, std::func
 }
 
 void add_container_log_routes(Api& api) {
-  api.route("GET", "/containers/{}/logs", handle_logs, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/logs", {Access::kLogs, Subject::kContainer}, handle_logs,
+            RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

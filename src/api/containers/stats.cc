@@ -188,8 +188,10 @@ static Task<Result<>> handle_top(ApiDeps& deps, Call& call) {
 }
 
 void add_container_stats_routes(Api& api) {
-  api.route("GET", "/containers/{}/stats", handle_stats, RouteScope::kSwarmTasks);
-  api.route("GET", "/containers/{}/top", handle_top, RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/stats", {Access::kRead, Subject::kContainer}, handle_stats,
+            RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/top", {Access::kControl, Subject::kContainer}, handle_top,
+            RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

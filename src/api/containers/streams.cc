@@ -223,10 +223,12 @@ void add_container_stream_routes(Api& api) {
   const auto attach_with = [](AttachProtocol protocol) {
     return [protocol](ApiDeps& deps, Call& call) { return attach(deps, call, protocol); };
   };
-  api.route("POST", "/containers/{}/attach", attach_with(AttachProtocol::kStream), RouteScope::kSwarmTasks);
-  api.route("GET", "/containers/{}/attach/ws", attach_with(AttachProtocol::kWebSocket),
+  api.route("POST", "/containers/{}/attach", {Access::kControl, Subject::kContainer},
+            attach_with(AttachProtocol::kStream), RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{}/attach/ws", {Access::kControl, Subject::kContainer},
+            attach_with(AttachProtocol::kWebSocket), RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/wait", {Access::kRead, Subject::kContainer}, handle_wait,
             RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/wait", handle_wait, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

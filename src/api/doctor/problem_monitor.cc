@@ -193,7 +193,7 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
     check_volumes(Store(), reports.volumes, report);
   check_images(reports.images, report);
   check_http_ingress(reports.ingress, report);
-  add_more(report);
+  for (const auto& check : more_checks) check(report);
   return report;
 }
 
@@ -243,8 +243,8 @@ static Task<Result<>> handle_problems(ApiDeps& deps, Call& call) {
 }
 
 void add_doctor_routes(Api& api) {
-  api.route("GET", "/panal/doctor", handle_doctor);
-  api.route("GET", "/panal/problems", handle_problems);
+  api.route("GET", "/panal/doctor", Access::kOverview, handle_doctor);
+  api.route("GET", "/panal/problems", Access::kOverview, handle_problems);
 }
 
 }  // namespace panal

@@ -42,7 +42,7 @@ class ProblemMonitor {
   void stop() { stop_.cancel(); }
 
   // Adds the problems of backups and alerts to each list.
-  std::function<void(DoctorReport&)> add_more = [](DoctorReport&) {};
+  std::vector<std::function<void(DoctorReport&)>> more_checks;
 
  private:
   struct Reports {

@@ -93,8 +93,8 @@ static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
 }
 
 void add_ingress_report_routes(Api& api) {
-  api.route("GET", "/panal/ingress", handle_ingress_report);
-  api.route("POST", "/panal/ingress/preview", handle_ingress_preview);
+  api.route("GET", "/panal/ingress", Access::kOverview, handle_ingress_report);
+  api.route("POST", "/panal/ingress/preview", Access::kAdmin, handle_ingress_preview);
 }
 
 }  // namespace panal

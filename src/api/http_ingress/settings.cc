@@ -37,7 +37,7 @@ static Task<Result<>> handle_import_certificates(IngressCertificates& certificat
 
 void add_ingress_settings_routes(Api& api, IngressCertificates& certificates) {
   const auto route = [&](const char* method, const char* path, auto handle) {
-    api.route(method, path,
+    api.route(method, path, Access::kAdmin,
               [&certificates, handle](ApiDeps&, Call& call) { return handle(certificates, call); });
   };
   route("GET", "/panal/ingress/settings", handle_get_ingress_settings);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "api/access/build_policy.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/images/buildkit_builds.h"
@@ -179,6 +180,11 @@ Task<Result<>> stream_classic_build(ApiDeps& deps, Call& call, Build& build, boo
 // builder.
 Task<Result<>> handle_build(ApiDeps& deps, Call& call, BuildKitBuilds& buildkit) {
   CO_TRY(BuildRequest build_request, parse_build_request(call.request()));
+  build_request.policy = build_policy_of(deps, call);
+  call.is_audited = !build_request.policy;  // The policy records the build.
+  call.object = join(build_request.tags, ",");
+  // The user could neither see nor remove them.
+  if (build_request.policy) build_request.keep_containers = build_request.keep_failed_containers = false;
   if (call.request().param("version") == "2")
     co_return co_await buildkit.build(call, std::move(build_request));
   const bool quiet = build_request.quiet;
@@ -193,7 +199,7 @@ Task<Result<>> handle_build(ApiDeps& deps, Call& call, BuildKitBuilds& buildkit)
 Task<Result<>> cancel_build(BuildKitBuilds& buildkit, Call& call) {
   const std::string id = call.request().param("id");
   if (id.empty()) co_return fail(Code::kInvalid, "build ID not provided");
-  buildkit.cancel(id);
+  buildkit.cancel(call, id);
   co_return co_await call.reply(200);
 }
 
@@ -250,7 +256,9 @@ Task<Result<Stream*>> upgrade_to_http2(Call& call) {
 
 Task<Result<>> serve_buildkit_grpc(ApiDeps& deps, Call& call) {
   CO_TRY(Stream* const stream, co_await upgrade_to_http2(call));
-  co_await deps.buildkit.serve(*stream);
+  const BuildKitServer::Policy policy = build_policy_of(deps, call);
+  call.is_audited = !policy;
+  co_await deps.buildkit.serve(*stream, policy);
   co_return Result<>{};
 }
 
@@ -270,13 +278,13 @@ void add_build_routes(Api& api) {
     return find_service_images(deps.swarm, deps.images, deps.layers);
   };
   const auto buildkit = std::make_shared<BuildKitBuilds>(api.deps());
-  api.route("POST", "/build",
+  api.route("POST", "/build", Access::kDeploy,
             [buildkit](ApiDeps& deps, Call& call) { return handle_build(deps, call, *buildkit); });
-  api.route("POST", "/build/cancel",
+  api.route("POST", "/build/cancel", Access::kDeploy,
             [buildkit](ApiDeps&, Call& call) { return cancel_build(*buildkit, call); });
-  api.route("POST", "/build/prune", prune_build_cache);
-  api.route("POST", "/grpc", serve_buildkit_grpc);
-  api.route("POST", "/session", attach_buildkit_session);
+  api.route("POST", "/build/prune", Access::kAdmin, prune_build_cache);
+  api.route("POST", "/grpc", Access::kDeploy, serve_buildkit_grpc);
+  api.route("POST", "/session", Access::kDeploy, attach_buildkit_session);
 }
 
 }  // namespace panal

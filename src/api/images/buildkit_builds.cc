@@ -71,20 +71,22 @@ std::string aux_line(const char* id, Json value) {
 
 }  // namespace
 
-std::shared_ptr<BuildKitBuilds::Job> BuildKitBuilds::find_or_create_job(const std::string& id) {
+std::shared_ptr<BuildKitBuilds::Job> BuildKitBuilds::find_or_create_job(const Call& call,
+                                                                        const std::string& id) {
+  const std::pair key(call.user_name(), id);
   std::erase_if(jobs_, [](const auto& entry) { return entry.second.expired(); });
-  if (const auto it = jobs_.find(id); it != jobs_.end()) return it->second.lock();
+  if (const auto it = jobs_.find(key); it != jobs_.end()) return it->second.lock();
   const auto job = std::make_shared<Job>();
-  if (!id.empty()) jobs_[id] = job;
+  if (!id.empty()) jobs_[key] = job;
   return job;
 }
 
-void BuildKitBuilds::cancel(const std::string& id) {
-  if (const auto solve = find_or_create_job(id)->solve) solve->cancel();
+void BuildKitBuilds::cancel(const Call& call, const std::string& id) {
+  if (const auto solve = find_or_create_job(call, id)->solve) solve->cancel();
 }
 
 Task<Result<>> BuildKitBuilds::offer_upload(Call& call, std::string id) {
-  const auto job = find_or_create_job(id);
+  const auto job = find_or_create_job(call, id);
   if (job->upload) co_return fail(Code::kConflict, "the context of this build is already being uploaded");
   job->upload = call.body_source();
   job->changed.notify(deps_.loop);
@@ -118,8 +120,9 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
   solve_request.set_session(http_request.param("session"));
   CO_TRYV(add_exporter(http_request, request.tags, solve_request));
   add_options(request, solve_request);
-  CO_TRY(const BuildKitServer::SolvePtr solve, deps_.buildkit.register_solve(std::move(solve_request)));
-  const auto job = find_or_create_job(id);
+  CO_TRY(const BuildKitServer::SolvePtr solve,
+         deps_.buildkit.register_solve(std::move(solve_request), request.policy));
+  const auto job = find_or_create_job(call, id);
   job->solve = solve;
 
   if (request.remote.empty()) {

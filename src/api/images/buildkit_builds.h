@@ -16,7 +16,7 @@ class BuildKitBuilds {
   // Runs one build. `request` holds the parameters that both builders share.
   Task<Result<>> build(Call& call, BuildRequest request);
   // Handles POST /build/cancel. An unknown ID is not an error, because the build may have just finished.
-  void cancel(const std::string& id);
+  void cancel(const Call& call, const std::string& id);
 
  private:
   // The state shared by the requests with the same `buildid`: the build and its context upload.
@@ -27,7 +27,7 @@ class BuildKitBuilds {
     Event changed;
   };
   // A job lives as long as a request holds it. An empty ID yields a job that no other request can find.
-  std::shared_ptr<Job> find_or_create_job(const std::string& id);
+  std::shared_ptr<Job> find_or_create_job(const Call& call, const std::string& id);
   // Offers the request's body as the context of build `id`, and responds once the build has read it.
   Task<Result<>> offer_upload(Call& call, std::string id);
   // Waits briefly for offer_upload(), and returns the body of that request. It can be taken only once.
@@ -36,7 +36,7 @@ class BuildKitBuilds {
   Task<Result<>> respond(Call& call, BuildKitServer::SolvePtr solve, bool quiet);
 
   ApiDeps& deps_;
-  std::map<std::string, std::weak_ptr<Job>> jobs_;
+  std::map<std::pair<std::string, std::string>, std::weak_ptr<Job>> jobs_;  // by user and ID
 };
 
 }  // namespace panal

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/images/manifests.h"
@@ -268,7 +269,13 @@ static Task<Result<>> get_image_history(ApiDeps& deps, Call& call) {
 
 static Task<Result<>> load_images(ApiDeps& deps, Call& call) {
   CO_TRY(const auto platforms, read_archive_platforms(call.request()));
-  const auto lines = co_await load_image_archive(deps.images, deps.layers, call.body_source(), platforms);
+  const auto check_name = [&](const std::string& name) {
+    call.object = name;
+    return check_image_name(deps, call.user, name);
+  };
+  const auto lines =
+      co_await load_image_archive(deps.images, deps.layers, call.body_source(), platforms, check_name);
+  if (!lines && lines.error().is(access::kAccessDenied)) co_return fail(lines.error());
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   // As in Docker, a failed load has status 200, and the error is a message in the stream.
   if (!lines) {
@@ -304,6 +311,11 @@ static Task<Result<>> tag_image(ApiDeps& deps, Call& call) {
   const HttpRequest& request = call.request();
   const std::string target =
       request.param("repo") + (request.param("tag").empty() ? "" : ":" + request.param("tag"));
+  call.object = target;
+  if (call.user) {
+    CO_TRY(const ImageRef name, parse_tagged_reference(target));
+    CO_TRYV(check_image_name(deps, call.user, name.familiar()));
+  }
   CO_TRYV(deps.images.tag(call.arg(), target));
   co_return co_await call.reply(201);
 }
@@ -404,16 +416,16 @@ static Task<Result<>> prune_images(ApiDeps& deps, Call& call) {
 }
 
 void add_image_routes(Api& api) {
-  api.route("GET", "/images/json", handle_list_images);
-  api.route("POST", "/images/load", load_images);
-  api.route("POST", "/images/prune", prune_images);
-  api.route("GET", "/images/get", save_images_by_query);
-  api.route("GET", "/images/{*}/get", save_image);
-  api.route("GET", "/images/{*}/json", inspect_image);
-  api.route("GET", "/images/{*}/history", get_image_history);
-  api.route("GET", "/images/{*}/attestations", list_attestations);
-  api.route("POST", "/images/{*}/tag", tag_image);
-  api.route("DELETE", "/images/{*}", remove_image);
+  api.route("GET", "/images/json", Access::kRead, handle_list_images);
+  api.route("POST", "/images/load", Access::kDeploy, load_images);
+  api.route("POST", "/images/prune", Access::kAdmin, prune_images);
+  api.route("GET", "/images/get", Access::kDeploy, save_images_by_query);
+  api.route("GET", "/images/{*}/get", Access::kDeploy, save_image);
+  api.route("GET", "/images/{*}/json", Access::kRead, inspect_image);
+  api.route("GET", "/images/{*}/history", Access::kRead, get_image_history);
+  api.route("GET", "/images/{*}/attestations", Access::kDeploy, list_attestations);
+  api.route("POST", "/images/{*}/tag", Access::kDeploy, tag_image);
+  api.route("DELETE", "/images/{*}", {Access::kDeploy, Subject::kImage}, remove_image);
 }
 
 }  // namespace panal

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
@@ -99,6 +100,12 @@ Task<Result<>> pull_image(ApiDeps& deps, Call& call) {
   CO_TRY(ImageRef ref, parse_reference(request.param("fromImage") +
                                        (tag.empty() ? "" : (tag.starts_with("sha256:") ? "@" : ":") + tag)));
   const bool all_tags = ref.tag.empty() && ref.digest.empty();
+  call.object = ref.familiar();
+  // Any user may fetch what a registry has under a tag, unless that would replace an image that was built
+  // here.
+  const auto local = deps.images.resolve(ref.familiar());
+  if (all_tags || (!ref.tag.empty() && !ref.digest.empty()) || (local && local->repo_digests().empty()))
+    CO_TRYV(check_image_name(deps, call.user, ref.familiar()));
   PullOptions options;
   CO_TRY(options.platform, parse_platform(request.param("platform")));
   options.platform_requested = !request.param("platform").empty();
@@ -197,6 +204,8 @@ Task<Result<>> import_from_url(ApiDeps& deps, Call& call, std::string source) {
 }
 
 Task<Result<>> import_image(ApiDeps& deps, Call& call) {
+  if (const auto rights = rights_of(deps, call.user); rights.is_limited())
+    co_return rights.deny_without_admin("the import of an image");
   const std::string from = call.request().param("fromSrc");
   // "-" means that the request body is the archive.
   if (from != "-") co_return co_await import_from_url(deps, call, from);
@@ -374,11 +383,11 @@ void add_image_transfer_routes(Api& api) {
                                                    std::shared_ptr<CancelToken> cancel) {
     return resolve_tracked_digest(api.deps(), std::move(image), std::move(auth), std::move(cancel));
   };
-  api.route("POST", "/images/create", create_image);
-  api.route("POST", "/commit", commit_container);
-  api.route("POST", "/images/{*}/push", push_image);
-  api.route("POST", "/auth", login_to_registry);
-  api.route("GET", "/distribution/{*}/json", inspect_distribution);
+  api.route("POST", "/images/create", Access::kDeploy, create_image);
+  api.route("POST", "/commit", Access::kAdmin, commit_container);
+  api.route("POST", "/images/{*}/push", {Access::kDeploy, Subject::kImage}, push_image);
+  api.route("POST", "/auth", Access::kDeploy, login_to_registry);
+  api.route("GET", "/distribution/{*}/json", Access::kDeploy, inspect_distribution);
 }
 
 }  // namespace panal

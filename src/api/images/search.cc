@@ -45,6 +45,6 @@ static Task<Result<>> search_images(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, out);
 }
 
-void add_search_routes(Api& api) { api.route("GET", "/images/search", search_images); }
+void add_search_routes(Api& api) { api.route("GET", "/images/search", Access::kDeploy, search_images); }
 
 }  // namespace panal

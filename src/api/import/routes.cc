@@ -87,13 +87,13 @@ static Task<Result<>> handle_import_services(ApiDeps& deps, Call& call) {
 }
 
 void add_import_routes(Api& api) {
-  api.route("POST", "/panal/import/containers", handle_import_container);
-  api.route("POST", "/panal/import/volumes", handle_import_volume);
-  api.route("POST", "/panal/import/images", handle_import_image);
-  api.route("POST", "/panal/import/networks", handle_import_network);
-  api.route("POST", "/panal/import/services", handle_import_services);
+  api.route("POST", "/panal/import/containers", Access::kAdmin, handle_import_container);
+  api.route("POST", "/panal/import/volumes", Access::kAdmin, handle_import_volume);
+  api.route("POST", "/panal/import/images", Access::kAdmin, handle_import_image);
+  api.route("POST", "/panal/import/networks", Access::kAdmin, handle_import_network);
+  api.route("POST", "/panal/import/services", Access::kAdmin, handle_import_services);
   for (const Kind kind : {Kind::kNode, Kind::kSecret, Kind::kConfig})
-    api.route("POST", "/panal/import/" + std::string(name_of(kind)) + "s",
+    api.route("POST", "/panal/import/" + std::string(name_of(kind)) + "s", Access::kAdmin,
               [kind](ApiDeps& deps, Call& call) -> Task<Result<>> {
                 CO_TRY(const Json json, co_await read_json_body(call));
                 co_return co_await propose_import(deps, kind, json);

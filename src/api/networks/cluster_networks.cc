@@ -1,6 +1,6 @@
 #include "api/networks/cluster_networks.h"
 
-#include "api/cluster/common.h"
+#include "api/cluster/swarm_writer.h"
 #include "node/swarm_node.h"
 #include "store/rules.h"
 #include "swarm/allocator/encryption_keys.h"
@@ -40,7 +40,7 @@ std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::s
   return view;
 }
 
-Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options) {
+Task<Result<std::string>> create_cluster_network(ApiDeps& deps, Call& call, NetworkCreateOptions options) {
   // A node that is in no swarm gets another status than a worker or a locked manager.
   if (!deps.swarm.is_member())  // Docker responds with 403 on this route
     co_return fail(Code::kForbidden, deps.swarm.not_manager_error().message);
@@ -50,6 +50,7 @@ Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOpt
          control::new_network(control_context(deps, *manager), std::move(options.network)));
   for (int retries = 0;; ++retries) {
     CO_TRY(Command command, control::create_network(control_context(deps, *manager), network));
+    CO_TRY(command, SwarmWriter(deps, call, manager).sign(std::move(command)));
     // A command with a base index conflicts with concurrent writes, so it is built again after a conflict.
     const bool is_exclusive = command.base_index.has_value();
     auto result = co_await manager->propose(std::move(command));
@@ -66,7 +67,7 @@ bool is_cluster_network_name(ApiDeps& deps, const std::string& name) {
   return manager && !manager->store().indexes.networks_by_name(name).empty();
 }
 
-Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout) {
+Task<Result<>> remove_cluster_network(ApiDeps& deps, Call& call, std::string id, Duration timeout) {
   CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
   // An agent reports the removal of an attached container with a short delay.
   const auto has_no_attachment = [&] {
@@ -77,7 +78,8 @@ Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration ti
     return !task || !is_attachment(*task);
   };
   (void)co_await manager->changed().wait_until(deps.loop, has_no_attachment, timeout);
-  CO_TRYV(co_await propose_with_retry(deps, *manager, control::remove_network, id));
+  SwarmWriter writer(deps, call, manager);
+  CO_TRYV(co_await writer.propose(control::remove_network, id));
   deps.networks.retire_cluster_network(id);  // frees the name immediately
   co_return Result<>{};
 }

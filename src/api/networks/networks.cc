@@ -1,7 +1,9 @@
 // The /networks routes, for the local networks of this node and the networks of its swarm.
 #include <algorithm>
 
+#include "access/object_policy.h"
 #include "agent/http_ingress/proxy_container.h"
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/swarm_writer.h"
@@ -95,6 +97,7 @@ static Task<Result<>> list_networks(ApiDeps& deps, Call& call) {
   for (const auto& type : filters.get("type"))
     if (type != "builtin" && type != "custom")
       co_return fail(Code::kInvalid, "invalid filter: 'type'='" + type + "'");
+  const access::Rights rights = rights_of(deps, call.user);
   JsonArray out;
   for (const auto& network : visible_networks(deps)) {
     const bool predefined = is_predefined(network);
@@ -107,7 +110,7 @@ static Task<Result<>> list_networks(ApiDeps& deps, Call& call) {
         filters.matches_any("type",
                             [&](const std::string& value) { return (value == "builtin") == predefined; }) &&
         (!dangling || *dangling == is_unused);
-    if (!matches) continue;
+    if (!matches || !rights.sees(network)) continue;
     out.push_back(network_json(deps, network, /*detailed=*/false));
     // A list never had entries in this field, and API 1.52 removed it.
     if (api_minor_version(call.request()) >= 52) out.back().get_object().erase("Containers");
@@ -149,12 +152,15 @@ static void add_status(ApiDeps& deps, const Network& network, const Manager* man
 
 static Task<Result<>> inspect_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Network network, find_network(deps, call.arg(), call.request().param("scope")));
-  Json response = network_json(deps, network, /*detailed=*/true);
+  // A network that stacks share would show the containers and services of the others.
+  const bool shows_members = rights_of(deps, call.user).sees(network.labels, network.name);
+  Json response = network_json(deps, network, /*detailed=*/shows_members);
   const ManagerPtr manager = network.scope == "swarm" ? deps.swarm.manager() : nullptr;
   if (manager && network.driver == "overlay") {
     JsonObject& out = response.get_object();
     if (JsonArray peers = network_peers(manager->store(), network.id); !peers.empty()) out["Peers"] = peers;
-    if (call.request().flag("verbose")) out["Services"] = network_services(manager->store(), network.id);
+    if (shows_members && call.request().flag("verbose"))
+      out["Services"] = network_services(manager->store(), network.id);
   }
   // API 1.52 added Status.
   if (api_minor_version(call.request()) >= 52)
@@ -165,9 +171,11 @@ static Task<Result<>> inspect_network(ApiDeps& deps, Call& call) {
 static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(NetworkCreateOptions request, parse_network_request(deps, call.request(), json));
+  call.object = request.network.name;
+  CO_TRYV(access::check_new_network(rights_of(deps, call.user), request.network));
   std::string id;
   if (is_cluster_network(request)) {
-    CO_TRY(id, co_await create_cluster_network(deps, std::move(request)));
+    CO_TRY(id, co_await create_cluster_network(deps, call, std::move(request)));
   } else {
     if (is_cluster_network_name(deps, request.network.name))
       co_return fail(Code::kConflict, "network with name " + request.network.name + " already exists");
@@ -178,8 +186,10 @@ static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
 
 static Task<Result<>> remove_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Network network, find_network(deps, call.arg(), /*scope=*/""));
-  deps.deployments->on_network_removed("", stack_of(network.labels));
-  if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, /*timeout=*/2s);
+  call.object = network.name;
+  deps.deployments->on_network_removed(call.user_name(), stack_of(network.labels));
+  if (network.scope == "swarm")
+    co_return co_await remove_cluster_network(deps, call, network.id, /*timeout=*/2s);
   // If only the ingress proxy is left, it is disconnected here. It would leave by itself, but its last routed
   // container may have stopped just now. If the disconnect fails, the removal reports that.
   // kProxyBridge is excluded, because the proxy publishes its own ports there.
@@ -239,7 +249,7 @@ static Task<Result<>> prune_networks(ApiDeps& deps, Call& call) {
   JsonArray deleted;
   for (const auto& network : unused) {  // The removal fails if a container on another node uses the network.
     const auto removed = network.scope == "swarm"
-                             ? co_await remove_cluster_network(deps, network.id, /*timeout=*/0s)
+                             ? co_await remove_cluster_network(deps, call, network.id, /*timeout=*/0s)
                              : co_await deps.networks.remove(network.id);
     if (removed) deleted.push_back(Json(network.name));
   }
@@ -248,13 +258,13 @@ static Task<Result<>> prune_networks(ApiDeps& deps, Call& call) {
 }
 
 void add_network_routes(Api& api) {
-  for (const char* path : {"/networks", "/networks/"}) api.route("GET", path, list_networks);
-  api.route("POST", "/networks/create", create_network);
-  api.route("POST", "/networks/prune", prune_networks);
-  api.route("POST", "/networks/{}/connect", connect_container);
-  api.route("POST", "/networks/{}/disconnect", disconnect_container);
-  api.route("GET", "/networks/{}", inspect_network);
-  api.route("DELETE", "/networks/{}", remove_network);
+  for (const char* path : {"/networks", "/networks/"}) api.route("GET", path, Access::kRead, list_networks);
+  api.route("POST", "/networks/create", Access::kDeploy, create_network);
+  api.route("POST", "/networks/prune", Access::kAdmin, prune_networks);
+  api.route("POST", "/networks/{}/connect", Access::kAdmin, connect_container);
+  api.route("POST", "/networks/{}/disconnect", Access::kAdmin, disconnect_container);
+  api.route("GET", "/networks/{}", {Access::kRead, Subject::kNetwork}, inspect_network);
+  api.route("DELETE", "/networks/{}", {Access::kDeploy, Subject::kNetwork}, remove_network);
 }
 
 }  // namespace panal

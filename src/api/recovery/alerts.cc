@@ -34,15 +34,15 @@ static Task<Result<>> handle_set_alert_delay(ApiDeps& deps, Call& call) {
 }
 
 void add_alert_routes(Api& api) {
-  api.route("GET", "/panal/alerts", handle_alert_status);
-  api.route("POST", "/panal/alerts/channels", handle_add_channel);
-  api.route("DELETE", "/panal/alerts/channels/{}",
+  api.route("GET", "/panal/alerts", Access::kAdmin, handle_alert_status);
+  api.route("POST", "/panal/alerts/channels", Access::kAdmin, handle_add_channel);
+  api.route("DELETE", "/panal/alerts/channels/{}", Access::kAdmin,
             [](ApiDeps& deps, Call& call) { return deps.alerts->remove(call.arg()); });
-  api.route("POST", "/panal/alerts/test", handle_test_alerts);
-  api.route("POST", "/panal/alerts/heartbeat", handle_set_heartbeat);
-  api.route("DELETE", "/panal/alerts/heartbeat",
+  api.route("POST", "/panal/alerts/test", Access::kAdmin, handle_test_alerts);
+  api.route("POST", "/panal/alerts/heartbeat", Access::kAdmin, handle_set_heartbeat);
+  api.route("DELETE", "/panal/alerts/heartbeat", Access::kAdmin,
             [](ApiDeps& deps, Call&) { return deps.alerts->set_heartbeat(""); });
-  api.route("POST", "/panal/alerts/delay", handle_set_alert_delay);
+  api.route("POST", "/panal/alerts/delay", Access::kAdmin, handle_set_alert_delay);
 }
 
 }  // namespace panal

@@ -103,7 +103,7 @@ static Task<Result<>> handle_restore_everything(ApiDeps& deps, Call& call) {
 
 void add_offsite_backup_routes(Api& api) {
   const auto route = [&api](const char* method, const std::string& path, auto handler) {
-    api.route(method, "/panal/backups" + path,
+    api.route(method, "/panal/backups" + path, Access::kAdmin,
               [handler](ApiDeps& deps, Call& call) { return handler(deps.backups->context(), call); });
   };
   route("GET", "", handle_backup_status);
@@ -118,7 +118,7 @@ void add_offsite_backup_routes(Api& api) {
   route("POST", "/show", handle_show_backup);
   route("POST", "/restore-volume", handle_restore_volume);
   route("POST", "/dump", handle_dump_file);
-  api.route("POST", "/panal/backups/restore", handle_restore_everything);
+  api.route("POST", "/panal/backups/restore", Access::kAdmin, handle_restore_everything);
 }
 
 }  // namespace panal

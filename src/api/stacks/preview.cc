@@ -1,5 +1,6 @@
 #include "api/stacks/preview.h"
 
+#include "access/object_policy.h"
 #include "api/body.h"
 #include "api/cluster/secret_request.h"
 #include "api/cluster/service_writes.h"
@@ -75,6 +76,7 @@ class StackPreview {
 
   Task<Result<JsonObject>> try_network(const PreviewStep& step) {
     CO_TRY(NetworkCreateOptions options, parse_network_request(writer_.deps(), request_, step.spec));
+    CO_TRYV(access::check_new_network(writer_.rights(), options.network));
     if (!is_cluster_network(options)) co_return JsonObject{};
     CO_TRY(const ClusterNetwork network, control::new_network(writer_.context(), std::move(options.network)));
     CO_TRYV(co_await writer_.propose(control::create_network, network));
@@ -87,6 +89,8 @@ class StackPreview {
       co_return fail(Code::kInvalid, "a deployment cannot change a " + std::string(name_of(step.kind)));
     CO_TRY(const SecretRequest request, from_json<SecretRequest>(step.spec));
     if (step.id.empty()) {
+      CO_TRYV(access::check_new_name(writer_.rights(), name_of(step.kind), request.spec.name,
+                                     request.spec.labels));
       CO_TRYV(co_await writer_.propose(control::create_secret, step.kind, request.spec));
       co_return JsonObject{};
     }
@@ -110,6 +114,7 @@ class StackPreview {
 }  // namespace
 
 Task<Result<>> handle_stack_preview(ApiDeps& deps, Call& call) {
+  call.is_audited = false;
   CO_TRY(const std::string body, co_await call.http.body(kMaxPreviewBytes));
   CO_TRY(const auto steps, decode_json<std::vector<PreviewStep>>(body));
   if (steps.size() > kMaxPreviewSteps)

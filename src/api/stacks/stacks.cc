@@ -112,6 +112,8 @@ static Task<Result<JsonArray>> check_rollback(SwarmWriter& writer, Command comma
 }
 
 static Task<Result<>> handle_stack_rollback(ApiDeps& deps, Call& call) {
+  const bool is_dry_run = call.request().flag("dry-run");
+  call.is_audited = !is_dry_run;
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   CO_TRY(const StackHistory history, read_history(writer.store(), call.arg()));
   CO_TRY(const uint64_t revision, rollback_target(history, call.request().param("revision")));
@@ -124,7 +126,7 @@ static Task<Result<>> handle_stack_rollback(ApiDeps& deps, Call& call) {
     CO_TRY(Command command, build(writer.context()));
     CO_TRY(command, writer.sign(std::move(command)));
     CO_TRY(JsonArray services, co_await check_rollback(writer, std::move(command)));
-    if (!call.request().flag("dry-run")) CO_TRYV(co_await writer.propose(build));
+    if (!is_dry_run) CO_TRYV(co_await writer.propose(build));
     co_return services;
   };
   const auto services = co_await run();
@@ -137,6 +139,7 @@ static Task<Result<>> handle_stack_rollback(ApiDeps& deps, Call& call) {
 
 // The client reports the states kSending, kWatching and kFailed. The leader decides on the others.
 static Task<Result<>> handle_atomic_transition(ApiDeps& deps, Call& call) {
+  call.is_audited = false;
   CO_TRY(const Json body, co_await read_json_body(call));
   AtomicTransition transition{.stack = call.arg(), .id = call.arg(1)};
   CO_TRY(transition.state, decode_field<AtomicState>(body.get_object(), "State"));
@@ -160,11 +163,13 @@ static Task<Result<>> handle_atomic_transition(ApiDeps& deps, Call& call) {
 }
 
 void add_stack_routes(Api& api) {
-  api.route("GET", "/panal/stacks/{}/revisions", handle_list_revisions);
-  api.route("GET", "/panal/stacks/{}/revisions/{}", handle_inspect_revision);
-  api.route("POST", "/panal/stacks/{}/preview", handle_stack_preview);
-  api.route("POST", "/panal/stacks/{}/rollback", handle_stack_rollback);
-  api.route("POST", "/panal/stacks/{}/deployments/{}", handle_atomic_transition);
+  api.route("GET", "/panal/stacks/{}/revisions", {Access::kRead, Subject::kStack}, handle_list_revisions);
+  api.route("GET", "/panal/stacks/{}/revisions/{}", {Access::kRead, Subject::kStack},
+            handle_inspect_revision);
+  api.route("POST", "/panal/stacks/{}/preview", {Access::kDeploy, Subject::kStack}, handle_stack_preview);
+  api.route("POST", "/panal/stacks/{}/rollback", {Access::kDeploy, Subject::kStack}, handle_stack_rollback);
+  api.route("POST", "/panal/stacks/{}/deployments/{}", {Access::kDeploy, Subject::kStack},
+            handle_atomic_transition);
 }
 
 }  // namespace panal

@@ -1,6 +1,7 @@
 // GET /system/df: reports the disk usage of images, containers, volumes and the build cache.
 #include <algorithm>
 
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/containers/view.h"
 #include "api/images/manifests.h"
@@ -84,10 +85,11 @@ static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) 
     summary.get_object()[name] = summary.at(name).as_int64() + bytes;
 }
 
-static Task<Json> container_usages(ApiDeps& deps, int minor) {
+static Task<Json> container_usages(ApiDeps& deps, const ApiUser* user, int minor) {
   std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
   for (const auto& [id, container] : deps.containers.all())
-    if (!container->record.is_ingress_proxy) snapshot.push_back(container);
+    if (!container->record.is_ingress_proxy && sees_container(rights_of(deps, user), container->record))
+      snapshot.push_back(container);
   JsonArray out;
   const LinkNames links = deps.containers.links().names();
   for (const auto& container : snapshot) {
@@ -101,12 +103,14 @@ static Task<Json> container_usages(ApiDeps& deps, int minor) {
   co_return out;
 }
 
-static Task<Json> volume_usages(ApiDeps& deps) {
+static Task<Json> volume_usages(ApiDeps& deps, const ApiUser* user) {
   std::vector<Volume> snapshot;
   // Like Docker, skip volumes with driver options and those of plugins. They may be on an unresponsive
   // server.
   for (const auto& [name, volume] : deps.volumes.all())
-    if (volume.options.empty() && !deps.volumes.is_plugin(volume.driver)) snapshot.push_back(volume);
+    if (volume.options.empty() && !deps.volumes.is_plugin(volume.driver) &&
+        rights_of(deps, user).sees(volume.labels, name))
+      snapshot.push_back(volume);
   JsonArray out;
   for (const auto& volume : snapshot) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
@@ -128,8 +132,10 @@ static Task<Json> volume_usages(ApiDeps& deps) {
 }
 
 // Cache mounts and copies of build contexts have no creation time, so they report the current time.
-static Task<Json> build_cache_usages(ApiDeps& deps) {
+static Task<Json> build_cache_usages(ApiDeps& deps, const ApiUser* user) {
   JsonArray out;
+  // The descriptions have the commands and arguments of all builds.
+  if (rights_of(deps, user).is_limited()) co_return out;
   for (const auto& usage : co_await deps.buildkit.cache().list_usage()) {
     JsonObject entry{
         {"ID", usage.id},
@@ -256,9 +262,9 @@ static Task<Result<>> handle_disk_usage(ApiDeps& deps, Call& call) {
       for (Json& image : out["Images"].get_array())
         image.get_object().emplace("VirtualSize", Json(image.at("Size")));
   }
-  if (is_requested("container")) out["Containers"] = co_await container_usages(deps, minor);
-  if (is_requested("volume")) out["Volumes"] = co_await volume_usages(deps);
-  if (is_requested("build-cache")) out["BuildCache"] = co_await build_cache_usages(deps);
+  if (is_requested("container")) out["Containers"] = co_await container_usages(deps, call.user, minor);
+  if (is_requested("volume")) out["Volumes"] = co_await volume_usages(deps, call.user);
+  if (is_requested("build-cache")) out["BuildCache"] = co_await build_cache_usages(deps, call.user);
   // API 1.52 added a summary for each type, which lists the items only with `verbose`. Without it, 1.52 keeps
   // the earlier lists at the top level, and later versions omit them.
   const DiskUsageItems placement = call.request().flag("verbose") ? DiskUsageItems::kInSections
@@ -268,6 +274,6 @@ static Task<Result<>> handle_disk_usage(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, out);
 }
 
-void add_disk_usage_routes(Api& api) { api.route("GET", "/system/df", handle_disk_usage); }
+void add_disk_usage_routes(Api& api) { api.route("GET", "/system/df", Access::kRead, handle_disk_usage); }
 
 }  // namespace panal

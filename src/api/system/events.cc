@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "access/redaction.h"
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -138,11 +140,12 @@ static Task<Result<>> handle_events(ApiDeps& deps, Call& call) {
     CO_TRY(const EngineEvent* next, reader.next());
     if (next) {
       if ((since && next->time < *since) || (until && next->time > *until) ||
-          !matches_filters(filters, *next))
+          !matches_filters(filters, *next) || !sees_event(rights_of(deps, call.user), *next))
         continue;
       if (!supports_image_create && next->type == "image" && next->action == "create") continue;
-      CO_TRYV(co_await call.http.write(std::string(format.record_prefix) + dump(event_json(*next, minor)) +
-                                       "\n"));
+      Json record = event_json(*next, minor);
+      if (call.redacts) access::redact(record);
+      CO_TRYV(co_await call.http.write(std::string(format.record_prefix) + dump(record) + "\n"));
       continue;
     }
     std::optional<Duration> remaining;
@@ -161,7 +164,7 @@ void add_event_routes(Api& api) {
       [&events = api.deps().events](const Store& store) {
         for (auto& event : cluster_events(store)) events.publish(std::move(event));
       });
-  api.route("GET", "/events", handle_events);
+  api.route("GET", "/events", Access::kRead, handle_events);
 }
 
 }  // namespace panal

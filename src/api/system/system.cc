@@ -1,6 +1,7 @@
 // GET /_ping, GET /version, GET /info, and the web UI's static files.
 #include <algorithm>
 
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/containers/view.h"
 #include "api/doctor/problem_monitor.h"
@@ -238,7 +239,9 @@ static void adapt_to_api_version(int minor, JsonObject& info) {
 
 static Task<Result<>> handle_info(ApiDeps& deps, Call& call) {
   const auto external = co_await deps.components();
-  const auto warnings = co_await current_warnings(deps);
+  // They may name the services and volumes of any stack.
+  std::vector<std::string> warnings;
+  if (rights_of(deps, call.user).sees_all_stacks()) warnings = co_await current_warnings(deps);
   const auto volume_plugins = co_await deps.volumes.plugins->refresh();
   const SystemInfo& system = deps.system_info;
   const bool forwarding = trim(read_file("/proc/sys/net/ipv4/ip_forward", 16).value_or("")) == "1";
@@ -300,11 +303,11 @@ static Task<Result<>> handle_info(ApiDeps& deps, Call& call) {
 }
 
 void add_system_routes(Api& api) {
-  api.route("GET", "/_ping", handle_ping);
-  api.route("GET", "/version", handle_version);
-  api.route("GET", "/info", handle_info);
+  api.route("GET", "/_ping", Access::kShared, handle_ping);
+  api.route("GET", "/version", Access::kShared, handle_version);
+  api.route("GET", "/info", Access::kShared, handle_info);
   // Clients of 0.5.0 load the web UI from here.
-  api.route("GET", "/panal/page/{*}",
+  api.route("GET", "/panal/page/{*}", Access::kShared,
             [](ApiDeps&, Call& call) { return send_ui_file(call.http, call.arg()); });
 }
 

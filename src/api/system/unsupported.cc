@@ -16,7 +16,7 @@ void add_unsupported_routes(Api& api) {
   for (const auto& [method, path] : {std::pair{"GET", "/containers/{}/checkpoints"},
                                      {"POST", "/containers/{}/checkpoints"},
                                      {"DELETE", "/containers/{}/checkpoints/{}"}})
-    api.route(method, path, unsupported_handler("checkpoint is not supported yet"));
+    api.route(method, path, Access::kAdmin, unsupported_handler("checkpoint is not supported yet"));
   for (const auto& [method, path] : {std::pair{"GET", "/plugins/privileges"},
                                      {"POST", "/plugins/pull"},
                                      {"POST", "/plugins/create"},
@@ -27,8 +27,8 @@ void add_unsupported_routes(Api& api) {
                                      {"POST", "/plugins/{*}/upgrade"},
                                      {"POST", "/plugins/{*}/push"},
                                      {"POST", "/plugins/{*}/set"}})
-    api.route(method, path, unsupported_handler(kNoManagedPlugins));
-  api.route("GET", "/plugins", [](ApiDeps&, Call& call) { return call.reply(200, "[]"); });
+    api.route(method, path, Access::kAdmin, unsupported_handler(kNoManagedPlugins));
+  api.route("GET", "/plugins", Access::kShared, [](ApiDeps&, Call& call) { return call.reply(200, "[]"); });
 }
 
 }  // namespace panal

@@ -1,5 +1,6 @@
 // Handles GET /panal/changes, which streams a snapshot of the cluster and then its changes, as one JSON
 // object per line. docs/reference/api.md describes the format.
+#include "api/access/change_filter.h"
 #include "api/api.h"
 #include "api/cluster/paths.h"
 #include "api/doctor/problem_monitor.h"
@@ -183,6 +184,9 @@ static Task<Result<>> handle_changes(ApiDeps& deps, Call& call, ClusterFeed& fee
     Event& changed = manager ? manager->changed() : deps.events.changed();
     changed.notify(deps.loop);
   });
+  ChangeFilter filter(deps, call);
+  if (call.user && call.user->role != UserRole::kAdmin)
+    stream.filter = std::bind_front(&ChangeFilter::apply, &filter);
   const auto result =
       manager ? co_await stream_cluster(deps, feed, manager, stream) : co_await stream_engine(deps, stream);
   co_return co_await stream.close(result);
@@ -193,7 +197,7 @@ void add_change_routes(Api& api) {
   const auto feed = std::make_shared<ClusterFeed>(deps.loop, deps.swarm);
   deps.swarm.hooks().command_committed.subscribe_permanently(std::bind_front(&ClusterFeed::on_command, feed));
   deps.swarm.membership_changed().subscribe_permanently([&deps] { deps.events.changed().notify(deps.loop); });
-  api.route("GET", "/panal/changes",
+  api.route("GET", "/panal/changes", Access::kRead,
             [feed](ApiDeps& deps, Call& call) { return handle_changes(deps, call, *feed); });
 }
 

@@ -20,6 +20,8 @@ Task<void> LineStream::watch(std::function<void()> on_disconnect) {
 }
 
 Task<Result<>> LineStream::send(std::string_view line) {
+  const std::string filtered = filter ? filter(line) : "";
+  if (filter) line = filtered;
   while (!line.empty()) {
     const TimerId timer = loop_.call_after(kChunkWriteTimeout, [this] { client_.close(); });
     const auto sent = co_await client_.write(line.substr(0, kStreamChunkBytes));

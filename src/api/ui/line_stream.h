@@ -10,6 +10,9 @@ class LineStream {
   // `on_disconnect` is called when the client hangs up, so that the owner can stop waiting for the next
   // change.
   LineStream(Loop& loop, Stream& client, std::function<void()> on_disconnect);
+  // If it is set, it rewrites each line.
+  std::function<std::string(std::string_view)> filter;
+
   bool is_disconnected() const { return disconnected_; }
   // `line` must include its newline.
   Task<Result<>> send(std::string_view line);

@@ -67,8 +67,8 @@ static Task<Result<>> handle_volumes(ApiDeps& deps, Call& call) {
 
 void add_node_resource_routes(Api& api) {
   serve_node_queries(api.deps());
-  api.route("GET", "/panal/images", handle_images);
-  api.route("GET", "/panal/volumes", handle_volumes);
+  api.route("GET", "/panal/images", Access::kOverview, handle_images);
+  api.route("GET", "/panal/volumes", Access::kOverview, handle_volumes);
 }
 
 }  // namespace panal

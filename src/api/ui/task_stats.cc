@@ -1,10 +1,10 @@
 // Handles GET /panal/figures?service=ID and ?node=ID, which stream the resource usage of the selected tasks
 // every two seconds. Nodes are queried only while a client is connected.
+#include "api/access/gate.h"
 #include "api/cluster/common.h"
 #include "api/ui/line_stream.h"
 #include "api/ui/node_query.h"
 #include "api/ui/rows.h"
-#include "swarm/control/lookup.h"
 
 namespace panal {
 
@@ -89,13 +89,20 @@ class TaskStatsSampler {
 }  // namespace
 
 // Returns a function that selects the tasks of the requested node or service.
-static Result<TaskSelector> task_selector(const Manager& manager, const HttpRequest& request) {
+static Result<TaskSelector> task_selector(ApiDeps& deps, const Manager& manager, const Call& call) {
+  const HttpRequest& request = call.request();
   const std::string node = request.param("node");
   if (!node.empty()) {
     if (!manager.store().node(node)) return fail(Code::kNotFound, "node " + node + " not found");
-    return [node](const Store& store) { return store.indexes.tasks_by_node(node); };
+    return [node, &deps, &call](const Store& store) {
+      Index::Ids ids = store.indexes.tasks_by_node(node);
+      const access::Rights rights = rights_of(deps, call.user);
+      std::erase_if(ids, [&](const std::string& id) { return !rights.sees(*store.task(id)); });
+      return ids;
+    };
   }
-  TRY(const Service* service, control::find_service(manager.store(), request.param("service")));
+  TRY(const Service* service,
+      rights_of(deps, call.user).find_service(manager.store(), request.param("service")));
   return [id = service->meta.id](const Store& store) { return store.indexes.tasks_by_service(id); };
 }
 
@@ -111,7 +118,7 @@ static Task<Result<>> stream_stats(ApiDeps& deps, TaskStatsSampler& sampler, Lin
 
 static Task<Result<>> handle_task_stats(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  CO_TRY(auto tasks, task_selector(*manager, call.request()));
+  CO_TRY(auto tasks, task_selector(deps, *manager, call));
   CO_TRY(Stream * client, co_await call.http.hijack("application/x-ndjson"));
   TaskStatsSampler sampler(deps, std::move(tasks));
   Event wake;
@@ -120,6 +127,6 @@ static Task<Result<>> handle_task_stats(ApiDeps& deps, Call& call) {
   co_return co_await stream.close(result);
 }
 
-void add_task_stats_routes(Api& api) { api.route("GET", "/panal/figures", handle_task_stats); }
+void add_task_stats_routes(Api& api) { api.route("GET", "/panal/figures", Access::kRead, handle_task_stats); }
 
 }  // namespace panal

@@ -1,8 +1,9 @@
 #include "api/volumes/cluster_volumes.h"
 
 #include "agent/volumes/operations.h"
+#include "api/access/gate.h"
 #include "api/body.h"
-#include "api/cluster/common.h"
+#include "api/cluster/swarm_writer.h"
 #include "api/ui/node_query.h"
 #include "api/volumes/local_copies.h"
 #include "api/volumes/view.h"
@@ -69,7 +70,7 @@ static Task<Result<>> wait_for_creation(ApiDeps& deps, Manager& manager, std::st
   co_return Result<>{};
 }
 
-Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, control::VolumeRequest request) {
+Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, Call& call, control::VolumeRequest request) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const auto local = deps.volumes.find(request.name);
   if (local && (*local)->driver != kClusterVolumeDriver && !manager->store().volume_by_name(request.name))
@@ -77,7 +78,8 @@ Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, control::VolumeRequest
                                         (*local)->driver + ": `panal volume adopt` converts a local volume");
   if (request.name.empty()) request.name = deps.entropy.hex_id();
   request.preferred_node_id = deps.swarm.node_id();
-  CO_TRY(const Command command, co_await propose_with_retry(deps, *manager, control::create_volume, request));
+  SwarmWriter writer(deps, call, manager);
+  CO_TRY(const Command command, co_await writer.propose(control::create_volume, request));
   const uint64_t operation_id = control::started_operation(command, request.name);
   if (operation_id != 0) CO_TRYV(co_await wait_for_creation(deps, *manager, request.name, operation_id));
   CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), request.name));
@@ -102,14 +104,15 @@ static Task<Result<>> check_no_standalone_container(ApiDeps& deps, const Store& 
   co_return Result<>{};
 }
 
-Task<Result<>> remove_cluster_volume(ApiDeps& deps, std::string name, UnreachablePrimary unreachable,
-                                     control::Deletion deletion) {
+Task<Result<>> remove_cluster_volume(ApiDeps& deps, Call& call, std::string name,
+                                     UnreachablePrimary unreachable, control::Deletion deletion) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   if (control::check_is_not_removed(manager->store(), name)) {
     CO_TRYV(control::check_volume_is_unused(manager->store(), name, deps.loop.wall_now()));
     CO_TRYV(co_await check_no_standalone_container(deps, manager->store(), name, unreachable));
   }
-  CO_TRYV(co_await propose_with_retry(deps, *manager, control::remove_volume, name, deletion));
+  SwarmWriter writer(deps, call, manager);
+  CO_TRYV(co_await writer.propose(control::remove_volume, name, deletion));
 
   // This node lists the volume until its agent has renamed or deleted its copy.
   const auto is_gone = [&] {
@@ -261,7 +264,11 @@ static Task<Result<>> handle_list(ApiDeps& deps, Call& call) {
   if (!deps.swarm.manager() && deps.swarm.is_member()) co_return fail(deps.swarm.not_manager_error());
   const auto summaries = co_await summarize_volumes(deps);
   JsonArray out;
-  for (const VolumeSummary& summary : summaries) out.push_back(volume_json(deps, summary));
+  const access::Rights rights = rights_of(deps, call.user);
+  for (const VolumeSummary& summary : summaries)
+    if (const Json volume = volume_json(deps, summary);
+        rights.sees(string_map_at(volume, {"Labels"}), string_at(volume, {"Name"})))
+      out.push_back(volume);
   co_return co_await call.reply_json(200, out);
 }
 
@@ -277,12 +284,12 @@ static Task<Result<>> handle_list_problems(ApiDeps& deps, Call& call) {
 }
 
 void add_cluster_volume_routes(Api& api) {
-  api.route("GET", "/panal/volume-problems", handle_list_problems);
-  api.route("GET", "/volumes/{}/failover", handle_failover_preview);
-  api.route("GET", "/panal/cluster-volumes", handle_list);
-  api.route("POST", "/volumes/{}/move", handle_move);
-  api.route("POST", "/volumes/{}/failover", handle_failover);
-  api.route("POST", "/volumes/{}/adopt", handle_adopt);
+  api.route("GET", "/panal/volume-problems", Access::kOverview, handle_list_problems);
+  api.route("GET", "/volumes/{}/failover", Access::kAdmin, handle_failover_preview);
+  api.route("GET", "/panal/cluster-volumes", Access::kRead, handle_list);
+  api.route("POST", "/volumes/{}/move", Access::kAdmin, handle_move);
+  api.route("POST", "/volumes/{}/failover", Access::kAdmin, handle_failover);
+  api.route("POST", "/volumes/{}/adopt", Access::kAdmin, handle_adopt);
 }
 
 }  // namespace panal

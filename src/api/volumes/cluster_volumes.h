@@ -8,13 +8,13 @@ namespace panal {
 
 // Creates the volume on this node if it accepts tasks, so that a container can mount it at once. If the
 // volume already exists, the request changes only its options.
-Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, control::VolumeRequest request);
+Task<Result<Volume>> create_cluster_volume(ApiDeps& deps, Call& call, control::VolumeRequest request);
 // What a removal does if it cannot query the primary, which is the only node that knows whether a standalone
 // container uses the volume.
 enum class UnreachablePrimary { kRefuse, kIgnore };
 // Fails while a service or a container uses the volume.
-Task<Result<>> remove_cluster_volume(ApiDeps& deps, std::string name, UnreachablePrimary unreachable,
-                                     control::Deletion deletion);
+Task<Result<>> remove_cluster_volume(ApiDeps& deps, Call& call, std::string name,
+                                     UnreachablePrimary unreachable, control::Deletion deletion);
 // If this node has just become the volume's primary, this waits until a container can mount the volume.
 Task<void> wait_until_mountable(ApiDeps& deps, std::string name);
 // Responds with the cluster volume that the path names, including its Status.

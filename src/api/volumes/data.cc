@@ -1,6 +1,7 @@
 // The routes that work on the data of a `panal` volume: snapshots, backup, restore and verify. The agent
 // forwards each request to the volume's primary node.
 #include "agent/volumes/operations.h"
+#include "api/access/gate.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/volumes/cluster_volumes.h"
@@ -129,11 +130,12 @@ static Task<Result<>> handle_check_backup(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> remove_empty_volume(ApiDeps& deps, std::string name) {
+static Task<Result<>> remove_empty_volume(ApiDeps& deps, Call& call) {
+  const std::string& name = call.arg();
   if (!deps.containers.records().containers_using_volume(name).empty())
     co_return fail(Code::kConflict, "a container uses it");
   if (!deps.swarm.is_member()) co_return co_await deps.volumes.remove(name, /*force=*/false);
-  co_return co_await remove_cluster_volume(deps, name, UnreachablePrimary::kRefuse,
+  co_return co_await remove_cluster_volume(deps, call, name, UnreachablePrimary::kRefuse,
                                            control::Deletion::kImmediate);
 }
 
@@ -158,6 +160,10 @@ static Task<Result<>> handle_volume_restore(ApiDeps& deps, Call& call, VolumeCom
     if (name.empty()) continue;
     if (!command.name.empty())
       co_return fail(Code::kInvalid, "restore either a snapshot or a local volume or a backup, not several");
+    // The other sources may hold the data of another stack.
+    if (const auto rights = rights_of(deps, call.user);
+        rights.is_limited() && source_kind != VolumeCommandKind::kRestoreSnapshot)
+      co_return rights.deny_without_admin("a restore from anything but a snapshot or an archive");
     command.kind = source_kind;
     command.name = std::move(name);
   }
@@ -168,8 +174,7 @@ static Task<Result<>> handle_volume_restore(ApiDeps& deps, Call& call, VolumeCom
     CO_TRY(archive, co_await open_backup(call.http));
   }
   const auto output = co_await run_command(deps, call, std::move(command), std::move(archive));
-  if (!output && output.error().is(kRestoreLeftEmptyVolume) &&
-      !co_await remove_empty_volume(deps, call.arg()))
+  if (!output && output.error().is(kRestoreLeftEmptyVolume) && !co_await remove_empty_volume(deps, call))
     co_return fail(wrap("volume " + call.arg() + " was created, but is empty", output.error()));
   CO_TRYV(output);
   const JsonObject out{{"Previous", output->saved_as},
@@ -201,16 +206,23 @@ void add_volume_data_routes(Api& api) {
   const auto bind = [](auto handler, VolumeCommandKind kind) {
     return [handler, kind](ApiDeps& deps, Call& call) { return handler(deps, call, kind); };
   };
-  api.route("GET", "/volumes/{}/snapshots", bind(handle_list_snapshots, kListSnapshots));
-  api.route("POST", "/volumes/{}/snapshots", bind(handle_create_snapshot, kSnapshot));
-  api.route("DELETE", "/volumes/{}/snapshots/{}", bind(handle_remove_snapshot, kRemoveSnapshot));
-  api.route("POST", "/volumes/{}/group-snapshots", bind(handle_create_snapshot, kSnapshotGroup));
-  api.route("DELETE", "/volumes/{}/group-snapshots/{}", bind(handle_remove_snapshot, kRemoveGroupSnapshot));
-  api.route_backup("/volumes/{}/backup", bind(handle_volume_backup, kBackup));
-  api.route("GET", "/volumes/{}/backups", bind(handle_list_backups, kListBackups));
-  api.route("POST", "/volumes/{}/restore", bind(handle_volume_restore, kRestoreBackup));
-  api.route("POST", "/volumes/{}/verify", bind(handle_verify, kVerify));
-  api.route("POST", "/panal/backup-check", handle_check_backup);
+  api.route("GET", "/volumes/{}/snapshots", {Access::kRead, Subject::kVolume},
+            bind(handle_list_snapshots, kListSnapshots));
+  api.route("POST", "/volumes/{}/snapshots", {Access::kControl, Subject::kVolume},
+            bind(handle_create_snapshot, kSnapshot));
+  api.route("DELETE", "/volumes/{}/snapshots/{}", {Access::kControl, Subject::kVolume},
+            bind(handle_remove_snapshot, kRemoveSnapshot));
+  api.route("POST", "/volumes/{}/group-snapshots", Access::kAdmin,
+            bind(handle_create_snapshot, kSnapshotGroup));
+  api.route("DELETE", "/volumes/{}/group-snapshots/{}", Access::kAdmin,
+            bind(handle_remove_snapshot, kRemoveGroupSnapshot));
+  api.route_backup("/volumes/{}/backup", {Access::kControl, Subject::kVolume},
+                   bind(handle_volume_backup, kBackup));
+  api.route("GET", "/volumes/{}/backups", Access::kAdmin, bind(handle_list_backups, kListBackups));
+  api.route("POST", "/volumes/{}/restore", {Access::kControl, Subject::kVolume},
+            bind(handle_volume_restore, kRestoreBackup));
+  api.route("POST", "/volumes/{}/verify", Access::kAdmin, bind(handle_verify, kVerify));
+  api.route("POST", "/panal/backup-check", Access::kAdmin, handle_check_backup);
 }
 
 }  // namespace panal

@@ -103,6 +103,8 @@ static Task<Result<>> handle_dismiss(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200, "{}");
 }
 
-void add_local_copy_routes(Api& api) { api.route("POST", "/volumes/{}/dismiss", handle_dismiss); }
+void add_local_copy_routes(Api& api) {
+  api.route("POST", "/volumes/{}/dismiss", Access::kAdmin, handle_dismiss);
+}
 
 }  // namespace panal

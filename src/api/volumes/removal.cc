@@ -76,8 +76,8 @@ static Task<Result<>> handle_undelete(ApiDeps& deps, Call& call) {
 }
 
 void add_removed_volume_routes(Api& api) {
-  api.route("GET", "/panal/removed-volumes", handle_list_removed);
-  api.route("POST", "/volumes/{}/undelete", handle_undelete);
+  api.route("GET", "/panal/removed-volumes", Access::kOverview, handle_list_removed);
+  api.route("POST", "/volumes/{}/undelete", Access::kAdmin, handle_undelete);
 }
 
 }  // namespace panal

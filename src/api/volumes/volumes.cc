@@ -1,5 +1,7 @@
 // The /volumes routes.
+#include "access/object_policy.h"
 #include "agent/volumes/operations.h"
+#include "api/access/gate.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/volumes/cluster_volumes.h"
@@ -10,19 +12,6 @@
 #include "node/swarm_node.h"
 
 namespace panal {
-
-struct VolumeCreateRequest {
-  std::string name, driver;
-  std::map<std::string, std::string> options, labels;
-};
-template <class A>
-void fields(A& a, VolumeCreateRequest& request) {
-  a("Name", request.name);
-  a("Driver", request.driver);
-  a("DriverOpts", request.options);
-  a("Labels", request.labels);
-  a.reject("ClusterVolumeSpec");
-}
 
 // Returns the engine's record if a request for `name` refers to it and not to a cluster volume, and null
 // otherwise. As in Docker, a local volume hides a cluster volume of the same name. A record with the driver
@@ -53,8 +42,10 @@ static Task<Result<>> list_volumes(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "driver", "label", "name"}));
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
   const VolumePlugins::Listing of_plugins = co_await deps.volumes.plugins->list_volumes();
+  const access::Rights rights = rights_of(deps, call.user);
   JsonArray out;
   const auto add_if_matching = [&](const Volume& volume) {
+    if (!rights.sees(volume.labels, volume.name)) return;
     if (filters.matches_exactly("driver", volume.driver) && filters.matches_labels("label", volume.labels) &&
         filters.matches_regex("name", volume.name) && (!dangling || *dangling == is_dangling(deps, volume)))
       out.push_back(volume_json(deps, volume));
@@ -71,15 +62,30 @@ static Task<Result<>> list_volumes(ApiDeps& deps, Call& call) {
       200, JsonObject{{"Volumes", out}, {"Warnings", null_if_empty(of_plugins.warnings)}});
 }
 
+// The request also succeeds for a volume that exists, and responds with it.
+static Result<> check_may_create_volume(ApiDeps& deps, const Call& call, const VolumeCreateRequest& request) {
+  const access::Rights rights = rights_of(deps, call.user);
+  if (!rights.is_limited()) return {};
+  TRYV(access::check_new_volume(rights, request));
+  const Volume* local = deps.volumes.find(request.name).value_or(nullptr);
+  const ClusterVolume* cluster = find_cluster_volume(deps, request.name);
+  if ((local && !rights.sees(local->labels, local->name)) ||
+      (cluster && !rights.sees(cluster->labels, cluster->name)))
+    return rights.deny_without_admin("the volume " + request.name + " belongs to another stack");
+  return {};
+}
+
 static Task<Result<>> create_volume(ApiDeps& deps, Call& call) {
   CO_TRY(auto request, co_await read_body_as<VolumeCreateRequest>(call));
+  call.object = request.name;
+  CO_TRYV(check_may_create_volume(deps, call, request));
   const bool exists_in_swarm = refers_to_cluster_volume(deps, request.name);
   if (exists_in_swarm && !request.driver.empty() && request.driver != kClusterVolumeDriver)
     co_return fail(Code::kConflict, "volume " + request.name + " already exists with the driver panal");
   // Outside a swarm, the engine creates a volume with the driver "panal" like any other volume.
   if (exists_in_swarm || (request.driver == kClusterVolumeDriver && deps.swarm.is_member())) {
     const control::VolumeRequest cluster_request{request.name, request.labels, request.options};
-    CO_TRY(const Volume volume, co_await create_cluster_volume(deps, cluster_request));
+    CO_TRY(const Volume volume, co_await create_cluster_volume(deps, call, cluster_request));
     co_return co_await call.reply_json(201, volume_json(deps, volume));
   }
 
@@ -135,14 +141,14 @@ static Task<Result<>> remove_volume(ApiDeps& deps, Call& call) {
     co_return co_await purge_removed_volume(deps, call.arg());
   // This parameter reaches a cluster volume that a local volume hides.
   if (call.request().param("scope") == "global" && !refers_to_cluster_volume(deps, call.arg()))
-    co_return co_await remove_cluster_volume(deps, call.arg(), unreachable, deletion);
+    co_return co_await remove_cluster_volume(deps, call, call.arg(), unreachable, deletion);
   if (!refers_to_cluster_volume(deps, call.arg())) CO_TRYV(co_await deps.volumes.discover(call.arg()));
   const auto users = deps.containers.records().containers_using_volume(call.arg());
   if (!users.empty())
     co_return fail(Code::kConflict,
                    "remove " + call.arg() + ": volume is in use - [" + join(users, ", ") + "]");
   if (refers_to_cluster_volume(deps, call.arg()))
-    co_return co_await remove_cluster_volume(deps, call.arg(), unreachable, deletion);
+    co_return co_await remove_cluster_volume(deps, call, call.arg(), unreachable, deletion);
   co_return co_await deps.volumes.remove(call.arg(), call.request().flag("force"));
 }
 
@@ -180,12 +186,12 @@ static Task<Result<>> prune_volumes(ApiDeps& deps, Call& call) {
 }
 
 void add_volume_routes(Api& api) {
-  api.route("GET", "/volumes", list_volumes);
-  api.route("POST", "/volumes/create", create_volume);
-  api.route("POST", "/volumes/prune", prune_volumes);
-  api.route("GET", "/volumes/{}", inspect_volume);
-  api.route("PUT", "/volumes/{}", update_volume);
-  api.route("DELETE", "/volumes/{}", remove_volume);
+  api.route("GET", "/volumes", Access::kRead, list_volumes);
+  api.route("POST", "/volumes/create", Access::kDeploy, create_volume);
+  api.route("POST", "/volumes/prune", Access::kAdmin, prune_volumes);
+  api.route("GET", "/volumes/{}", {Access::kRead, Subject::kVolume}, inspect_volume);
+  api.route("PUT", "/volumes/{}", Access::kAdmin, update_volume);
+  api.route("DELETE", "/volumes/{}", {Access::kControl, Subject::kVolume}, remove_volume);
 }
 
 }  // namespace panal

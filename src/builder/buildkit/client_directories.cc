@@ -122,7 +122,7 @@ Task<Result<>> ClientDirectories::acquire_copy(std::string name) {
   const std::vector<std::string> key_parts = {shared_key.empty() ? build_ref_ : shared_key, name,
                                               option("vcs:source"), option("vcs:localdir:" + name)};
   // The key is the first 32 hex digits after "sha256:". Without a shared key, the copy is not kept.
-  const std::string key = deps_.layers.sha256(join(key_parts, "\n")).substr(7, 32);
+  const std::string key = deps_.layers.sha256(scoped_key(deps_.policy, join(key_parts, "\n"))).substr(7, 32);
   CO_TRY(auto copy, co_await deps_.contexts.acquire(key, /*reusable=*/!shared_key.empty()));
   directories_[name] = {std::move(copy), std::nullopt, std::move(ignore)};
   co_return Result<>{};

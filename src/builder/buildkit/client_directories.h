@@ -27,6 +27,7 @@ class ClientDirectories {
     ContextCache& contexts;
     BuildKitProgress& progress;
     const FrontendOptions& options;
+    const BuildPolicy* policy;
   };
   ClientDirectories(Deps deps, std::shared_ptr<BuildKitSession> session, std::string build_ref)
       : deps_(deps), session_(std::move(session)), build_ref_(std::move(build_ref)) {}

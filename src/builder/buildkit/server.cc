@@ -59,6 +59,11 @@ Task<RpcStatus> send_capabilities(IncomingCall& call) {
   co_return co_await send_response(call, out);
 }
 
+Task<RpcStatus> reject_without_admin(IncomingCall& call) {
+  constexpr int kPermissionDeniedCode = 7;
+  co_return RpcStatus{kPermissionDeniedCode, "access denied: only the role admin permits " + call.method, ""};
+}
+
 Task<RpcStatus> reject_unknown_method(IncomingCall& call) {
   constexpr int kUnimplementedCode = 12;
   co_return RpcStatus{kUnimplementedCode, call.method + " is not supported yet", ""};
@@ -66,19 +71,20 @@ Task<RpcStatus> reject_unknown_method(IncomingCall& call) {
 
 }  // namespace
 
-Task<void> BuildKitServer::serve(Stream& stream) {
-  return deps_.grpc.serve(stream, [this](IncomingCall& call) { return dispatch_call(call); });
+Task<void> BuildKitServer::serve(Stream& stream, Policy policy) {
+  return deps_.grpc.serve(stream, [this, policy](IncomingCall& call) { return dispatch_call(call, policy); });
 }
 
-Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call, Policy policy) {
   const auto is_control = [&call](const char* name) {
     return call.method == std::string("/moby.buildkit.v1.Control/") + name;
   };
   if (is_control("ListWorkers")) return list_workers(call);
   if (is_control("Info")) return get_info(call);
-  if (is_control("Solve")) return handle_solve(call);
-  if (is_control("Status")) return stream_status(call);
+  if (is_control("Solve")) return handle_solve(call, policy);
+  if (is_control("Status")) return stream_status(call, policy);
   if (is_control("Session")) return sessions_.run_tunneled(call);
+  if (policy && call.method.starts_with("/moby.buildkit.v1.Control/")) return reject_without_admin(call);
   if (is_control("DiskUsage")) return serve_disk_usage(cache_, call);
   if (is_control("Prune")) return serve_prune(cache_, deps_.loop.wall_now(), call);
   if (is_control("ListenBuildHistory")) return serve_list_history(deps_.loop, history_, call);
@@ -88,9 +94,9 @@ Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
     return call.method == std::string("/moby.buildkit.v1.frontend.LLBBridge/") + name;
   };
   if (is_bridge("Ping")) return send_capabilities(call);
-  if (is_bridge("Solve")) return solve_frontend(call);
-  if (is_bridge("ReadFile") || is_bridge("StatFile")) return read_file(call);
-  if (is_bridge("Return")) return handle_return(call);
+  if (is_bridge("Solve")) return solve_frontend(call, policy);
+  if (is_bridge("ReadFile") || is_bridge("StatFile")) return read_file(call, policy);
+  if (is_bridge("Return")) return handle_return(call, policy);
   // Control.Solve evaluates every result anyway, and traces are discarded.
   if (is_bridge("Evaluate") || call.method == "/opentelemetry.proto.collector.trace.v1.TraceService/Export")
     return send_empty_response(call);
@@ -139,6 +145,11 @@ buildkit::BuildRecord BuildKitServer::make_history_record(const buildkit::SolveR
   return out;
 }
 
+std::string BuildKitServer::own_ref(const Policy& policy, const std::string& ref) const {
+  // The result has the length of the references that clients choose, and follows "sha256:".
+  return policy ? deps_.layers.sha256(scoped_key(policy.get(), ref)).substr(7, 25) : ref;
+}
+
 BuildKitServer::SolvePtr BuildKitServer::find_or_create_solve(const std::string& ref) {
   auto& out = solves_[ref];
   if (!out) {
@@ -148,10 +159,12 @@ BuildKitServer::SolvePtr BuildKitServer::find_or_create_solve(const std::string&
   return out;
 }
 
-Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(buildkit::SolveRequest request) {
+Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(buildkit::SolveRequest request,
+                                                                Policy policy) {
   SolvePtr solve = find_or_create_solve(request.ref());
   if (solve->request) return fail(Code::kConflict, "build " + request.ref() + " has already started");
   solve->request = std::move(request);
+  solve->defaults.policy = std::move(policy);
   solve->changed.notify(deps_.loop);
   solve->record = make_history_record(*solve->request);
   // The client marks a solve as internal to keep it out of the build history.
@@ -182,12 +195,13 @@ Task<void> BuildKitServer::open_solve(SolvePtr solve) {
 }
 
 // Handles Control.Solve, which lasts for the whole build.
-Task<RpcStatus> BuildKitServer::handle_solve(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::handle_solve(IncomingCall& call, Policy policy) {
   auto request = co_await read_message<buildkit::SolveRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   // A request that names its frontend or has a definition is complete: no LLBBridge calls follow.
   const bool is_complete_request = !request->frontend().empty() || request->has_definition();
-  const auto solve = register_solve(std::move(*request));
+  request->set_ref(own_ref(policy, request->ref()));
+  const auto solve = register_solve(std::move(*request), policy);
   if (!solve) co_return to_rpc_error(solve.error());
   call.cancel->on_cancel(this, [solve] { (*solve)->cancel(); });
   if (is_complete_request) co_await open_solve(*solve);
@@ -242,9 +256,10 @@ Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, buildkit::SolveRe
 }
 
 // Handles Control.Status. It streams the progress of a running build, or replays that of a finished one.
-Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
-  const auto request = co_await read_message<buildkit::StatusRequest>(call);
+Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call, Policy policy) {
+  auto request = co_await read_message<buildkit::StatusRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
+  request->set_ref(own_ref(policy, request->ref()));
   if (const auto it = history_.records().find(request->ref());
       it != history_.records().end() && it->second.has_completed())
     co_return co_await replay_build_status(history_, call, request->ref());
@@ -260,9 +275,11 @@ Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
 
 // ---- LLBBridge
 
-Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const IncomingCall& call) {
-  const std::string ref = call.header("buildkit-controlapi-buildid");
-  if (ref.empty()) co_return fail(Code::kInvalid, call.method + ": the request has no build ID");
+Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const IncomingCall& call,
+                                                                      Policy policy) {
+  const std::string build_id = call.header("buildkit-controlapi-buildid");
+  if (build_id.empty()) co_return fail(Code::kInvalid, call.method + ": the request has no build ID");
+  const std::string ref = own_ref(policy, build_id);
   const SolvePtr solve = find_or_create_solve(ref);
   co_await solve->changed.wait_until(
       deps_.loop, [&] { return solve->request.has_value(); }, kSolveStartTimeout);
@@ -290,10 +307,10 @@ SolveInputs BuildKitServer::resolve_inputs(const buildkit::FrontendRequest& requ
 
 // Handles LLBBridge.Solve. It downloads a remote source, or loads and parses the Dockerfile, but runs no
 // step.
-Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call, Policy policy) {
   const auto request = co_await read_message<buildkit::FrontendRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
-  const auto solve = co_await wait_for_solve(call);
+  const auto solve = co_await wait_for_solve(call, policy);
   if (!solve) co_return to_rpc_error(solve.error());
   buildkit::FrontendResponse out;
   // A definition describes a remote source, such as a Dockerfile URL, that the client then reads with
@@ -314,7 +331,7 @@ Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
   const auto opened = co_await (*solve)->open(options, resolve_inputs(*request));
   call.cancel->remove_callback(this);
   if (!opened) co_return (*solve)->to_rpc_status(opened.error());
-  const std::string ref = call.header("buildkit-controlapi-buildid");
+  const std::string& ref = (*solve)->request->ref();
   // A subrequest, such as --check, builds nothing. Its result is an empty reference with metadata.
   if (!(*solve)->subrequest_result().empty()) {
     (void)out.mutable_result()->mutable_reference();
@@ -330,10 +347,10 @@ Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
 }
 
 // Handles ReadFile and StatFile on a remote source.
-Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call, Policy policy) {
   const auto request = co_await read_message<buildkit::FileRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
-  const auto solve = co_await wait_for_solve(call);
+  const auto solve = co_await wait_for_solve(call, policy);
   if (!solve) co_return to_rpc_error(solve.error());
   const auto content = (*solve)->sources.read(request->ref(), request->path());
   if (!content) co_return to_rpc_error(content.error());
@@ -354,10 +371,10 @@ Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call) {
 
 // Handles LLBBridge.Return, which lets the waiting complete_solve() run the build or report the client's
 // failure.
-Task<RpcStatus> BuildKitServer::handle_return(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::handle_return(IncomingCall& call, Policy policy) {
   auto returned = co_await read_message<buildkit::Return>(call);
   if (!returned) co_return to_rpc_error(returned.error());
-  const auto solve = co_await wait_for_solve(call);
+  const auto solve = co_await wait_for_solve(call, policy);
   if (!solve) co_return to_rpc_error(solve.error());
   (*solve)->returned = std::move(*returned);
   (*solve)->changed.notify(deps_.loop);

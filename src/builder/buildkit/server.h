@@ -24,8 +24,10 @@ class BuildKitServer {
         history_(deps_.loop, deps_.dir + "/history"),
         cache_(deps_.loop, deps_.containers, deps_.images, deps_.layers, deps_.builder.cache_mounts(),
                contexts_) {}
-  // Serves POST /grpc until the client closes the connection.
-  Task<void> serve(Stream& stream);
+  using Policy = std::shared_ptr<const BuildPolicy>;
+  // Serves POST /grpc until the client closes the connection. With a policy, the client reaches only its
+  // user's builds, and neither the history nor the cache.
+  Task<void> serve(Stream& stream, Policy policy = nullptr);
   // Serves POST /session until the client closes the connection.
   Task<void> attach_session(Stream& stream, std::string id, std::string shared_key) {
     return sessions_.run(stream, std::move(id), std::move(shared_key));
@@ -38,25 +40,27 @@ class BuildKitServer {
   using SolvePtr = std::shared_ptr<BuildKitSolve>;
   // Attaches the request to the solve of its reference, and starts its history record. Fails if that
   // reference already has a request.
-  Result<SolvePtr> register_solve(buildkit::SolveRequest request);
+  Result<SolvePtr> register_solve(buildkit::SolveRequest request, Policy policy);
   // Performs LLBBridge.Solve and Return in the client's place. complete_solve() reports any failure.
   Task<void> open_solve(SolvePtr solve);
   // Builds, cleans up and writes the history record. It must follow every successful register_solve().
   Task<RpcStatus> complete_solve(SolvePtr solve, buildkit::SolveResponse& response);
 
  private:
-  Task<RpcStatus> dispatch_call(IncomingCall& call);
+  Task<RpcStatus> dispatch_call(IncomingCall& call, Policy policy);
   Task<RpcStatus> list_workers(IncomingCall& call);
   Task<RpcStatus> get_info(IncomingCall& call);
-  Task<RpcStatus> handle_solve(IncomingCall& call);
-  Task<RpcStatus> stream_status(IncomingCall& call);
-  Task<RpcStatus> solve_frontend(IncomingCall& call);
-  Task<RpcStatus> read_file(IncomingCall& call);
-  Task<RpcStatus> handle_return(IncomingCall& call);
+  Task<RpcStatus> handle_solve(IncomingCall& call, Policy policy);
+  Task<RpcStatus> stream_status(IncomingCall& call, Policy policy);
+  Task<RpcStatus> solve_frontend(IncomingCall& call, Policy policy);
+  Task<RpcStatus> read_file(IncomingCall& call, Policy policy);
+  Task<RpcStatus> handle_return(IncomingCall& call, Policy policy);
+  // Returns the name under which the server knows the build that a client calls `ref`.
+  std::string own_ref(const Policy& policy, const std::string& ref) const;
   SolvePtr find_or_create_solve(const std::string& ref);
   buildkit::BuildRecord make_history_record(const buildkit::SolveRequest& request) const;
   // Returns the solve that an LLBBridge call belongs to. The call may arrive before Control.Solve.
-  Task<Result<SolvePtr>> wait_for_solve(const IncomingCall& call);
+  Task<Result<SolvePtr>> wait_for_solve(const IncomingCall& call, Policy policy);
   SolveInputs resolve_inputs(const buildkit::FrontendRequest& request);
 
   BuildKitDeps deps_;

@@ -38,6 +38,15 @@ static Result<> check_platforms(const std::vector<BuildOutput>& outputs, bool mu
   return {};
 }
 
+static Result<> check_destinations(const BuildPolicy& policy, const SolveSpec& spec) {
+  for (const BuildOutput& output : spec.outputs)
+    if (output.kind == BuildOutput::Kind::kImage || output.push)
+      for (const std::string& name : output.names) TRYV(policy.check_name(name));
+  for (const RemoteCacheOptions& cache : spec.cache_exports)
+    if (!cache.local) TRYV(policy.check_name(cache.location));
+  return {};
+}
+
 // Rejects unsupported combinations before any file is transferred. `defaults` holds the parameters that the
 // frontend options do not replace.
 static Result<SolveSpec> parse_solve_spec(const buildkit::SolveRequest& request,
@@ -46,6 +55,7 @@ static Result<SolveSpec> parse_solve_spec(const buildkit::SolveRequest& request,
   TRY(spec.outputs, parse_outputs(request));
   TRY(spec.cache_exports, parse_cache_exports(request));
   TRY(spec.cache_imports, parse_cache_imports(request, frontend_option(options, "cache-from")));
+  if (defaults.policy) TRYV(check_destinations(*defaults.policy, spec));
   for (const auto& output : spec.outputs)
     if (!output.source_date_epoch.empty()) defaults.args["SOURCE_DATE_EPOCH"] = output.source_date_epoch;
   for (const auto& entitlement : request.entitlements())
@@ -100,9 +110,9 @@ Task<Result<>> BuildKitSolve::connect() {
   if (session_) co_return Result<>{};  // a concurrent call was faster
 
   session_ = std::move(session);
-  directories_.emplace(
-      ClientDirectories::Deps{deps_.loop, deps_.layers, sessions_, contexts_, progress, options_}, session_,
-      ref_);
+  directories_.emplace(ClientDirectories::Deps{deps_.loop, deps_.layers, sessions_, contexts_, progress,
+                                               options_, defaults.policy.get()},
+                       session_, ref_);
   caches_.emplace(RemoteCacheDeps{deps_.images, deps_.layers, deps_.pull, deps_.push, deps_.loop}, progress,
                   session_);
   source_client_ = make_client(host_platform());
@@ -187,6 +197,7 @@ Task<Result<>> BuildKitSolve::open(FrontendOptions options, SolveInputs inputs) 
 }
 
 Task<Result<std::string>> BuildKitSolve::fetch_source(buildkit::Definition definition) {
+  if (defaults.policy) CO_TRYV(defaults.policy->check_download());
   CO_TRYV(co_await connect());
   co_return co_await sources.fetch(std::move(definition), *source_client_);
 }

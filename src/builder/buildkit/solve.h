@@ -56,7 +56,8 @@ class BuildKitSolve {
   buildkit::BuildRecord record;                   // for the build history
   Event changed;
 
-  // POST /build sets these before open(): its parameters, and the context in its body.
+  // These are set before open(): the user's policy and the parameters of POST /build, and the context in its
+  // body.
   BuildRequest defaults;
   Source body;
 

@@ -73,6 +73,7 @@ CommandTable swarm_upgrade_commands();
 CommandTable migrate_commands();
 CommandTable backup_commands();
 CommandTable alert_commands();
+CommandTable user_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable ingress_commands();

@@ -62,10 +62,19 @@ Result<int> show_events(Session& session) {
   return 0;
 }
 
+static Result<Fd> connect_as_user(Session& session, const std::string& user) {
+  if (user.empty()) return fail(Code::kInvalid, "--user needs the name of a user");
+  // The daemon sends nothing more before the first request.
+  TRY(auto upgraded,
+      session.client.upgrade("/panal/users/" + url_encode(user) + "/connection", "panal-user", {}));
+  return std::move(upgraded.fd);
+}
+
 // Relays bytes between stdin and stdout and the daemon's socket until the daemon closes it. The end of stdin
 // only half-closes the connection, because the daemon may still be responding.
 Result<int> dial_stdio(Session& session) {
-  TRY(const Fd connection, session.client.connect());
+  TRY(const Fd connection, session.args.has("user") ? connect_as_user(session, session.args.get("user"))
+                                                    : session.client.connect());
   std::string data(65536, '\0');
   pollfd poll_fds[] = {{0, POLLIN, 0}, {connection.get(), POLLIN, 0}};
   for (;;) {

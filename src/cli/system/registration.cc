@@ -16,6 +16,8 @@ constexpr Flag kInspectFlags[] = {
     {"type", 0, FlagType::kString,
      "Search only this type: container, image, network, volume, service, task, node, secret or config"},
 };
+constexpr Flag kDialFlags[] = {
+    {"user", 0, FlagType::kString, "Limit the connection to the rights of this user"}};
 constexpr Flag kDiskUsageFlags[] = {
     {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
     {"verbose", 'v', FlagType::kBool, "List each image, container, volume and build cache entry"},
@@ -76,7 +78,7 @@ CommandTable system_commands() {
        "",
        "",
        "Connect stdin and stdout to the daemon's API (used by ssh:// connections)",
-       {},
+       {kDialFlags},
        dial_stdio},
       {"install",
        "",

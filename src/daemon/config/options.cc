@@ -95,6 +95,7 @@ void fields(A& a, DaemonOptions& options) {
   a("log-level", options.log_level);
   a("log-format", options.log_format);
   a("metrics-addr", options.metrics_addr);
+  a("users-addr", options.users_addr);
   a("live-restore", options.live_restore);
   a("shutdown-timeout", options.shutdown_timeout_seconds);
   a("disk-watermark", options.disk_watermark_percent);

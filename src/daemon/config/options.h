@@ -40,6 +40,7 @@ struct DaemonOptions {
   std::string swarm_transport = "plain";  // only the default for a swarm that this node creates
   int64_t volume_rate = 0;   // limits cluster volume transfers, in bytes per second; 0: unlimited
   std::string metrics_addr;  // "IP:PORT"; empty: off
+  std::string users_addr = ":2376";
   std::string log_level = "info", log_format = "text";
   // What the node offers to services. The device lists hold paths and CDI names, which may have wildcards.
   std::vector<std::string> service_devices, service_shared_devices, service_device_cgroup_rules;
@@ -92,7 +93,7 @@ Result<DaemonOptions> parse_options(const std::vector<std::string>& args);
 Result<DaemonOptions> reread_options(const DaemonOptions& current);
 // Validates the options and fills in derived defaults. It is defined in validation.cc.
 Result<> normalize_options(DaemonOptions& options);
-// Parses the value of metrics-addr, whose host may be an IP address, a name or empty.
-Result<HostPort> parse_metrics_address(const std::string& text);
+// Parses the value of a setting such as metrics-addr, whose host may be an IP address, a name or empty.
+Result<HostPort> parse_listen_address(const std::string& setting, const std::string& text);
 
 }  // namespace panal

@@ -68,6 +68,8 @@ constexpr SettingDescription kSettings[] = {
      "Format of the daemon's log: \"text\" or \"json\" (default \"text\")"},
     {"metrics-addr", "metrics-addr", 0, SettingKind::kString, "string",
      "Address on which to serve Prometheus metrics without authentication, as IP:PORT (default: off)"},
+    {"users-addr", "users-addr", 0, SettingKind::kString, "string",
+     "Address on which to serve users over TLS while there are any, as IP:PORT (default \":2376\")"},
     {"live-restore", "live-restore", 0, SettingKind::kBool, "",
      "Keep containers running when the daemon stops (default true)"},
     {"shutdown-timeout", "shutdown-timeout", 0, SettingKind::kNumber, "int",

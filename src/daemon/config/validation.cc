@@ -203,10 +203,10 @@ Result<> check_service_offers(const DaemonOptions& options) {
 
 }  // namespace
 
-Result<HostPort> parse_metrics_address(const std::string& text) {
+Result<HostPort> parse_listen_address(const std::string& setting, const std::string& text) {
   const auto address = parse_host_port(text, /*default_port=*/0);
   if (!address || address->port == 0)
-    return fail(Code::kInvalid, "metrics-addr \"" + text + "\" is not in the form IP:PORT");
+    return fail(Code::kInvalid, setting + " \"" + text + "\" is not in the form IP:PORT");
   return *address;
 }
 
@@ -254,7 +254,9 @@ Result<> normalize_options(DaemonOptions& options) {
     return fail(Code::kInvalid,
                 "invalid swarm-transport \"" + options.swarm_transport + "\": it must be plain or wireguard");
   // A daemon with a malformed address still starts and reloads, and warns that it serves no metrics.
-  if (options.validate && !options.metrics_addr.empty()) TRYV(parse_metrics_address(options.metrics_addr));
+  if (options.validate && !options.metrics_addr.empty())
+    TRYV(parse_listen_address("metrics-addr", options.metrics_addr));
+  TRYV(parse_listen_address("users-addr", options.users_addr));
   TRYV(check_registry_options(
       {.registry_mirrors = options.registry_mirrors, .insecure_registries = options.insecure_registries}));
   for (auto& mirror : options.registry_mirrors)

@@ -57,6 +57,8 @@ class Containers {
   ContainerEvents& events() { return events_; }
   Execs& execs() { return execs_; }
   const Execs& execs() const { return execs_; }
+  Volumes& volumes() { return mount_resolver_.volumes(); }
+  ReadApi& read_api() { return mount_resolver_.read_api; }
   Runtime& runtime() { return host_.runtime; }
   HostFiles& host_files() { return host_.files; }
 

@@ -1,5 +1,6 @@
 #include "engine/containers/image_defaults.h"
 
+#include "base/text.h"
 #include "swarm/http_ingress/route.h"
 
 #include <algorithm>
@@ -47,9 +48,9 @@ Result<> merge_image_config(ContainerConfig& config, const Image& image) {
     if (std::none_of(config.env.begin(), config.env.begin() + static_cast<ptrdiff_t>(user_values),
                      [&](const std::string& user_entry) { return name_of(user_entry) == name_of(e); }))
       config.env.push_back(e);
-  // An image must not be able to publish itself through the HTTP ingress.
+  // An image must not be able to publish itself through the HTTP ingress, or to read the API.
   for (const auto& [key, value] : base.labels)
-    if (!is_ingress_label(key)) config.labels.try_emplace(key, value);
+    if (!is_ingress_label(key) && lower(key) != kApiLabel) config.labels.try_emplace(key, value);
   for (const auto& [path, unused] : base.volumes) config.volumes.try_emplace(path);
   merge_ports(config, base);
   // A user's entrypoint also drops the image's command. Both [""] and [] reset the image's entrypoint, but

@@ -22,6 +22,7 @@ struct ExecSession {
   bool started = false, running = false;
   bool is_internal_command = false;  // see Execs::run_internal_command()
   std::string detach_keys;           // as the client sent them
+  std::string creator;               // the user of the API, if any
   std::optional<int> exit_code;
   int pid = 0, rows = 0, columns = 0;
   std::shared_ptr<RunningExec> process;  // null after the exit

@@ -33,7 +33,8 @@ Task<Result<>> MountResolver::resolve(Container& c) {
   std::erase_if(requests, [&](const MountRequest& request) {
     return request.is_implicit_volume() && has_mount_at(c, clean_absolute_path(request.mount.target));
   });
-  co_return co_await add_mounts(c, std::move(requests));
+  CO_TRYV(co_await add_mounts(c, std::move(requests)));
+  co_return mount_read_api(read_api, host_.files, c);
 }
 
 Task<Result<>> MountResolver::resolve_imported(Container& c) {
@@ -44,7 +45,7 @@ Task<Result<>> MountResolver::resolve_imported(Container& c) {
     if (const auto found = std::ranges::find(original, point.destination, &MountPoint::destination);
         found != original.end() && point.type != "tmpfs")
       point.mode = found->mode;
-  co_return Result<>{};
+  co_return mount_read_api(read_api, host_.files, c);
 }
 
 Task<Result<>> MountResolver::add_mounts(Container& c, std::vector<MountRequest> requests) {
@@ -58,6 +59,8 @@ Task<Result<>> MountResolver::add_mounts(Container& c, std::vector<MountRequest>
                      .rw = !mount.read_only};
     if (has_mount_at(c, point.destination))
       co_return fail(Code::kInvalid, "Duplicate mount point: " + point.destination);
+    // The agent confines a bind mount with a subpath, which the API does not have for this type.
+    if (mount.type == "bind" && c.managed_by_swarm) point.subpath = mount.subpath;
     if (mount.type == "bind") CO_TRYV(resolve_bind(request, point));
     if (mount.type == "volume") CO_TRYV(co_await resolve_volume(c, request, point));
     if (mount.type == "image") CO_TRYV(resolve_image(c, mount, point));
@@ -110,8 +113,9 @@ Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& po
   point.source = mount.source;
   point.recursive = !mount.non_recursive;
   // crun 1.8 supports recursive read-only mounts only for directories.
-  point.ro_recursive = mount.read_only && !mount.ro_non_recursive && has_recursive_read_only &&
-                       host_.files.is_directory(mount.source);
+  point.ro_recursive =
+      mount.read_only && !mount.ro_non_recursive && has_recursive_read_only &&
+      host_.files.is_directory(point.subpath.empty() ? mount.source : mount.source + "/" + point.subpath);
   return {};
 }
 

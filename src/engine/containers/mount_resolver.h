@@ -3,6 +3,7 @@
 #pragma once
 #include "engine/containers/container_host.h"
 #include "engine/containers/mount_requests.h"
+#include "engine/containers/read_api.h"
 #include "engine/containers/records.h"
 #include "engine/volumes/volumes.h"
 
@@ -23,6 +24,9 @@ class MountResolver {
   Task<Result<>> resolve_imported(Container& c);
   // Deletes the anonymous volumes that resolve() has created for a container whose creation has failed.
   Task<void> roll_back(const Container& c);
+  Volumes& volumes() const { return deps_.volumes; }
+
+  ReadApi read_api;  // The daemon sets it before it creates containers.
 
  private:
   Task<Result<>> add_mounts(Container& c, std::vector<MountRequest> requests);

@@ -19,8 +19,12 @@ class ArchiveLoader {
   ArchiveLoader(Images& images, LayerStore& layers, std::vector<ImagePlatform> platforms)
       : images_(images), layers_(layers), store_(images, layers), platforms_(std::move(platforms)) {}
 
-  Task<Result<std::vector<std::string>>> load(std::vector<ArchiveFile> files) {
+  Task<Result<std::vector<std::string>>> load(std::vector<ArchiveFile> files,
+                                              const CheckImageName& check_name) {
     CO_TRY(const std::vector<ArchiveImage> found, images_in_archive(files, platforms_));
+    for (const ArchiveImage& image : found)
+      for (const std::string& tag : image.tags)
+        if (check_name) CO_TRYV(check_name(tag));
     // With a single platform, each image is checked against it anyway.
     if (platforms_.size() > 1) CO_TRYV(check_all_requested(found));
     std::vector<std::string> lines;
@@ -165,12 +169,13 @@ class ArchiveLoader {
 }  // namespace
 
 Task<Result<std::vector<std::string>>> load_image_archive(Images& images, LayerStore& layers, Source source,
-                                                          std::vector<ImagePlatform> platforms) {
+                                                          std::vector<ImagePlatform> platforms,
+                                                          CheckImageName check_name) {
   const std::string dir = layers.new_ingest_dir();
   ArchiveLoader loader(images, layers, std::move(platforms));
   const auto work = [&]() -> Task<Result<std::vector<std::string>>> {
     CO_TRY(auto files, co_await layers.open_archive(std::move(source), dir));
-    co_return co_await loader.load(std::move(files));
+    co_return co_await loader.load(std::move(files), check_name);
   };
   auto lines = co_await work();
   co_await layers.remove_ingest_dir(dir);

@@ -19,6 +19,7 @@ struct FindImageResponse {
   // copy. Release 0.5.0 does not send it.
   int64_t tagged = 0;
   std::vector<std::string> platforms;  // Releases before 0.7.0 do not send it.
+  bool lacks_name = false;
 };
 template <class A>
 void fields(A& a, FindImageResponse& f) {
@@ -29,6 +30,7 @@ void fields(A& a, FindImageResponse& f) {
   a.opt("Pushed", f.pushed);
   a.opt("Tagged", f.tagged);
   a.opt("Platforms", f.platforms);
+  a.opt("LacksName", f.lacks_name);
 }
 template <class A>
 void fields(A& a, FindVariantRequest& r) {
@@ -91,10 +93,21 @@ static bool names_source_index(const NamedImage& named, const std::string& refer
   return ref && !named.image->has_digest(ref->digest) && can_pull_other_platforms(named, reference);
 }
 
+static bool is_in_repository(const NamedImage& named, const std::string& reference) {
+  const auto ref = parse_tagged_reference(reference);
+  const auto matches = [&ref](const std::string& name) {
+    const auto own = parse_reference(name);
+    return own && own->familiar_name() == ref->familiar_name();
+  };
+  return ref &&
+         (std::ranges::any_of(named.tags(), matches) || std::ranges::any_of(named.repo_digests(), matches));
+}
+
 Location locate(const NamedImage& named, const std::string& reference, const LayerStore& layers) {
   const Image image = stored_content(named, layers);
   Location location{image.manifest, image.config_json, image.index, image.pushed_manifest};
   location.from_registry = !named.repo_digests().empty();
+  location.has_name = is_in_repository(named, reference);
   // The peer needs the recorded manifest if it asks for that digest, even if it lists other blobs.
   if (!named.multi && image.manifest != named.image->manifest &&
       reference.ends_with("@" + named.image->manifest_digest))
@@ -123,7 +136,8 @@ std::string encode_location(const Location& location) {
                              location.from_registry,
                              location.pushed,
                              location.tagged_at.time_since_epoch() / 1s,
-                             {}};
+                             {},
+                             !location.has_name};
   for (const ImagePlatform& platform : location.platforms) response.platforms.push_back(platform.text());
   return encode_json(response);
 }
@@ -134,6 +148,7 @@ Result<Location> decode_location(const std::string& response, const LayerStore& 
                     decoded.from_registry};
   constexpr int64_t kMaxSeconds = WallTime::max().time_since_epoch() / 1s;
   location.tagged_at = WallTime(std::chrono::seconds(std::clamp<int64_t>(decoded.tagged, 0, kMaxSeconds)));
+  location.has_name = !decoded.lacks_name;
   read_platforms(location, layers);
 
   std::vector<ImagePlatform> reported;

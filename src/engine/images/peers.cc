@@ -332,7 +332,8 @@ Task<Result<std::string>> ImagePeers::add_fetched(ImageRef ref, Location found,
   }
   // The digest is cleared, so that ref.familiar() below yields only the name and the tag.
   const bool by_digest = !std::exchange(ref.digest, {}).empty();
-  if (!ref.tag.empty() && !(by_digest && has_newer_build(images_, ref, found, layers_)))
+  // A spec may combine any name with any digest, which must not give that name to the image.
+  if (!ref.tag.empty() && !(by_digest && (!found.has_name || has_newer_build(images_, ref, found, layers_))))
     source.tags.push_back(ref.familiar());
   MultiPlatformStore store(images_, layers_);
   // If the index lists this manifest, the image is a variant, and the MultiPlatformStore assigns its names.

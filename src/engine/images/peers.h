@@ -59,6 +59,7 @@ class ImagePeers {
     bool is_compatible = true;                             // the image runs on this machine
     std::vector<ImagePlatform> platforms;  // for which the swarm or the registry has a variant
     WallTime tagged_at;                    // when a user gave it the name there; zero for a copy
+    bool has_name = true;                  // the node knows it under the repository that was asked for
     // Returns the document that a registry serves for the reference: the index if there is one, or else the
     // manifest.
     const std::string& top_manifest() const {

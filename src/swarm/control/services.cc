@@ -1,6 +1,7 @@
 #include "swarm/control/services.h"
 
 #include "base/text.h"
+#include "container/api_label.h"
 #include "store/rules.h"
 #include "swarm/control/http_routes.h"
 #include "swarm/control/lookup.h"
@@ -32,7 +33,8 @@ void normalize_service_spec(const Context& context, ServiceSpec& spec) {
 
   TaskSpec& task = spec.task;
   if (!task.restart.condition.is_set()) task.restart.condition = RestartCondition::kAny;
-  task.devices = requested_devices(spec).value_or(TaskDevices{});  // validate_service() reports the error
+  task.devices = requested_devices(spec).value_or(TaskDevices{});   // validate_service() reports the error
+  task.has_read_api = wants_read_api(spec.labels).value_or(false);  // Likewise.
   if (task.runtime.empty()) task.runtime = "container";
   for (Mount& mount : task.container.mounts) mount.type = mount.type.empty() ? "bind" : lower(mount.type);
   if (lower(task.container.isolation) == "default") task.container.isolation.clear();

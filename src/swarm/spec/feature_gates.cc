@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "model/users.h"
 #include "network/overlay_options.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/spec/policies.h"
@@ -50,6 +51,9 @@ static std::string release6_feature(const TaskSpec& task) {
 static constexpr const char* kDevicesFeature = "devices and privileged mode in services";
 
 bool supports_task(const Node& node, const ClusterTask& task) {
+  // An older node would mount the socket with full access, or a path that the user may not reach.
+  if ((task.spec.has_read_api || !task.spec.confinement.by_target.empty()) && is_older(node, kRelease11))
+    return false;
   if (!task.spec.devices.empty() && is_older(node, kRelease7)) return false;
   if (std::ranges::count(task.spec.container.mounts, kClusterVolumeDriver, &Mount::driver_name) > 0 &&
       is_older(node, kRelease8))
@@ -84,6 +88,7 @@ Result<> check_nodes_support(const Store& store, const std::string& feature, con
   return check_support(store, feature, since, /*include_workers=*/true);
 }
 Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
+  if (spec.task.has_read_api) TRYV(check_managers_support(store, kReadApiFeature, kRelease11));
   if (!spec.task.devices.empty()) TRYV(check_managers_support(store, kDevicesFeature, kRelease7));
   TRYV(check_managers_support(store, release4_feature(spec.task)));
   return check_managers_support(store, release6_feature(spec.task), kRelease6);
@@ -114,9 +119,21 @@ static std::string release9_feature(const Store& store) {
   return release9_ingress_setting(store.cluster.ingress);
 }
 
+static std::string release11_feature(const Store& store) {
+  if (store.cluster.documents.contains(UserDocument::kDocument)) return kUsersFeature;
+  for (const auto& [id, service] : store.services)
+    if (service.spec.task.has_read_api || (service.previous && service.previous->task.has_read_api))
+      return kReadApiFeature;
+  return "";
+}
+
 // Returns a feature of `release` that the swarm uses, or an empty string.
 static std::string feature_in_use(const Store& store, const Release& release) {
-  if (release == kRelease10) return store.cluster.documents.empty() ? "" : kRecoveryFeature;
+  if (release == kRelease11) return release11_feature(store);
+  if (release == kRelease10) {
+    const auto& documents = store.cluster.documents;
+    return documents.size() > documents.count(UserDocument::kDocument) ? kRecoveryFeature : "";
+  }
   if (release == kRelease9) return release9_feature(store);
   if (release == kRelease8) {
     if (!store.volumes.empty()) return kClusterVolumesFeature;
@@ -167,7 +184,7 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
   // An unknown release passes, and so does this daemon's own version, as in is_older().
   if (version.empty() || version == kVersion) return {};
   for (const Release& release :
-       {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8, kRelease9, kRelease10})
+       {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8, kRelease9, kRelease10, kRelease11})
     if (parse_release(version) < release)
       if (const std::string feature = feature_in_use(store, release); !feature.empty())
         return unsupported_error(hostname, version, feature);

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "container/api_label.h"
 #include "container/devices/devices.h"
+#include "model/container.h"
 #include "model/device_labels.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
@@ -242,7 +244,7 @@ const std::vector<std::string>& service_labels() {
     std::vector<std::string> labels = policy_labels();
     labels.insert(labels.end(), std::begin(kDeviceLabels), std::end(kDeviceLabels));
     labels.emplace_back(kVolumeAffinityLabel);
-    labels.insert(labels.end(), {kPreSnapshotLabel, kPostSnapshotLabel});
+    labels.insert(labels.end(), {kPreSnapshotLabel, kPostSnapshotLabel, kApiLabel});
     return labels;
   }();
   return kKnown;
@@ -272,6 +274,7 @@ static Result<> check_label_names(const ServiceSpec& spec) {
 // Runs the checks of check_policies() on one spec, without tolerating any error.
 static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec) {
   TRYV(requested_devices(spec));
+  TRYV(wants_read_api(spec.labels));
   TRYV(check_label_names(spec));
   TRYV(parse_policies(spec));
   TRYV(check_volume_affinity(store, spec.labels));

@@ -34,7 +34,7 @@ namespace {
 // them can therefore trade a port or a host name.
 class StackRollback {
  public:
-  StackRollback(const Context& context, const AdmitSpec& admit)
+  explicit StackRollback(const Context& context)
       : store_(context.store),
         trial_(store_.copy_without_tasks()),
         context_{trial_,
@@ -43,8 +43,7 @@ class StackRollback {
                  context.data_port,
                  context.find_local_network,
                  context.local_routes,
-                 context.check_runnable},
-        admit_(admit) {}
+                 context.check_runnable} {}
 
   Result<Command> run(const std::string& stack, uint64_t revision) {
     const StackHistory history = stack_history(store_, stack);
@@ -105,7 +104,6 @@ class StackRollback {
     ServiceSpec spec = recorded.spec;
     if (current) spec.task.force_update = current->spec.task.force_update;
     TRYV(check_dependencies(spec));
-    if (admit_) TRYV(admit_(spec));
     TRYV(validate_service(context_, spec, current));
 
     Service service = current ? *current : Service();
@@ -140,16 +138,14 @@ class StackRollback {
   const Store& store_;
   Store trial_;
   const Context context_;  // of `trial_`
-  const AdmitSpec& admit_;
   std::set<std::pair<Kind, std::string>> restored_names_;
   Command command_;
 };
 
 }  // namespace
 
-Result<Command> roll_back_stack(const Context& context, const std::string& stack, uint64_t revision,
-                                const AdmitSpec& admit) {
-  return StackRollback(context, admit).run(stack, revision);
+Result<Command> roll_back_stack(const Context& context, const std::string& stack, uint64_t revision) {
+  return StackRollback(context).run(stack, revision);
 }
 
 }  // namespace panal::control

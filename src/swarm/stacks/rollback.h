@@ -10,11 +10,8 @@ Result<StackHistory> find_stack_history(const Store& store, const std::string& s
 // Fails with kNotFound unless the history has the revision.
 Result<const Revision*> find_revision(const StackHistory& history, uint64_t number);
 
-// Called for each spec that a rollback writes, before it is validated. It may complete or reject the spec.
-using AdmitSpec = std::function<Result<>(ServiceSpec&)>;
 // Validates every service before it returns. The revision 0 removes all of them. The command has no changes
 // if the stack already equals the revision.
-Result<Command> roll_back_stack(const Context& context, const std::string& stack, uint64_t revision,
-                                const AdmitSpec& admit = nullptr);
+Result<Command> roll_back_stack(const Context& context, const std::string& stack, uint64_t revision);
 
 }  // namespace panal::control

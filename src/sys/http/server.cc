@@ -264,6 +264,8 @@ class Exchange final : public HttpExchange {
     watching_ = true;
   }
 
+  void abort() override { stream_.close(); }
+
   // Closes the connection to stop watching it. Returns false if it was not being watched.
   Task<bool> end_watch() {
     if (!watching_) co_return false;
@@ -363,7 +365,7 @@ static constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\
 // the connection.
 Task<void> serve_http(Stream& stream, std::string remote,
                       const std::function<Task<void>(HttpExchange&)>& handler, Loop* loop,
-                      const std::function<void(bool)>& set_idle, const ServeStream& http2) {
+                      const std::function<void(bool)>& set_idle, const ServeStream& http2, Peer certificate) {
   std::string buffer;
   for (;;) {
     HttpParser parser(HttpParser::Kind::kRequest);
@@ -400,6 +402,8 @@ Task<void> serve_http(Stream& stream, std::string remote,
     HttpHead& head = parser.head();
     exchange.request_.method = head.method;
     exchange.request_.remote = remote;
+    exchange.request_.certificate_name = certificate.node_id;
+    exchange.request_.certificate_organization = certificate.cluster;
     exchange.request_.has_body = head.has_body;
     for (auto& [name, value] : head.fields) exchange.request_.headers.emplace(name, value);
     exchange.expects_continue_ = lower(exchange.request_.header("expect")) == "100-continue";
@@ -429,8 +433,16 @@ void HttpServer::listen(Fd listener, Origin origin, TlsContext tls) {
   scope_.spawn(accept_loop(listeners_.back()));
 }
 
+void HttpServer::replace_tls(const TlsContext& tls) {
+  for (Listener& listener : listeners_) listener.tls = tls;
+}
+
+void HttpServer::stop_listening() {
+  for (Listener& listener : listeners_) listener.fd.close();
+}
+
 void HttpServer::stop() {
-  for (auto& l : listeners_) l.fd.close();
+  stop_listening();
   for (auto* list : {&connections_, &handshakes_})
     for (auto* c : *list) c->close();
 }
@@ -469,12 +481,12 @@ Task<void> HttpServer::serve_tls_connection(Listener& listener, Fd fd, std::stri
     log::debug("TLS handshake failed", {{"remote", peer}, {"error", done.error().message}});
     co_return;
   }
-  co_await serve(stream, listener.origin, std::move(peer));
+  co_await serve(stream, listener.origin, std::move(peer), stream.peer());
 }
 
 // Serves requests on an established connection, and registers it so that stop() can close it. A remote
 // connection is closed if its next request header does not arrive within kHeaderTimeout.
-Task<void> HttpServer::serve(Stream& stream, Origin origin, std::string peer) {
+Task<void> HttpServer::serve(Stream& stream, Origin origin, std::string peer, Peer certificate) {
   const auto position = connections_.insert(connections_.end(), &stream);
   std::optional<TimerId> timer;
   const std::function<void(bool)> set_idle = [&](bool is_idle) {
@@ -482,7 +494,7 @@ Task<void> HttpServer::serve(Stream& stream, Origin origin, std::string peer) {
     if (is_idle && origin == Origin::kRemote)
       timer = loop_.call_after(kHeaderTimeout, [&stream] { stream.close(); });
   };
-  co_await serve_http(stream, std::move(peer), handler_, &loop_, set_idle, http2_);
+  co_await serve_http(stream, std::move(peer), handler_, &loop_, set_idle, http2_, std::move(certificate));
   set_idle(false);
   stream.close_write();
   connections_.erase(position);

@@ -21,11 +21,12 @@ bool parse_target(std::string_view target, HttpRequest& out);
 // on_close(), or if the unread rest of a request body times out. It calls `set_idle(true)` while it waits for
 // a request, and `set_idle(false)` when the header has arrived. Without `loop` it enforces no timeouts.
 // `http2` receives a connection that starts with the HTTP/2 preface, which is rejected otherwise.
+// `certificate` has the names in the client's verified certificate.
 using ServeStream = std::function<Task<void>(Stream&)>;
 Task<void> serve_http(
     Stream& stream, std::string remote, const std::function<Task<void>(HttpExchange&)>& handler,
     Loop* loop = nullptr, const std::function<void(bool)>& set_idle = [](bool) {},
-    const ServeStream& http2 = nullptr);
+    const ServeStream& http2 = nullptr, Peer certificate = {});
 
 class HttpServer {
  public:
@@ -39,6 +40,9 @@ class HttpServer {
   // With a context, the listener uses TLS. If more than kMaxHandshakes are in progress, the oldest is
   // aborted, so that idle connections cannot lock out clients.
   void listen(Fd listener, Origin origin, TlsContext tls = nullptr);
+  // These two keep the established connections.
+  void replace_tls(const TlsContext& tls);
+  void stop_listening();
   void stop();
   auto join() { return scope_.join(); }
 
@@ -54,7 +58,7 @@ class HttpServer {
   Task<void> accept_loop(Listener& listener);
   Task<void> serve_connection(Listener& listener, Fd fd, std::string peer);
   Task<void> serve_tls_connection(Listener& listener, Fd fd, std::string peer);
-  Task<void> serve(Stream& stream, Origin origin, std::string peer);
+  Task<void> serve(Stream& stream, Origin origin, std::string peer, Peer certificate = {});
 
   AsioLoop& loop_;
   std::function<Task<void>(HttpExchange&)> handler_;

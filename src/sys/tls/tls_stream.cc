@@ -119,11 +119,7 @@ Result<TlsContext> make_anonymous_context() {
   return context;
 }
 
-Result<TlsContext> make_api_context(const std::string& certificate, const std::string& key,
-                                    const std::string& ca) {
-  // The files are read first so that an unreadable one is reported with the system's error message.
-  for (const auto& path : {certificate, key, ca})
-    if (!path.empty()) TRYV(read_file(path, 1 << 20));
+static TlsContext new_api_context() {
   TlsContext context = new_tls_context(TLS1_2_VERSION);
   SSL_CTX* c = context.get();
   SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
@@ -142,6 +138,32 @@ Result<TlsContext> make_api_context(const std::string& certificate, const std::s
       },
       nullptr);
   ERR_clear_error();
+  return context;
+}
+
+Result<TlsContext> make_user_context(const std::string& certificate, const std::string& key,
+                                     const std::string& ca) {
+  TlsContext context = new_api_context();
+  SSL_CTX* c = context.get();
+  const auto leaf = openssl::read_certificate(certificate), root = openssl::read_certificate(ca);
+  const auto secret = openssl::read_private_key(key);
+  if (!leaf || !root || !secret || SSL_CTX_use_certificate(c, leaf.get()) != 1 ||
+      SSL_CTX_use_PrivateKey(c, secret.get()) != 1 ||
+      X509_STORE_add_cert(SSL_CTX_get_cert_store(c), root.get()) != 1)
+    return std::unexpected(tls_error("the certificate for users"));
+  // The API checks the expiry with each request, and can name it in its response.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(c), X509_V_FLAG_NO_CHECK_TIME);
+  SSL_CTX_set_verify(c, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  return context;
+}
+
+Result<TlsContext> make_api_context(const std::string& certificate, const std::string& key,
+                                    const std::string& ca) {
+  // The files are read first so that an unreadable one is reported with the system's error message.
+  for (const auto& path : {certificate, key, ca})
+    if (!path.empty()) TRYV(read_file(path, 1 << 20));
+  TlsContext context = new_api_context();
+  SSL_CTX* c = context.get();
   if (SSL_CTX_use_certificate_chain_file(c, certificate.c_str()) != 1)
     return std::unexpected(tls_error(("TLS certificate " + certificate).c_str()));
   if (SSL_CTX_use_PrivateKey_file(c, key.c_str(), SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(c) != 1)

@@ -26,6 +26,9 @@ Result<TlsContext> make_anonymous_context();
 // TLS 1.2 and later, as Docker's clients require.
 Result<TlsContext> make_api_context(const std::string& certificate_file, const std::string& key_file,
                                     const std::string& ca_file);
+// Like make_api_context(), but from PEM text. It accepts a client's certificate that has expired.
+Result<TlsContext> make_user_context(const std::string& certificate, const std::string& key,
+                                     const std::string& ca);
 
 // Creates a context for external servers, with TLS 1.2 and later. The optional `ca_file` is trusted in
 // addition to the system's CAs. The error messages are those of Docker's clients.

@@ -1,0 +1,80 @@
+#include "access/rights.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/shell_words.h"
+#include "swarm/control/lookup.h"
+
+namespace panal::access {
+
+static const Store& store_or_empty(const Store* store) {
+  static const Store kEmpty;
+  return store ? *store : kEmpty;
+}
+
+Rights::Rights(const ApiUser* user, const UserDocument& users, const Store* store)
+    : user_(user), users_(users), store_(store_or_empty(store)) {}
+
+bool Rights::is_known_stack(const std::string& name) const {
+  const auto is_granted = [&name](const auto& entry) { return entry.second.grants.stacks.contains(name); };
+  return (user_ && user_->grants.stacks.contains(name)) || !store_.indexes.services_by_stack(name).empty() ||
+         std::ranges::any_of(users_.users, is_granted);
+}
+
+std::string Rights::stack_of_name(std::string_view name, std::string_view separators) const {
+  constexpr size_t kMaxStackNameLength = 63;
+  for (size_t end = name.find_last_of(separators, kMaxStackNameLength); end != name.npos && end > 0;
+       end = name.find_last_of(separators, end - 1))
+    if (std::string prefix(name.substr(0, end)); is_known_stack(prefix)) return prefix;
+  return "";
+}
+
+std::string Rights::stack_of_object(const Labels& labels, const std::string& name) const {
+  // The data of a Compose project of another name is not the stack's, even if the prefix fits.
+  for (const std::string& key : {kStackLabel, std::string("com.docker.compose.project")})
+    if (const auto label = labels.find(key); label != labels.end()) return label->second;
+  return stack_of_name(name);
+}
+
+std::string Rights::stack_of_task(const ClusterTask& task) const {
+  const Service* service = store_.service(task.service_id);
+  return stack_of(service ? service->spec.labels : task.service_labels);
+}
+
+bool Rights::sees(const Network& network) const {
+  if (sees_all_stacks() || network.ingress || is_predefined_network(network.name)) return true;
+  return network.scope == "swarm" &&
+         (sees(network.labels, network.name) || grants().networks.contains(network.name));
+}
+
+Result<const Service*> Rights::find_service(const Store& store, const std::string& name) const {
+  auto found = control::find_service(store, name);
+  if (sees_all_stacks() || (found && sees(**found))) return found;
+  return fail(Code::kNotFound, "service " + name + " not found");
+}
+
+std::unexpected<Error> Rights::deny(std::string_view what, std::string_view flag,
+                                    std::string_view value) const {
+  return fail(
+      Code::kForbidden, kAccessDenied,
+      fmt::format("access denied for user {0}: {1}; an admin can permit it with: panal user update {0} "
+                  "--{2}-add {3}",
+                  user_->name, what, flag, shell_quote(std::string(value))));
+}
+
+std::unexpected<Error> Rights::deny_without_admin(std::string_view what) const {
+  return fail(
+      Code::kForbidden, kAccessDenied,
+      fmt::format("access denied for user {}: {}; only the role admin permits it", user_->name, what));
+}
+
+UserDocument read_users(const std::map<std::string, std::string>& documents) {
+  const auto text = documents.find(UserDocument::kDocument);
+  if (text == documents.end()) return {};
+  // A document that cannot be read lets no user in.
+  return decode_json<UserDocument>(text->second).value_or(UserDocument{});
+}
+
+}  // namespace panal::access

@@ -1,0 +1,173 @@
+#include "access/service_policy.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "access/object_policy.h"
+#include "access/route_policy.h"
+#include "access/task_policy.h"
+#include "base/port_range.h"
+#include "base/text.h"
+#include "image/reference.h"
+#include "swarm/http_ingress/panal_labels.h"
+
+namespace panal::access {
+
+static constexpr std::string_view kServiceLabels[] = {
+    "com.docker.stack.image", "panal.rebalance",     "panal.autoscale",
+    "panal.schedule",         "panal.follow-tag",    "panal.volume-affinity",
+    "panal.snapshot.pre",     "panal.snapshot.post", "panal.backup"};
+static constexpr std::string_view kContainerLabels[] = {"panal.backup"};
+
+static Result<> check_service_labels(const Rights& rights, const ServiceSpec& spec, const Labels& labels,
+                                     std::span<const std::string_view> allowed) {
+  Labels others = labels;
+  std::erase_if(others, [](const auto& label) { return is_http_route_label(label.first); });
+  TRYV(check_labels(rights, others, allowed));
+  return check_routes(rights, spec, labels);
+}
+
+static Result<> check_identity(const Rights& rights, const ServiceSpec& spec, const Service* current) {
+  const std::string stack = stack_of(spec.labels);
+  if (current && !rights.sees(*current)) return rights.deny_without_admin("a service of another stack");
+  if (stack.empty())
+    return rights.deny_without_admin(fmt::format("the service {} lacks the label {}={}", spec.name,
+                                                 kStackLabel, *rights.grants().stacks.begin()));
+  // A service that an admin has put into the stack keeps its name.
+  if (current && stack_of(current->spec.labels) == stack) return {};
+  return check_new_name(rights, "service", spec.name, spec.labels);
+}
+
+static Result<> check_ports(const Rights& rights, const std::vector<PortConfig>& ports) {
+  for (const PortConfig& port : ports) {
+    if (port.published == 0)
+      return rights.deny_without_admin(fmt::format(
+          "port {} is published without a number, for which a node or the swarm picks any", port.target));
+    const auto contains = [number = int64_t{port.published}](const std::string& grant) {
+      const auto range = PortRange::parse(grant);
+      return range && range->first <= number && number <= range->last;
+    };
+    if (std::ranges::none_of(rights.grants().ports, contains))
+      return rights.deny(fmt::format("the published port {}", port.published), "port",
+                         std::to_string(port.published));
+  }
+  return {};
+}
+
+Result<> admit_service(const Rights& rights, ServiceSpec& spec, const Service* current) {
+  if (!rights.is_limited()) return {};
+  TRYV(check_identity(rights, spec, current));
+  TRYV(check_service_labels(rights, spec, spec.labels, kServiceLabels));
+  TRYV(check_service_labels(rights, spec, spec.task.container.labels, kContainerLabels));
+  TRYV(check_ports(rights, spec.ports));
+  TRY(spec.task.confinement, check_task(rights, spec));
+  for (const NetworkAttachment& network : spec.task.networks)
+    for (const std::string& alias : network.aliases) TRYV(check_alias(rights, alias));
+  for (const Mount& mount : spec.task.container.mounts)
+    if (mount.type == "volume") TRYV(check_volume_control(rights, mount.source, spec.name));
+  return {};
+}
+
+void inherit_confinement(const TaskSpec& current, TaskSpec& next) {
+  for (const Mount& mount : next.container.mounts) {
+    const auto limit = current.confinement.by_target.find(mount.target);
+    const auto is_same = [&mount](const Mount& old) {
+      return old.target == mount.target && old.type == mount.type && old.source == mount.source &&
+             old.driver_name == mount.driver_name && old.driver_options == mount.driver_options;
+    };
+    if (limit != current.confinement.by_target.end() &&
+        std::ranges::any_of(current.container.mounts, is_same))
+      next.confinement.by_target.insert(*limit);
+  }
+}
+
+// A task of the user's stack exceeds the user's rights if an admin has given it something that the user could
+// not. One of another stack does so only with access to its host, because the admin has chosen to share.
+static Result<> check_within_rights(const Rights& rights, const ServiceSpec& spec) {
+  if (!rights.owns(stack_of(spec.labels))) return check_host_access(rights, spec);
+  TRYV(check_task(rights, spec));
+  return {};
+}
+
+// Adds what the user has tried to a denial that is about a service with more rights.
+static Error explain_control(const std::string& what, Error denial) {
+  denial.message.insert(denial.message.find(": ") + 2, what + ", which has more rights: ");
+  return denial;
+}
+
+Result<> check_task_control(const Rights& rights, const ClusterTask& task) {
+  if (!rights.is_limited()) return {};
+  ServiceSpec spec;
+  spec.name = task.service_name;
+  spec.labels[kStackLabel] = rights.stack_of_task(task);
+  spec.task = task.spec;
+  if (const auto checked = check_task(rights, spec); !checked)
+    return fail(explain_control("access to a task of " + spec.name, checked.error()));
+  for (const Mount& mount : spec.task.container.mounts)
+    if (mount.type == "volume") TRYV(check_volume_control(rights, mount.source, spec.name));
+  return {};
+}
+
+Result<> check_volume_control(const Rights& rights, const std::string& volume,
+                              const std::string& except_service) {
+  if (!rights.is_limited()) return {};
+  for (const std::string& id : rights.store().indexes.services_by_volume(volume)) {
+    const ServiceSpec& spec = rights.store().service(id)->spec;
+    if (spec.name == except_service) continue;
+    const bool is_own = rights.owns(stack_of(spec.labels));
+    const auto is_claimed = [&](const Mount& mount) {
+      return mount.source == volume && mount.volume_labels.contains(kStackLabel) &&
+             !rights.owns(stack_of(mount.volume_labels));
+    };
+    if (std::ranges::any_of(spec.task.container.mounts, is_claimed))
+      return rights.deny_without_admin("the volume " + volume + " belongs to another stack");
+    const auto checked = check_within_rights(rights, spec);
+    if (checked) continue;
+    if (is_own)
+      return fail(explain_control("the volume " + volume + " is mounted by " + spec.name, checked.error()));
+    return rights.deny_without_admin("a service of another stack with access to its host mounts the volume " +
+                                     volume);
+  }
+  return {};
+}
+
+// ---- Images
+
+static bool names_tag(const TaskSpec& task, const ImageRef& tag) {
+  const auto matches = [&tag](const std::string& image) {
+    const auto ref = parse_tagged_reference(image);
+    return ref && ref->familiar_name() == tag.familiar_name() && (tag.tag.empty() || ref->tag == tag.tag);
+  };
+  return matches(task.container.image) || std::ranges::any_of(task.container.mounts, [&](const Mount& mount) {
+           return mount.type == "image" && matches(mount.source);
+         });
+}
+
+Result<> check_image_name(const Rights& rights, const std::string& reference) {
+  if (!rights.is_limited()) return {};
+  // Without a tag, a push or a pull is about all tags of the repository.
+  TRY(const ImageRef ref, parse_reference(reference));
+  const std::string name = ref.familiar_name();
+  const auto covers = [&name](const std::string& grant) {
+    return grant.ends_with('*') ? name.starts_with(grant.substr(0, grant.size() - 1)) : name == grant;
+  };
+  const bool is_own = ref.domain == "docker.io" && rights.owns(rights.stack_of_name(name, "-_/"));
+  if (!is_own && std::ranges::none_of(rights.grants().images, covers))
+    return rights.deny(fmt::format("the image name {} does not start with {}- and is not granted", name,
+                                   *rights.grants().stacks.begin()),
+                       "image", name);
+
+  // Even a pinned service follows its tag with `service update --force`.
+  for (const auto& [id, service] : rights.store().services) {
+    if (!names_tag(service.spec.task, ref) && !(service.previous && names_tag(service.previous->task, ref)))
+      continue;
+    if (!rights.sees(service)) return rights.deny_without_admin("another stack runs the image " + reference);
+    if (const auto checked = check_within_rights(rights, service.spec); !checked)
+      return fail(
+          explain_control("the image " + reference + " is run by " + service.spec.name, checked.error()));
+  }
+  return {};
+}
+
+}  // namespace panal::access

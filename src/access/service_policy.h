@@ -1,0 +1,21 @@
+// Decides on the services that a user writes, and on whatever else would let the user run code in a service.
+#pragma once
+#include "access/rights.h"
+
+namespace panal::access {
+
+// Checks a spec that the user writes, and records what its nodes must check in `spec.task.confinement`.
+// `current` is null for a new service.
+Result<> admit_service(const Rights& rights, ServiceSpec& spec, const Service* current);
+// Keeps the confinement of the mounts that an admin's update leaves as they are.
+void inherit_confinement(const TaskSpec& current, TaskSpec& next);
+
+// Fails if the task has more rights than the user, who could take them over with `exec` or `cp`.
+Result<> check_task_control(const Rights& rights, const ClusterTask& task);
+// Fails if writing to the volume could change what a service with more rights runs.
+Result<> check_volume_control(const Rights& rights, const std::string& volume,
+                              const std::string& except_service = "");
+// Fails unless the user may give an image this name, push it or remove it.
+Result<> check_image_name(const Rights& rights, const std::string& reference);
+
+}  // namespace panal::access

@@ -1,0 +1,205 @@
+#include "access/task_policy.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "access/field_table.h"
+#include "access/object_policy.h"
+#include "base/path.h"
+#include "base/text.h"
+#include "container/oci_spec.h"
+#include "model/cluster_json.h"
+#include "store/rules.h"
+
+namespace panal::access {
+
+// These affect only the container's own network or IPC namespace, and allocate no memory of the host.
+static constexpr std::string_view kSafeSysctls[] = {
+    "kernel.shm_rmid_forced",        "net.core.somaxconn",
+    "net.ipv4.ip_local_port_range",  "net.ipv4.ip_unprivileged_port_start",
+    "net.ipv4.ping_group_range",     "net.ipv4.tcp_fin_timeout",
+    "net.ipv4.tcp_keepalive_intvl",  "net.ipv4.tcp_keepalive_probes",
+    "net.ipv4.tcp_keepalive_time",   "net.ipv4.tcp_syncookies",
+    "net.ipv6.conf.all.disable_ipv6"};
+static constexpr std::string_view kSafeUlimits[] = {"nofile", "nproc", "stack"};
+// The other drivers connect from the host, or write to its journal.
+static constexpr std::string_view kLocalLogDrivers[] = {"json-file", "local", "none"};
+
+static bool is_listed(std::span<const std::string_view> list, std::string_view value) {
+  return std::ranges::count(list, value) > 0;
+}
+
+static bool is_below(const std::string& path, const std::string& directory) {
+  return path == directory || path.starts_with(directory + "/");
+}
+
+static Result<> check_kernel_options(const Rights& rights, const ContainerSpec& container) {
+  for (const std::string& name : container.cap_add)
+    if (!is_default_capability(name))
+      return rights.deny_without_admin("the capability " + name + " in cap_add");
+  for (const auto& [key, value] : container.sysctls)
+    if (!is_listed(kSafeSysctls, key)) return rights.deny_without_admin("the sysctl " + key);
+  for (const Ulimit& limit : container.ulimits)
+    if (!is_listed(kSafeUlimits, limit.name)) return rights.deny_without_admin("the ulimit " + limit.name);
+  if (container.oom_score_adj < 0) return rights.deny_without_admin("a negative oom_score_adj");
+  for (const std::string& mode : {container.privileges.seccomp.mode, container.privileges.apparmor.mode})
+    if (!mode.empty() && mode != "default")
+      return rights.deny_without_admin("the seccomp or AppArmor mode " + mode + " in security_opt");
+  return {};
+}
+
+static Result<> check_logging(const Rights& rights, const std::optional<LogDriver>& driver) {
+  if (!driver || driver == rights.store().cluster.log_driver || is_listed(kLocalLogDrivers, driver->name))
+    return {};
+  // Without a name, the options go to the node's default driver, which may be any.
+  if (driver->name.empty() && driver->options.empty()) return {};
+  return rights.deny_without_admin(driver->name.empty() ? "log options without a driver, such as json-file"
+                                                        : "the log driver " + driver->name);
+}
+
+// The runtime reads some of the kernel's files through the container's mounts.
+static Result<> check_target(const Rights& rights, const std::string& target) {
+  const std::string path = "/" + clean_path(target);
+  const bool is_special =
+      is_below(path, "/proc") || is_below(path, "/sys") || (is_below(path, "/dev") && path != "/dev/shm");
+  return is_special || target.contains("{{") ? rights.deny_without_admin("the mount target " + target)
+                                             : Result<>{};
+}
+
+// Returns the granted directory that contains the source. The shortest one is chosen, because the user may be
+// able to replace a longer one with a symbolic link.
+static Result<std::string> check_bind(const Rights& rights, const Mount& mount) {
+  const std::string source = "/" + clean_path(mount.source);
+  if (!mount.propagation.empty() && mount.propagation != "rprivate" && mount.propagation != "private")
+    return rights.deny_without_admin("the propagation " + mount.propagation + " of the bind mount " + source);
+  if (mount.source.contains("{{"))
+    return rights.deny_without_admin("a template in the bind mount " + mount.source);
+  for (const std::string& directory : rights.grants().binds)
+    if (is_below(source, directory)) return directory;
+  if (source == "/" || source == "/." || source.ends_with(".sock"))
+    return rights.deny_without_admin("the bind mount of " + mount.source);
+  return rights.deny("the bind mount of " + source, "bind", source);
+}
+
+static Result<> check_mount_on_host(const Rights& rights, const Mount& mount) {
+  TRYV(check_target(rights, mount.target));
+  if (mount.type == "bind") {
+    TRYV(check_bind(rights, mount));
+  } else if (mount.type == "volume") {
+    // The labels of another stack's mount are no access to the host.
+    TRYV(check_volume_options(rights, {mount.source, mount.driver_name, mount.driver_options, {}}));
+  } else if (mount.type != "tmpfs" && mount.type != "image") {
+    return rights.deny_without_admin("the mount type " + mount.type);
+  }
+  for (const std::vector<std::string>& option : mount.tmpfs_options)
+    if (option.size() != 1 || (option[0] != "exec" && option[0] != "noexec"))
+      return rights.deny_without_admin("the tmpfs option " + join(option, "="));
+  return {};
+}
+
+Result<> check_host_access(const Rights& rights, const ServiceSpec& spec) {
+  const TaskSpec& task = spec.task;
+  TRYV(check_fields(rights, "Service", to_json(spec)));
+  if (!task.runtime.empty() && task.runtime != "container")
+    return rights.deny_without_admin("the runtime " + task.runtime);
+  TRYV(check_kernel_options(rights, task.container));
+  TRYV(check_logging(rights, task.log_driver));
+  for (const Mount& mount : task.container.mounts) TRYV(check_mount_on_host(rights, mount));
+  for (const NetworkAttachment& network : task.networks)
+    if (network.target == "host" || network.target == "bridge")
+      return rights.deny_without_admin("the network " + network.target);
+  return {};
+}
+
+// ---- The objects of the swarm
+
+// The error for an object of another stack is the same as for one that does not exist.
+static Result<> check_files(const Rights& rights, const ContainerSpec& container) {
+  for (const Kind kind : {Kind::kSecret, Kind::kConfig}) {
+    const auto& objects = kind == Kind::kSecret ? rights.store().secrets : rights.store().configs;
+    for (const NamedReference& reference : kind == Kind::kSecret ? container.secrets : container.configs) {
+      const auto object = objects.find(reference.id);
+      if (object == objects.end() || !rights.sees(object->second.labels, object->second.name))
+        return rights.deny_without_admin(
+            fmt::format("the stack has no {} {}", name_of(kind), reference.name));
+      const bool is_relative = kind == Kind::kSecret && !reference.file_name.starts_with('/');
+      TRYV(check_target(rights, (is_relative ? "/run/secrets/" : "") + reference.file_name));
+    }
+  }
+  return {};
+}
+
+static Result<> check_networks(const Rights& rights, const TaskSpec& task) {
+  if (task.joins_http_network && !rights.grants().networks.contains(kHttpIngressNetwork))
+    return rights.deny("a service with routes but no overlay network joins one that all stacks share",
+                       "network", kHttpIngressNetwork);
+  for (const NetworkAttachment& attachment : task.networks) {
+    if (attachment.target == "none") continue;
+    const ClusterNetwork* found = find_network(rights.store(), attachment.target);
+    const Network* network = found ? &found->network : nullptr;
+    if (network && rights.grants().networks.contains(network->name)) continue;
+    if (network && spans_nodes(*found) && rights.sees(network->labels, network->name)) continue;
+    // An ID does not reveal the name of another stack's network.
+    const bool is_visible = network && rights.sees(network->labels, network->name);
+    const std::string& name = is_visible ? network->name : attachment.target;
+    return rights.deny("the stack has no overlay network " + name, "network", name);
+  }
+  return {};
+}
+
+// Whether an admin has given the stack a volume with a name of its own.
+static bool is_declared_by_stack(const Rights& rights, const Mount& mount) {
+  const std::string stack = stack_of(mount.volume_labels);
+  for (const std::string& id : rights.store().indexes.services_by_volume(mount.source)) {
+    const ServiceSpec& spec = rights.store().service(id)->spec;
+    for (const Mount& other : spec.task.container.mounts)
+      if (other.source == mount.source && rights.owns(stack) && stack_of(other.volume_labels) == stack &&
+          stack_of(spec.labels) == stack)
+        return true;
+  }
+  return false;
+}
+
+// Returns the stack that must own the volume.
+static Result<std::string> check_named_volume(const Rights& rights, const Mount& mount) {
+  // A slot is a number, so it cannot change the prefix of a name.
+  constexpr std::string_view kSlot = "{{.Task.Slot}}";
+  std::string name = mount.source;
+  if (name.ends_with(kSlot)) name.replace(name.size() - kSlot.size(), kSlot.size(), "1");
+  if (name.contains("{{"))
+    return rights.deny_without_admin("a template other than a final {{.Task.Slot}} in the volume " +
+                                     mount.source);
+
+  if (const ClusterVolume* volume = rights.store().volume_by_name(name)) {
+    const std::string stack = rights.stack_of_object(volume->labels, name);
+    if (rights.owns(stack)) return stack;
+    return rights.deny_without_admin("the stack has no volume " + name);
+  }
+  if (is_declared_by_stack(rights, mount)) return stack_of(mount.volume_labels);
+  TRYV(check_new_name(rights, "volume", name, mount.volume_labels));
+  return rights.stack_of_name(name);
+}
+
+Result<MountConfinement> check_task(const Rights& rights, const ServiceSpec& spec) {
+  TRYV(check_host_access(rights, spec));
+  TRYV(check_files(rights, spec.task.container));
+  TRYV(check_networks(rights, spec.task));
+  MountConfinement confinement;
+  std::set<std::string> targets;
+  for (const Mount& mount : spec.task.container.mounts) {
+    if (!targets.insert(mount.target).second)
+      return fail(Code::kInvalid, "Duplicate mount point: " + mount.target);
+    if (mount.type == "bind") {
+      TRY(confinement.by_target[mount.target], check_bind(rights, mount));
+    } else if (mount.type == "volume") {
+      TRYV(check_volume_options(
+          rights, {mount.source, mount.driver_name, mount.driver_options, mount.volume_labels}));
+      if (mount.source.empty()) continue;
+      TRY(confinement.by_target[mount.target], check_named_volume(rights, mount));
+    }
+  }
+  return confinement;
+}
+
+}  // namespace panal::access

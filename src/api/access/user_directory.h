@@ -1,0 +1,53 @@
+// Knows the current users, and ends the requests of one who has been removed or changed. The users are a
+// document, so the swarm replicates them, and a daemon in no swarm keeps them in its database.
+#pragma once
+#include <list>
+
+#include "api/api.h"
+#include "recovery/state/documents.h"
+
+namespace panal {
+
+class UserDirectory {
+ public:
+  UserDirectory(Loop& loop, Documents& documents) : loop_(loop), documents_(documents) {}
+  // Runs until `stop`, and calls `on_change` at once, after each change, and every few seconds.
+  Task<void> watch(CancelToken& stop, std::function<void()> on_change);
+
+  bool has_users() const { return documents_.texts().contains(UserDocument::kDocument); }
+  // Do not keep the result across a co_await.
+  const UserDocument& current();
+  Task<Result<>> catch_up() { return documents_.catch_up(); }
+  // The edit is repeated if another write comes first.
+  Task<Result<>> edit(std::function<Result<>(UserDocument&)> change);
+
+  // It first waits for all acknowledged writes, so a manager that is cut off from the others lets no user in.
+  Task<Result<ApiUser>> authenticate(Credential credential);
+
+  // Aborts the request if its user changes while this object exists.
+  class Session {
+   public:
+    Session(UserDirectory& directory, const ApiUser& user, HttpExchange& http);
+    ~Session() { directory_.sessions_.erase(position_); }
+    Session(const Session&) = delete;
+    Session& operator=(const Session&) = delete;
+
+   private:
+    friend class UserDirectory;
+    UserDirectory& directory_;
+    const ApiUser& user_;
+    HttpExchange& http_;
+    const std::list<Session*>::iterator position_;
+  };
+
+ private:
+  void abort_outdated_sessions();
+
+  Loop& loop_;
+  Documents& documents_;
+  std::string text_;  // from which `users_` was read
+  UserDocument users_;
+  std::list<Session*> sessions_;
+};
+
+}  // namespace panal

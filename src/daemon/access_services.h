@@ -1,0 +1,33 @@
+// Connects users, the audit log and the socket that can only read to the daemon.
+#pragma once
+#include "api/access/audit_log.h"
+#include "api/access/user_directory.h"
+#include "daemon/read_socket.h"
+#include "daemon/user_listener.h"
+#include "io/user_certificates.h"
+
+namespace panal {
+
+// Must live until the process exits.
+class AccessServices {
+ public:
+  AccessServices(AsioLoop& loop, const DaemonOptions& options, Documents& documents, Api& api);
+
+  // Call it before any container can start.
+  void restore_read_socket();
+  // Call it once the documents are loaded.
+  void start();
+  void stop();
+
+ private:
+  ApiDeps& deps_;
+  UserDirectory users_;
+  AuditLog audit_;
+  const std::unique_ptr<UserCertificates> certificates_;
+  UserListener listener_;
+  ReadSocket read_socket_;
+  CancelToken stop_;
+  Scope scope_;
+};
+
+}  // namespace panal
