@@ -49,6 +49,33 @@ step('a changed file shows its plan and updates the stack', async (page) => {
   await waitUntil('two run', () => page.locator('.beside .service').innerText(), (text) => /web 2\s+2\/2/.test(text), timeoutMs);
 });
 
+step('the history shows what a revision has changed, and rolls back', async (page) => {
+  const history = page.locator('.revisions');
+  await history.getByRole('button', { name: /^Revision 2/ }).click();
+  await history.getByText('saludos:1 → saludos:2').waitFor();
+  await history.getByRole('button', { name: /^Revision 1/ }).click();
+  await history.getByRole('button', { name: 'Roll back to revision 1' }).click();
+  await history.getByText('saludos:2 → saludos:1').waitFor();
+  await history.getByText('Volumes keep their current data.').waitFor();
+  await history.getByRole('button', { name: 'Roll back', exact: true }).click();
+  await history.getByText('current, returned to 1').waitFor();
+  assert.match(docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', 'tienda_web'), /^saludos:1/);
+});
+
+step('a user with the role read gets no controls', async (page) => {
+  const reader = await page.context().newPage();
+  await reader.route('**/panal/whoami', (route) => route.fulfill({ json: { Name: 'ana', Role: 'read' } }));
+  await reader.addInitScript((token) => sessionStorage.setItem('panal-session', token ?? ''), await page.evaluate(() => sessionStorage.getItem('panal-session')));
+  await reader.goto(page.url());
+  await reader.getByRole('button', { name: /^Revision 2/ }).click();
+  await reader.getByText('saludos:1 → saludos:2').waitFor();
+  assert.equal(await reader.getByRole('button', { name: /Roll back|Remove|Update/ }).count(), 0);
+  await reader.getByRole('link', { name: 'Resources' }).click();
+  await reader.getByRole('heading', { name: /^Images/ }).waitFor();
+  assert.equal(await reader.locator('.resources button').count(), 0);
+  await reader.close();
+});
+
 step('the stack is removed with its network', async (page) => {
   await page.getByRole('button', { name: 'Remove the stack' }).click();
   await page.locator('.confirm-form').getByText('tienda_default').waitFor();

@@ -16,6 +16,8 @@ const notFound = (what: string): MockResponse => ({ status: 404, body: { message
 
 export function handleRequest(world: World, method: string, path: string, query: URLSearchParams, body: unknown): MockResponse {
   if (path === '/services') return { status: 200, body: [...world.services.values()].map((item) => serviceBody(world, item)) };
+  if (path === '/panal/whoami') return { status: 200, body: { Role: 'admin' } };
+  if (path.startsWith('/panal/stacks/')) return { status: 200, body: { Revisions: [] } };
   if (path === '/panal/paths') return handlePaths(world, query.get('node') ?? '');
   const handled = world.images.handle(method, path) ?? world.resources.handle(method, path, query, body, world);
   if (handled) return handled;

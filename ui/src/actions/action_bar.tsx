@@ -1,5 +1,4 @@
 // The action buttons at the bottom of the sidebar for the selected service or node. Each opens a confirmation dialog.
-import { isViewer } from '../api/session';
 import { pairsOfMap } from '../form/pairs';
 import { useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
@@ -72,7 +71,7 @@ export function ActionBar({ target }: { target: string }) {
   const isStandalone = service?.mode === 'container' && (service.id.includes('/') || view.cluster.task(service.id) !== undefined);
   if (isStandalone) actions = [...(service?.running ? [{ kind: 'stop' } as const, { kind: 'again' } as const] : [{ kind: 'start' } as const]), { kind: 'discard' }];
   if (node && view.cluster.info.value?.swarm === 'manager') actions = nodeActions(node, view.cluster.nodes.value);
-  if (!actions.length || isViewer) return null;
+  if (!actions.length || !view.cluster.rights.has(node || isStandalone ? 'admin' : 'deploy')) return null;
   const button = ({ kind, disabledReason: obstacle, initial }: ActionButton) => (
     <button
       key={kind} type="button" class={secondaryActions.includes(kind) ? 'quiet' : 'button'} data-key={`do-${kind}`} disabled={obstacle !== undefined} title={obstacle}

@@ -1,6 +1,5 @@
 // Shows nodes as columns of task cards, or as compact honeycombs when there are many.
 import { useEffect, useRef } from 'preact/hooks';
-import { isViewer } from '../api/session';
 import { narrow } from '../theme/media';
 import { Age } from '../components/age';
 import { type Cell, Honeycomb } from '../components/honeycomb';
@@ -144,7 +143,7 @@ export function Columns() {
     <section class={`columns ${view.isFiltered.value ? 'is-filtered' : ''}`} aria-label={msg('title')}>
       <div class="tools">
         <h2>{msg('title')} <span class="muted">{nodes.length}</span></h2>
-        {view.cluster.info.value?.swarm === 'manager' && !isViewer && (
+        {view.cluster.info.value?.swarm === 'manager' && view.cluster.rights.has('admin') && (
           <button type="button" class="quiet" data-key="join" onClick={(event) => view.open({ kind: 'join' }, event)}>{msg('join')}</button>
         )}
         <PendingTasks />

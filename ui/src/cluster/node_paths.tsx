@@ -1,7 +1,6 @@
 // The section of the node panel that lists the node's paths to other nodes.
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { isViewer } from '../api/session';
 import type { Cluster } from '../state/cluster';
 import type { NodeRow, PathProblem } from '../state/rows';
 import { useViewState } from '../state/view_state';
@@ -42,16 +41,17 @@ export function NodePaths({ node }: { node: NodeRow }) {
   const paths = useSignal<readonly SwarmPath[]>([]);
   const state = cluster.paths.value;
   const isInSwarm = cluster.info.value?.swarm !== 'none';
+  const seesPaths = cluster.rights.has('overview');
   useEffect(() => {
     paths.value = [];
-    if (isViewer || !isInSwarm) return undefined;
+    if (!seesPaths || !isInSwarm) return undefined;
     let isCurrent = true;
     // A daemon of an older release has no paths.
     void cluster.engine.get<{ Paths: SwarmPath[] }>(`/panal/paths?node=${encodeURIComponent(node.id)}`).then(({ Paths }) => {
       if (isCurrent) paths.value = Paths.filter((path) => path.FromID === node.id).sort((a, b) => a.To.localeCompare(b.To, 'en', { numeric: true }));
     }, () => undefined);
     return () => { isCurrent = false; };
-  }, [node.id, state, isInSwarm]);
+  }, [node.id, state, isInSwarm, seesPaths]);
 
   const problems = (state.problems ?? []).filter(({ receiver, sender }) => receiver === node.id || sender === node.id);
   return (

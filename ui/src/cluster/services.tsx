@@ -53,7 +53,7 @@ export function Services() {
     <div class="list">
       <div class="title">
         <h2>{msg('title')} <span class="muted">{all.length || ''}</span></h2>
-        {cluster.info.value?.swarm === 'manager' && !isViewer && (
+        {cluster.info.value?.swarm === 'manager' && cluster.rights.has('admin') && (
           <button type="button" class="quiet" data-key="do-create" onClick={() => { view.action.value = { kind: 'create', target: '', replicas: 1 }; }}>
             {msg('create')}
           </button>

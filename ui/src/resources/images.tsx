@@ -228,7 +228,7 @@ export function Images() {
     { label: msg('prune'), show: (title: string, close: () => void) => <PruneForm title={title} close={close} onFreed={(bytes) => { freed.value = bytes; }} /> },
   ];
   return (
-    <Table title={msg('images')} headings={[msg('name'), msg('size'), msg('on'), msg('usedBy'), msg('made')]} rows={rows} forms={forms}>
+    <Table title={msg('images')} headings={[msg('name'), msg('size'), msg('on'), msg('usedBy'), msg('made')]} rows={rows} forms={forms} right="admin">
       <Pulls />
       {freed.value !== null && <p class="muted" role="status">{msg('freed', { size: formatSize(freed.value), me: localNodeName(cluster) })}</p>}
     </Table>

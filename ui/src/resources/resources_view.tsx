@@ -40,7 +40,8 @@ export function ResourcesView() {
   const { cluster } = useViewState();
   const ago = (time: number | undefined) => (time ? <Age since={time} format={(t) => msg('ago', { t })} /> : '');
   const isSwarm = cluster.info.value?.swarm === 'manager';
-  const { rows: nodeVolumes } = useResourceList<VolumeRow>('/panal/volumes', isSwarm);
+  const seesAll = cluster.rights.has('overview');
+  const { rows: nodeVolumes } = useResourceList<VolumeRow>('/panal/volumes', isSwarm && seesAll);
   const usersOf = useResourceUsers();
   const canCreate = cluster.info.value?.swarm !== 'worker';
   const row = (kind: ResourceKind, id: string, name: string, cells: ComponentChildren[], node?: string): Row => {
@@ -54,10 +55,10 @@ export function ResourcesView() {
   const named = (kind: 'secret' | 'config', rows: typeof cluster.secrets.value) => rows.map((item) => row(kind, item.id, item.name, [item.name, ago(item.updated ?? item.created)]));
   return (
     <div class="resources">
-      <Images />
-      <RouteTable />
+      {seesAll && <Images />}
+      {seesAll && <RouteTable />}
       <ClusterVolumes />
-      <Table title={msg('volumes')} headings={[msg('name'), msg('node'), msg('driver'), msg('usedBy')]} rows={volumes} forms={createForms('volume')} />
+      {seesAll && <Table title={msg('volumes')} headings={[msg('name'), msg('node'), msg('driver'), msg('usedBy')]} rows={volumes} forms={createForms('volume')} />}
       <Table title={msg('networks')} headings={[msg('name'), msg('driver'), msg('subnet'), msg('usedBy')]} rows={networks} forms={canCreate ? createForms('network') : []} />
       <Table title={msg('secrets')} headings={[msg('name'), msg('changed'), msg('usedBy')]} rows={named('secret', cluster.secrets.value)} note={msg('onlyNames')} forms={isSwarm ? createForms('secret') : []} />
       <Table title={msg('configs')} headings={[msg('name'), msg('changed'), msg('usedBy')]} rows={named('config', cluster.configs.value)} forms={isSwarm ? createForms('config') : []} />

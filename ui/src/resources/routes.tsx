@@ -1,6 +1,5 @@
 // The routes of the HTTP ingress: a table for the Resources tab, and a section for the service panel.
 import { type ForwardedPorts, isLabAddress, useForwardedPorts } from '../api/forwarded_ports';
-import { isViewer } from '../api/session';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { type Row, Table } from './table';
@@ -53,7 +52,7 @@ const withRoutes = (report: IngressReport): IngressReport[] => (report.Routes.le
 
 function useRoutes() {
   const { cluster } = useViewState();
-  const [report] = useResourceList('/panal/ingress', !isViewer, pollMs, withRoutes).rows;
+  const [report] = useResourceList('/panal/ingress', useViewState().cluster.rights.has('overview'), pollMs, withRoutes).rows;
   const isLab = cluster.nodes.value.some((node) => node.id === cluster.info.value?.me && isLabAddress(node.address ?? ''));
   const forwarded = useForwardedPorts(report && isLab ? [httpPort] : [], true);
   return { routes: report?.Routes ?? [], proxyErrors: report?.ProxyErrors ?? [], forwarded };

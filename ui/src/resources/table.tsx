@@ -1,6 +1,7 @@
 // A table of resources, with forms above it and a remove button in each row.
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
+import type { Right } from '../api/rights';
 import { type Confirmation, ConfirmForm } from '../components/confirm_form';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
@@ -34,13 +35,15 @@ interface TableProps {
   rows: readonly Row[];
   note?: string;
   forms?: readonly Form[];
+  /** What the forms and the remove buttons require. */
+  right?: Right;
   /** The table spans both columns of the tab. */
   isWide?: boolean;
   /** Shown between the title and the rows. */
   children?: ComponentChildren;
 }
 
-function Line({ row, headings }: { row: Row; headings: readonly string[] }) {
+function Line({ row, headings, canRemove }: { row: Row; headings: readonly string[]; canRemove: boolean }) {
   const isConfirming = useSignal(false);
   const { users = [], removal } = row;
   const inUse = users.length ? msg('inUse', { users: users.join(', ') }) : undefined;
@@ -49,7 +52,7 @@ function Line({ row, headings }: { row: Row; headings: readonly string[] }) {
     <>
       <tr>
         {row.cells.map((cell, i) => <td key={i} data-head={headings[i]}>{cell}</td>)}
-        {removal && (
+        {removal && canRemove && (
           <td class="act">
             <button type="button" class="quiet" aria-label={`${msg('remove')} ${removal.title}`} disabled={users.length > 0} title={inUse} onClick={() => { isConfirming.value = !isConfirming.value; }}>{msg('remove')}</button>
           </td>
@@ -60,8 +63,10 @@ function Line({ row, headings }: { row: Row; headings: readonly string[] }) {
   );
 }
 
-export function Table({ title, headings, rows, note, forms = [], isWide = false, children }: TableProps) {
-  const filter = useViewState().filter.value.toLowerCase();
+export function Table({ title, headings, rows, note, forms = [], right = 'deploy', isWide = false, children }: TableProps) {
+  const view = useViewState();
+  const filter = view.filter.value.toLowerCase();
+  const canChange = view.cluster.rights.has(right);
   const open = useSignal('');
   const shown = rows.filter((row) => row.text.toLowerCase().includes(filter));
   const close = () => { open.value = ''; };
@@ -70,7 +75,7 @@ export function Table({ title, headings, rows, note, forms = [], isWide = false,
       <div class="title">
         <h2>{title} <span class="muted">{rows.length}</span></h2>
         <div>
-          {forms.map(({ label }) => (
+          {canChange && forms.map(({ label }) => (
             <button key={label} type="button" class="quiet" aria-expanded={open.value === label} onClick={() => { open.value = open.value === label ? '' : label; }}>{label}</button>
           ))}
         </div>
@@ -80,8 +85,8 @@ export function Table({ title, headings, rows, note, forms = [], isWide = false,
       {!shown.length && <p class="muted">{msg(rows.length ? 'noMatch' : 'none')}</p>}
       {shown.length > 0 && (
         <table>
-          <thead><tr>{headings.map((heading) => <th key={heading} scope="col">{heading}</th>)}{rows.some((row) => row.removal) && <th scope="col"><span class="hidden">{msg('remove')}</span></th>}</tr></thead>
-          <tbody>{shown.map((row) => <Line key={row.key} row={row} headings={headings} />)}</tbody>
+          <thead><tr>{headings.map((heading) => <th key={heading} scope="col">{heading}</th>)}{canChange && rows.some((row) => row.removal) && <th scope="col"><span class="hidden">{msg('remove')}</span></th>}</tr></thead>
+          <tbody>{shown.map((row) => <Line key={row.key} row={row} headings={headings} canRemove={canChange} />)}</tbody>
         </table>
       )}
       {note && rows.length > 0 && <p class="muted small">{note}</p>}

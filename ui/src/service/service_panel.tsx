@@ -81,7 +81,7 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
           <Tasks cards={cards} stats={stats} />
         </section>
         {service.mode !== 'container' && running + wanted > 0 && <Stats stats={stats} isPublished={ports.length > 0} />}
-        {!isLogOpen && !isViewer && (
+        {!isLogOpen && cluster.rights.has('logs') && (
           <section>
             <h3>{msg('log')}</h3>
             <LogPreview service={service.id} />

@@ -1,7 +1,6 @@
 // The task list of a service or node. A row expands to show details and to open logs or a terminal.
 import { useState } from 'preact/hooks';
 import { describeCard, noteOf } from '../cluster/format';
-import { isViewer } from '../api/session';
 import { Age } from '../components/age';
 import { Icon } from '../components/icon';
 import type { Card } from '../state/cards';
@@ -39,7 +38,7 @@ function Row({ card, stats, isNodeView }: RowProps) {
   const name = cluster.taskName(task);
   const note = noteOf(cluster, card);
   const label = describeCard(cluster, card);
-  const canExec = !isViewer && (shape === 'run' || (shape === 'start' && task.state === 'running'));
+  const canExec = cluster.rights.has('deploy') && (shape === 'run' || (shape === 'start' && task.state === 'running'));
   return (
     <li class={`h${cluster.hue(task.service)}`}>
       <button type="button" class={`task ${isNodeView ? 'of-node' : ''}`} aria-expanded={isOpen} title={label} data-key={`task-${task.id}`} onClick={() => setOpen(!isOpen)}>
@@ -64,7 +63,7 @@ function Row({ card, stats, isNodeView }: RowProps) {
                 {msg('terminal')}
               </button>
             )}
-            {!isViewer && cluster.service(task.service)?.mode !== 'container' && task.container && (
+            {cluster.rights.has('logs') && cluster.service(task.service)?.mode !== 'container' && task.container && (
               <button
                 type="button" class="button" aria-label={msg('logOf', { task: name })}
                 onClick={() => { view.dock.value = { kind: 'log', service: task.service, search: `${logSourceName(cluster, task.id)} ` }; }}

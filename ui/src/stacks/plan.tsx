@@ -17,6 +17,7 @@ const msg = defineMessages({
   removed: ['Their tasks will stop.', 'Sus tareas se detendrán.'],
   stays: ['They will keep running.', 'Seguirán en ejecución.'],
   newName: ['The content of an existing config cannot be changed. Give the config a new name with "name:", and the services will switch to it.', 'El contenido de una configuración existente no se puede cambiar. Dale un nombre nuevo con "name:" y los servicios pasarán a usarla.'],
+  restarts: ['{n} task will restart.|{n} tasks will restart.', 'Se reiniciará {n} tarea.|Se reiniciarán {n} tareas.'],
   variables: ['Variables', 'Variables'],
   needed: ['required', 'obligatoria'],
 });
@@ -25,14 +26,16 @@ const groups = ['stuck', 'create', 'update', 'remove', 'keep'] as const;
 /** Changes to these fields do not replace tasks. */
 const nonReplacingFields = ['deploy.replicas', 'deploy.labels'];
 
-function Item({ entry, stack }: { entry: PlanEntry; stack: string }) {
+export function Item({ entry, stack }: { entry: PlanEntry; stack: string }) {
   const name = entry.name.startsWith(`${stack}_`) ? entry.name.slice(stack.length + 1) : entry.name;
   return (
     <li>
       <b>{name}</b> <span class="muted">{msg(entry.kind)}</span> {entry.image && <code>{entry.image}</code>}
-      {entry.changes?.map(({ field, before, after }) => (
-        <div key={field}><code>{field}</code> {(before || after) && <span>{before || '0'} → {after || '0'}</span>}</div>
+      {entry.changes?.map(({ field, before, after, detail }) => (
+        <div key={field}><code>{field}</code> {(before || after) ? <span>{before || '0'} → {after || '0'}</span> : detail}</div>
       ))}
+      {Boolean(entry.restarts?.length) && <div class="muted">{msg('restarts', { n: entry.restarts?.length ?? 0 })}</div>}
+      {entry.error && entry.act !== 'stuck' && <div class="bad">{entry.error}</div>}
     </li>
   );
 }

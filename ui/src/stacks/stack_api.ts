@@ -23,7 +23,11 @@ export interface PlanEntry {
   kind: 'service' | 'network' | 'secret' | 'config';
   name: string;
   image?: string;
-  changes?: { field: string; before: string; after: string }[];
+  changes?: { field: string; before: string; after: string; detail?: string }[];
+  /** The tasks that the change replaces, if the daemon has predicted them. */
+  restarts?: string[];
+  /** Why the swarm would reject the change. */
+  error?: string;
 }
 
 export interface StackPreview {
@@ -63,6 +67,12 @@ const bodyOf = (stack: string, { text, values, prune, login }: Draft) => ({
 });
 
 export const previewStack = (stack: string, draft: Draft): Promise<StackPreview> => server.post('/look', bodyOf(stack, draft));
+
+const planOf = async (path: string, stack: string, revision: number): Promise<PlanEntry[]> => (await server.post<{ plan: PlanEntry[] }>(path, { stack, revision: String(revision) })).plan;
+
+export const diffRevision = (stack: string, revision: number): Promise<PlanEntry[]> => planOf('/diff', stack, revision);
+export const previewRollback = (stack: string, revision: number): Promise<PlanEntry[]> => planOf('/preview-rollback', stack, revision);
+export const rollBack = (stack: string, revision: number): Promise<PlanEntry[]> => planOf('/rollback', stack, revision);
 
 interface Step {
   told?: string;

@@ -12,6 +12,7 @@ import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { type Draft, type StackError, type Line, type StackPreview, deploy, drafts, emptyDraft, saveDraft, previewStack } from './stack_api';
 import { Editor } from './editor';
+import { History } from './history';
 import { Plan, Variables } from './plan';
 import { Removal } from './removal';
 
@@ -94,6 +95,17 @@ function Running({ services }: { services: readonly ServiceRow[] }) {
   );
 }
 
+/** The panel for a user who may not deploy. */
+export function ReadOnlyStackPanel({ stack, services }: Pick<Props, 'stack' | 'services'>) {
+  if (!services.length) return null;
+  return (
+    <div class="stack-panel is-read-only">
+      <div class="heading"><h1>{stack}</h1></div>
+      <div class="beside"><Running services={services} /><History stack={stack} /></div>
+    </div>
+  );
+}
+
 interface Props {
   stack: string;
   services: readonly ServiceRow[];
@@ -150,7 +162,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
   const problem = serverError ?? preview?.fault;
   const missing = preview?.variables.filter((item) => item.missing).map((item) => item.name).join(', ');
   const exists = existingNames.includes(name);
-  const isReady = isNamed && preview?.plan !== undefined && state !== 'working';
+  const isReady = isNamed && preview?.plan?.every(({ act, error }) => !error || act === 'stuck') === true && state !== 'working';
   const shownName = name || '\u2026';
   if (isGone) return <div class="stack-panel"><p class="muted">{msg('gone', { stack })}</p></div>;
   return (
@@ -198,6 +210,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
           </section>
         )}
         {services.length > 0 && <Running services={services} />}
+        {stack && services.length > 0 && <History stack={stack} />}
         {stack && services.length > 0 && !isRemoving && <p><button type="button" class="quiet inset" onClick={() => setRemoving(true)}>{msg('remove')}</button></p>}
         {isRemoving && <Removal stack={stack} services={services} close={() => setRemoving(false)} done={onRemoved} />}
       </div>

@@ -8,7 +8,7 @@ import { useViewState } from '../state/view_state';
 import type { ServiceRow } from '../state/rows';
 import { defineMessages } from '../text/messages';
 import { drafts } from './stack_api';
-import { StackPanel } from './stack_panel';
+import { ReadOnlyStackPanel, StackPanel } from './stack_panel';
 
 const msg = defineMessages({
   title: ['Stacks', 'Stacks'],
@@ -35,7 +35,7 @@ function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
     <nav class="stack-list" aria-label={msg('title')}>
       <div class="title">
         <h2>{msg('title')} <span class="muted">{stacks.size || ''}</span></h2>
-        <a class="quiet" href="#/stacks" aria-current={open.value ? undefined : 'page'}>{msg('create')}</a>
+        {cluster.rights.has('deploy') && <a class="quiet" href="#/stacks" aria-current={open.value ? undefined : 'page'}>{msg('create')}</a>}
       </div>
       {!stacks.size && <p class="muted">{msg('none')}</p>}
       <ul>
@@ -75,11 +75,14 @@ export function StacksView() {
     setPanel({ ...panel, stack });
     open.value = stack;
   };
+  const services = stacks.get(panel.stack) ?? [];
   const isKnown = stacks.has(panel.stack) || drafts.value.has(panel.stack);
   return (
     <div class="stacks">
       <List stacks={stacks} />
-      <StackPanel key={panel.key} stack={panel.stack} services={stacks.get(panel.stack) ?? []} existingNames={[...stacks.keys()]} isGone={panel.stack !== '' && !isKnown} onCreated={onCreated} />
+      {cluster.rights.has('deploy')
+        ? <StackPanel key={panel.key} stack={panel.stack} services={services} existingNames={[...stacks.keys()]} isGone={panel.stack !== '' && !isKnown} onCreated={onCreated} />
+        : <ReadOnlyStackPanel key={panel.key} stack={panel.stack} services={services} />}
     </div>
   );
 }

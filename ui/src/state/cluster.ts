@@ -2,6 +2,7 @@
 // so a change renders only the nodes that it affects.
 import { type ReadonlySignal, type Signal, batch, signal } from '@preact/signals';
 import type { ApiClient } from '../api/client';
+import { Rights } from '../api/rights';
 import { Feed } from '../api/feed';
 import { type Card, cardsOf, nextVisibleAt } from './cards';
 import { now, setClock, tick } from './clock';
@@ -56,6 +57,7 @@ export class Cluster {
   /** Listeners that run before a change is rendered, so that animations can measure the old positions. */
   readonly beforeChange = new Set<() => void>();
   readonly feed: Feed<Change>;
+  readonly rights = new Rights();
 
   private readonly nodeRows = new Map<string, NodeRow>();
   private readonly serviceRows = new Map<string, ServiceRow>();
@@ -68,6 +70,8 @@ export class Cluster {
 
   constructor(readonly engine: ApiClient) {
     this.feed = new Feed<Change>(engine, '/panal/changes', (change) => this.apply(change));
+    // A change of the user's rights also ends the feed.
+    this.feed.live.subscribe((isLive) => { if (isLive) void this.rights.load(engine); });
   }
 
   stop(): void {
