@@ -1,5 +1,5 @@
 # To deploy behind Traefik on a swarm:  panal stack deploy -c compose.yaml -c traefik.yaml hello
-# Traefik reads service labels from the daemon's socket, so it must run on a manager.
+# With the label panal.api, Traefik gets a socket that can only read, and may run on any node.
 services:
   hostname:
     ports: !reset []
@@ -18,8 +18,7 @@ services:
       - --providers.docker.network=traefik-public
       - --api.insecure=true # serve the dashboard without authentication
     ports: ["80:80", "8080:8080"]
-    volumes: ["/var/run/docker.sock:/var/run/docker.sock"]
-    deploy: {placement: {constraints: [node.role == manager]}}
+    deploy: {labels: {panal.api: read}}
 
 networks:
   default: {name: traefik-public}

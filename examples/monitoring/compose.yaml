@@ -13,6 +13,7 @@ services:
     # Each manager runs its own copy, so the alerts outlive any single node.
     deploy:
       mode: global
+      labels: {panal.api: read} # a socket that can only read, to find tasks
       placement: {constraints: [node.role == manager]}
 
 networks:

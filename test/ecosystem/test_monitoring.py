@@ -36,6 +36,12 @@ class MonitoringExampleTest(OwnClusterCase):
         until(lambda: len((self.prometheus("query?query=panal_node_disk_free_bytes") or {}).get("result", ())) == 2, "Prometheus has scraped both nodes", 60)
         self.assertEqual(self.firing(), [])
 
+        self.create("web", "--label", "prometheus.port=3000", "--publish", "mode=host,published=3000,target=3000", "--constraint", "node.role==worker", "--stop-signal", "KILL",
+                    image="debian:12-slim", command=("sleep", "999"))
+        targets = until(lambda: [target for target in self.prometheus("targets")["activeTargets"] if target["labels"]["job"] == "tasks"], "the task is discovered", 60)
+        self.assertEqual([(target["labels"]["service"], target["labels"]["instance"]) for target in targets], [("web", self.cluster.address(2) + ":3000")])
+        self.docker("service", "rm", "web").check()
+
         self.create("report", "--mode", "replicated-job", image="debian:12-slim", command=("true",))
         self.docker("service", "update", "-d", "--label-add", 'com.docker.stack.namespace=a"b\\c\nd', "report").check()
         self.docker("volume", "create", "--driver", "panal", "data").check()  # The volume metrics need a cluster volume.

@@ -28,10 +28,10 @@ class TraefikTest(TwoNodeCase):
         for tag, program in PROGRAMS.items():
             load_program(cls.manager, tag, program)
 
-    def start_traefik(self, image, *flags):
+    def start_traefik(self, image, *flags, options=("--constraint", "node.role==manager")):
         mode = "ingress" if HAS_VIRTUAL_IPS else "host"
         self.docker("network", "create", "--driver", "overlay", NETWORK).check()
-        self.create("traefik", "--network", NETWORK, "--constraint", "node.role==manager", "--stop-grace-period", "1s",
+        self.create("traefik", "--network", NETWORK, *options, "--stop-grace-period", "1s",
                     "--publish", f"mode={mode},published=80,target=80", "--publish", f"mode={mode},published=8080,target=8080",
                     "--mount", "type=bind,source=/var/run/docker.sock,destination=/var/run/docker.sock",
                     image=image, command=[*flags, "--api.insecure=true"])
@@ -77,6 +77,15 @@ class TraefikTest(TwoNodeCase):
 
         self.docker("service", "rm", "webapp").check()
         until(lambda: self.get() == "404 page not found\n", "Traefik drops the route")
+
+    @unittest.skipIf(lab.IS_DOCKERD, "Panal's own label")
+    def test_both_versions_run_on_a_worker_with_a_socket_that_can_only_read(self):
+        for version in (VERSION_2, VERSION_3):
+            with self.subTest(version[0]):
+                self.start_traefik(*version, options=("--constraint", "node.role==worker", "--label", "panal.api=read"))
+                self.start_webapp(image="hostname", port=3000)
+                self.wait_routed_to_all(3)
+                self.cluster.remove_everything()
 
     @unittest.skipUnless(HAS_VIRTUAL_IPS, "dockerd needs IPVS for virtual IPs")
     def test_no_request_fails_in_a_rolling_update_with_lbswarm(self):

@@ -30,7 +30,7 @@ class Stack:
     backup_dir: str
     name: str = "home"
     site_image: str = "home-site"
-    protection: str = "auth=admins"
+    protection: str = "auth=home_admins"
     db_replicas: int = 1
     db_constraints: tuple[str, ...] = (f"node.hostname != node{MANAGER}", f"node.hostname != node{LAPTOP}")
 
@@ -66,6 +66,7 @@ class Household:
         self.machines, self.outside = machines, outside
         self.nas = os.path.join(machines.switch.scratch, "nas")
         self.swarm_backup = os.path.join(machines.switch.scratch, "swarm.backup")
+        self.pipeline_dir = os.path.join(machines.switch.scratch, "pipeline")
         self.stack = Stack(self.new_backup_dir())
         self.transport = "wireguard"
         self.unlock_keys: list[str] = []  # The newest is first.
@@ -77,7 +78,8 @@ class Household:
         self.note_unlock_key()
         for number in (*SERVERS, LAPTOP):
             self.join(number)
-        self.create_password("admins")
+        self.create_password("home_admins")
+        self.create_pipeline_user()
         self.load_images()
         self.build()
         self.deploy()
@@ -135,6 +137,14 @@ class Household:
     def create_password(self, secret: str) -> None:
         self.run(f"echo \"{USER}:$(openssl passwd -5 '{PASSWORD}')\" | panal secret create {secret} -")
 
+    def create_pipeline_user(self) -> None:
+        context = self.pipeline_dir + ".dockercontext"
+        self.run(f"panal user create ci --role deploy --stack home --host {SITE} --port 5432 --name localhost -o {context}; "
+                 f"DOCKER_CONFIG={self.pipeline_dir} docker context import home {context}")
+
+    def as_pipeline(self, script: str) -> str:
+        return f"unset DOCKER_HOST; export DOCKER_CONFIG={self.pipeline_dir} DOCKER_CONTEXT=home; {script}"
+
     def load_images(self) -> None:
         for image in ("postgres", "alpine"):
             self.machines.host(MANAGER).load(image)
@@ -142,12 +152,18 @@ class Household:
     def build(self) -> None:
         self.built_version += 1
         self.machines.host(MANAGER).load("echo")  # A prune may have removed it.
-        self.run("panal build -q --platform linux/amd64,linux/arm64 -t home-site -", stdin=DOCKERFILE.format(version=self.built_version))
+        self.run(self.as_pipeline("panal build -q --platform linux/amd64,linux/arm64 -t home-site -"), stdin=DOCKERFILE.format(version=self.built_version))
 
-    def try_deploy(self, **changes: Any) -> Result:
+    def needs_admin(self, stack: Stack) -> bool:
+        """Only an admin may choose the directory to which a volume is backed up."""
+        volumes = [self.machines.host(MANAGER).api("GET", f"/volumes/{stack.name}_{name}") for name in ("data", "wal")]
+        return not all(volume.status == 200 and (volume.json["Options"] or {}).get("backup", "").startswith(stack.backup_dir + ",") for volume in volumes)
+
+    def try_deploy(self, flag: str = "--detach", **changes: Any) -> Result:
         """The changes apply to this deployment only."""
         stack = dataclasses.replace(self.stack, **changes)
-        result = self.machines.shell(MANAGER, f"panal stack deploy --detach -c - {stack.name}", stack.text())
+        command = f"panal stack deploy {flag} -c - {stack.name}"
+        result = self.machines.shell(MANAGER, command if self.needs_admin(stack) else self.as_pipeline(command), stack.text())
         if result.code == 0:
             self.deployed_version = self.built_version
         return result

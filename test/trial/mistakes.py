@@ -8,12 +8,13 @@ import time
 from random import Random
 from typing import Any
 
-from checks import Trial
+from checks import Trial, Violation
 from faults import destroy_disk, rejoin
 from household import VOLUMES, Chore
 from machines import MANAGER, SERVERS
 from talk import SLOW
 
+ROLLED_BACK = 2  # the exit code
 BACKUP_SECONDS = 20 * SLOW  # A volume takes a backup that is due within this time.
 
 
@@ -36,17 +37,26 @@ def mistype_image(trial: Trial, _: Random) -> None:
     deploy_mistake(trial, "home-stie", site_image="home-stie")
 
 
+def mistype_atomically(trial: Trial, _: Random) -> None:
+    """The swarm undoes this mistake by itself."""
+    trial.household.deploy()
+    trial.settle()
+    result = trial.household.try_deploy("--atomic", site_image="home-stie")
+    if result.code != ROLLED_BACK:
+        raise Violation(f"the deployment was not rolled back: {result}")
+
+
 def mistype_constraint(trial: Trial, _: Random) -> None:
     deploy_mistake(trial, "ndoe2", db_constraints=("node.hostname == ndoe2",))
 
 
 def mistype_password_field(trial: Trial, _: Random) -> None:
-    deploy_mistake(trial, "auht", protection="auht=admins")
+    deploy_mistake(trial, "auht", protection="auht=home_admins")
 
 
 def protect_before_secret(trial: Trial, _: Random) -> None:
     """The guide creates the secret first."""
-    deploy_mistake(trial, "not-yet-created", protection="auth=not-yet-created")
+    deploy_mistake(trial, "not-yet-created", protection="auth=home_not-yet-created")
 
 
 def rename_stack(trial: Trial, _: Random) -> None:
@@ -131,5 +141,5 @@ def date_back(path: str) -> str:
     return older
 
 
-STEPS = (mistype_image, mistype_constraint, mistype_password_field, protect_before_secret, rename_stack, clean_up_after_stack_rm,
+STEPS = (mistype_image, mistype_atomically, mistype_constraint, mistype_password_field, protect_before_secret, rename_stack, clean_up_after_stack_rm,
          remove_volumes, redeploy_before_restore)

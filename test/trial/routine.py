@@ -29,15 +29,22 @@ def prune(trial: Trial, random: Random) -> None:
         trial.household.run("panal " + command, node)
 
 
-def roll_back(trial: Trial, random: Random) -> None:
+def roll_back(trial: Trial, random: Random, command: str = "service rollback --detach home_site") -> None:
     """The previous image exists in no registry, and has to survive a cleanup."""
     previous = trial.household.deployed_version
     rebuild(trial, random)
     trial.settle()
     for node in trial.machines.numbers:
         trial.household.run("panal system prune -af", node)
-    trial.household.run("panal service rollback --detach home_site")
+    trial.household.run(trial.household.as_pipeline("panal " + command))
     trial.household.deployed_version = previous
+
+
+def roll_back_stack(trial: Trial, random: Random) -> None:
+    roll_back(trial, random, "stack rollback --detach home")
+    last = trial.household.run("panal stack history --format '{{.Cause}} {{.User}}' home").splitlines()[-1]
+    if not last.startswith("rollback") or not last.endswith(" ci"):
+        raise Violation(f"the history ends with: {last}")
 
 
 def drain(trial: Trial, _: Random) -> None:
@@ -108,4 +115,4 @@ def await_job(trial: Trial, _: Random) -> None:
     trial.household.wait(lambda: completed() - before, "the cron job runs")
 
 
-STEPS = (deploy, rebuild, prune, roll_back, drain, promote, rotate_keys, back_up, back_up_off_site, switch_transport, await_job)
+STEPS = (deploy, rebuild, prune, roll_back, roll_back_stack, drain, promote, rotate_keys, back_up, back_up_off_site, switch_transport, await_job)

@@ -144,7 +144,8 @@ static Task<Result<>> handle_events(ApiDeps& deps, Call& call) {
         continue;
       if (!supports_image_create && next->type == "image" && next->action == "create") continue;
       Json record = event_json(*next, minor);
-      if (call.redacts) access::redact(record);
+      // Even in the user's own task, the command of an admin's exec may have a password.
+      if (rights_of(deps, call.user).is_limited()) access::redact(record);
       CO_TRYV(co_await call.http.write(std::string(format.record_prefix) + dump(record) + "\n"));
       continue;
     }
