@@ -17,7 +17,7 @@ using enum FieldClass;
 
 // The daemon derives ImagePlatforms, HostDevices, HTTPNetwork, ReadAPI, Confinement and SentSections.
 constexpr FieldRow kFieldRows[] = {
-    {"Service", kChecked, "Name Labels"},
+    {"Service", kChecked, "Name Labels Networks"},  // The codec moves Networks to TaskTemplate.
     {"Service", kFree, "SentSections"},
     {"Service.Mode", kFree,
      "Replicated.Replicas Global GlobalJob ReplicatedJob.MaxConcurrent ReplicatedJob.TotalCompletions"},

@@ -56,8 +56,10 @@ struct StackCluster : Cluster {
   }
 
   void watch(Duration time) {
-    for (const WallTime end = now + time; now < end; advance(1s))
+    for (const WallTime end = now + time; now < end;) {
+      advance(1s);
       if (Command command = watcher.next_command(context()); !command.empty()) apply(std::move(command));
+    }
   }
 
   Images images() const {
