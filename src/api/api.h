@@ -9,6 +9,7 @@
 
 #include "api/permission.h"
 #include "api/query_parameters.h"
+#include "api/routes.h"
 #include "base/json.h"
 #include "builder/build.h"
 #include "engine/containers/containers.h"
@@ -28,7 +29,6 @@ class AuditLog;
 class Backups;
 class DiskUsage;
 class BuildKitServer;
-class IngressCertificates;
 class ProblemMonitor;
 class SwarmNode;
 class UserCertificates;
@@ -110,6 +110,8 @@ struct ApiDeps {
 
 // Returns the minor version in the request's path (41 for "/v1.41/..."), or that of kDefaultApiVersion.
 int api_minor_version(const HttpRequest& request);
+// `requested` is the version in the request's path, such as "1.43". A path without one is always accepted.
+Result<> check_api_version(const std::string& requested);
 constexpr const char* kMinApiVersion = "1.24";
 constexpr size_t kMaxJsonBody = 4 << 20;
 
@@ -191,50 +193,6 @@ class Api {
   std::vector<Route> routes_;
   uint64_t request_count_ = 0;  // numbers the requests in the debug log
 };
-
-// Each is defined at the end of its resource's file.
-void add_system_routes(Api&);
-void add_unsupported_routes(Api&);
-void add_event_routes(Api&);
-void add_disk_usage_routes(Api&);
-void add_container_create_route(Api&);
-void add_container_routes(Api&);
-void add_container_stream_routes(Api&);
-void add_container_log_routes(Api&);
-void add_container_stats_routes(Api&);
-void add_exec_routes(Api&);
-void add_file_routes(Api&);
-void add_image_routes(Api&);
-void add_image_transfer_routes(Api&);
-void add_search_routes(Api&);
-void add_network_routes(Api&);
-void add_volume_routes(Api&);
-void add_cluster_volume_routes(Api&);
-void add_removed_volume_routes(Api&);
-void add_local_copy_routes(Api&);
-void add_volume_data_routes(Api&);
-void add_swarm_routes(Api&);
-void add_backup_routes(Api&);
-void add_node_routes(Api&);
-void add_path_routes(Api&);
-void add_ingress_report_routes(Api&);
-void add_service_routes(Api&);
-void add_service_log_routes(Api&);
-void add_stack_routes(Api&);
-void add_task_routes(Api&);
-void add_secret_routes(Api&);
-void add_change_routes(Api&);
-void add_task_stats_routes(Api&);
-void add_node_resource_routes(Api&);
-void add_build_routes(Api&);
-void add_doctor_routes(Api&);
-void add_import_routes(Api&);
-void add_offsite_backup_routes(Api&);
-void add_alert_routes(Api&);
-void add_user_routes(Api&);
-void add_audit_routes(Api&);
-// The daemon calls this one, because it creates `certificates` after the Api.
-void add_ingress_settings_routes(Api&, IngressCertificates& certificates);
 
 // Returns the body of an error response.
 std::string error_json(std::string_view message);

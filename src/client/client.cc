@@ -151,6 +151,10 @@ Result<OpenRequest> Client::open_request(const HttpCall& request) const {
   return OpenRequest{std::move(fd), std::move(sent)};
 }
 
+static Error daemon_error(const HttpResult& response, const Address& address) {
+  return make_daemon_error(response.status, extract_error_message(response.body), address.docker_wording);
+}
+
 // Asking for the version first would cost every command a request. Instead, the client assumes the default
 // version, and sends the request again if the daemon rejects it.
 Result<HttpResult> Client::send(const HttpCall& request) const {
@@ -172,13 +176,9 @@ Result<HttpResult> Client::send(const HttpCall& request) const {
 
     // The result is empty unless the daemon has rejected the API version as too new.
     const std::string max_version = parse_max_api_version(extract_error_message(response.body));
-    if (!can_retry || max_version.empty()) return fail(daemon_error(response));
+    if (!can_retry || max_version.empty()) return fail(daemon_error(response, address_));
     version_->settle(max_version);
   }
-}
-
-Error Client::daemon_error(const HttpResult& response) const {
-  return make_daemon_error(response.status, extract_error_message(response.body), address_.docker_wording);
 }
 
 Result<std::string> Client::negotiate_version() const {
@@ -254,7 +254,7 @@ Result<PendingResponse> Client::begin_post(const std::string& path) const {
 Result<Json> Client::finish_post(PendingResponse pending) const {
   TRY(const HttpResult response,
       read_response({std::move(pending.fd)}, {"POST", ""}, std::move(pending.buffered)));
-  if (response.status >= 400) return fail(daemon_error(response));
+  if (response.status >= 400) return fail(daemon_error(response, address_));
   return parse_json(response.body);
 }
 

@@ -105,7 +105,6 @@ class Client {
 
   // Connects and writes the request, except for an uploaded body.
   Result<OpenRequest> open_request(const HttpCall& request) const;
-  Error daemon_error(const HttpResult& response) const;
 
   Address address_;
   Headers headers_;
