@@ -29,7 +29,7 @@ def prune(trial: Trial, random: Random) -> None:
         trial.household.run("panal " + command, node)
 
 
-def roll_back(trial: Trial, random: Random, command: str = "service rollback --detach home_site") -> None:
+def undo_rebuild(trial: Trial, random: Random, command: str) -> None:
     """The previous image exists in no registry, and has to survive a cleanup."""
     previous = trial.household.deployed_version
     rebuild(trial, random)
@@ -40,8 +40,12 @@ def roll_back(trial: Trial, random: Random, command: str = "service rollback --d
     trial.household.deployed_version = previous
 
 
+def roll_back(trial: Trial, random: Random) -> None:
+    undo_rebuild(trial, random, "service rollback --detach home_site")
+
+
 def roll_back_stack(trial: Trial, random: Random) -> None:
-    roll_back(trial, random, "stack rollback --detach home")
+    undo_rebuild(trial, random, "stack rollback --detach home")
     last = trial.household.run("panal stack history --format '{{.Cause}} {{.User}}' home").splitlines()[-1]
     if not last.startswith("rollback") or not last.endswith(" ci"):
         raise Violation(f"the history ends with: {last}")

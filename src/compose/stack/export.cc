@@ -50,15 +50,14 @@ std::string without_prefix(const std::string& name, const std::string& stack) {
   return has_prefix ? name.substr(stack.size() + 1) : name;
 }
 
-JsonObject export_healthcheck(const std::optional<HealthConfig>& health) {
-  if (!health) return {};
-  if (health->test == std::vector<std::string>{"NONE"}) return {{"disable", true}};
-  return fields_of({{"test", to_json(health->test)},
-                    {"interval", optional_duration(health->interval)},
-                    {"timeout", optional_duration(health->timeout)},
-                    {"retries", health->retries},
-                    {"start_period", optional_duration(health->start_period)},
-                    {"start_interval", optional_duration(health->start_interval)}});
+JsonObject export_healthcheck(const HealthConfig& health) {
+  if (health.test == std::vector<std::string>{"NONE"}) return {{"disable", true}};
+  return fields_of({{"test", to_json(health.test)},
+                    {"interval", optional_duration(health.interval)},
+                    {"timeout", optional_duration(health.timeout)},
+                    {"retries", health.retries},
+                    {"start_period", optional_duration(health.start_period)},
+                    {"start_interval", optional_duration(health.start_interval)}});
 }
 
 JsonObject export_mount(const Mount& mount) {
@@ -122,7 +121,6 @@ JsonObject export_container(const ContainerSpec& container) {
                               {"volumes", mounts},
                               {"secrets", export_references(container.secrets)},
                               {"configs", export_references(container.configs)},
-                              {"healthcheck", export_healthcheck(container.health)},
                               {"stop_signal", container.stop_signal},
                               {"dns", to_json(container.dns)},
                               {"dns_search", to_json(container.dns_search)},
@@ -135,6 +133,7 @@ JsonObject export_container(const ContainerSpec& container) {
                               {"security_opt", export_security_options(container.privileges)},
                               {"oom_score_adj", container.oom_score_adj}});
   if (container.stop_grace_period) out["stop_grace_period"] = duration_text(*container.stop_grace_period);
+  if (container.health) out["healthcheck"] = export_healthcheck(*container.health);
   if (container.init) out["init"] = *container.init;
   return out;
 }
@@ -152,10 +151,11 @@ JsonObject export_limits(const ResourceLimits& limits) {
                     {"generic_resources", generic}});
 }
 
-JsonObject export_restart_policy(const TaskRestartPolicy& policy) {
-  const TaskRestartPolicy defaults;
-  return fields_of({{"condition", policy.condition == defaults.condition ? "" : policy.condition.name()},
-                    {"delay", policy.delay == defaults.delay ? "" : duration_text(policy.delay)},
+// A deployment replaces the tasks if it leaves out a section that was sent, even one with the defaults.
+JsonObject export_restart_policy(const TaskRestartPolicy& policy, const JsonObject& sent) {
+  if (sent.empty()) return {};
+  return fields_of({{"condition", policy.condition.name()},
+                    {"delay", sent.contains("Delay") ? duration_text(policy.delay) : ""},
                     {"max_attempts", policy.max_attempts},
                     {"window", optional_duration(policy.window)}});
 }
@@ -187,7 +187,8 @@ JsonObject export_deploy(const ServiceSpec& spec, const Json& json) {
                                 {"max_replicas_per_node", task.placement.max_replicas}})},
        {"resources", fields_of({{"limits", export_limits(task.limits)},
                                 {"reservations", export_limits(task.reservations)}})},
-       {"restart_policy", export_restart_policy(task.restart)},
+       {"restart_policy",
+        export_restart_policy(task.restart, object_at(json, {"TaskTemplate", "RestartPolicy"}))},
        {"update_config", export_update_config(spec.update, object_at(json, {"UpdateConfig"}))},
        {"rollback_config", export_update_config(spec.rollback, object_at(json, {"RollbackConfig"}))}});
   if (spec.mode == ServiceMode::kReplicated) out["replicas"] = spec.replicas;
