@@ -23,9 +23,8 @@ Result<> check_new_name(const Rights& rights, std::string_view kind, const std::
   if (!owner.empty())
     return rights.deny_without_admin(fmt::format(
         "the name of the {} {} belongs to the stack {}, but its label to {}", kind, name, owner, stack));
-  return rights.deny_without_admin(fmt::format("the name of the {} \"{}\" does not start with {}_", kind,
-                                               name,
-                                               stack.empty() ? *rights.grants().stacks.begin() : stack));
+  return rights.deny(fmt::format("the name of the {} \"{}\" must start with {}_", kind, name,
+                                 stack.empty() ? *rights.grants().stacks.begin() : stack));
 }
 
 Result<> check_labels(const Rights& rights, const Labels& labels, std::span<const std::string_view> allowed) {

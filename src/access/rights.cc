@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/shell_words.h"
+#include "base/text.h"
 #include "swarm/control/lookup.h"
 
 namespace panal::access {
@@ -57,17 +58,19 @@ Result<const Service*> Rights::find_service(const Store& store, const std::strin
 
 std::unexpected<Error> Rights::deny(std::string_view what, std::string_view flag,
                                     std::string_view value) const {
-  return fail(
-      Code::kForbidden, kAccessDenied,
-      fmt::format("access denied for user {0}: {1}; an admin can permit it with: panal user update {0} "
-                  "--{2}-add {3}",
-                  user_->name, what, flag, shell_quote(std::string(value))));
+  const std::vector<std::string> stacks(grants().stacks.begin(), grants().stacks.end());
+  return deny(fmt::format("{}{}; an admin can permit it with: panal user update {} --{}-add {}", what,
+                          flag == "stack" ? ", but the user has only " + join(stacks, ", ") : "", user_->name,
+                          flag, shell_quote(std::string(value))));
 }
 
 std::unexpected<Error> Rights::deny_without_admin(std::string_view what) const {
-  return fail(
-      Code::kForbidden, kAccessDenied,
-      fmt::format("access denied for user {}: {}; only the role admin permits it", user_->name, what));
+  return deny(fmt::format("{}; only the role admin permits it", what));
+}
+
+std::unexpected<Error> Rights::deny(std::string_view reason) const {
+  return fail(Code::kForbidden, kAccessDenied,
+              fmt::format("access denied for user {}: {}", user_->name, reason));
 }
 
 UserDocument read_users(const std::map<std::string, std::string>& documents) {

@@ -47,6 +47,8 @@ class Rights {
   // `what` names the field and its value. `flag` and `value` are the grant that would permit it.
   std::unexpected<Error> deny(std::string_view what, std::string_view flag, std::string_view value) const;
   std::unexpected<Error> deny_without_admin(std::string_view what) const;
+  // For a denial that is not about a missing right.
+  std::unexpected<Error> deny(std::string_view reason) const;
 
  private:
   bool is_known_stack(const std::string& name) const;

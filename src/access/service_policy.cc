@@ -32,8 +32,8 @@ static Result<> check_identity(const Rights& rights, const ServiceSpec& spec, co
   const std::string stack = stack_of(spec.labels);
   if (current && !rights.sees(*current)) return rights.deny_without_admin("a service of another stack");
   if (stack.empty())
-    return rights.deny_without_admin(fmt::format("the service {} lacks the label {}={}", spec.name,
-                                                 kStackLabel, *rights.grants().stacks.begin()));
+    return rights.deny(fmt::format("the service {} needs the label {}={}", spec.name, kStackLabel,
+                                   *rights.grants().stacks.begin()));
   // A service that an admin has put into the stack keeps its name.
   if (current && stack_of(current->spec.labels) == stack) return {};
   return check_new_name(rights, "service", spec.name, spec.labels);
@@ -42,8 +42,8 @@ static Result<> check_identity(const Rights& rights, const ServiceSpec& spec, co
 static Result<> check_ports(const Rights& rights, const std::vector<PortConfig>& ports) {
   for (const PortConfig& port : ports) {
     if (port.published == 0)
-      return rights.deny_without_admin(fmt::format(
-          "port {} is published without a number, for which a node or the swarm picks any", port.target));
+      return rights.deny(fmt::format(
+          "port {} needs a published port that is granted, instead of a random one", port.target));
     const auto contains = [number = int64_t{port.published}](const std::string& grant) {
       const auto range = PortRange::parse(grant);
       return range && range->first <= number && number <= range->last;

@@ -6,6 +6,7 @@
 
 #include "access/field_table.h"
 #include "access/object_policy.h"
+#include "access/user_spec.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "container/oci_spec.h"
@@ -77,7 +78,7 @@ static Result<std::string> check_bind(const Rights& rights, const Mount& mount) 
     return rights.deny_without_admin("a template in the bind mount " + mount.source);
   for (const std::string& directory : rights.grants().binds)
     if (is_below(source, directory)) return directory;
-  if (source == "/" || source == "/." || source.ends_with(".sock"))
+  if (source == "/." || is_system_directory(source) || source.ends_with(".sock"))
     return rights.deny_without_admin("the bind mount of " + mount.source);
   return rights.deny("the bind mount of " + source, "bind", source);
 }
@@ -140,9 +141,10 @@ static Result<> check_networks(const Rights& rights, const TaskSpec& task) {
     const Network* network = found ? &found->network : nullptr;
     if (network && rights.grants().networks.contains(network->name)) continue;
     if (network && spans_nodes(*found) && rights.sees(network->labels, network->name)) continue;
-    // An ID does not reveal the name of another stack's network.
-    const bool is_visible = network && rights.sees(network->labels, network->name);
-    const std::string& name = is_visible ? network->name : attachment.target;
+    // A prefix of an ID must not reveal the name of another stack's network.
+    const bool is_known =
+        found && (found->meta.id == attachment.target || rights.sees(network->labels, network->name));
+    const std::string& name = is_known ? network->name : attachment.target;
     return rights.deny("the stack has no overlay network " + name, "network", name);
   }
   return {};

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "base/host_port.h"
 #include "base/path.h"
 #include "base/port_range.h"
@@ -31,6 +33,32 @@ static Result<std::string> normalize_image(const std::string& value) {
   return name;
 }
 
+bool is_system_directory(const std::string& path) {
+  static constexpr std::string_view kWithContents[] = {"/bin/",
+                                                       "/boot/",
+                                                       "/dev/",
+                                                       "/etc/panal/",
+                                                       "/lib/",
+                                                       "/proc/",
+                                                       "/run/",
+                                                       "/sbin/",
+                                                       "/sys/",
+                                                       "/usr/bin/",
+                                                       "/usr/lib/",
+                                                       "/usr/sbin/",
+                                                       "/var/lib/docker/",
+                                                       "/var/lib/panal/",
+                                                       "/var/run/",
+                                                       "/var/spool/"};
+  // An application may have a directory of its own below these.
+  static constexpr std::string_view kWithoutContents[] = {"/home/", "/root/", "/usr/local/"};
+  const std::string directory = path.ends_with('/') ? path : path + "/";
+  const auto is_inside = [&directory](std::string_view system) { return system.starts_with(directory); };
+  const auto is_around = [&directory](std::string_view system) { return directory.starts_with(system); };
+  return std::ranges::any_of(kWithContents, is_inside) || std::ranges::any_of(kWithContents, is_around) ||
+         std::ranges::any_of(kWithoutContents, is_inside);
+}
+
 // The errors say what is expected.
 static Result<std::string> normalize_grant(std::string_view flag, const std::string& value) {
   const auto expected = [](const char* text) {
@@ -54,8 +82,8 @@ static Result<std::string> normalize_grant(std::string_view flag, const std::str
   }
   if (flag != "bind") return value;
   const std::string directory = "/" + clean_path(value);
-  if (value.starts_with('/') && directory != "/" && directory != "/.") return directory;
-  return expected("an absolute directory other than /");
+  if (value.starts_with('/') && directory != "/." && !is_system_directory(directory)) return directory;
+  return expected("an absolute directory that does not belong to the system, such as /srv/shop");
 }
 
 Result<> normalize_user(ApiUser& user) {

@@ -9,6 +9,9 @@ namespace panal::access {
 constexpr const char* kSocketUser = "socket";
 constexpr const char* kContainerUser = "panal.api";
 
+// Whether writing to this clean, absolute path gives control of a host.
+bool is_system_directory(const std::string& path);
+
 // Brings the grants into the one notation in which the policy compares them.
 Result<> normalize_user(ApiUser& user);
 // Fails if one user's directory lies below another's, who could replace it with a symbolic link.

@@ -20,6 +20,7 @@ Result<StackHistoryInfo> StackApi::history() const {
   for (const Json& revision : array_at(json, {"Revisions"}))
     out.revisions.push_back({.number = static_cast<uint64_t>(int_at(revision, {"Number"})),
                              .restored = static_cast<uint64_t>(int_at(revision, {"Restored"})),
+                             .service_count = static_cast<uint64_t>(int_at(revision, {"Services"})),
                              .time = parse_rfc3339(string_at(revision, {"Time"})).value_or(WallTime{}),
                              .cause = string_at(revision, {"Cause"}),
                              .user = string_at(revision, {"User"}),

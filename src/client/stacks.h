@@ -6,7 +6,7 @@
 namespace panal::client {
 
 struct RevisionInfo {
-  uint64_t number = 0, restored = 0;
+  uint64_t number = 0, restored = 0, service_count = 0;
   WallTime time;
   std::string cause, user;
   bool has_failed = false;

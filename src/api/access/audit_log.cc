@@ -28,6 +28,8 @@ std::string audit_action(const std::string& method, const std::vector<std::strin
                                 ? pattern.back().starts_with('{')
                                 : std::ranges::count(pattern, "{*}") > 0;
   if (words[0].ends_with('s') && words[0] != "ingress") words[0].pop_back();
+  if (words.back() == "archive") return method == "PUT" ? "container cp to" : "container cp from";
+  if (words.back() == "snapshots") words.back().pop_back();
   if (method == "DELETE") words.emplace_back("remove");
   if (method == "PUT") words.emplace_back("put");
   if ((method == "GET" || method == "HEAD") && words.size() == 1)

@@ -28,14 +28,13 @@ static Result<> check_role(const Rights& rights, const Call& call, Access access
   const bool can_deploy = rights.user().role == UserRole::kDeploy;
   if (access <= Access::kRead || (access == Access::kOverview && rights.sees_all_stacks())) return {};
   if (access == Access::kLogs)
-    return rights.sees_all_stacks() ? rights.deny("logs are limited to the user's stacks", "stack", "STACK")
+    return rights.sees_all_stacks() ? rights.deny("logs are limited to users that are created with --stack")
                                     : Result<>{};
   if (access == Access::kAdmin) return rights.deny_without_admin(route);
   if (can_deploy && access != Access::kOverview) return {};
-  return fail(Code::kForbidden, access::kAccessDenied,
-              "access denied for user " + rights.user().name + ": " + route + " needs " +
-                  (access == Access::kOverview ? "the role read without --stack, or the role admin"
-                                               : "the role deploy"));
+  return rights.deny(
+      route + " needs " +
+      (access == Access::kOverview ? "the role read without --stack, or the role admin" : "the role deploy"));
 }
 
 // ---- Subjects

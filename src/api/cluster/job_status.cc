@@ -43,6 +43,9 @@ void add_job_status(const Store& store, const Service& job, JsonObject& response
   if (waits_for_schedule(job))
     response["UpdateStatus"] =
         JsonObject{{"State", "completed"}, {"Message", "the job runs on its schedule"}};
+  else if (job.last_run == WallTime{})
+    response["UpdateStatus"] =
+        JsonObject{{"State", "completed"}, {"Message", "the job runs with its next update"}};
   response["JobStatus"] = JsonObject{{"JobIteration", JsonObject{{"Index", job_iteration(job.spec_version)}}},
                                      {"LastExecution", rfc3339(job.last_run)}};
   // The field is present only if the client requested the status. A job's counts replace those of replicas.

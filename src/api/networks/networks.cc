@@ -187,7 +187,7 @@ static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
 static Task<Result<>> remove_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Network network, find_network(deps, call.arg(), /*scope=*/""));
   call.object = network.name;
-  deps.deployments->on_network_removed(call.user_name(), stack_of(network.labels));
+  deps.deployments->on_other_command(call.user_name(), stack_of(network.labels));
   if (network.scope == "swarm")
     co_return co_await remove_cluster_network(deps, call, network.id, /*timeout=*/2s);
   // If only the ingress proxy is left, it is disconnected here. It would leave by itself, but its last routed

@@ -34,7 +34,7 @@ JsonObject service_change_json(const Store& store, const std::string& id, const 
   if (before) out["Before"] = stack_spec_view(store, before->spec);
   if (after) out["After"] = stack_spec_view(store, after->spec);
   if (after && is_job(after->spec.mode))
-    out["RunsJob"] = after->last_run != (before ? before->last_run : WallTime{});
+    out["RunsJob"] = after->last_run != WallTime{} && (!before || after->last_run != before->last_run);
   else if (after)
     out["Restarts"] = json_array(replaced_tasks(store, *after));
   return out;

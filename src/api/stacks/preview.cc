@@ -115,6 +115,7 @@ class StackPreview {
 
 Task<Result<>> handle_stack_preview(ApiDeps& deps, Call& call) {
   call.is_audited = false;
+  deps.deployments->on_other_command(call.user_name(), call.arg());
   CO_TRY(const std::string body, co_await call.http.body(kMaxPreviewBytes));
   CO_TRY(const auto steps, decode_json<std::vector<PreviewStep>>(body));
   if (steps.size() > kMaxPreviewSteps)

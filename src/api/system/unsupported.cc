@@ -20,7 +20,7 @@ void add_unsupported_routes(Api& api) {
   for (const auto& [method, path] : {std::pair{"GET", "/plugins/privileges"},
                                      {"POST", "/plugins/pull"},
                                      {"POST", "/plugins/create"},
-                                     {"GET", "/plugins/{*}/json"},
+
                                      {"DELETE", "/plugins/{*}"},
                                      {"POST", "/plugins/{*}/enable"},
                                      {"POST", "/plugins/{*}/disable"},
@@ -28,6 +28,8 @@ void add_unsupported_routes(Api& api) {
                                      {"POST", "/plugins/{*}/push"},
                                      {"POST", "/plugins/{*}/set"}})
     api.route(method, path, Access::kAdmin, unsupported_handler(kNoManagedPlugins));
+  // `docker inspect` tries this for any name.
+  api.route("GET", "/plugins/{*}/json", Access::kShared, unsupported_handler(kNoManagedPlugins));
   api.route("GET", "/plugins", Access::kShared, [](ApiDeps&, Call& call) { return call.reply(200, "[]"); });
 }
 

@@ -5,6 +5,7 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "base/json_path.h"
+#include "engine/containers/mount_requests.h"
 #include "io/user_certificates.h"
 
 namespace panal {
@@ -87,6 +88,22 @@ static Task<Result<>> confine_existing_binds(ApiDeps& deps) {
   co_return Result<>{};
 }
 
+// Covers the paths that this daemon's settings have moved, and those that symbolic links lead to.
+static Result<> check_binds_on_this_node(ApiDeps& deps, const ApiUser& user) {
+  std::vector<std::string> own_paths = deps.containers.read_api().full_sockets;
+  own_paths.push_back(deps.system_info.data_root);
+  for (const std::string& granted : user.grants.binds) {
+    const std::string directory = deps.containers.host_files().real_path(granted).value_or(granted);
+    const auto overlaps = [&](const std::string& path) {
+      return is_within(path, directory) || is_within(directory, path);
+    };
+    if (access::is_system_directory(directory) || std::ranges::any_of(own_paths, overlaps))
+      return fail(Code::kInvalid,
+                  "invalid --bind \"" + granted + "\": it would give the user control of the host");
+  }
+  return {};
+}
+
 // Adds where the context connects to, and why that does not work if it does not.
 static JsonObject with_endpoint(ApiDeps& deps, JsonObject response) {
   if (!response.contains("Key")) return response;
@@ -104,6 +121,7 @@ static Task<Result<>> handle_create_user(ApiDeps& deps, Call& call) {
   ApiUser user{decoded.name,         decoded.role, decoded.grants,      "",
                deps.loop.wall_now(), {},           decoded.server_names};
   CO_TRYV(access::normalize_user(user));
+  CO_TRYV(check_binds_on_this_node(deps, user));
   JsonObject response;
   CO_TRYV(co_await deps.users->edit([&](UserDocument& document) -> Result<> {
     if (document.users.contains(user.name))
@@ -126,7 +144,8 @@ static Task<Result<>> handle_update_user(ApiDeps& deps, Call& call) {
     TRY(ApiUser * user, find_user(document, call.arg()));
     user->role = decoded.role;
     user->grants = decoded.grants;
-    return access::normalize_user(*user);
+    TRYV(access::normalize_user(*user));
+    return check_binds_on_this_node(deps, *user);
   }));
   co_return co_await confine_existing_binds(deps);
 }

@@ -8,6 +8,7 @@
 #include "api/volumes/local_copies.h"
 #include "api/volumes/view.h"
 #include "base/json_path.h"
+#include "base/text.h"
 #include "doctor/volume_checks.h"
 #include "model/doctor_report.h"
 #include "swarm/control/lookup.h"
@@ -280,11 +281,20 @@ static Task<Result<>> handle_list_problems(ApiDeps& deps, Call& call) {
   DoctorReport report;
   const Store no_swarm;
   check_volumes(manager ? manager->store() : no_swarm, summaries, report);
+  const access::Rights rights = rights_of(deps, call.user);
+  const auto is_hidden = [&rights](const Problem& problem) {
+    const std::vector<std::string> parts = split(problem.object, '/');
+    const ClusterVolume* volume =
+        parts.size() > 1 && parts[0] == "volume" ? rights.store().volume_by_name(parts[1]) : nullptr;
+    return !rights.sees_all_stacks() && !(volume && rights.sees(volume->labels, volume->name));
+  };
+  std::erase_if(report.problems, is_hidden);
+  std::erase_if(report.hints, is_hidden);
   co_return co_await call.reply(200, encode_json(report));
 }
 
 void add_cluster_volume_routes(Api& api) {
-  api.route("GET", "/panal/volume-problems", Access::kOverview, handle_list_problems);
+  api.route("GET", "/panal/volume-problems", Access::kRead, handle_list_problems);
   api.route("GET", "/volumes/{}/failover", Access::kAdmin, handle_failover_preview);
   api.route("GET", "/panal/cluster-volumes", Access::kRead, handle_list);
   api.route("POST", "/volumes/{}/move", Access::kAdmin, handle_move);

@@ -49,6 +49,7 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
   // completed, unless the user has requested a run now.
   const auto slots = group_by_slot(service, tasks);
   if (service.labels.contains("panal.schedule") && (slots.empty() || is_update_completed)) return Result<>();
+  if (service.is_job() && is_update_completed) return Result<>();  // Its stack was rolled back.
 
   const bool restarts_after_success =
       !service.is_job() && service.typed_spec.task.restart.condition == RestartCondition::kAny;

@@ -77,6 +77,19 @@ Result<int> preview_stack(const compose::Context& ctx, const compose::Project& p
   return 0;
 }
 
+// Keeps an atomic deployment from restarting some services before the swarm rejects another.
+Result<> check_nothing_is_rejected(const compose::Context& ctx, const compose::Project& project,
+                                   compose::DeployOptions options) {
+  options.atomic = compose::Atomic::kNo;
+  options.warn = options.warn_about_image = [](const std::string&) {};
+  TRY(const compose::Plan plan, compose::preview_deployment(ctx, project, options));
+  for (const compose::PlannedChange& change : plan)
+    if (!change.error.empty())
+      return fail(Code::kInvalid, "nothing was changed, because the swarm would reject the " + change.kind +
+                                      " " + change.name + ": " + change.error);
+  return {};
+}
+
 Result<int> deploy_stack(Session& session) {
   const std::string& stack = session.args.positional[0];
   if (trim(stack).empty()) return fail(Code::kInvalid, "invalid stack name: \"" + stack + "\"");
@@ -88,6 +101,7 @@ Result<int> deploy_stack(Session& session) {
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   const Args& args = session.args;
   if (args.get_bool("dry-run")) return preview_stack(ctx, project, options);
+  if (options.atomic != compose::Atomic::kNo) TRYV(check_nothing_is_rejected(ctx, project, options));
   TRY(const int code, compose::deploy_stack(ctx, project, options));
   const bool is_quiet = args.get_bool("quiet");
   if (code != 0 && options.atomic != compose::Atomic::kNo) {
@@ -97,7 +111,12 @@ Result<int> deploy_stack(Session& session) {
   }
   // --detach is true by default, so either --detach=false or --wait makes the command wait.
   if (code != 0 || (args.get_bool("detach") && !args.get_bool("wait"))) return code;
-  return wait_for_stack(session.client, stack, {.quiet = is_quiet, .strict = args.get_bool("wait")});
+  // Another service of the stack may still show the result of an earlier deployment.
+  std::set<std::string> deployed;
+  for (const YamlEntry& service : project.section("services").entries)
+    deployed.insert(compose::scoped_name(stack, service.key));
+  return wait_for_stack(session.client, stack, {.quiet = is_quiet, .strict = args.get_bool("wait")},
+                        &deployed);
 }
 
 Result<int> show_stack_config(Session& session) {

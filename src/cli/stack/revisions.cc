@@ -48,7 +48,8 @@ Result<int> list_revisions(Session& session) {
   std::vector<JsonObject> rows;
   for (const client::RevisionInfo& revision : history.revisions) {
     std::vector<std::string> states, changed;
-    if (&revision == &history.revisions.back()) states.emplace_back("current");
+    if (&revision == &history.revisions.back())
+      states.emplace_back(revision.service_count == 0 ? "removed" : "current");
     if (revision.number == history.previous) states.emplace_back("previous");
     if (revision.has_failed) states.emplace_back("failed");
     for (const std::string& name : revision.changed)
@@ -56,7 +57,7 @@ Result<int> list_revisions(Session& session) {
     rows.push_back({{"Cause", describe_cause(revision)},
                     {"Changed", join(changed, ", ")},
                     {"CreatedAt", format_go_time(revision.time)},
-                    {"CreatedSince", format_time_since(revision.time)},
+                    {"CreatedSince", format_time_since(revision.time) + " ago"},
                     {"Revision", std::to_string(revision.number)},
                     {"State", join(states, ", ")},
                     {"User", revision.user}});
@@ -74,9 +75,12 @@ Result<int> list_revisions(Session& session) {
 
   if (!history.atomic || session.args.has("format") || session.args.get_bool("quiet")) return 0;
   const AtomicDeployment& atomic = *history.atomic;
+  // It has made one revision, and its rollback another.
+  const uint64_t last_revision = atomic.base_revision + (atomic.state == AtomicState::kRolledBack ? 2 : 1);
+  const bool is_latest = history.revisions.empty() || history.revisions.back().number <= last_revision;
   if (atomic.is_active())
     print_escaped_line("An atomic deployment is in progress.");
-  else if (!atomic.message.empty())
+  else if (is_latest && !atomic.message.empty())
     print_escaped_line("The last atomic deployment has failed: " + atomic.message);
   return 0;
 }
@@ -127,7 +131,9 @@ Result<int> roll_back_stack(Session& session) {
   print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack,
                                  is_dry_run ? "would return" : "returns", rollback.revision));
   print_plan(plan);
-  print_escaped_line("A rollback does not touch volume data. It stays as the later revisions have left it.");
+  print_escaped_line(
+      "A rollback runs no job and does not touch volume data. It stays as the later revisions have left it.");
+  std::fflush(stdout);
   if (is_dry_run || args.get_bool("detach")) return 0;
   return wait_for_stack(session.client, stack,
                         {.quiet = args.get_bool("quiet"), .strict = true, .expects_rollback = true}, &names);
@@ -179,6 +185,10 @@ static Result<> check_export(const Session& session, const std::string& stack, c
 }
 
 Result<int> export_stack(Session& session) {
+  // A daemon without this route has no users.
+  if (string_at(session.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "read")
+    return fail(Code::kForbidden,
+                "an export needs the role deploy, because the role read sees no commands or values");
   TRY(const compose::DeployedStack stack, read_deployed_stack(session.client, session.args.positional[0]));
   const std::string text =
       compose::to_yaml(compose::printable_model(compose::export_stack(stack), compose::OutputFormat::kYaml));

@@ -125,6 +125,9 @@ Result<int> create_user(Session& session) {
                     "For TLS, run: panal user renew {0} -o {0}.dockercontext",
                     user.name));
   } else {
+    // The file may have the only copy of another user's key.
+    if (args.get("output") != "-" && exists(args.get("output")))
+      return fail(Code::kConflict, "the file " + args.get("output") + " already exists");
     request["Certificate"] = true;
     TRYV(add_certificate_flags(args, request));
     TRY(ContextFile file, ContextFile::create(args.get("output")));
@@ -143,7 +146,7 @@ Result<int> renew_user(Session& session) {
   TRY(const Json response,
       require_users(session.client.post(user_path(args.positional[0]) + "/renew", request)));
   TRYV(file.write(args.positional[0], response, strings_at(response, {"ServerNames"})));
-  print_error("Any earlier context of this user no longer works.");
+  print_error("Any earlier context of this user no longer works. Remove it first: docker context rm -f NAME");
   return 0;
 }
 

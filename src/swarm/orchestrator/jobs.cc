@@ -3,7 +3,6 @@
 #include "swarm/orchestrator/history.h"
 #include "swarm/orchestrator/slot_reconciler.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/policies.h"
 
 namespace panal {
 
@@ -58,10 +57,8 @@ void reconcile_job(ServiceSlots& slots) {
     stop_previous_iterations(slots, slot);
     active += stop_unusable_tasks(slots, slot);
   }
-  // Creating a job with a cron schedule does not run it. `last_run` is set at its first scheduled or forced
-  // run.
-  const bool awaits_first_run = has_schedule(slots.service.spec) && slots.service.last_run == WallTime{};
-  if (awaits_first_run) return;
+  // A job has no run before its first scheduled or forced one, and none after a rollback of its stack.
+  if (slots.service.last_run == WallTime{}) return;
   if (slots.service.spec.mode == ServiceMode::kGlobalJob)
     reconcile_global_job(slots);
   else

@@ -80,6 +80,10 @@ void start_job_run(Service& job, WallTime now) {
   job.last_run = now;
 }
 
+void withhold_job_run(Service& service) {
+  if (!has_schedule(service.spec)) service.last_run = {};
+}
+
 void set_initial_spec(Service& service, ServiceSpec spec, WallTime now) {
   init_autoscaling(service, spec);
   service.spec = std::move(spec);

@@ -19,8 +19,9 @@ class DeploymentTracker {
   explicit DeploymentTracker(Entropy& entropy) : entropy_(entropy) {}
 
   void on_stack_listed(const std::string& user, const std::string& stack, MonoTime now);
-  // `stack rm` makes the same requests as the start of a deployment, until it removes a network.
-  void on_network_removed(const std::string& user, const std::string& stack) { open_.erase({user, stack}); }
+  // `stack rm` and a preview make the same requests as the start of a deployment, until they remove a network
+  // or send the preview.
+  void on_other_command(const std::string& user, const std::string& stack) { open_.erase({user, stack}); }
   // Returns the ID of the deployment that the write continues, or an empty string. `service` is the one that
   // the request creates or updates, and is empty for a removal and for the update of a secret or config.
   std::string on_write(const std::string& user, const std::string& stack, const std::string& service,

@@ -114,6 +114,7 @@ class StackRollback {
       set_initial_spec(service, std::move(spec), context_.now);
     }
     service.registry_auth = recorded.registry_auth;
+    withhold_job_run(service);  // An earlier migration must not run on later data.
 
     // The allocator has not yet released the ports of the current spec.
     Service allocated = service;

@@ -10,11 +10,12 @@ PERMITTED = {"shared": set(ROLES), "read": set(ROLES), "overview": {"reader"}, "
              "control": {"deployer"}, "admin": set()}
 # Every other route needs the role admin. A change of this list is a change of SECURITY.md.
 OPEN_ROUTES = {
-    "shared": "GET /_ping /info /nodes /nodes/{} /panal/page/{*} /panal/whoami /plugins /swarm /version",
+    "shared": "GET /_ping /info /nodes /nodes/{} /panal/page/{*} /panal/whoami /plugins /plugins/{*}/json /swarm /version",
     "read": """GET /configs /configs/{} /containers/json /containers/{*}/json /containers/{}/stats /events /images/json /images/{*}/history /images/{*}/json
-        /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
+        /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/volume-problems
+        /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
         /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
-    "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/volume-problems /panal/volumes",
+    "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/volumes",
     "logs": "GET /containers/{}/logs /services/{}/logs /tasks/{}/logs",
     "deploy": """GET /distribution/{*}/json /images/get /images/search /images/{*}/attestations /images/{*}/get
         POST /auth /build /build/cancel /configs/create /configs/{}/update /grpc /images/create /images/load /images/{*}/push /images/{*}/tag /networks/create

@@ -67,6 +67,7 @@ class DeployTest(UserCase):
         self.assertEqual(user.docker("exec", "shop_web.1", "cat", "/run/secrets/password").check().out, "first")
         self.assertEqual(user.panal("stack", "history", "--format", "{{.User}}", "shop").check().lines, ["ci"] * 3)
         user.panal("volume", "snapshot", "shop_replicated").check()
+        self.assertIn("shop_replicated", user.panal("volume", "status").check().out)
 
         self.assertEqual(user.docker("stack", "ls", "--format", "{{.Name}}").check().lines, ["shop"])
         self.assertFails(user.docker("service", "rm", "bank_db"), "not found")
@@ -98,7 +99,15 @@ class GrantTest(UserCase):
                 self.admin(*command).check()
                 self.create_as(user, f"s{number}", *options).check()
 
+        self.admin("user", "update", "ci", "--network-rm", "proxy").check()
+        self.assertFails(user.docker("service", "update", "-d", "--force", "shop_s1"), "--network-add proxy")
+        self.admin("user", "update", "ci", "--network-add", "proxy").check()
+
         os.symlink("/etc", directory + "/link")
+        host = self.cluster.host(1)
+        for path in ("/var/run", "/etc", "/proc/sys", "/var", os.path.dirname(host.socket), host.data_root + "/volumes", directory + "/link"):
+            self.assertFails(self.admin("user", "create", "other", "--role", "deploy", "--stack", "bank", "--bind", path), "invalid --bind")
+        self.assertFails(self.admin("user", "create", "other", "--role", "read", "-o", os.path.join(user.home, "context")), "already exists")
         self.create_as(user, "files", "--mount", f"type=bind,src={directory}/files,dst=/a").check()
         self.create_as(user, "link", "--mount", f"type=bind,src={directory}/link,dst=/a").check()
         self.cluster.wait_tasks("shop_files", 1)

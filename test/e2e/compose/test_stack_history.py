@@ -133,6 +133,17 @@ class RevisionTest(StackCase):
         self.assertFails(self.panal("stack", "rollback", "shop", "7"), "no revision 7")
         self.assertEqual(self.specs(), before)
 
+    def test_a_rollback_runs_no_job(self):
+        def migration(version):
+            return stack_file(job=f"{{image: alpine, command: echo migrate {version}, deploy: {{mode: replicated-job}}}}", web=service(f"sleep 99{version}"))
+        for version in (1, 2):
+            self.deploy(migration(version), "--wait").check()
+        self.assertNotIn("The job runs", self.panal("stack", "rollback", "shop").check().out)
+        self.assertEqual(self.commands(), {"shop_job": "echo migrate 1", "shop_web": "sleep 991"})
+        self.assertEqual(len(self.cluster.tasks("shop_job", running=False)), 2)
+        self.deploy(migration(3), "--wait").check()
+        self.assertEqual(sorted(self.cluster.service_logs("shop_job").splitlines()), ["migrate 1", "migrate 2", "migrate 3"])
+
     def test_a_prune_keeps_the_images_of_three_revisions(self):
         for number in range(1, 5):
             self.docker("build", "-q", "-t", "shop-web", "-", input=f"FROM alpine\nLABEL build={number}").check()
@@ -167,12 +178,21 @@ class AtomicTest(StackCase):
 
         self.deploy(stack_file(a=service(), b=service(), c=service()), "--atomic").check()
         good = self.specs()
-        for broken, reason in ((service("false"), "service shop_b: update paused"), (service(deploy="labels: {panal.autoscal: x}"), "unknown label")):
-            result = self.deploy(stack_file(a=service("sleep 998"), b=broken, d=service()), "--atomic", "--prune")
-            self.assertFails(result, reason, "returns to revision", code=2)
-            self.assertEqual(self.specs(), good)
-            self.assertEqual([len(self.task_ids(name)) for name in good], [1, 1, 1])
+        result = self.deploy(stack_file(a=service("sleep 998"), b=service("false"), d=service()), "--atomic", "--prune")
+        self.assertFails(result, "service shop_b: update paused", "returns to revision", code=2)
+        self.assertEqual(self.specs(), good)
+        self.assertEqual([len(self.task_ids(name)) for name in good], [1, 1, 1])
+
+        history = self.history()
+        result = self.deploy(stack_file(a=service("sleep 998"), b=service(deploy="labels: {panal.autoscal: x}")), "--atomic")
+        self.assertFails(result, "nothing was changed", "unknown label")
+        self.assertEqual(self.history(), history)
         self.assertIn("already equals", self.panal("stack", "rollback", "shop").check().out)
+        self.assertIn("has failed", self.panal("stack", "history", "shop").out)
+
+        # The services that were rolled back do not decide on a deployment without them.
+        self.deploy(stack_file(e=service()), "--wait").check()
+        self.assertNotIn("has failed", self.panal("stack", "history", "shop").out)
 
 
 class AtomicWithoutClientTest(StackSteps, OwnClusterCase):

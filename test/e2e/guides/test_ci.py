@@ -32,7 +32,7 @@ class CiGuideTest(OwnClusterCase, PageRunner):
 
         service = "docker service create -d --name shop_x --label com.docker.stack.namespace=shop"
         for command, denial in ((f"{service} --secret bank_key nginx", "secret not found"), (f"docker secret inspect {secret}", "not found"),
-                                (f"{service} --mount type=bind,src=/etc,dst=/host nginx", "--bind-add /etc")):
+                                (f"{service} --mount type=bind,src=/etc,dst=/host nginx", "the bind mount of /etc")):
             result = runner.run(command + "\n")
             self.assertEqual((result.code, denial in result.out), (1, True), result)
         self.assertRegex(self.follow_block(manager, revoke), "ci +stack rollback +shop +ok")

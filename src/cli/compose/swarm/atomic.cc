@@ -45,7 +45,10 @@ Result<> deploy_atomically(const client::Client& client, const std::string& stac
   }
 
   TRY(const AtomicDeployment outcome, wait_for_outcome(api, id));
-  if (outcome.state == AtomicState::kSucceeded) return {};
+  if (outcome.state == AtomicState::kSucceeded) {
+    options.report("The deployment has succeeded.");
+    return {};
+  }
   if (outcome.state == AtomicState::kSuperseded)
     return fail(Code::kConflict,
                 "another request has changed the stack, so the swarm no longer watches this "
