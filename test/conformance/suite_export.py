@@ -45,6 +45,12 @@ class StackExport(FileSuite):
         state = {kind: sorted(item.get("ID") or item["Id"] for item in self.host.api("GET", "/" + kind).json) for kind in ("services", "networks", "secrets", "configs")}
         return {**state, "revisions": self.host.api("GET", f"/panal/stacks/{STACK}/revisions").json["Revisions"]}
 
+    def repeats_a_reference(self) -> bool:
+        """Docker's client sends two references to one secret or config in a random order, so any deployment may change them."""
+        containers = [service["Spec"]["TaskTemplate"]["ContainerSpec"] for service in self.host.api("GET", "/services").json]
+        lists = [[item[kind + "ID"] for item in container.get(kind + "s", [])] for container in containers for kind in ("Secret", "Config")]
+        return any(len(set(ids)) < len(ids) for ids in lists)
+
     def generate(self, rng: random.Random, check: Check) -> None:
         for _ in range(MAX_ATTEMPTS):
             project = ProjectGenerator(rng, is_stack=True).project()
@@ -59,7 +65,7 @@ class StackExport(FileSuite):
         exported = self.client(PANAL, "stack", "export", STACK)
         check.note(exported.stdout)
         check.same("export", [0, ""], [exported.returncode, exported.stderr])
-        for label, program in (("panal", PANAL), ("docker", lab.DOCKER)):
+        for label, program in (("panal", PANAL), *([] if self.repeats_a_reference() else [("docker", lab.DOCKER)])):
             deployed = self.deploy(program, "-", stdin=exported.stdout)
             if "must be unique" in deployed.stderr:  # Docker's client accepts a repeated DNS server only from merged files.
                 continue
