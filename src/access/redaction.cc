@@ -82,8 +82,6 @@ static void redact_member(std::string_view parent, JsonObject& object, std::stri
   } else if (key == "JoinTokens" || key == "Annotations" || (key == "Options" && !is_network) ||
              (key == "Config" && parent == "LogConfig")) {
     hide_values(value);
-  } else if ((key == "Action" || key == "status") && str(value).starts_with("exec_")) {
-    value = split(str(value), ':').front();  // An event's action continues with the command.
   } else {
     redact_value(key, value);
   }

@@ -53,13 +53,11 @@ TEST_CASE("access: redaction keeps names and removes values") {
     "Config": {"Env": ["A=secret", "B"], "Cmd": ["secret"], "Healthcheck": {"Test": ["secret"]}},
     "Labels": {"Env": "kept", "traefik.http.middlewares.a.basicauth.users": "ana:secret", "x": "u:$2y$05$secret"},
     "State": {"Health": {"Log": [{"Output": "secret"}]}}, "Plugins": {"Log": ["json-file"]},
-    "LogDriver": {"Options": {"token": "secret"}}, "JoinTokens": {"Worker": "secret"}, "Spec": {"Data": "secret"},
-    "Action": "exec_start: secret"})");
+    "LogDriver": {"Options": {"token": "secret"}}, "JoinTokens": {"Worker": "secret"}, "Spec": {"Data": "secret"}})");
   redact(response);
   const std::string text = dump(response);
   CHECK(!text.contains("secret"));
-  for (const char* kept :
-       {R"(["A=<hidden>","B"])", R"("Env":"kept")", "ana:<hidden>", "json-file", R"("exec_start")"})
+  for (const char* kept : {R"(["A=<hidden>","B"])", R"("Env":"kept")", "ana:<hidden>", "json-file"})
     CHECK(text.contains(kept));
 }
 

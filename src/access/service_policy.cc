@@ -134,6 +134,20 @@ Result<> check_volume_control(const Rights& rights, const std::string& volume,
 
 // ---- Images
 
+static std::set<std::string> registries_of(const TaskSpec& task) {
+  const auto domain = [](const std::string& image) {
+    return parse_reference(image).value_or(ImageRef{}).domain;
+  };
+  std::set<std::string> domains = {domain(task.container.image)};
+  for (const Mount& mount : task.container.mounts)
+    if (mount.type == "image") domains.insert(domain(mount.source));
+  return domains;
+}
+
+bool may_reuse_credentials(const Rights& rights, const TaskSpec& stored, const TaskSpec& next) {
+  return !rights.is_limited() || std::ranges::includes(registries_of(stored), registries_of(next));
+}
+
 static bool names_tag(const TaskSpec& task, const ImageRef& tag) {
   const auto matches = [&tag](const std::string& image) {
     const auto ref = parse_tagged_reference(image);

@@ -10,6 +10,10 @@ Result<> admit_service(const Rights& rights, ServiceSpec& spec, const Service* c
 // Keeps the confinement of the mounts that an admin's update leaves as they are.
 void inherit_confinement(const TaskSpec& current, TaskSpec& next);
 
+// Whether the credentials that are stored for `stored` may be used for `next`. Someone else may have stored
+// them, so they must not go to a registry that the user has chosen.
+bool may_reuse_credentials(const Rights& rights, const TaskSpec& stored, const TaskSpec& next);
+
 // Fails if the task has more rights than the user, who could take them over with `exec` or `cp`.
 Result<> check_task_control(const Rights& rights, const ClusterTask& task);
 // Fails if writing to the volume could change what a service with more rights runs.

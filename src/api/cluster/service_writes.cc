@@ -145,6 +145,16 @@ static Result<ServiceSpec> parse_updated_spec(const control::Context& context, c
   return control::with_network_ids(context.store, std::move(spec));
 }
 
+static void drop_foreign_credentials(const access::Rights& rights, const Service& current,
+                                     control::ServiceUpdate& update) {
+  const TaskSpec& next = update.spec->task;
+  const bool may_reuse = access::may_reuse_credentials(rights, current.spec.task, next) &&
+                         (!update.uses_previous_auth || !current.previous ||
+                          access::may_reuse_credentials(rights, current.previous->task, next));
+  // An empty header would keep the stored credentials.
+  if (!may_reuse && update.registry_auth.empty()) update.registry_auth = base64_encode("{}");
+}
+
 Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpRequest& request,
                                                 std::string name, control::ServiceUpdate update,
                                                 const Json& body, CompleteSpec complete) {
@@ -160,6 +170,7 @@ Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpR
     CO_TRY(update.spec, parse_updated_spec(writer.context(), body, before));
     if (complete) complete(*update.spec);
     CO_TRYV(access::admit_service(writer.rights(), *update.spec, &before));
+    drop_foreign_credentials(writer.rights(), before, update);
     warnings = spec_warnings(deps, writer.store(), *update.spec);
     CO_TRYV(check_http_routes(deps, writer.store(), *update.spec, &before, warnings));
     CO_TRYV(check_volume_namesakes(deps, writer.store(), *update.spec));

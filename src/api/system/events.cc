@@ -139,13 +139,20 @@ static Task<Result<>> handle_events(ApiDeps& deps, Call& call) {
     // A client that falls behind is disconnected, so that it never misses events silently.
     CO_TRY(const EngineEvent* next, reader.next());
     if (next) {
+      const access::Rights rights = rights_of(deps, call.user);
+      // Even in the user's own task, the command of an admin's exec may have a password. No filter may match
+      // it.
+      std::optional<EngineEvent> without_command;
+      if (rights.is_limited() && next->action.starts_with("exec_")) {
+        next = &without_command.emplace(*next);
+        without_command->action = split(next->action, ':').front();
+      }
       if ((since && next->time < *since) || (until && next->time > *until) ||
-          !matches_filters(filters, *next) || !sees_event(rights_of(deps, call.user), *next))
+          !matches_filters(filters, *next) || !sees_event(rights, *next))
         continue;
       if (!supports_image_create && next->type == "image" && next->action == "create") continue;
       Json record = event_json(*next, minor);
-      // Even in the user's own task, the command of an admin's exec may have a password.
-      if (rights_of(deps, call.user).is_limited()) access::redact(record);
+      if (call.redacts) access::redact(record);
       CO_TRYV(co_await call.http.write(std::string(format.record_prefix) + dump(record) + "\n"));
       continue;
     }

@@ -43,4 +43,19 @@ TEST_CASE("a manager must support every feature that the swarm uses") {
   CHECK(!check_manager_release(c.store, "old", "0.4.0"));
 }
 
+TEST_CASE("an older node gets no task that it would run with more access") {
+  test::Cluster c;
+  add_node_with_release(c, "old", NodeRole::kWorker, "0.10.0");
+  ClusterTask plain, reader, confined;
+  reader.spec.has_read_api = true;
+  confined.spec.confinement.by_target["/data"] = "/srv/shop";
+  CHECK(supports_task(*c.store.node("old"), plain));
+  CHECK(!supports_task(*c.store.node("old"), reader));
+  CHECK(!supports_task(*c.store.node("old"), confined));
+
+  c.store.cluster.documents["users"] = "{}";
+  CHECK(check_manager_release(c.store, "old", "0.10.0").error().message ==
+        "old runs Panal 0.10.0, which does not support users: upgrade it first");
+}
+
 }  // namespace panal

@@ -9,6 +9,7 @@ import lab
 from case import OwnClusterCase, OwnHostCase
 from lab import until
 from panal_cli import PANAL, panal
+from registry import PASSWORD, USER, Registry
 from users import PORT, User
 
 STACK_FILE = """
@@ -211,3 +212,34 @@ class ForcedCommandTest(OwnHostCase):
         self.assertFails(docker("volume", "rm", "data"), "access denied for user ana")
         panal(self.host, "user", "rm", "ana").check()
         self.assertFails(docker("volume", "ls"), "no such user")
+
+
+class ImageTest(UserCase):
+    engine_flags = ("--insecure-registry", "10.77.0.0/24")
+
+    def test_stored_credentials_stay_with_their_registry(self):
+        images = []
+        for port, tag in ((5000, "1"), (5000, "2"), (5001, "1")):
+            if tag == "1":
+                registry = Registry(self.cluster.host(1), address="10.77.0.1", port=port, auth="basic", name=f"registry{port}").start()
+                self.docker("login", "-u", USER, "--password-stdin", registry.name, input=PASSWORD).check()
+            images.append(f"{registry.name}/web:{tag}")
+            self.docker("build", "-t", images[-1], "-", input=f"FROM alpine\nLABEL image={images[-1]}").check()
+            self.docker("push", images[-1]).check()
+            self.docker("rmi", images[-1]).check()
+        self.create("shop_web", "--label", "com.docker.stack.namespace=shop", "--with-registry-auth", "--stop-signal", "KILL", image=images[0], command=("sleep", "999"))
+
+        user = self.deployer()
+        user.docker("service", "update", "-d", "--image", images[1], "shop_web").check()
+        self.cluster.wait_tasks("shop_web", 1, where=lambda row: row["Image"].startswith(images[1]))
+        user.docker("service", "update", "-d", "--image", images[2], "shop_web").check()
+        self.cluster.wait_task_error("shop_web", "no basic auth credentials")
+
+    def test_a_digest_does_not_take_the_name_of_another_image(self):
+        user = self.deployer()
+        user.docker("build", "-t", "shop-web", "-", input="FROM alpine\nLABEL owner=shop").check()
+        digest = user.api("GET", "/distribution/shop-web/json").json["Descriptor"]["digest"]
+        user.docker("service", "create", "-d", "--name", "shop_web", "--label", "com.docker.stack.namespace=shop", "--constraint", "node.role==worker", "--stop-signal", "KILL",
+                    "bank-web:1@" + digest, "sleep", "999").check()
+        self.cluster.wait_tasks("shop_web", 1)
+        self.assertEqual([self.docker("images", "-q", "bank-web:1", node=node).check().out for node in (1, 2)], ["", ""])
