@@ -174,7 +174,7 @@ static Result<std::string> check_named_volume(const Rights& rights, const Mount&
                                      mount.source);
 
   if (const ClusterVolume* volume = rights.store().volume_by_name(name)) {
-    const std::string stack = rights.stack_of_object(volume->labels, name);
+    std::string stack = rights.stack_of_object(volume->labels, name);
     if (rights.owns(stack)) return stack;
     return rights.deny_without_admin("the stack has no volume " + name);
   }

@@ -70,7 +70,7 @@ static Result<std::string> normalize_grant(std::string_view flag, const std::str
   if (flag == "network" && (!is_valid_name(value, 1) || is_predefined_network(value)))
     return expected("the name of a swarm network");
   if (flag == "host") {
-    const std::string host = lower(value);
+    std::string host = lower(value);
     if (is_dns_name(host.starts_with("*.") ? host.substr(2) : host)) return host;
     return expected("a host name such as shop.example.org or *.example.org");
   }
@@ -81,7 +81,7 @@ static Result<std::string> normalize_grant(std::string_view flag, const std::str
                               : fmt::format("{}-{}", range->first, range->last);
   }
   if (flag != "bind") return value;
-  const std::string directory = "/" + clean_path(value);
+  std::string directory = "/" + clean_path(value);
   if (value.starts_with('/') && directory != "/." && !is_system_directory(directory)) return directory;
   return expected("an absolute directory that does not belong to the system, such as /srv/shop");
 }
