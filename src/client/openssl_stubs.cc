@@ -61,6 +61,7 @@ CALL(void, SSL_set_connect_state, (SSL * ssl), (ssl))
 CALL(int, SSL_do_handshake, (SSL * ssl), (ssl))
 CALL(int, SSL_is_init_finished, (const SSL* ssl), (ssl))
 CALL(int, SSL_get_error, (const SSL* ssl, int result), (ssl, result))
+CALL(X509*, SSL_get0_peer_certificate, (const SSL* ssl), (ssl))
 CALL(long, SSL_get_verify_result, (const SSL* ssl), (ssl))
 CALL(int, SSL_read_ex, (SSL * ssl, void* into, size_t size, size_t* read), (ssl, into, size, read))
 CALL(int, SSL_write_ex, (SSL * ssl, const void* data, size_t size, size_t* written),
