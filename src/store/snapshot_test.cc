@@ -45,6 +45,12 @@ class RandomWriter {
         return with_id(CertificateIssuer());
       case Kind::kVolume:
         return with_id(ClusterVolume());
+      case Kind::kStack: {
+        StackHistory history;
+        history.revisions.push_back({.number = 1});
+        history.specs.push_back({ServiceSpec(), "", /*first_revision=*/1});
+        return with_id(history);
+      }
       case Kind::kCluster: {
         ClusterSettings settings;
         settings.name = id;

@@ -233,8 +233,9 @@ std::vector<Replaced> differences(const Store& before, const Store& after) {
 }
 
 void Store::touch_all() {
-  for (const Kind kind : {Kind::kNode, Kind::kService, Kind::kTask, Kind::kNetwork, Kind::kSecret,
-                          Kind::kConfig, Kind::kCertificate, Kind::kIssuer, Kind::kVolume, Kind::kCluster})
+  for (const Kind kind :
+       {Kind::kNode, Kind::kService, Kind::kTask, Kind::kNetwork, Kind::kSecret, Kind::kConfig,
+        Kind::kCertificate, Kind::kIssuer, Kind::kVolume, Kind::kStack, Kind::kCluster})
     touched[kind].insert("*");
   if (observer.target) observer.target->on_replaced();
 }
