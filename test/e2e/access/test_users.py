@@ -233,7 +233,7 @@ class ImageTest(UserCase):
         user.docker("service", "update", "-d", "--image", images[1], "shop_web").check()
         self.cluster.wait_tasks("shop_web", 1, where=lambda row: row["Image"].startswith(images[1]))
         user.docker("service", "update", "-d", "--image", images[2], "shop_web").check()
-        self.cluster.wait_task_error("shop_web", "no basic auth credentials")
+        until(lambda: "no basic auth credentials" in self.inspect("shop_web")["UpdateStatus"]["Message"], "the pull fails without credentials")
 
     def test_a_digest_does_not_take_the_name_of_another_image(self):
         user = self.deployer()
