@@ -231,7 +231,7 @@ Task<Result<>> ContainerCreator::import(Container c) {
   CO_TRYV(records.check_name_free(c.name));
   CO_TRY(const NamedImage named, deps_.images.catalog().resolve(c.image_id));
   use_image(c, named);
-  remove_ingress_labels_of(*named.image, c.config);
+  remove_reserved_labels_of(*named.image, c.config);
   apply_defaults(c.host, host_.settings.defaults, *host_.settings.default_runtime);
   fill_host_defaults(c.host);
   CO_TRYV(deps_.conmon_pool.kind_of(c));

@@ -25,14 +25,16 @@ static HealthConfig with_image_defaults(HealthConfig check, const HealthConfig& 
   return check;
 }
 
-static bool is_ingress_label(const std::string& key) {
-  return key == kHttpIngressLabel || key.starts_with(kHttpIngressLabel + std::string("."));
+// An image must not be able to publish itself through the HTTP ingress, or to read the API.
+static bool is_reserved_label(const std::string& key) {
+  return lower(key) == kApiLabel || key == kHttpIngressLabel ||
+         key.starts_with(kHttpIngressLabel + std::string("."));
 }
 
-void remove_ingress_labels_of(const Image& image, ContainerConfig& config) {
+void remove_reserved_labels_of(const Image& image, ContainerConfig& config) {
   for (const auto& [key, value] : image.config.labels)
     if (const auto own = config.labels.find(key);
-        is_ingress_label(key) && own != config.labels.end() && own->second == value)
+        is_reserved_label(key) && own != config.labels.end() && own->second == value)
       config.labels.erase(own);
 }
 
@@ -48,9 +50,8 @@ Result<> merge_image_config(ContainerConfig& config, const Image& image) {
     if (std::none_of(config.env.begin(), config.env.begin() + static_cast<ptrdiff_t>(user_values),
                      [&](const std::string& user_entry) { return name_of(user_entry) == name_of(e); }))
       config.env.push_back(e);
-  // An image must not be able to publish itself through the HTTP ingress, or to read the API.
   for (const auto& [key, value] : base.labels)
-    if (!is_ingress_label(key) && lower(key) != kApiLabel) config.labels.try_emplace(key, value);
+    if (!is_reserved_label(key)) config.labels.try_emplace(key, value);
   for (const auto& [path, unused] : base.volumes) config.volumes.try_emplace(path);
   merge_ports(config, base);
   // A user's entrypoint also drops the image's command. Both [""] and [] reset the image's entrypoint, but

@@ -9,7 +9,7 @@ namespace panal {
 // neither has a command.
 Result<> merge_image_config(ContainerConfig& config, const Image& image);
 
-// Docker also merges the image's labels of the HTTP ingress, which merge_image_config() leaves out.
-void remove_ingress_labels_of(const Image& image, ContainerConfig& config);
+// Docker also merges the image's panal.ingress and panal.api labels, which merge_image_config() leaves out.
+void remove_reserved_labels_of(const Image& image, ContainerConfig& config);
 
 }  // namespace panal
