@@ -166,7 +166,7 @@ bool confine_granted_binds(const UserDocument& users, TaskSpec& task) {
   for (const Mount& mount : task.container.mounts)
     for (const auto& [name, user] : users.users)
       for (const std::string& directory : user.grants.binds)
-        if (mount.type == "bind" && ("/" + clean_path(mount.source)).starts_with(directory + "/"))
+        if (mount.type == "bind" && clean_absolute_path(mount.source).starts_with(directory + "/"))
           is_changed |= task.confinement.by_target.emplace(mount.target, directory).second;
   return is_changed;
 }

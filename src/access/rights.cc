@@ -34,9 +34,8 @@ std::string Rights::stack_of_name(std::string_view name, std::string_view separa
 
 std::string Rights::stack_of_object(const Labels& labels, const std::string& name) const {
   // The data of a Compose project of another name is not the stack's, even if the prefix fits.
-  for (const std::string& key : {kStackLabel, std::string("com.docker.compose.project")})
-    if (const auto label = labels.find(key); label != labels.end()) return label->second;
-  return stack_of_name(name);
+  const std::string* owner = find_owner_label(labels);
+  return owner ? *owner : stack_of_name(name);
 }
 
 std::string Rights::stack_of_task(const ClusterTask& task) const {
@@ -48,6 +47,12 @@ bool Rights::sees(const Network& network) const {
   if (sees_all_stacks() || network.ingress || is_predefined_network(network.name)) return true;
   return network.scope == "swarm" &&
          (sees(network.labels, network.name) || grants().networks.contains(network.name));
+}
+
+bool Rights::sees(const ClusterNetwork& stored) const {
+  Network network = stored.network;
+  network.scope = "swarm";
+  return sees(network);
 }
 
 Result<const Service*> Rights::find_service(const Store& store, const std::string& name) const {

@@ -40,6 +40,7 @@ class Rights {
   bool sees(const ClusterTask& task) const { return sees_all_stacks() || owns(stack_of_task(task)); }
   // Also true for a network that the user is granted, and for the ingress network.
   bool sees(const Network& network) const;
+  bool sees(const ClusterNetwork& stored) const;
 
   // Like control::find_service(), but one of another stack is not found.
   Result<const Service*> find_service(const Store& store, const std::string& name) const;

@@ -31,10 +31,6 @@ static bool is_listed(std::span<const std::string_view> list, std::string_view v
   return std::ranges::count(list, value) > 0;
 }
 
-static bool is_below(const std::string& path, const std::string& directory) {
-  return path == directory || path.starts_with(directory + "/");
-}
-
 static Result<> check_kernel_options(const Rights& rights, const ContainerSpec& container) {
   for (const std::string& name : container.cap_add)
     if (!is_default_capability(name))
@@ -61,9 +57,9 @@ static Result<> check_logging(const Rights& rights, const std::optional<LogDrive
 
 // The runtime reads some of the kernel's files through the container's mounts.
 static Result<> check_target(const Rights& rights, const std::string& target) {
-  const std::string path = "/" + clean_path(target);
+  const std::string path = clean_absolute_path(target);
   const bool is_special =
-      is_below(path, "/proc") || is_below(path, "/sys") || (is_below(path, "/dev") && path != "/dev/shm");
+      is_within(path, "/proc") || is_within(path, "/sys") || (is_within(path, "/dev") && path != "/dev/shm");
   return is_special || target.contains("{{") ? rights.deny_without_admin("the mount target " + target)
                                              : Result<>{};
 }
@@ -71,13 +67,13 @@ static Result<> check_target(const Rights& rights, const std::string& target) {
 // Returns the granted directory that contains the source. The shortest one is chosen, because the user may be
 // able to replace a longer one with a symbolic link.
 static Result<std::string> check_bind(const Rights& rights, const Mount& mount) {
-  const std::string source = "/" + clean_path(mount.source);
+  const std::string source = clean_absolute_path(mount.source);
   if (!mount.propagation.empty() && mount.propagation != "rprivate" && mount.propagation != "private")
     return rights.deny_without_admin("the propagation " + mount.propagation + " of the bind mount " + source);
   if (mount.source.contains("{{"))
     return rights.deny_without_admin("a template in the bind mount " + mount.source);
   for (const std::string& directory : rights.grants().binds)
-    if (is_below(source, directory)) return directory;
+    if (is_within(source, directory)) return directory;
   if (source == "/." || is_system_directory(source) || source.ends_with(".sock"))
     return rights.deny_without_admin("the bind mount of " + mount.source);
   return rights.deny("the bind mount of " + source, "bind", source);

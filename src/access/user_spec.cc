@@ -81,7 +81,7 @@ static Result<std::string> normalize_grant(std::string_view flag, const std::str
                               : fmt::format("{}-{}", range->first, range->last);
   }
   if (flag != "bind") return value;
-  std::string directory = "/" + clean_path(value);
+  std::string directory = clean_absolute_path(value);
   if (value.starts_with('/') && directory != "/." && !is_system_directory(directory)) return directory;
   return expected("an absolute directory that does not belong to the system, such as /srv/shop");
 }

@@ -1,6 +1,6 @@
 #include "agent/task_confinement.h"
 
-#include "engine/containers/mount_requests.h"
+#include "base/path.h"
 #include "model/cluster_volume.h"
 #include "model/stack.h"
 
@@ -12,10 +12,8 @@ static Result<> check_volume_owner(const Volume& volume, const std::string& stac
   const std::string prefix = "access denied: on this node, the volume " + volume.name;
   if (volume.driver != "local" || !volume.options.empty())
     return fail(Code::kForbidden, prefix + " has a driver or driver_opts; only the role admin permits it");
-  for (const std::string& key : {kStackLabel, std::string("com.docker.compose.project")})
-    if (const auto owner = volume.labels.find(key); owner != volume.labels.end())
-      return owner->second == stack ? Result<>{}
-                                    : fail(Code::kForbidden, prefix + " belongs to another stack");
+  const std::string* owner = find_owner_label(volume.labels);
+  if (owner && *owner != stack) return fail(Code::kForbidden, prefix + " belongs to another stack");
   return {};
 }
 

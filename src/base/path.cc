@@ -19,6 +19,12 @@ std::string clean_path(std::string_view path) {
   return join(components, "/");
 }
 
+std::string clean_absolute_path(const std::string& path) { return "/" + clean_path(path); }
+
+bool is_within(const std::string& path, const std::string& directory) {
+  return path == directory || path.starts_with(directory.ends_with('/') ? directory : directory + "/");
+}
+
 bool is_valid_name(std::string_view name, size_t min_length) {
   const auto alnum = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');

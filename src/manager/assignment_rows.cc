@@ -31,11 +31,6 @@ static bool is_serving(const ClusterTask& t, const Node* n) {
          t.desired_state <= TaskState::kRunning && n && is_node_serving(*n);
 }
 
-static std::string stack_of(const ContainerSpec& spec) {
-  const auto label = spec.labels.find(kStackLabel);
-  return label == spec.labels.end() ? "" : label->second;
-}
-
 // Returns the DNS names of the task's container alone: its hostname, if the spec sets one, and its short ID.
 // The agent expands the hostname in the same way. The container ID arrives with the task's status.
 static std::vector<std::string> hostnames_of(const ClusterTask& t, const Node* node) {
@@ -102,7 +97,7 @@ static void add_rows(const Store& store, const ClusterTask& t, RowsByKey& rows) 
     const bool is_ingress = network && network->network.ingress;
     if (!is_ingress) {  // The ingress network has no DNS names.
       row.hostnames = hostnames_of(t, node);
-      row.stack = stack_of(t.spec.container);
+      row.stack = stack_of(t.spec.container.labels);
       row.starting = t.status.state < TaskState::kRunning && t.desired_state <= TaskState::kRunning;
       row.ipv6_disabled = disables_ipv6(t.spec.container.sysctls);
       row.exposed_port = t.status.exposed_port;
@@ -133,7 +128,7 @@ std::set<std::string> required_scopes(const ClusterTask& t) {
 
 // Adds the DNS names of a stack's service to each of its overlay networks. See StackServiceRow.
 static void add_stack_names(const Store& store, const Service& s, RowsByKey& rows) {
-  const std::string stack = stack_of(s.spec.task.container);
+  const std::string stack = stack_of(s.spec.task.container.labels);
   if (stack.empty()) return;
   for (const auto& attachment : s.spec.task.networks) {
     const ClusterNetwork* network = find_network(store, attachment.target);

@@ -20,6 +20,13 @@ inline std::string stack_of(const Labels& labels) {
   return label == labels.end() ? "" : label->second;
 }
 
+// Returns the stack or the Compose project that the labels name, or null.
+inline const std::string* find_owner_label(const Labels& labels) {
+  for (const std::string& key : {kStackLabel, std::string("com.docker.compose.project")})
+    if (const auto label = labels.find(key); label != labels.end()) return &label->second;
+  return nullptr;
+}
+
 enum class RevisionCause {
   kExisting,  // The services are older than the history.
   kDeploy,

@@ -15,7 +15,7 @@ void fields(A& a, VolumeCreateRequest& request) {
   a("Driver", request.driver);
   a("DriverOpts", request.options);
   a("Labels", request.labels);
-  if constexpr (A::kReading) a.reject("ClusterVolumeSpec");
+  a.reject("ClusterVolumeSpec");
 }
 
 }  // namespace panal

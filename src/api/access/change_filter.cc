@@ -18,11 +18,7 @@ static bool sees_row(const access::Rights& rights, std::string_view table, const
     const auto service = control::find_service(store, string_at(row, {"service"}));
     return find_at(row, {"service"}) && service && rights.sees(**service);
   }
-  if (const ClusterNetwork* stored = table == "networks" ? store.network(id) : nullptr) {
-    Network network = stored->network;
-    network.scope = "swarm";
-    return rights.sees(network);
-  }
+  if (table == "networks") return store.network(id) && rights.sees(*store.network(id));
   const auto& objects = control::secret_table(store, table == "secrets" ? Kind::kSecret : Kind::kConfig);
   return (table == "secrets" || table == "configs") && objects.contains(id) &&
          rights.sees(objects.at(id).labels, objects.at(id).name);

@@ -56,10 +56,8 @@ static Result<std::string> admit_network(const Rights& rights, const std::string
   if (is_predefined_network(name)) return name;
   std::vector<std::string> by_prefix;
   for (const auto& [id, stored] : rights.store().networks) {
-    Network network = stored.network;
-    network.scope = "swarm";
-    if (!rights.sees(network)) continue;
-    if (id == name || network.name == name) return id;
+    if (!rights.sees(stored)) continue;
+    if (id == name || stored.network.name == name) return id;
     if (id.starts_with(name)) by_prefix.push_back(id);
   }
   return by_prefix.size() == 1 ? Result<std::string>(by_prefix.front()) : hidden("network", name);

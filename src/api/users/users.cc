@@ -5,7 +5,7 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "base/json_path.h"
-#include "engine/containers/mount_requests.h"
+#include "base/path.h"
 #include "io/user_certificates.h"
 
 namespace panal {

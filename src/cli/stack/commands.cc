@@ -80,7 +80,6 @@ Result<int> preview_stack(const compose::Context& ctx, const compose::Project& p
 // Keeps an atomic deployment from restarting some services before the swarm rejects another.
 Result<> check_nothing_is_rejected(const compose::Context& ctx, const compose::Project& project,
                                    compose::DeployOptions options) {
-  options.atomic = compose::Atomic::kNo;
   options.warn = options.warn_about_image = [](const std::string&) {};
   TRY(const compose::Plan plan, compose::preview_deployment(ctx, project, options));
   for (const compose::PlannedChange& change : plan)

@@ -8,12 +8,6 @@
 
 namespace panal {
 
-std::string clean_absolute_path(const std::string& path) { return "/" + clean_path(path); }
-
-bool is_within(const std::string& path, const std::string& directory) {
-  return path == directory || path.starts_with(directory.ends_with('/') ? directory : directory + "/");
-}
-
 // Returns whether `path` is absolute or leaves its base directory through "..". Symlinks are not resolved.
 static bool escapes_root(const std::string& path) {
   int depth = 0;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "model/container.h"
 
@@ -40,10 +41,5 @@ struct VolumesFrom {
 };
 // Parses "NAME", "NAME:ro" or "NAME:rw".
 Result<VolumesFrom> parse_volumes_from(const std::string& spec);
-
-// Returns the path in its shortest form, with a leading slash.
-std::string clean_absolute_path(const std::string& path);
-// Returns whether `path` is `directory` or is below it. Both are absolute, and symlinks are not resolved.
-bool is_within(const std::string& path, const std::string& directory);
 
 }  // namespace panal

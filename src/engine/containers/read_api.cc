@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/path.h"
 #include "container/api_label.h"
-#include "engine/containers/mount_requests.h"
 
 namespace panal {
 
