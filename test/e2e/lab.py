@@ -29,6 +29,7 @@ import sys
 import time
 import urllib.parse
 
+import cpu_usage
 from talk import LONGEST_WAIT, SLOW, Response, Result, Stream, Terminal, UnixConnection, until
 
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -165,6 +166,7 @@ class Host:
         self.power_off()
         if self in open_hosts:
             open_hosts.remove(self)
+            cpu_usage.log_host(self.id)
             remove_remains(self.folder, self.cgroups)
             self.lock.close()
 
@@ -188,6 +190,7 @@ class Host:
 
     def power_on(self):
         """After power_off: the machine boots. What only lives in memory, the exec root, is gone; the engine is not started."""
+        cpu_usage.log_host(self.id)
         remove_cgroups(self.cgroups)
         shutil.rmtree(self.exec_root, ignore_errors=True)
         if os.path.exists(self.socket):

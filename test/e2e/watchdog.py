@@ -8,7 +8,6 @@ import threading
 from talk import SLOW
 
 GRACE_SECONDS = 150
-END_OF_OUTPUT = "\0"
 
 
 class Watchdog:
@@ -28,8 +27,7 @@ class Watchdog:
     def _exit(what: str, seconds: float) -> None:
         print(f"No progress for {seconds:g} s {what}. These threads are running:", flush=True)
         faulthandler.dump_traceback(sys.stdout)
-        print(END_OF_OUTPUT, flush=True)  # A child may keep the pipe open. The next sweep removes the test hosts.
-        os._exit(1)
+        os._exit(1)  # The next sweep removes the test hosts.
 
 
 watchdog = Watchdog()

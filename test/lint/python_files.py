@@ -29,7 +29,9 @@ def is_python(root: str, path: str) -> bool:
 
 
 def is_typed(path: str) -> bool:
-    """Tests say what they expect by failing; the tools of this folder and the trial are no tests."""
+    """Tests say what they expect by failing; the tools of this folder, the runner and the trial are no tests."""
+    if path.startswith("test/runner/"):
+        return not path.endswith("_test.py")
     return not path.startswith("test/") or path.startswith(("test/lint/", "test/trial/"))
 
 

@@ -1,0 +1,77 @@
+"""Divides the end-to-end tests into suites and jobs. A class stays whole, because its tests may share state."""
+import functools
+import re
+import shlex
+import subprocess
+import sys
+
+from builds import CLIENTS, FIREWALLS, ROOTS, SANITIZED_PROGRAMS, Builds, Level
+from jobs import ROOT, Job, Result
+from records import lines_of
+
+FAILED_TEST = re.compile(r"^FAIL (?:(?:setUp|tearDown)Class \()?(\w+(?:\.\w+)+)", re.M)
+
+
+@functools.cache
+def list_tests(*flags: str) -> list[str]:
+    return subprocess.check_output([ROOT / "test/e2e/run", "-l", *flags], text=True).split()
+
+
+def tests_named_in(file_name: str) -> set[str]:
+    """Each line of the list names a directory, a module, a class or a test."""
+    tests: set[str] = set()
+    for name in lines_of(ROOT / "test/e2e" / file_name):
+        found = [test for test in list_tests() if f"{test}.".startswith(f"{name}.")]
+        if not found:
+            sys.exit(f"test/e2e/{file_name}: there is no test named {name}")
+        tests.update(found)
+    return tests
+
+
+def retry_command(runner: str, result: Result) -> str | None:
+    """A failure that no test accounts for, such as a sanitizer's report or a hang, is final."""
+    names = sorted(set(FAILED_TEST.findall(result.output)))
+    has_ended = re.search(r"^\d+ passed, \d+ failed", result.output, re.M)
+    return f"{runner} {shlex.join(names)}" if has_ended and len(names) == result.counts.failed else None
+
+
+class EndToEnd:
+    def __init__(self, builds: Builds, suites: list[str], patterns: list[str]) -> None:
+        self.builds, self.suites, self.patterns = builds, suites, patterns
+
+    def tests_of(self, suite: str) -> list[str]:
+        quick = tests_named_in("quick.txt")
+        sanitized = quick | tests_named_in("sanitized.txt")
+        long = set(list_tests("--long"))
+        if suite == "sanitized-e2e":
+            chosen = sanitized
+        else:
+            chosen = long if suite == "long" else quick if self.builds.level is Level.QUICK else set(list_tests()) - long
+            if "sanitized-e2e" in self.suites and self.builds.level is not Level.RELEASE:
+                chosen -= sanitized
+        return [test for test in list_tests() if test in chosen and (not self.patterns or any(part in test for part in self.patterns))]
+
+    def omitted(self, suite: str) -> list[str]:
+        """The tests that this level leaves to a release. They count as skipped."""
+        return [] if self.builds.level is Level.RELEASE else sorted(tests_named_in("release_only.txt").intersection(self.tests_of(suite)))
+
+    def jobs(self, suite: str) -> list[Job]:
+        """A job is a long class, or the other classes of a module, which can share a swarm."""
+        omitted = self.omitted(suite)
+        parts: dict[str, list[str]] = {}
+        for test in self.tests_of(suite):
+            if test not in omitted:
+                parts.setdefault(test.rsplit(".", 1 if suite == "long" else 2)[0], []).append(test)
+        return [self.job(suite, part, tests) for part, tests in parts.items()]
+
+    def job(self, suite: str, part: str, tests: list[str]) -> Job:
+        needs = [CLIENTS, self.builds.programs]
+        runner = f"PANAL_BIN={self.builds.bin} test/e2e/run -v --strict --exact"
+        if suite == "sanitized-e2e":
+            needs.append(self.builds.sanitized_programs())
+            runner = f'PANAL_BIN="$PWD/{SANITIZED_PROGRAMS}" test/e2e/run -v --strict --exact'
+        if part.startswith(("install.", "migration.")):
+            needs += [ROOTS, self.builds.archive()]
+        if part.startswith("networking.test_firewall_programs"):
+            needs.append(FIREWALLS)
+        return Job(suite, part, f"{runner} {shlex.join(tests)}", tuple(needs), tests=len(tests), retry=functools.partial(retry_command, runner))

@@ -1,0 +1,115 @@
+"""Runs the jobs of a schedule, each in a cgroup that measures its CPU time and holds whatever it leaves running."""
+import contextlib
+import os
+import secrets
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Generator
+from pathlib import Path
+
+import cpu_usage
+from jobs import ROOT, Cost, Counts, Job, Kind, Result, count
+from schedule import Schedule
+
+LOGS = ROOT / "build/log"
+STOP_SECONDS = 30
+IDLE_SAMPLE_SECONDS = 2
+
+
+def log_of(job: Job) -> Path:
+    return LOGS / f"{job.name}.log"
+
+
+class Process:
+    def __init__(self, job: Job) -> None:
+        self.job = job
+        self.cpu_log = log_of(job).with_suffix(".cpu")
+        self.cpu_log.parent.mkdir(parents=True, exist_ok=True)
+        self.cpu_log.write_text("")
+        self.cgroup = cpu_usage.ROOT / f"panal-test-{secrets.token_hex(4)}"
+        self.cgroup.mkdir()
+        self.started = time.monotonic()
+        script = f"set -eo pipefail; echo $$ > {self.cgroup}/cgroup.procs; . scripts/steps; {job.command}"
+        with log_of(job).open("w") as log:
+            self.shell = subprocess.Popen(["bash", "-c", script, job.part], cwd=ROOT, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                          env={**os.environ, cpu_usage.LOG_VARIABLE: str(self.cpu_log)}, start_new_session=True)
+
+    def pids(self) -> list[int]:
+        return [int(pid) for path in self.cgroup.rglob("cgroup.procs") for pid in path.read_text().split()]
+
+    def terminate(self) -> None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.shell.pid, signal.SIGTERM)
+
+    def remove_cgroup(self) -> None:
+        """Processes get half of the time to remove their test hosts, and are then killed."""
+        begin = time.monotonic()
+        while (pids := self.pids()) and time.monotonic() - begin < STOP_SECONDS:
+            for pid in pids if time.monotonic() - begin > STOP_SECONDS / 2 else []:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            time.sleep(0.05)
+        try:
+            for directory, _, _ in os.walk(self.cgroup, topdown=False):
+                os.rmdir(directory)
+        except OSError as error:
+            print(f"Cannot remove the cgroup of {self.job.name}: {error}")
+
+    def finish(self) -> Result:
+        """Ends the job. If it is still running, it has failed."""
+        exit_code = self.shell.poll()
+        output = log_of(self.job).read_text(errors="replace")
+        if exit_code is None:
+            listing = ["ps", "--forest", "-o", "pid,stat,etime,time,args", "--sid", str(self.shell.pid)]
+            output += "\nThe job did not finish within SUITE_MINUTES:\n" + subprocess.run(listing, capture_output=True, text=True, check=False).stdout
+        cost = Cost(cpu_usage.seconds_of(self.cgroup) + sum(map(float, self.cpu_log.read_text().split())), time.monotonic() - self.started)
+        self.terminate()
+        self.remove_cgroup()
+        self.shell.poll()
+        self.cpu_log.unlink()
+        return Result(count(self.job.kind, 1 if exit_code is None else exit_code, output), cost, output)
+
+
+class IdleMeter:
+    def __init__(self) -> None:
+        self.restart()
+
+    def restart(self) -> None:
+        self.sampled = time.monotonic()
+        with open("/proc/stat", encoding="ascii") as stat:
+            self.idle_seconds = sum(map(int, stat.readline().split()[4:6])) / os.sysconf("SC_CLK_TCK")
+
+    def idle_cores(self) -> float:
+        """Returns the average since the previous sample, or 0 if that is too recent."""
+        sampled, idle_seconds = self.sampled, self.idle_seconds
+        if time.monotonic() - sampled < IDLE_SAMPLE_SECONDS:
+            return 0
+        self.restart()
+        return (self.idle_seconds - idle_seconds) / (self.sampled - sampled)
+
+
+def execute(schedule: Schedule, limit_seconds: float, show_progress: Callable[[Schedule], None]) -> Generator[tuple[Job, Result], None, None]:
+    """Yields every job once: when it has ended, or when a job that it needs has failed."""
+    processes: list[Process] = []
+    meter = IdleMeter()
+    try:
+        while schedule.waiting or processes:
+            if job := schedule.start_next(meter.idle_cores()):
+                processes.append(Process(job))
+            show_progress(schedule)
+            time.sleep(0.2)
+            for process in [each for each in processes if each.shell.poll() is not None or time.monotonic() - each.started > limit_seconds]:
+                processes.remove(process)
+                result = process.finish()
+                yield process.job, result
+                if not result.counts.failed:
+                    schedule.succeed(process.job)
+                    continue
+                for blocked in schedule.fail(process.job):
+                    yield blocked, Result(Counts(skipped=0 if blocked.kind is Kind.STEP else blocked.tests))
+    finally:
+        for process in processes:
+            process.terminate()
+        for process in processes:
+            process.finish()

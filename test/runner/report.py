@@ -1,0 +1,64 @@
+"""Prints the progress, the failures and the summary of a run."""
+import re
+import sys
+import time
+
+from jobs import Counts, Job, Result
+from processes import log_of
+from schedule import Schedule
+from suites import END_TO_END
+
+FAILURE_LINES = 70
+CLEAR_LINE = "\r\033[K" if sys.stdout.isatty() else ""
+
+
+def lines_starting(prefix: str, results: dict[Job, Result]) -> list[str]:
+    return [line for result in results.values() for line in result.output.splitlines() if line.startswith(prefix)]
+
+
+class Report:
+    def __init__(self, started: float, repeat_command: str) -> None:
+        self.started, self.repeat_command = started, repeat_command
+        self.next_progress = 0.0
+
+    def progress(self, schedule: Schedule) -> None:
+        """A terminal shows one line that changes every second. Other output gets a line every minute."""
+        if time.monotonic() < self.next_progress:
+            return
+        self.next_progress = time.monotonic() + (1 if CLEAR_LINE else 60)
+        suites = ", ".join(sorted({job.suite for job in schedule.running}))
+        line = f"{(time.time() - self.started) / 60:.0f} min: {len(schedule.waiting)} jobs waiting, {len(schedule.running)} running ({suites})"
+        print(f"{CLEAR_LINE}\033[?7l{line}\033[?7h" if CLEAR_LINE else line + "\n", end="", flush=True)
+
+    def failure(self, job: Job, result: Result) -> None:
+        lines = [line[:300] for line in result.output.splitlines() if not line.startswith("ok ")]
+        first = next((index for index, line in enumerate(lines) if re.match("FAIL|TEST CASE:", line)), max(0, len(lines) - FAILURE_LINES))
+        print(f"{CLEAR_LINE}\n== {job.name} failed. Its output is in {log_of(job)}.")
+        print("".join(f"  | {line}\n" for line in lines[first:first + FAILURE_LINES]), flush=True)
+
+    def summary(self, results: dict[Job, Result], omitted: dict[str, list[str]]) -> Counts:
+        """Returns the total."""
+        self.section("Skipped", lines_starting("skip", results))
+        self.section("Skipped, because only `scripts/test release` runs them", [test for tests in omitted.values() for test in tests])
+        self.section("These tests passed only when they were run again, and do not count as passed", lines_starting("FLAKY: ", results))
+        failed = [job for job, result in results.items() if result.counts.failed]
+        self.section("Failed. To repeat a test job, run: " + self.repeat_command + " SUITE --only PART", [job.name for job in failed])
+
+        print(f"{CLEAR_LINE}\n{'suite':16}{'passed':>8}{'failed':>8}{'skipped':>8}{'flaky':>8}{'CPU s':>8}")
+        totals: dict[str, Counts] = {}
+        for suite in sorted({job.suite for job in results} | set(omitted)):
+            own = [result for job, result in results.items() if job.suite == suite]
+            counts = totals[suite] = sum((result.counts for result in own), Counts(skipped=len(omitted.get(suite, []))))
+            cpu_seconds = sum(result.cost.cpu_seconds for result in own)
+            print(f"{suite:16}{counts.passed:8}{counts.failed:8}{counts.skipped:8}{counts.flaky:8}{cpu_seconds:8.0f}")
+        end_to_end = sum((totals.get(suite, Counts()) for suite in END_TO_END), Counts())
+        if ran := end_to_end.passed + end_to_end.failed + end_to_end.flaky:
+            print(f"\n{ran} of the {ran + end_to_end.skipped} selected end-to-end tests ran.")
+        total = sum(totals.values(), Counts())
+        print(f"Total time: {time.time() - self.started:.0f} s\n{total.passed} passed, {total.failed} failed, {total.skipped} skipped")
+        return total
+
+    @staticmethod
+    def section(title: str, lines: list[str]) -> None:
+        if lines:
+            print(f"{CLEAR_LINE}\n{title}", *lines, sep="\n  ")

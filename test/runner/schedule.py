@@ -1,0 +1,46 @@
+"""Decides which job starts next. It starts no process and reads no clock.
+
+Most end-to-end tests wait for most of their time, so the number of jobs says little about the load. The schedule adds up the measured
+loads of the running jobs instead. The longest chain of jobs starts first, so that the run does not end with a lone long test.
+"""
+from jobs import Cost, Job, with_prerequisites
+
+UNMEASURED = Cost(cpu_seconds=20, seconds=60)
+MAX_JOBS_PER_CORE = 7
+
+
+class Schedule:
+    def __init__(self, jobs: list[Job], costs: dict[str, Cost], cores: int) -> None:
+        jobs = with_prerequisites(jobs)
+        self.cores = cores
+        self.costs = {job: costs.get(job.name, UNMEASURED) for job in jobs}
+        chain_seconds: dict[Job, float] = {}
+        for job in reversed(jobs):
+            later = [seconds for other, seconds in chain_seconds.items() if job in other.needs]
+            chain_seconds[job] = self.costs[job].seconds + max(later, default=0)
+        self.waiting = sorted(jobs, key=lambda job: -chain_seconds[job])
+        self.running: set[Job] = set()
+        self.passed: set[Job] = set()
+
+    def start_next(self, idle_cores: float = 0) -> Job | None:
+        """Returns the job to start now, if any. Cores that were seen idle overrule the costs, which another machine may have measured."""
+        is_busy = sum(self.costs[job].load for job in self.running) >= self.cores and idle_cores < 0.2
+        if is_busy or len(self.running) >= MAX_JOBS_PER_CORE * self.cores:
+            return None
+        locks = {job.lock for job in self.running if job.lock}
+        job = next((job for job in self.waiting if self.passed.issuperset(job.needs) and job.lock not in locks), None)
+        if job:
+            self.waiting.remove(job)
+            self.running.add(job)
+        return job
+
+    def succeed(self, job: Job) -> None:
+        self.running.remove(job)
+        self.passed.add(job)
+
+    def fail(self, job: Job) -> list[Job]:
+        """Returns the jobs that can no longer run."""
+        self.running.remove(job)
+        blocked = [other for other in self.waiting if job in with_prerequisites([other])]
+        self.waiting = [other for other in self.waiting if other not in blocked]
+        return blocked

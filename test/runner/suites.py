@@ -1,0 +1,132 @@
+"""The suites, and their jobs at each level."""
+import os
+from collections.abc import Callable
+
+from builds import CLIENTS, TRAEFIK, Builds, Level
+from jobs import ROOT, Job, Kind
+from records import git, lines_of
+
+END_TO_END = ["e2e", "long", "sanitized-e2e"]
+SANITIZED = ["sanitized-unit", "sanitized-sim", "fuzz", "sanitized-e2e"]
+COMMON = ["lint", "tidy", "e2e", "conformance", "soak", "ui", "trial"]
+CI = [*COMMON, *SANITIZED, "long", "traefik", "demo"]
+LEVELS = {Level.QUICK: [*COMMON, "unit", "sim", "fuzz"], Level.CI: CI, Level.RELEASE: [*CI, "unit", "sim", "ecosystem", "upgrade"]}
+ALIASES = {"sanitized": SANITIZED, "rest": CI, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
+PROPERTY_TESTS = "'*incremental*,random clusters*'"  # They take half of the time of the unit tests.
+QUICK_FUZZERS = ("http", "dns", "compose", "route_labels")
+
+
+def seed_ranges(first: int, total: int, size: int) -> list[tuple[str, str]]:
+    """Returns a suffix for the name and the options of each job. Small jobs let an interrupted run resume."""
+    return [(f"-{offset}" if offset else "", f"--seed {first + offset} --seeds {min(size, total - offset)}") for offset in range(0, total, size)]
+
+
+def previous_version() -> str | None:
+    """The commit that introduced the previous version number. It precedes all unreleased work, however late VERSION was changed."""
+    commits = git("rev-list", "-2", "HEAD", "--", "VERSION").split()
+    return commits[1] if len(commits) == 2 else None
+
+
+class Suites:
+    def __init__(self, builds: Builds, seed: int) -> None:
+        self.builds, self.level, self.seed = builds, builds.level, seed
+
+    def jobs(self, suite: str) -> list[Job]:
+        method: Callable[[], list[Job]] = getattr(self, suite.replace("-", "_"))
+        return method()
+
+    def on_hosts(self, suite: str, part: str, command: str, *needs: Job, kind: Kind = Kind.TESTS) -> Job:
+        return Job(suite, part, f"export PANAL_BIN={self.builds.bin}; {command}", (CLIENTS, self.builds.programs, *needs), kind)
+
+    def lint(self) -> list[Job]:
+        return [Job("lint", "sources", "test/lint/class_sizes_test.py; test/lint/run"), Job("lint", "runner", "test/runner/self_test.py")]
+
+    def tidy(self) -> list[Job]:
+        command = 'env "$huge_pages" test/lint/tidy build'
+        headers = (self.builds.plain("pch", "panal_wire"),)
+        if self.level is Level.QUICK:
+            return [Job("tidy", "base", f"{command} src/base/*.cc", headers)]
+        base = previous_version() if self.level is Level.CI else None
+        selection = f"--since {base} --limit 400" if base else "--all"
+        return [Job("tidy", "self", "test/lint/tidy_test.py"), Job("tidy", "sources", f"{command} {selection}", headers)]
+
+    @staticmethod
+    def unit_tests(suite: str, program: str, build: Job, property_settings: str = "") -> list[Job]:
+        return [Job(suite, "properties", f"{property_settings} {program} -tc={PROPERTY_TESTS}", (build,)),
+                Job(suite, "others", f"{program} -tce={PROPERTY_TESTS}", (build,)),
+                Job(suite, "tunnel", f"test/tunnel-device {program}", (build,))]
+
+    def unit(self) -> list[Job]:
+        return self.unit_tests("unit", "build/bin/unit", self.builds.plain("unit"))
+
+    def sanitized_unit(self) -> list[Job]:
+        return self.unit_tests("sanitized-unit", "build-asan/bin/unit", self.builds.sanitized("unit"), "PANAL_SEEDS=30")
+
+    @staticmethod
+    def simulators(suite: str, command: str, build: Job, first: int, cluster: int, volumes: int, others: int) -> list[Job]:
+        totals = {"cluster": cluster, "volumes": volumes, "engine": others, "membership": others, "paths": others}
+        return [Job(suite, name + suffix, f"{command} {'' if name == 'cluster' else '--' + name} {seeds}", (build,))
+                for name, total in totals.items() for suffix, seeds in seed_ranges(first, max(1, total), 500)]
+
+    def sim(self) -> list[Job]:
+        seeds = int(os.environ.get("SIM_SEEDS", 10_000 if self.level is Level.RELEASE else 24))
+        totals = (seeds, seeds, seeds) if self.level is Level.RELEASE else (seeds // 6, seeds // 2, seeds)
+        return self.simulators("sim", "build/bin/sim --keep-going", self.builds.plain("sim"), self.seed, *totals)
+
+    def sanitized_sim(self) -> list[Job]:
+        seeds = 24 if self.level is Level.RELEASE else int(os.environ.get("SIM_SEEDS", 24))
+        return self.simulators("sanitized-sim", "build-asan/bin/sim", self.builds.sanitized("sim"), self.seed, seeds // 6, seeds // 2, seeds)
+
+    def fuzz(self) -> list[Job]:
+        if self.level is Level.QUICK:
+            build = self.builds.plain(*(f"fuzz-{name}" for name in QUICK_FUZZERS))
+            return [Job("fuzz", "corpus", f"test/fuzz/run 0 {' '.join(QUICK_FUZZERS)} --build build", (build,))]
+        seconds = int(os.environ.get("FUZZ_SECONDS", 60 if self.level is Level.RELEASE else 1))
+        names = [line.split()[0] for line in lines_of(ROOT / "test/fuzz/targets.txt")]
+        return [Job("fuzz", name, f"test/fuzz/run {seconds} {name} --seed {self.seed}", (self.builds.sanitized("fuzzers"),)) for name in names]
+
+    def conformance(self) -> list[Job]:
+        command = "test/conformance/run --retry"
+        quick = "engine.seed client.seed stack-files.seed"
+        parts = {"quick": f"env -u PANAL_E2E_CLIENTS {command} {quick}"}
+        if self.level is not Level.QUICK:
+            parts["others"] = f"env -u PANAL_E2E_CLIENTS {command} --invert {quick}"
+        if self.level is Level.RELEASE:
+            parts |= {f"seeds{suffix}": f"{command} {seeds}" for suffix, seeds in seed_ranges(self.seed, 500, 25)}
+        return [self.on_hosts("conformance", part, line) for part, line in parts.items()]
+
+    def soak(self) -> list[Job]:
+        return [self.on_hosts("soak", "kill9", f"test/soak/kill9 --kills {int(os.environ.get('SOAK_KILLS', 8))} --seconds 120")]
+
+    def ui(self) -> list[Job]:
+        part, files = ("quick", "test/browser/{stacks,mock_service,mock_unit}_test.ts") if self.level is Level.QUICK else ("all", "")
+        return [self.on_hosts("ui", part, f"ui/build --check; test/browser/run --ci {files}")]
+
+    def trial(self) -> list[Job]:
+        jobs = [self.on_hosts("trial", "self", "test/trial/self_test.py")]
+        if self.level is Level.CI:
+            jobs.append(self.on_hosts("trial", "last-copy", "test/trial/run --no-alerts restore-old-disk damage-primary redeploy-before-restore"))
+        if self.level is Level.RELEASE:
+            jobs += [self.on_hosts("trial", f"seed-{n}", f"test/trial/run --seed {self.seed + n} --steps 50", kind=Kind.TEST) for n in range(10)]
+        return jobs
+
+    def traefik(self) -> list[Job]:
+        parts = {"switch": f"--seed {self.seed} --seeds 3"}
+        if self.level is Level.RELEASE:
+            parts |= {f"seeds{suffix}": f"--no-switch {seeds}" for suffix, seeds in seed_ranges(self.seed + 3, 300, 50)}
+        return [self.on_hosts("traefik", part, f"test/traefik/run {options}", TRAEFIK) for part, options in parts.items()]
+
+    def demo(self) -> list[Job]:
+        command = """trap '"$PANAL_BIN/panal" lab down' EXIT; PANAL_DEMO_COUNT=${PANAL_DEMO_COUNT:-10} scripts/demo"""
+        return [self.on_hosts("demo", "pipeline", command, kind=Kind.TEST)]
+
+    def ecosystem(self) -> list[Job]:
+        return [self.on_hosts("ecosystem", "tools", "test/ecosystem/run", TRAEFIK)]
+
+    def upgrade(self) -> list[Job]:
+        """Builds the last commit that had another version number, and upgrades a swarm from it."""
+        commit = git("rev-parse", "--short", git("rev-list", "-1", "HEAD", "--", "VERSION") + "^")
+        tree = f"build-previous/{commit}"
+        command = f"mkdir -p {tree}; git archive {commit} | tar -x -C {tree}; cd {tree}; build_type=Quick compile build 'panald panal-unpack'"
+        build = Job("build", "previous", command, kind=Kind.STEP, lock="build")
+        return [self.on_hosts("upgrade", "previous", f"test/soak/upgrade {tree}/build/bin", build, kind=Kind.TEST)]
