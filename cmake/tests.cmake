@@ -30,11 +30,11 @@ panal_batches(sim "${sim_sources}")
 target_include_directories(sim PRIVATE ${CMAKE_SOURCE_DIR}/test)
 target_link_libraries(sim PRIVATE panal_sim_host panal_unit_tested panal_sys)
 
-# No fuzzer contains the sources of these two programs, so they need no coverage counters. The sanitizer itself stays enabled, because
+# No fuzzer contains the sources of these targets, so they need no coverage counters. The sanitizer itself stays enabled, because
 # it must match the precompiled header.
 if(PANAL_FUZZ)
-  foreach(program unit sim)
-    target_compile_options(${program} PRIVATE -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
+  foreach(target unit sim panal_sim_host panal_builder panal_api panal_daemon panald)
+    target_compile_options(${target} PRIVATE -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
   endforeach()
 endif()
 

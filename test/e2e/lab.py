@@ -414,7 +414,7 @@ def quoted(name):
 @functools.cache
 def image_archive(name):
     folder = os.path.join(CACHE, "images")
-    done = subprocess.run([os.path.join(REPO, "test", "images", "assemble"), name, folder], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    done = subprocess.run([sys.executable, os.path.join(REPO, "test", "images", "assemble"), name, folder], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     if done.returncode != 0:
         raise LabError(done.stderr.strip())
     return done.stdout.strip()

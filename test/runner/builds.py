@@ -12,7 +12,6 @@ class Level(Enum):
     RELEASE = "release"
 
 
-BUILD_TYPES = {Level.QUICK: "Quick", Level.CI: "Demo", Level.RELEASE: "Release"}
 PACKAGED_PROGRAMS = "build/packaged/usr/lib/panal"
 SANITIZED_PROGRAMS = "build-asan/programs"
 
@@ -45,7 +44,7 @@ class Builds:
     def plain(self, *targets: str) -> Job:
         # An existing directory keeps its build type, except for a release.
         option = "-DCMAKE_BUILD_TYPE=Release" if self.level is Level.RELEASE else ""
-        command = f"werror=ON build_type={BUILD_TYPES[self.level]} compile build '{' '.join(targets)}' {option}"
+        command = f"werror=ON build_type=Quick compile build '{' '.join(targets)}' {option}"
         return Job("build", targets[0], command, kind=Kind.STEP, lock="build")
 
     @staticmethod
