@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "network/ipv4.h"
 #include "swarm/allocator/ipv6_pool.h"
+#include "swarm/mesh_service.h"
 #include "swarm/spec/closed_ports.h"
 
 namespace panal {
@@ -95,11 +96,14 @@ void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable&
     return !is_closed && port.mode == PublishMode::kIngress && port.published != 0;
   };
   MeshPorts& host_ports = networks_.mesh_ports();
-  std::set<MeshPorts::Key> published;
+  std::set<MeshPorts::Key> published, loopback;
   for (const auto& service : assignments.mesh_services)
-    for (const PortConfig& port : service.ports)
-      if (is_published(port)) published.insert(MeshPorts::Key(port.protocol, port.published));
-  host_ports.reconcile(published);
+    for (const PortConfig& port : mesh_service_ports(service)) {
+      if (!is_published(port)) continue;
+      published.insert(MeshPorts::Key(port.protocol, port.published));
+      if (is_loopback_port(port)) loopback.insert(MeshPorts::Key(port.protocol, port.published));
+    }
+  host_ports.reconcile(published, loopback);
 
   for (const auto& service : assignments.mesh_services) {
     for (const auto& vip : service.vips) table.vips.push_back(vip.address.substr(0, vip.address.find('/')));
@@ -107,16 +111,18 @@ void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable&
     // Any endpoint may get a connection, so the kernel forwards IPv6 only if all of them listen on it.
     const bool serves_ipv6 = !endpoints.empty() && std::ranges::all_of(endpoints, &MeshRow::ipv6);
 
-    for (const PortConfig& port : service.ports) {
+    for (const PortConfig& port : mesh_service_ports(service)) {
       if (!is_published(port)) continue;
       const MeshPorts::Key key(port.protocol, port.published);
       const MeshPorts::Conflict conflict = host_ports.conflict(key);
       if (conflict == MeshPorts::Conflict::kProcess || conflict == MeshPorts::Conflict::kContainer) continue;
+      if (conflict == MeshPorts::Conflict::kLoopbackProcess && loopback.contains(key)) continue;
 
       MeshPort mesh_port{static_cast<uint16_t>(port.published), port.protocol, {}};
       for (const MeshRow* row : endpoints)
         mesh_port.targets.push_back({row->address, static_cast<uint16_t>(port.target)});
-      mesh_port.ipv6 = serves_ipv6 && !host_ports.lacks_ipv6_binding(key);
+      mesh_port.is_loopback = loopback.contains(key);
+      mesh_port.ipv6 = serves_ipv6 && !mesh_port.is_loopback && !host_ports.lacks_ipv6_binding(key);
       // A host process that listens only on loopback keeps that traffic, and the mesh gets the rest.
       mesh_port.skips_loopback = conflict == MeshPorts::Conflict::kLoopbackProcess;
       table.ports.push_back(std::move(mesh_port));

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "engine/volumes/plugins.h"
+#include "model/loopback_ports.h"
 #include "network/endpoint_options.h"
 #include "network/tunnel_address.h"
 #include "swarm/http_ingress/route.h"
@@ -209,6 +210,17 @@ static void add_mesh_port_options(const ClusterTask& task, Endpoint& endpoint) {
   }
 }
 
+static void add_host_port(const PortConfig& port, HostConfig& host) {
+  auto& entry = host.port_bindings[std::to_string(port.target) + "/" + port.protocol];
+  std::vector<PortBinding>& bindings = entry ? *entry : entry.emplace();
+  const std::string published = port.published ? std::to_string(port.published) : "";
+  for (const std::string& address : host_ips_of(port.name)) bindings.push_back({address, published});
+  if (is_loopback_port(port)) return;
+  // Only the last port of a target is published on all addresses.
+  std::erase_if(bindings, [](const PortBinding& binding) { return binding.host_ip.empty(); });
+  bindings.push_back({"", published});
+}
+
 // Returns the endpoints of the task's container by network name, including the egress bridge if the task
 // needs it. It also adds the task's host-mode ports to `host`.
 Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const ClusterTask& task,
@@ -242,8 +254,7 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
   for (const PortConfig& port : task.ports) {
     if (port.mode != PublishMode::kHost) continue;
     has_host_ports = true;
-    host.port_bindings[std::to_string(port.target) + "/" + port.protocol] =
-        std::vector<PortBinding>{{"", port.published ? std::to_string(port.published) : ""}};
+    add_host_port(port, host);
   }
 
   // A node-local network provides the default route, and otherwise the egress bridge does. A task on the
@@ -372,6 +383,7 @@ std::vector<PortConfig> TaskExecutor::host_ports(const std::string& container_id
                     .mode = PublishMode::kHost,
                     .target = binding.port,
                     .published = binding.host_port};
+    if (is_service_host_ip(binding.host_ip)) port.name = loopback_port_name(binding.host_ip);
     if (std::ranges::find(ports, port) == ports.end())
       ports.push_back(std::move(port));  // Once for both families.
   }

@@ -6,6 +6,7 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "engine/networks/listening_ports.h"
+#include "swarm/mesh_service.h"
 
 namespace panal {
 
@@ -33,7 +34,7 @@ static std::set<uint16_t> published_tcp_ports(const Container& container, const 
   std::set<uint16_t> ports;
   for (const auto& [port, bindings] : container.host.port_bindings) add_tcp_port(ports, port);
   if (const Service* service = find_mesh_service(container, assignments))
-    for (const PortConfig& port : service->ports)
+    for (const PortConfig& port : mesh_service_ports(*service))
       if (port.mode == PublishMode::kIngress && port.protocol == "tcp")
         ports.insert(static_cast<uint16_t>(port.target));
   return ports;
@@ -72,7 +73,7 @@ bool listens_on_ipv6(const Container& container, const Assignments& assignments)
   };
   const std::set<uint16_t> tcp = bound_ports("/tcp6", SocketState::kListening);
   const std::set<uint16_t> udp = bound_ports("/udp6", SocketState::kUnconnected);
-  return std::ranges::all_of(service->ports, [&](const PortConfig& port) {
+  return std::ranges::all_of(mesh_service_ports(*service), [&](const PortConfig& port) {
     if (port.mode != PublishMode::kIngress) return true;
     const auto target = static_cast<uint16_t>(port.target);
     return (port.protocol == "tcp" && tcp.contains(target)) ||

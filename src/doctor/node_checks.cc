@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "model/cluster_state.h"
+#include "model/loopback_ports.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/closed_ports.h"
 
@@ -119,7 +120,7 @@ static Problem node_without_tunnel(const Node& node) {
 static bool has_mesh_ports_or_routes(const Store& store) {
   for (const auto& [id, service] : store.services)
     for (const PortConfig& port : service.ports)
-      if (port.mode == PublishMode::kIngress) return true;
+      if (port.mode == PublishMode::kIngress && !is_loopback_port(port)) return true;
   return !routed_services(store).empty();
 }
 

@@ -9,6 +9,7 @@
 #include "doctor/problem_list.h"
 #include "doctor/service_checks.h"
 #include "model/cluster_state.h"
+#include "model/loopback_ports.h"
 #include "model/swarm_ports.h"
 #include "network/ipv4.h"
 #include "store/rules.h"
@@ -278,7 +279,11 @@ std::vector<std::string> commands_to_move_ingress(const Store& store, const Netw
       if (port.mode != PublishMode::kIngress) continue;
       const std::string target = fmt::format("target={},protocol={}", port.target, port.protocol);
       removals += " --publish-rm " + shell_quote(target);
-      additions += " --publish-add " + shell_quote(fmt::format("published={},{}", port.published, target));
+      for (const std::string& address : host_ip_prefixes(port.name, ""))
+        additions += " --publish-add " +
+                     shell_quote(address.empty() ? fmt::format("published={},{}", port.published, target)
+                                                 : fmt::format("{}{}:{}/{}", address, port.published,
+                                                               port.target, port.protocol));
     }
     if (removals.empty()) continue;
     const std::string name = shell_quote(service.spec.name);

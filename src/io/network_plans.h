@@ -98,6 +98,7 @@ struct MeshPort {
   std::vector<Target> targets;
   bool ipv6 = false;            // Whether all targets accept IPv6.
   bool skips_loopback = false;  // A host process serves the port on 127.0.0.0/8.
+  bool is_loopback = false;     // Only the host itself may connect, to 127.0.0.1.
   auto operator<=>(const MeshPort&) const = default;
 };
 

@@ -1,6 +1,7 @@
 #include "manager/assignment_cache.h"
 
 #include "swarm/assignments.h"
+#include "swarm/mesh_service.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -75,6 +76,21 @@ TEST_CASE("a node gets its own tasks, their secrets and the whole table of their
   CHECK(a.mesh_nodes.size() == 2);
   CHECK(a.mesh_services.size() == 1);
   CHECK(a.mesh_subnet == "10.0.0.0/24");
+}
+
+TEST_CASE("a loopback port is not among the mesh ports that older nodes publish") {
+  Cluster c;
+  c.add_node("a");
+  c.add_network("ingress", "10.0.0.0/24", true);
+  ServiceSpec spec = c.make_spec("db", 1);
+  spec.ports = {{.target = 80, .published = 8080},
+                {.name = loopback_port_name("127.0.0.1"), .target = 80, .published = 8081}};
+  c.add_service(spec);
+  c.settle();
+  const Service row = assignments_for(c.store, "a").mesh_services.at(0);
+  REQUIRE(row.ports.size() == 1);
+  CHECK(row.ports[0].published == 8080);
+  CHECK(mesh_service_ports(row).at(1).published == 8081);
 }
 
 TEST_CASE("a node without tasks still gets the mesh and no secrets") {

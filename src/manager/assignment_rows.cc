@@ -8,6 +8,7 @@
 #include "swarm/assignments_json.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/table.h"
+#include "swarm/mesh_service.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/held_tasks.h"
 #include "swarm/spec/task_template.h"
@@ -155,7 +156,7 @@ static void add_rows(const Store& store, const Service& s, RowsByKey& rows) {
   if (std::ranges::none_of(s.ports, [](const PortConfig& p) { return p.mode == PublishMode::kIngress; }))
     return;
   trimmed.meta.id = s.meta.id;
-  trimmed.ports = s.ports;
+  for (const PortConfig& port : s.ports) add_mesh_service_port(trimmed, port);
   rows[{kGlobalScope, "mesh-service/" + s.meta.id}] = encode_json(trimmed);
 }
 

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "engine/containers/random_name.h"
 #include "image/registry_auth.h"
+#include "model/loopback_ports.h"
 #include "swarm/control/http_routes.h"
 #include "swarm/control/service_validation.h"
 #include "swarm/control/service_volumes.h"
@@ -40,6 +41,22 @@ static std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& 
     if (port.mode == PublishMode::kIngress && port.published != 0)
       ports.emplace(port.protocol, port.published);
   return deps.networks.mesh_ports().warnings_for(ports);
+}
+
+// Warns if an update opens a loopback port, as `docker stack deploy` does, which drops host addresses.
+static std::string opened_port_warning(const ServiceSpec& before, const ServiceSpec& after) {
+  std::set<std::pair<std::string, uint32_t>> private_targets;
+  for (const PortConfig& port : before.ports)
+    if (is_loopback_port(port)) private_targets.emplace(port.protocol, port.target);
+  for (const PortConfig& port : before.ports)
+    if (!is_loopback_port(port)) private_targets.erase({port.protocol, port.target});
+  std::vector<std::string> opened;
+  for (const PortConfig& port : after.ports)
+    if (!is_loopback_port(port) && private_targets.erase({port.protocol, port.target}) > 0)
+      opened.push_back(fmt::format("{}/{}", port.target, port.protocol));
+  if (opened.empty()) return "";
+  return fmt::format("this update publishes loopback ports of {} on all addresses: {}", after.name,
+                     join(opened, ", "));
 }
 
 static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store, const ServiceSpec& spec) {
@@ -189,6 +206,7 @@ Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpR
   // After a rollback, only the command shows which image the service runs.
   const Service& written = std::get<Service>(*command.changes.front().object);
   warnings.push_back(deps.swarm.images().warning_for(written.spec.task.container.image));
+  warnings.push_back(opened_port_warning(before.spec, written.spec));
   co_return write_result(before.meta.id, std::move(warnings));
 }
 

@@ -33,11 +33,12 @@ class MeshPorts::Listeners {
 // Returns the host binding of a mesh port for one IP version. The IPv6 binding leads to the IPv4 port on the
 // loopback address: NAT rules forward IPv6 traffic to tasks that accept it, and the daemon relays it for the
 // others.
-static PublishedPort binding(const MeshPorts::Key& key, bool ipv6) {
+static PublishedPort binding(const MeshPorts::Key& key, bool is_loopback, bool ipv6) {
   PublishedPort port;
   port.protocol = key.first;
   port.host_port = key.second;
   port.host_ip = ipv6 ? "::" : "0.0.0.0";
+  if (is_loopback) port.host_ip = ipv6 ? "::1" : "127.0.0.1";
   if (!ipv6) return port;
   port.container_ip = "127.0.0.1";
   port.port = key.second;
@@ -55,7 +56,7 @@ static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict confl
 // Returns what uses the port on this node: a container, a process that other hosts can reach, or a process
 // that listens only on loopback.
 MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listeners) const {
-  if (deps_.is_reserved(binding(key, /*ipv6=*/false))) return Conflict::kContainer;
+  if (deps_.is_reserved(binding(key, /*is_loopback=*/false, /*ipv6=*/false))) return Conflict::kContainer;
   if (listeners.has(key, ListenScope::kNotLoopback)) return Conflict::kProcess;
   return listeners.has(key, ListenScope::kAnyAddress) ? Conflict::kLoopbackProcess : Conflict::kNone;
 }
@@ -63,8 +64,9 @@ MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listener
 // Binds the port on IPv4 and IPv6, or records in `state` what else uses it. The daemon relays IPv6 traffic to
 // the IPv4 port. If something else holds that port, there is no relay, because it would expose that socket.
 void MeshPorts::try_acquire(const Key& key, State& state, Listeners& listeners) {
-  state.has_ipv4 = deps_.acquire(binding(key, /*ipv6=*/false)).has_value();
-  state.has_ipv6_relay = state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, /*ipv6=*/true));
+  state.has_ipv4 = deps_.acquire(binding(key, state.is_loopback, /*ipv6=*/false)).has_value();
+  state.has_ipv6_relay =
+      state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, state.is_loopback, /*ipv6=*/true));
   const Conflict conflict = state.has_ipv4 ? Conflict::kNone : find_conflict(key, listeners);
   if (conflict != Conflict::kNone && conflict != state.conflict)
     log::warn("a port of the routing mesh is in use on this node",
@@ -73,17 +75,19 @@ void MeshPorts::try_acquire(const Key& key, State& state, Listeners& listeners) 
   state.listener_was_missing = false;
 }
 
-void MeshPorts::reconcile(const std::set<Key>& wanted) {
+void MeshPorts::reconcile(const std::set<Key>& wanted, const std::set<Key>& loopback) {
   std::erase_if(ports_, [&](const auto& port) {
     const auto& [key, state] = port;
-    if (wanted.contains(key)) return false;
-    if (state.has_ipv4) deps_.release(binding(key, /*ipv6=*/false));
-    if (state.has_ipv6_relay) deps_.release(binding(key, /*ipv6=*/true));
+    if (wanted.contains(key) && state.is_loopback == loopback.contains(key)) return false;
+    if (state.has_ipv4) deps_.release(binding(key, state.is_loopback, /*ipv6=*/false));
+    if (state.has_ipv6_relay) deps_.release(binding(key, state.is_loopback, /*ipv6=*/true));
     return true;
   });
   Listeners listeners;
   for (const auto& key : wanted)
-    if (const auto [it, is_new] = ports_.try_emplace(key); is_new) try_acquire(key, it->second, listeners);
+    if (const auto [it, is_new] = ports_.try_emplace(key, State{.is_loopback = loopback.contains(key)});
+        is_new)
+      try_acquire(key, it->second, listeners);
 }
 
 bool MeshPorts::retry(MonoTime now) {
@@ -96,7 +100,7 @@ bool MeshPorts::retry(MonoTime now) {
     // A container's reservation is in memory, so it is checked on every call. Other conflicts need the socket
     // tables in /proc, which are read only once per interval.
     if (state.conflict == Conflict::kContainer) {
-      if (deps_.is_reserved(binding(key, /*ipv6=*/false))) continue;
+      if (deps_.is_reserved(binding(key, state.is_loopback, /*ipv6=*/false))) continue;
     } else if (!checks_listeners) {
       continue;
     } else if (state.conflict != Conflict::kNone) {

@@ -27,8 +27,9 @@ class MeshPorts {
   };
   explicit MeshPorts(Deps deps) : deps_(std::move(deps)) {}
 
-  // Binds the new ports and releases those that are no longer wanted.
-  void reconcile(const std::set<Key>& wanted);
+  // Binds the new ports and releases those that are no longer wanted. Those that are also in `loopback` are
+  // bound to 127.0.0.1 and ::1 instead of all addresses.
+  void reconcile(const std::set<Key>& wanted, const std::set<Key>& loopback = {});
   // Tries again to bind the ports that were in use. Returns true if it has bound a port or a conflict has
   // changed.
   bool retry(MonoTime now);
@@ -46,6 +47,7 @@ class MeshPorts {
 
  private:
   struct State {
+    bool is_loopback = false;
     bool has_ipv4 = false, has_ipv6_relay = false;
     Conflict conflict = Conflict::kNone;
     bool listener_was_missing = false;  // Lets a restarting process keep its port for one more check.

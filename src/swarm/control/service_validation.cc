@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "image/reference.h"
+#include "model/loopback_ports.h"
 #include "network/endpoint_options.h"
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
@@ -144,6 +145,25 @@ static Result<> check_endpoint_spec(const ServiceSpec& spec) {
     if (port.published && !published.insert({port.protocol, port.published}).second)
       return invalid_argument("EndpointSpec: duplicate published ports provided");
   }
+  return {};
+}
+
+static Result<> check_loopback_ports(const Store& store, const ServiceSpec& spec, const Service* current) {
+  for (const PortConfig& port : spec.ports) {
+    if (!is_loopback_port(port)) continue;
+    const std::string addresses = port.name.substr(kHostIpPrefix.size());
+    const auto invalid = [&](std::string_view reason) {
+      return invalid_argument(
+          fmt::format("cannot publish port {} on {}: {}", port.target, addresses, reason));
+    };
+    if (!is_service_host_ip(addresses) && addresses != kBothLoopbackIps) return invalid(kHostIpRule);
+    if (std::ranges::count(spec.task.networks, "host", &NetworkAttachment::target) > 0)
+      return invalid("on the \"host\" network, the task chooses the address that it listens on");
+  }
+  // The replacement of a task could not run on an older node.
+  if (current && std::ranges::any_of(spec.ports, is_loopback_host_port) &&
+      std::ranges::none_of(current->spec.ports, is_loopback_host_port))
+    return check_nodes_support(store, kLoopbackPortsFeature, kRelease12);
   return {};
 }
 
@@ -311,6 +331,7 @@ static Result<> check_policy_labels(const Store& store, const ServiceSpec& spec,
 Result<> validate_service(const Context& context, const ServiceSpec& spec, const Service* current) {
   TRYV(check_service_spec(context, spec, current ? current->meta.id : ""));
   TRYV(current ? check_spec_change(context, current->spec, spec) : check_tasks_can_start(context, spec));
+  TRYV(check_loopback_ports(context.store, spec, current));
   if (is_job(spec.mode)) TRYV(check_job_spec(context.store, spec));
   TRYV(check_policy_labels(context.store, spec, current ? &current->spec : nullptr));
   TRYV(check_service_routes(context.store, spec, current));

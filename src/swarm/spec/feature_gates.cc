@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "model/loopback_ports.h"
 #include "model/users.h"
 #include "network/overlay_options.h"
 #include "swarm/spec/local_volumes.h"
@@ -51,6 +52,8 @@ static std::string release6_feature(const TaskSpec& task) {
 static constexpr const char* kDevicesFeature = "devices and privileged mode in services";
 
 bool supports_task(const Node& node, const ClusterTask& task) {
+  // An older node would bind the port to all addresses.
+  if (std::ranges::any_of(task.ports, is_loopback_host_port) && is_older(node, kRelease12)) return false;
   // An older node would mount the socket with full access, or a path that the user may not reach.
   if ((task.spec.has_read_api || !task.spec.confinement.by_target.empty()) && is_older(node, kRelease11))
     return false;
@@ -88,6 +91,7 @@ Result<> check_nodes_support(const Store& store, const std::string& feature, con
   return check_support(store, feature, since, /*include_workers=*/true);
 }
 Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
+  if (has_loopback_ports(spec)) TRYV(check_managers_support(store, kLoopbackPortsFeature, kRelease12));
   if (spec.task.has_read_api) TRYV(check_managers_support(store, kReadApiFeature, kRelease11));
   if (!spec.task.devices.empty()) TRYV(check_managers_support(store, kDevicesFeature, kRelease7));
   TRYV(check_managers_support(store, release4_feature(spec.task)));
@@ -127,8 +131,20 @@ static std::string release11_feature(const Store& store) {
   return "";
 }
 
+static std::string release12_feature(const Store& store) {
+  // An older leader would have older nodes publish the ports on all addresses.
+  for (const auto& [id, service] : store.services)
+    if (has_loopback_ports(service.spec) || (service.previous && has_loopback_ports(*service.previous)))
+      return kLoopbackPortsFeature;
+  for (const auto& [name, history] : store.stacks)
+    if (std::ranges::any_of(history.specs, has_loopback_ports, &RecordedSpec::spec))
+      return kLoopbackPortsFeature;
+  return "";
+}
+
 // Returns a feature of `release` that the swarm uses, or an empty string.
 static std::string feature_in_use(const Store& store, const Release& release) {
+  if (release == kRelease12) return release12_feature(store);
   if (release == kRelease11) return release11_feature(store);
   if (release == kRelease10) {
     const auto& documents = store.cluster.documents;
@@ -184,7 +200,7 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
   // An unknown release passes, and so does this daemon's own version, as in is_older().
   if (version.empty() || version == kVersion) return {};
   for (const Release& release :
-       {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8, kRelease9, kRelease10, kRelease11})
+       {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8, kRelease9, kRelease10, kRelease11, kRelease12})
     if (parse_release(version) < release)
       if (const std::string feature = feature_in_use(store, release); !feature.empty())
         return unsupported_error(hostname, version, feature);

@@ -11,7 +11,7 @@ namespace panal {
 using Release = std::array<int64_t, 3>;
 constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0}, kRelease7 = {0, 7, 0},
                   kRelease8 = {0, 8, 0}, kRelease9 = {0, 9, 0}, kRelease10 = {0, 10, 0},
-                  kRelease11 = {0, 11, 0};
+                  kRelease11 = {0, 11, 0}, kRelease12 = {0, 12, 0};
 constexpr const char* kIngressMtuFeature = "the MTU option of the ingress network";
 constexpr const char* kClusterVolumesFeature = "cluster volumes";
 constexpr const char* kVolumeSizeFeature = "the volume option size";
@@ -22,6 +22,7 @@ constexpr const char* kImportedCertificatesFeature = "imported certificates";
 constexpr const char* kRecoveryFeature = "off-site backups and alerts";
 constexpr const char* kUsersFeature = "users";
 constexpr const char* kReadApiFeature = "the label panal.api";
+constexpr const char* kLoopbackPortsFeature = "service ports on a loopback address";
 constexpr const char* kWireGuardFeature = "the WireGuard transport";
 
 // Whether `version` is later than this daemon's release. A restore rejects a swarm backup from such a

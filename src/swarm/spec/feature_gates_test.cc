@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "model/loopback_ports.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -56,6 +57,25 @@ TEST_CASE("an older node gets no task that it would run with more access") {
   c.store.cluster.documents["users"] = "{}";
   CHECK(check_manager_release(c.store, "old", "0.10.0").error().message ==
         "old runs Panal 0.10.0, which does not support users: upgrade it first");
+}
+
+TEST_CASE("loopback ports stay away from nodes that would publish them on all addresses") {
+  test::Cluster c;
+  add_node_with_release(c, "old", NodeRole::kWorker, "0.11.0");
+  ServiceSpec spec = c.make_spec("db", 1);
+  spec.ports = {{.name = loopback_port_name("127.0.0.1"), .target = 80, .published = 8080}};
+  ClusterTask task;
+  task.ports = spec.ports;
+  CHECK(supports_task(*c.store.node("old"), task));
+  task.ports[0].mode = PublishMode::kHost;
+  CHECK(!supports_task(*c.store.node("old"), task));
+
+  CHECK(check_managers_support(c.store, spec).has_value());
+  CHECK(check_manager_release(c.store, "old", "0.11.0").has_value());
+  c.add_service(spec);
+  CHECK(!check_manager_release(c.store, "old", "0.11.0"));
+  add_node_with_release(c, "manager", NodeRole::kManager, "0.11.0");
+  CHECK(!check_managers_support(c.store, spec));
 }
 
 }  // namespace panal

@@ -118,6 +118,15 @@ Result<> HostPorts::bind(const PublishedPort& port, const std::string& fallback_
       (*relay)->set_target(port, fallback_ip);
       return {};
     }
+  // A port that moves to or from loopback cannot reuse its released relay, which would block the new socket.
+  const bool is_loopback = port.host_ip == "127.0.0.1" || port.host_ip == "::1";
+  if (auto it = bindings_.find({port.protocol, is_loopback ? "::" : "::1", port.host_port});
+      it != bindings_.end())
+    if (auto* relay = std::get_if<std::shared_ptr<Relay>>(&it->second);
+        relay && (*relay)->connections->closed) {
+      (*relay)->listener.close();
+      bindings_.erase(it);
+    }
   // A dual-stack socket already holds the IPv4 port, so an empty descriptor records the binding.
   if (const auto ipv6 = bindings_.find({port.protocol, "::", port.host_port});
       ipv6 != bindings_.end() && port.host_ip == "0.0.0.0")
@@ -164,7 +173,7 @@ void HostPorts::release(const PublishedPort& port) {
   (*relay)->close_connections();
   loop_.post([this, key, relay = *relay] {
     // If the connections are open again, bind() has reused the relay for a new target. If the listener is
-    // closed, stop() or an earlier release() has already removed the binding.
+    // closed, bind(), stop() or an earlier release() has already removed the binding.
     if (!relay->connections->closed || relay->listener.is_closed()) return;
     relay->listener.close();
     bindings_.erase(key);

@@ -38,17 +38,22 @@ std::string mesh_host_ruleset(const MeshTable& table) {
   return nft::mesh_node_table({kSandboxSide, mesh6::kSandboxSide}, table.subnet);
 }
 
-// `pub` and `pub6` hold the ports that are forwarded into the sandbox for IPv4 and IPv6. `host_loopback`
-// exempts 127.0.0.0/8 for a port on which a host process listens there.
+// Returns the sets of nft::mesh_node_table() that hold the port.
+static std::vector<const char*> host_sets_of(const MeshPort& port) {
+  if (port.is_loopback) return {"pub_loopback"};
+  std::vector<const char*> sets{"pub"};
+  if (port.ipv6) sets.push_back("pub6");
+  if (port.skips_loopback) sets.push_back("host_loopback");
+  return sets;
+}
+
 std::string mesh_host_elements(const MeshTable& table) {
   std::string out;
   for (const MeshPort& port : table.ports) {
     // The protocol becomes part of nft's input, so only known names may pass.
     if (port.protocol != "tcp" && port.protocol != "udp" && port.protocol != "sctp") continue;
-    const std::string element = " { " + port.protocol + " . " + std::to_string(port.published) + " }\n";
-    out += "add element inet mesh pub" + element;
-    if (port.ipv6) out += "add element inet mesh pub6" + element;
-    if (port.skips_loopback) out += "add element inet mesh host_loopback" + element;
+    for (const char* set : host_sets_of(port))
+      out += fmt::format("add element inet mesh {} {{ {} . {} }}\n", set, port.protocol, port.published);
   }
   return out;
 }
@@ -334,24 +339,23 @@ static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) 
   });
 }
 
-// Replaces the published ports in the host's mesh table. mesh_host_elements() describes the sets.
+// Replaces the published ports in the host's mesh table.
 static Result<> program_node_ports(const MeshTable& table) {
   Transaction transaction;
-  for (const char* set : {"pub", "pub6", "host_loopback"}) transaction.flush(Family::kInet, "mesh", set);
+  for (const char* set : {"pub", "pub6", "pub_loopback", "host_loopback"})
+    transaction.flush(Family::kInet, "mesh", set);
   for (const auto& port : table.ports) {
     const std::string key = Bytes().protocol(port.protocol).pad().port(port.published).pad().data();
-    transaction.add(Family::kInet, "mesh", "pub", key);
-    if (port.ipv6) transaction.add(Family::kInet, "mesh", "pub6", key);
-    if (port.skips_loopback) transaction.add(Family::kInet, "mesh", "host_loopback", key);
+    for (const char* set : host_sets_of(port)) transaction.add(Family::kInet, "mesh", set, key);
   }
   return transaction.commit();
 }
 
-// Returns the published UDP ports that have at least one task.
-static std::set<uint16_t> udp_ports(const MeshTable& table) {
-  std::set<uint16_t> out;
+// Returns the published UDP ports that have at least one task, each with whether it is a loopback port.
+static std::set<std::pair<uint16_t, bool>> udp_ports(const MeshTable& table) {
+  std::set<std::pair<uint16_t, bool>> out;
   for (const auto& port : table.ports)
-    if (port.protocol == "udp" && !port.targets.empty()) out.insert(port.published);
+    if (port.protocol == "udp" && !port.targets.empty()) out.emplace(port.published, port.is_loopback);
   return out;
 }
 
@@ -362,9 +366,12 @@ StaleMeshFlows stale_mesh_flows(const MeshTable& before, const MeshTable& after)
   for (const auto& port : after.ports)
     for (const auto& target : port.targets) removed.erase(target.address);
 
-  StaleMeshFlows out{removed, udp_ports(after)};
+  StaleMeshFlows out{removed, {}};
   for (const auto& address : removed) out.removed_targets.insert(mesh6::ipv6_of(address));
-  for (const uint16_t port : udp_ports(before)) out.new_udp_ports.erase(port);
+  // A port that moves to loopback counts as new, which ends the flows of other hosts.
+  const auto known = udp_ports(before);
+  for (const auto& port : udp_ports(after))
+    if (!known.contains(port)) out.new_udp_ports.insert(port.first);
   return out;
 }
 

@@ -214,10 +214,11 @@ std::string peer_traffic_table(uint16_t data_port, const std::string& vpn_device
 
 // The `guard` chain of the engine's table also covers panal-gw, which has route_localnet.
 // `pub` and `pub6` hold the published ports. `host_loopback` exempts 127.0.0.0/8 for a port on which a host
-// process listens there.
+// process listens there. The ports in `pub_loopback` are published only on 127.0.0.1.
 std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet) {
   return versioned("inet mesh", fmt::format(R"(  set pub {{ type inet_proto . inet_service; }}
   set pub6 {{ type inet_proto . inet_service; }}
+  set pub_loopback {{ type inet_proto . inet_service; }}
   set host_loopback {{ type inet_proto . inet_service; }}
   chain prerouting {{
     type nat hook prerouting priority -100; policy accept;
@@ -227,6 +228,7 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
   chain output {{
     type nat hook output priority -100; policy accept;
     ip daddr 127.0.0.0/8 meta l4proto . th dport @host_loopback return
+    ip daddr 127.0.0.1 meta l4proto . th dport @pub_loopback dnat ip to {0}
     fib daddr type local meta l4proto . th dport @pub meta nfproto ipv4 dnat ip to {0}
     ip6 daddr != ::1 ip6 saddr != fe80::/10 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {1}
   }}
