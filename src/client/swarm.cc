@@ -1,6 +1,8 @@
 #include "client/swarm.h"
 
 #include "client/system.h"
+#include "model/loopback_ports.h"
+#include "model/service_request.h"
 #include "model/task_devices_json.h"
 
 namespace panal::client {
@@ -14,6 +16,24 @@ static Result<std::vector<T>> fetch_list(const Client& client, Query query, cons
 // the update if the object has changed since.
 static Query update_query(std::string_view collection, const SwarmObject& object) {
   return Query(object_path(collection, object.id, "update")).add("version", object.version);
+}
+
+Result<> check_loopback_ports_supported(const Client& client) {
+  constexpr int64_t kFirstMinorRelease = 12;
+  TRY(const Json version, client.system().version());
+  for (const Json& component : array_at(version, {"Components"})) {
+    const std::vector<std::string> release = split(string_at(component, {"Version"}), '.');
+    if (string_at(component, {"Name"}) == "Panal" && release.size() > 1 &&
+        (parse_int(release[0]) > 0 || parse_int(release[1]) >= kFirstMinorRelease))
+      return {};
+  }
+  return fail(Code::kUnsupported,
+              "service ports on 127.0.0.1 or ::1 require a manager that runs Panal 0.12.0 or later: this one "
+              "would publish them on all addresses");
+}
+
+static Result<> check_spec_supported(const Client& client, Json spec) {
+  return has_loopback_ports(take_service_spec(spec)) ? check_loopback_ports_supported(client) : Result<>{};
 }
 
 ServiceApi Client::services() const { return ServiceApi(*this); }
@@ -35,11 +55,13 @@ Result<Json> ServiceApi::inspect_raw(const std::string& name) const {
 }
 
 Result<WriteResult> ServiceApi::create(const JsonObject& spec, const Headers& auth) const {
+  TRYV(check_spec_supported(client_, spec));
   return decode_response<WriteResult>(client_.post("/services/create", spec, auth));
 }
 
 Result<WriteResult> ServiceApi::update(const SwarmObject& service, const JsonObject& spec,
                                        const ServiceUpdateOptions& options) const {
+  TRYV(check_spec_supported(client_, spec));
   Query query = update_query("services", service);
   if (options.auth.empty()) query.add("registryAuthFrom", "spec");
   if (options.rollback) query.add("rollback", "previous");

@@ -137,6 +137,8 @@ class SwarmApi {
 // Fails with kUnsupported if the daemon would store the device labels without applying them, as Docker and
 // older releases of Panal do.
 Result<> check_service_devices_supported(const Client& client);
+// Likewise, if the daemon would publish a loopback port on all addresses.
+Result<> check_loopback_ports_supported(const Client& client);
 // Returns, for each node in the swarm, the devices and privileges that its daemon allows services to use.
 Result<std::vector<DeviceOffer>> list_device_offers(const Client& client);
 

@@ -54,7 +54,8 @@ PublishedPort PublishedPort::decode(const Json& json) {
   return {.published = int_at(json, {"PublishedPort"}),
           .target = int_at(json, {"TargetPort"}),
           .protocol = string_at(json, {"Protocol"}),
-          .is_host_mode = string_at(json, {"PublishMode"}) == "host"};
+          .is_host_mode = string_at(json, {"PublishMode"}) == "host",
+          .name = string_at(json, {"Name"})};
 }
 
 int64_t ServiceInfo::slot_count() const {

@@ -30,6 +30,7 @@ struct PublishedPort {
   int64_t target = 0;
   std::string protocol;
   bool is_host_mode = false;
+  std::string name = {};
 
   static PublishedPort decode(const Json& json);
 };

@@ -83,7 +83,7 @@ SERVICE_LISTS = {
     "--config": tuple(form.format("more") for form in REFERENCE), "--secret": tuple(form.format("Other") for form in REFERENCE), "--constraint": ("node.labels.a==b", "node.role != worker"),
     "--container-label": LABEL, "--label": LABEL, "--dns": DNS, "--dns-option": ("ndots:2",), "--dns-search": ("example.test",), "--env": ENV, "--generic-resource": ("gpu=2", "!gpu=name", "!gpu"),
     "--group": ("audio",), "--host": HOST, "--mount": MOUNT, "--network": ("spare", "name=spare,alias=a,driver-opt=a=b", "!missing"), "--placement-pref": ("spread=node.labels.zone", "!pack=x"),
-    "--publish": ("80", "8080:80", "53:53/udp", "7100-7102:7100-7102", "target=81,mode=host", "published=82,target=83,protocol=sctp", "!published=1", "!127.0.0.1:1:1"), "--sysctl": SYSCTL, "--ulimit": ULIMIT,
+    "--publish": ("80", "8080:80", "53:53/udp", "7100-7102:7100-7102", "target=81,mode=host", "published=82,target=83,protocol=sctp", "!published=1", "!192.0.2.1:1:1"), "--sysctl": SYSCTL, "--ulimit": ULIMIT,
 }
 SERVICE_REMOVALS = {
     "--config-rm": ("settings",), "--secret-rm": ("key",), "--constraint-rm": ("node.role==manager",), "--container-label-rm": ("old",), "--label-rm": ("old", "absent"), "--dns-rm": ("192.0.2.1",),

@@ -7,6 +7,7 @@
 #include "base/port_range.h"
 #include "cli/options/key_values.h"
 #include "client/client.h"
+#include "model/loopback_ports.h"
 
 namespace panal::cli {
 
@@ -123,14 +124,16 @@ Result<std::vector<PortConfig>> parse_service_port(const std::string& text) {
   for (const auto& [key, port_bindings] : bindings)
     for (const auto& binding : port_bindings.get_array()) {
       const std::string port(key), host_port = string_at(binding, {"HostPort"});
-      // A service's PortConfig has no field for a host address.
-      if (!string_at(binding, {"HostIp"}).empty()) return fail(Code::kInvalid, "hostip is not supported");
+      const std::string address = string_at(binding, {"HostIp"});
+      if (!address.empty() && !is_service_host_ip(address))
+        return fail(Code::kInvalid, "hostip is not supported for " + address + ": " + kHostIpRule);
       const size_t slash = port.find('/');
       // Without a host port, the range contains only 0, and the swarm assigns a free port.
       const auto range = host_port.empty() ? std::optional(PortRange{}) : PortRange::parse(host_port);
       const auto target = static_cast<uint32_t>(*parse_int(port.substr(0, slash)));
       for (int published = range->first; published <= range->last; ++published)
-        out.push_back({.protocol = port.substr(slash + 1),
+        out.push_back({.name = address.empty() ? "" : loopback_port_name(address),
+                       .protocol = port.substr(slash + 1),
                        .target = target,
                        .published = static_cast<uint32_t>(published)});
     }
@@ -144,7 +147,7 @@ std::string format_service_ports(std::vector<client::PublishedPort> ports) {
                     [](const Port& port) { return std::tie(port.protocol, port.target, port.published); });
   const auto follows = [](const Port& port, const Port& previous) {
     return port.protocol == previous.protocol && port.target == previous.target + 1 &&
-           port.published == previous.published + 1;
+           port.published == previous.published + 1 && host_ips_of(port.name) == host_ips_of(previous.name);
   };
   const auto format_range = [](int64_t first, int64_t last) {
     return first == last ? std::to_string(first) : std::to_string(first) + "-" + std::to_string(last);
@@ -154,8 +157,9 @@ std::string format_service_ports(std::vector<client::PublishedPort> ports) {
   for (auto first = ports.begin(); first != ports.end();) {
     auto last = first;
     while (last + 1 != ports.end() && follows(last[1], *last)) ++last;
-    out.push_back("*:" + format_range(first->published, last->published) + "->" +
-                  format_range(first->target, last->target) + "/" + first->protocol);
+    for (const std::string& address : host_ip_prefixes(first->name, "*:"))
+      out.push_back(address + format_range(first->published, last->published) + "->" +
+                    format_range(first->target, last->target) + "/" + first->protocol);
     first = last + 1;
   }
   return join(out, ", ");

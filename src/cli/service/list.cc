@@ -10,6 +10,7 @@
 #include "cli/options/filters.h"
 #include "cli/options/ports.h"
 #include "cli/service/commands.h"
+#include "model/loopback_ports.h"
 
 namespace panal::cli {
 
@@ -91,8 +92,9 @@ static std::string format_task_ports(const client::TaskInfo& task) {
   std::vector<std::string> out;
   out.reserve(task.host_ports.size());
   for (const client::PublishedPort& port : task.host_ports)
-    out.push_back("*:" + std::to_string(port.published) + "->" + std::to_string(port.target) + "/" +
-                  port.protocol);
+    for (const std::string& address : host_ip_prefixes(port.name, "*:"))
+      out.push_back(address + std::to_string(port.published) + "->" + std::to_string(port.target) + "/" +
+                    port.protocol);
   return join(out, ",");
 }
 

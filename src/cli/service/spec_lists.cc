@@ -15,6 +15,7 @@
 #include "client/networks.h"
 #include "client/swarm.h"
 #include "model/device_labels.h"
+#include "model/loopback_ports.h"
 
 namespace panal::cli {
 
@@ -133,10 +134,12 @@ Result<> update_ports(const Args& args, std::vector<PortConfig>& ports) {
     TRY(const auto removed, parse_service_port(text));
     for (const PortConfig& port : removed) remove_by_key(ports, target_of, target_of(port));
   }
+  std::vector<PortConfig> added;
   for (const auto& text : values_to_add(args, "publish")) {
-    TRY(const auto added, parse_service_port(text));
-    for (const PortConfig& port : added) replace_by_key(ports, mapping_of, port);
+    TRY(const auto parsed, parse_service_port(text));
+    added.insert(added.end(), parsed.begin(), parsed.end());
   }
+  for (const PortConfig& port : merge_loopback_ports(added)) replace_by_key(ports, mapping_of, port);
   return {};
 }
 

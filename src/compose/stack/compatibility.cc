@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "compose/spec/map_index.h"
+#include "compose/stack/host_ips.h"
 #include "compose/stack/privileges.h"
 #include "compose/stack/stack.h"
+#include "model/loopback_ports.h"
 
 namespace panal::compose {
 namespace {
@@ -65,8 +67,6 @@ constexpr std::string_view kIgnoredFields[] = {
 constexpr std::string_view kIgnoredInNetworks[] = {"gw_priority",  "interface_name", "ipv4_address",
                                                    "ipv6_address", "link_local_ips", "mac_address"};
 
-constexpr size_t kMaxListedPorts = 10;  // per service, in the warning about host addresses
-
 // Returns whether `network_mode` has a value that a swarm service cannot have, such as "service:db". Only
 // "host" and "none" are supported.
 bool has_unsupported_network_mode(const YamlNode& service) {
@@ -78,6 +78,14 @@ bool is_ignored_by_dialect(const Project& project, std::string_view field) {
   return project.dialect == Dialect::kStack &&
          std::ranges::find(kUnsupportedInStacks, field, &FieldRestriction::field) !=
              std::end(kUnsupportedInStacks);
+}
+
+// Returns the first host address of a port that a service cannot bind, or an empty string.
+std::string unsupported_host_ip(const YamlNode& service) {
+  for (const YamlNode& port : field_or_empty(service, "ports").items)
+    if (std::string address = port_host_ip(port); !address.empty() && !is_service_host_ip(address))
+      return address;
+  return "";
 }
 
 }  // namespace
@@ -114,6 +122,9 @@ std::vector<std::string> rejected_stack_fields(const Project& project) {
       if (service.value.find(restriction.field) && !is_ignored_by_dialect(project, restriction.field))
         out.push_back(path + std::string(restriction.field) + ": " + std::string(restriction.reason));
     }
+    if (const std::string address = unsupported_host_ip(service.value); !address.empty())
+      out.push_back(path + "ports: " + kHostIpRule + ", not to " + address +
+                    "; without an address, the port is open on every address of every node");
     // The stack dialect only warns about `security_opt` and `network_mode`.
     if (project.dialect == Dialect::kStack) continue;
     if (const auto privileges = stack_privileges(project, service.value); !privileges)
@@ -137,15 +148,6 @@ std::vector<std::string> ignored_stack_fields(const Project& project) {
     for (const YamlEntry& network : field_or_empty(service.value, "networks").entries) {
       for (const std::string_view field : kIgnoredInNetworks)
         report(network.value, field, "networks." + network.key + ".");
-    }
-    // A swarm cannot bind a port to one host address, so each such address is reported unless it is a
-    // wildcard.
-    size_t bound_count = 0;
-    for (const YamlNode& port : field_or_empty(service.value, "ports").items) {
-      const std::string address = port.text_of("host_ip");
-      if (!address.empty() && address != "0.0.0.0" && address != "::" && ++bound_count <= kMaxListedPorts)
-        out.push_back("services." + service.key + ".ports: " + address + " (port " +
-                      port.text_of("published") + " is published on every address of every node)");
     }
   }
   return out;

@@ -4,6 +4,7 @@
 
 #include "base/json_path.h"
 #include "compose/stack/stack.h"
+#include "model/loopback_ports.h"
 
 namespace panal::compose {
 
@@ -209,14 +210,23 @@ JsonObject export_networks(const ServiceSpec& spec) {
   return out;
 }
 
-Json export_port(const PortConfig& port) {
+// Adds one entry for each of the port's host addresses.
+void export_port(const PortConfig& port, JsonArray& out) {
   const std::string protocol = port.protocol == "tcp" ? "" : port.protocol;
-  if (port.mode == PublishMode::kHost || port.published == 0)
-    return fields_of({{"target", port.target},
-                      {"published", port.published},
-                      {"protocol", protocol},
-                      {"mode", port.mode == PublishMode::kHost ? "host" : ""}});
-  return Json(fmt::format("{}:{}{}{}", port.published, port.target, protocol.empty() ? "" : "/", protocol));
+  if (port.mode == PublishMode::kHost || (port.published == 0 && !is_loopback_port(port))) {
+    for (const std::string& address :
+         is_loopback_port(port) ? host_ips_of(port.name) : std::vector{std::string()})
+      out.push_back(fields_of({{"host_ip", address},
+                               {"target", port.target},
+                               {"published", port.published},
+                               {"protocol", protocol},
+                               {"mode", port.mode == PublishMode::kHost ? "host" : ""}}));
+    return;
+  }
+  const std::string published = port.published == 0 ? "" : std::to_string(port.published);
+  for (const std::string& address : host_ip_prefixes(port.name, ""))
+    out.emplace_back(
+        fmt::format("{}{}:{}{}{}", address, published, port.target, protocol.empty() ? "" : "/", protocol));
 }
 
 YamlNode to_yaml_node(const Json& json) {
@@ -323,7 +333,7 @@ JsonObject export_service(const Json& json) {
   Json remainder = json;
   const ServiceSpec spec = take_service_spec(remainder);
   JsonArray ports;
-  for (const PortConfig& port : spec.ports) ports.push_back(export_port(port));
+  for (const PortConfig& port : spec.ports) export_port(port, ports);
   const LogDriver logging = spec.task.log_driver.value_or(LogDriver{});
 
   JsonObject out = export_container(spec.task.container);

@@ -7,10 +7,12 @@
 #include "base/go_number.h"
 #include "base/json_path.h"
 #include "compose/plan/convert.h"
+#include "compose/stack/host_ips.h"
 #include "compose/stack/mounts.h"
 #include "compose/stack/privileges.h"
 #include "compose/stack/stack.h"
 #include "model/cluster_json.h"
+#include "model/loopback_ports.h"
 
 namespace panal::compose {
 namespace {
@@ -282,6 +284,8 @@ class ServiceRequestBuilder {
     }
     for (const YamlNode& entry : field_or_empty(service_, "ports").items) {
       PortConfig port;
+      if (const std::string address = port_host_ip(entry); !address.empty())
+        port.name = loopback_port_name(address);
       if (entry.find("protocol")) port.protocol = lower(entry.text_of("protocol"));
       if (entry.find("mode")) port.mode = OpenEnum<PublishMode>::parse(entry.text_of("mode"));
       TRYV(assign(port.target, integer_field(entry, "target"), "ports"));
@@ -296,6 +300,7 @@ class ServiceRequestBuilder {
         spec_.ports.push_back(port);
       }
     }
+    spec_.ports = merge_loopback_ports(spec_.ports);
     std::ranges::stable_sort(spec_.ports, {}, &PortConfig::published);
     return {};
   }

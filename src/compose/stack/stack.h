@@ -22,8 +22,7 @@ std::string scoped_name(const std::string& stack, const std::string& key);
 
 // Returns a message such as "services.web.cpuset: REASON" for each field that prevents the deployment.
 std::vector<std::string> rejected_stack_fields(const Project& project);
-// Returns the fields that a deployment ignores in either dialect. They include the host address of a port,
-// which the swarm publishes on every address instead.
+// Returns the fields that a deployment ignores in either dialect.
 std::vector<std::string> ignored_stack_fields(const Project& project);
 // Returns a warning for each field that the project's dialect ignores although it would change how a task
 // runs.

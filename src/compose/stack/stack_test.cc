@@ -72,15 +72,22 @@ TEST_CASE("secrets, configs, volumes and networks of a stack") {
         R"([{"Protocol":"tcp","TargetPort":90,"PublishedPort":80,"PublishMode":"ingress"}])");
 }
 
-TEST_CASE("each port of a published range is routed to the target, and host addresses are ignored") {
+TEST_CASE("each port of a published range is routed to the target") {
   CHECK(dump(service_request("ports: [\"80-81:90\"]").at("EndpointSpec").at("Ports")) ==
         R"([{"Protocol":"tcp","TargetPort":90,"PublishedPort":80,"PublishMode":"ingress"},)"
         R"({"Protocol":"tcp","TargetPort":90,"PublishedPort":81,"PublishMode":"ingress"}])");
-  const auto project =
-      load_test_project("services:\n  web: {image: b, ports: [\"127.0.0.1:80:90\", \"81:90\"]}\n");
-  CHECK(ignored_stack_fields(*project) ==
-        std::vector<std::string>{
-            "services.web.ports: 127.0.0.1 (port 80 is published on every address of every node)"});
+}
+
+TEST_CASE("a port keeps its loopback addresses, and other host addresses are rejected") {
+  CHECK(dump(service_request("ports: ['127.0.0.1:80:90', '[::1]:80:90', '0.0.0.0:81:90']")
+                 .at("EndpointSpec")
+                 .at("Ports")) ==
+        R"([{"Name":"panal.host-ip=127.0.0.1,::1","Protocol":"tcp","TargetPort":90,"PublishedPort":80,)"
+        R"("PublishMode":"ingress"},)"
+        R"({"Protocol":"tcp","TargetPort":90,"PublishedPort":81,"PublishMode":"ingress"}])");
+  const auto project = load_test_project("services: {web: {image: b, ports: ['192.0.2.1:80:90']}}");
+  CHECK(rejected_stack_fields(*project).at(0).starts_with(
+      "services.web.ports: a service can bind a port only to 127.0.0.1 or ::1, not to 192.0.2.1"));
 }
 
 TEST_CASE("single-host limits and restart policies also apply in a swarm") {

@@ -122,6 +122,7 @@ networks: {default: {attachable: true}}
 STACK_DIFFERENCES = {
     "lossy merge": ('services: {web: {image: alpine, ports: ["53:53", "53:53/udp"], healthcheck: {test: a}, logging: {driver: local}}}',
                     "services: {web: {healthcheck: {test: b}, logging: {options: {max-size: 1m}}}}"),
+    "loopback port": ('services: {web: {image: alpine, ports: ["127.0.0.1:8080:80"]}}',),
     "nested default": ('services: {web: {image: alpine, hostname: "${NONE:-${WORD}}"}}',),
     "credential_spec": ("services: {web: {image: alpine, credential_spec: {file: spec.json}}}",),
 }

@@ -81,6 +81,8 @@ def service(body: Body) -> Body:
         names = [reference[kind + "Name"] for reference in references]
         references.sort(key=lambda reference: (names.index(reference[kind + "Name"]), reference["File"]["Name"]))
     ports = body["EndpointSpec"].get("Ports") or []
+    # The names are compared separately, because they hold Panal's host addresses.
+    body["EndpointSpec"]["PortNames"] = " ".join(sorted(port.pop("Name") for port in ports if "Name" in port))
     for port in ports:
         drop_default(port, "Protocol", "tcp")
         drop_default(port, "PublishMode", "ingress")
