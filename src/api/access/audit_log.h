@@ -41,21 +41,28 @@ void keep_latest(std::vector<AuditEntry>& entries, uint64_t limit);
 // Returns a name such as "service update" for a method and the segments of a route's pattern.
 std::string audit_action(const std::string& method, const std::vector<std::string>& pattern);
 
+// Must live until the process exits.
 class AuditLog {
  public:
   // Each of the two logs has a current file and a previous one of this size.
   static constexpr size_t kMaxFileBytes = 4 << 20;
 
   AuditLog(Loop& loop, std::string directory) : loop_(loop), directory_(std::move(directory)) {}
-  // Sets the time. A failure to write is logged, and does not fail the request.
+  // Sets the time, and writes in the background. A failure to write is logged, and does not fail the request.
   void record(AuditEntry entry);
   Task<std::vector<AuditEntry>> read(AuditQuery query);
 
  private:
-  Result<> append(const std::string& name, const std::string& line) const;
+  Task<void> write_queued();
+  Result<> append(const std::string& name, const std::string& lines) const;
 
   Loop& loop_;
   const std::string directory_;
+  std::map<std::string, std::string> queued_lines_;  // by the name of the file
+  uint64_t queued_count_ = 0, written_count_ = 0;    // entries since the start
+  uint64_t dropped_count_ = 0;                       // entries since the last write
+  Event written_;
+  Scope writer_;
 };
 
 }  // namespace panal
