@@ -1,6 +1,6 @@
 #include "engine/containers/image_defaults.h"
 
-#include "base/text.h"
+#include "container/api_label.h"
 #include "swarm/http_ingress/route.h"
 
 #include <algorithm>
@@ -26,15 +26,15 @@ static HealthConfig with_image_defaults(HealthConfig check, const HealthConfig& 
 }
 
 // An image must not be able to publish itself through the HTTP ingress, or to read the API.
-static bool is_reserved_label(const std::string& key) {
-  return lower(key) == kApiLabel || key == kHttpIngressLabel ||
+static bool is_reserved_label(const std::string& key, const std::string& value) {
+  return resembles_api_label(key, value) || key == kHttpIngressLabel ||
          key.starts_with(kHttpIngressLabel + std::string("."));
 }
 
 void remove_reserved_labels_of(const Image& image, ContainerConfig& config) {
   for (const auto& [key, value] : image.config.labels)
     if (const auto own = config.labels.find(key);
-        is_reserved_label(key) && own != config.labels.end() && own->second == value)
+        is_reserved_label(key, value) && own != config.labels.end() && own->second == value)
       config.labels.erase(own);
 }
 
@@ -51,7 +51,7 @@ Result<> merge_image_config(ContainerConfig& config, const Image& image) {
                      [&](const std::string& user_entry) { return name_of(user_entry) == name_of(e); }))
       config.env.push_back(e);
   for (const auto& [key, value] : base.labels)
-    if (!is_reserved_label(key)) config.labels.try_emplace(key, value);
+    if (!is_reserved_label(key, value)) config.labels.try_emplace(key, value);
   for (const auto& [path, unused] : base.volumes) config.volumes.try_emplace(path);
   merge_ports(config, base);
   // A user's entrypoint also drops the image's command. Both [""] and [] reset the image's entrypoint, but

@@ -16,9 +16,25 @@ static std::string resolved_path(HostFiles& files, const std::string& path) {
   return files.real_path(path.substr(0, slash)).value_or(path.substr(0, slash)) + path.substr(slash);
 }
 
+static std::string resolved_source(HostFiles& files, const MountPoint& mount) {
+  return resolved_path(files, clean_absolute_path(mount.source + "/" + mount.subpath));
+}
+
+// A service from an earlier release, or a build, is stopped only by a mistake that leaves it full access.
+static Result<> check_no_label_is_misspelled(const ReadApi& api, HostFiles& files,
+                                             const Container& container) {
+  Result<> checked = check_api_label_spelling(container.config.labels);
+  if (checked || !(container.managed_by_swarm || container.is_build_step)) return checked;
+  for (const MountPoint& mount : container.mounts)
+    for (const std::string& path : api.full_sockets)
+      if (mount.type == "bind" && is_within(resolved_path(files, path), resolved_source(files, mount)))
+        return checked;
+  return {};
+}
+
 Result<> mount_read_api(const ReadApi& api, HostFiles& files, Container& container) {
   TRY(const bool is_wanted, wants_read_api(container.config.labels));
-  if (!is_wanted) return {};
+  if (!is_wanted) return check_no_label_is_misspelled(api, files, container);
   if (!api.open_socket) return fail(Code::kUnsupported, "this daemon does not support the label panal.api");
   TRY(const std::string socket, api.open_socket());
   const auto read_only_socket = [&socket](std::string destination) {
@@ -33,7 +49,7 @@ Result<> mount_read_api(const ReadApi& api, HostFiles& files, Container& contain
   for (MountPoint& mount : container.mounts) {
     has_default |= mount.destination == kContainerSocket || mount.destination == "/run/docker.sock";
     if (mount.type != "bind") continue;
-    const std::string source = resolved_path(files, clean_absolute_path(mount.source + "/" + mount.subpath));
+    const std::string source = resolved_source(files, mount);
     for (const std::string& path : api.full_sockets) {
       const std::string full = resolved_path(files, path);
       if (source == full)

@@ -278,6 +278,8 @@ static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec)
   TRYV(check_label_names(spec));
   TRYV(parse_policies(spec));
   TRYV(check_volume_affinity(store, spec.labels));
+  TRYV(check_api_label_spelling(spec.labels));
+  if (!spec.labels.contains(kApiLabel)) TRYV(check_api_label_spelling(spec.task.container.labels));
   for (const auto& label : policy_labels())
     // All policy labels came with the same release, so checking the first one is enough.
     if (spec.labels.contains(label)) return check_managers_support(store, "label " + label, kRelease5);

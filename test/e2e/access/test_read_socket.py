@@ -3,6 +3,7 @@
 import json
 import os
 
+from access.base import spec
 from case import OwnClusterCase
 from lab import until
 
@@ -46,3 +47,23 @@ class ReadSocketTest(OwnClusterCase):
 
         self.docker("build", "-t", "labelled", "-", input="FROM alpine\nLABEL panal.api=read\n").check()
         self.assertNotEqual(self.docker("run", "--rm", "labelled", "test", "-e", "/var/run/docker.sock").code, 0, "an image cannot ask for the socket")
+
+
+class ApiLabelTest(OwnClusterCase):
+    managers, workers = 1, 0
+    images = ("alpine",)
+
+    def test_a_misspelled_label_is_rejected(self):
+        host = self.cluster.host(1)
+
+        def container(labels):
+            return host.api("POST", "/containers/create", {"Image": "alpine", "Labels": labels, "HostConfig": {"Binds": [host.socket + ":/api.sock"]}})
+
+        for number, label in enumerate(("panal.api.read=true", "panal.apl=read", "panal.aip=true", "panel.api=read", "pnaal.api=read-only", "panal_api=read", "Panal.API=read",
+                                        "panal.api: read=", " panal.api=read", "panal.socket=read", "com.panal.api=read")):
+            with self.subTest(label):
+                labels = dict([label.split("=")])
+                self.assertIn("panal.api=read", container(labels).expect(400).message)
+                for service in (spec(f"a{number}", labels=labels), spec(f"b{number}", Labels=labels)):
+                    self.assertRegex(host.api("POST", "/services/create", service).expect(400).message, "(did you mean|valid one is) panal.api")
+        container({"panal.app": "shop", "panel.api": "v2", "access": "read", "panal.backup": "skip"}).expect(201)
