@@ -93,7 +93,7 @@ static bool matches_filters(ApiDeps& deps, const Filters& filters, const Contain
   };
   const auto has_mount = [&](const std::string& value) {
     return std::ranges::any_of(c.mounts, [&](const auto& m) {
-      return m.name == value || m.destination == value || (m.type == "bind" && m.source == value);
+      return m.name == value || m.destination == value || (m.type == "bind" && shown_source(m) == value);
     });
   };
   return filters.matches_regex("id", c.id) &&

@@ -35,10 +35,14 @@ static std::string status_text(const Container& c, WallTime now) {
   return "";
 }
 
+std::string shown_source(const MountPoint& mount) {
+  return mount.type == "bind" && !mount.subpath.empty() ? mount.source + "/" + mount.subpath : mount.source;
+}
+
 static Json mount_json(const MountPoint& m) {
   JsonObject out{{"Type", m.type}};
   if (!m.name.empty()) out["Name"] = m.name;
-  out["Source"] = m.source;
+  out["Source"] = shown_source(m);
   out["Destination"] = m.destination;
   if (!m.driver.empty()) out["Driver"] = m.driver;
   out["Mode"] = m.mode;
@@ -139,6 +143,15 @@ static Json state_json(const Container& c) {
   return out;
 }
 
+// Joins the paths that confine_mounts() has split.
+static HostConfig shown_host_config(const Container& c) {
+  HostConfig host = c.host;
+  for (Mount& mount : host.mounts)
+    if (c.managed_by_swarm && mount.type == "bind" && !mount.subpath.empty())
+      mount.source += "/" + std::exchange(mount.subpath, "");
+  return host;
+}
+
 // Adds the fields that clients expect even if they were never set.
 static Json host_json(const HostConfig& host, const SystemInfo& facts) {
   Json out = to_json(host);
@@ -203,7 +216,7 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   out["ProcessLabel"] = "";
   out["AppArmorProfile"] = deps.containers.apparmor_profile_name(c);
   out["ExecIDs"] = null_if_empty(execs);
-  out["HostConfig"] = host_json(c.host, deps.system_info);
+  out["HostConfig"] = host_json(shown_host_config(c), deps.system_info);
   out["GraphDriver"] = graph_driver_json(deps, c);
   out["Mounts"] = mounts_json(c);
   Json config = to_json(c.config);

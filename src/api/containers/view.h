@@ -22,5 +22,7 @@ struct ContainerCounts {
 };
 // Counts the containers that a list shows.
 ContainerCounts count_container_states(const Containers& containers);
+// The source of a confined bind mount is stored as a granted directory and a subpath.
+std::string shown_source(const MountPoint& mount);
 
 }  // namespace panal
