@@ -7,6 +7,7 @@
 #include "access/object_policy.h"
 #include "access/service_policy.h"
 #include "base/path.h"
+#include "model/bind_grant.h"
 #include "store/rules.h"
 #include "swarm/control/lookup.h"
 #include "swarm/http_ingress/sources.h"
@@ -151,7 +152,7 @@ class CommandPolicy {
       return check_new_volume(rights_,
                               {after.name, kClusterVolumeDriver, after.driver_options, after.labels});
     TRYV(require_own(after.labels == before->labels, Kind::kVolume));
-    return check_volume_options(rights_, {before->name, kClusterVolumeDriver, after.driver_options, {}});
+    return check_volume_update(rights_, *before, after);
   }
 
   const Rights rights_;
@@ -165,9 +166,11 @@ bool confine_granted_binds(const UserDocument& users, TaskSpec& task) {
   bool is_changed = false;
   for (const Mount& mount : task.container.mounts)
     for (const auto& [name, user] : users.users)
-      for (const std::string& directory : user.grants.binds)
-        if (mount.type == "bind" && clean_absolute_path(mount.source).starts_with(directory + "/"))
-          is_changed |= task.confinement.by_target.emplace(mount.target, directory).second;
+      for (const std::string& text : user.grants.binds)
+        if (const BindGrant grant = BindGrant::parse(text);
+            mount.type == "bind" && grant.access == PathAccess::kWrite &&
+            clean_absolute_path(mount.source).starts_with(grant.path + "/"))
+          is_changed |= task.confinement.by_target.emplace(mount.target, grant.path).second;
   return is_changed;
 }
 

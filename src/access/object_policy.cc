@@ -52,10 +52,12 @@ Result<> check_new_network(const Rights& rights, const Network& network) {
   return check_fields(rights, "Network", to_json(network));
 }
 
+// The options of a cluster volume that a user may set and remove.
+static constexpr std::string_view kClusterOptions[] = {"replicas", "interval", "max-pause", "max-lag",
+                                                       "size",     "failover", "keep"};
+
 Result<> check_volume_options(const Rights& rights, const VolumeCreateRequest& volume) {
   static constexpr std::string_view kVolumeLabels[] = {"panal.backup"};
-  static constexpr std::string_view kClusterOptions[] = {"replicas", "interval", "max-pause", "max-lag",
-                                                         "size",     "failover", "keep"};
   if (!rights.is_limited()) return {};
   TRYV(check_labels(rights, volume.labels, kVolumeLabels));
   const ClusterVolume* stored = rights.store().volume_by_name(volume.name);
@@ -71,6 +73,18 @@ Result<> check_volume_options(const Rights& rights, const VolumeCreateRequest& v
       return rights.deny_without_admin("the option " + key + " in driver_opts of the volume " + volume.name);
   }
   return {};
+}
+
+Result<> check_volume_update(const Rights& rights, const ClusterVolume& before, const ClusterVolume& after) {
+  if (!rights.is_limited()) return {};
+  for (const auto& [key, value] : before.driver_options)
+    if (!trim(value).empty() && !after.driver_options.contains(key) &&
+        std::ranges::count(kClusterOptions, key) == 0)
+      return rights.deny(
+          fmt::format("only the role admin can remove the option {0} of the volume {1}: add {0}: \"{2}\" to "
+                      "its driver_opts",
+                      key, before.name, value));
+  return check_volume_options(rights, {before.name, kClusterVolumeDriver, after.driver_options, {}});
 }
 
 Result<> check_new_volume(const Rights& rights, const VolumeCreateRequest& volume) {

@@ -17,6 +17,7 @@ Result<> check_new_network(const Rights& rights, const Network& network);
 // Checks the driver, the options and the labels, which a mount may also have.
 Result<> check_volume_options(const Rights& rights, const VolumeCreateRequest& volume);
 Result<> check_new_volume(const Rights& rights, const VolumeCreateRequest& volume);
+Result<> check_volume_update(const Rights& rights, const ClusterVolume& before, const ClusterVolume& after);
 // `before` is null for a new object.
 Result<> check_secret(const Rights& rights, Kind kind, const SecretObject* before, const SecretObject& after);
 

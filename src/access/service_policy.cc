@@ -4,9 +4,12 @@
 
 #include <algorithm>
 
+#include "access/bind_policy.h"
+#include "access/earlier_specs.h"
 #include "access/object_policy.h"
 #include "access/route_policy.h"
 #include "access/task_policy.h"
+#include "access/volume_names.h"
 #include "base/port_range.h"
 #include "base/text.h"
 #include "image/reference.h"
@@ -15,10 +18,10 @@
 namespace panal::access {
 
 static constexpr std::string_view kServiceLabels[] = {
-    "com.docker.stack.image", "panal.rebalance",     "panal.autoscale",
-    "panal.schedule",         "panal.follow-tag",    "panal.volume-affinity",
-    "panal.snapshot.pre",     "panal.snapshot.post", "panal.backup"};
-static constexpr std::string_view kContainerLabels[] = {"panal.backup"};
+    "com.docker.stack.image", "panal.rebalance",       "panal.autoscale",    "panal.schedule",
+    "panal.follow-tag",       "panal.volume-affinity", "panal.snapshot.pre", "panal.snapshot.post",
+    "panal.backup",           kBackedUpBindsLabel};
+static constexpr std::string_view kContainerLabels[] = {"panal.backup", kBackedUpBindsLabel};
 
 static Result<> check_service_labels(const Rights& rights, const ServiceSpec& spec, const Labels& labels,
                                      std::span<const std::string_view> allowed) {
@@ -62,6 +65,7 @@ Result<> admit_service(const Rights& rights, ServiceSpec& spec, const Service* c
   TRYV(check_service_labels(rights, spec, spec.task.container.labels, kContainerLabels));
   TRYV(check_ports(rights, spec.ports));
   TRY(spec.task.confinement, check_task(rights, spec));
+  TRYV(check_backed_up_binds(rights, spec, current));
   for (const NetworkAttachment& network : spec.task.networks)
     for (const std::string& alias : network.aliases) TRYV(check_alias(rights, alias));
   for (const Mount& mount : spec.task.container.mounts)
@@ -109,26 +113,40 @@ Result<> check_task_control(const Rights& rights, const ClusterTask& task) {
   return {};
 }
 
+static std::unexpected<Error> deny_volume(const Rights& rights, const std::string& volume,
+                                          const ServiceSpec& spec, const std::string& description,
+                                          const Error& cause) {
+  if (rights.owns(stack_of(spec.labels)))
+    return fail(explain_control("the volume " + volume + " is mounted by " + description, cause));
+  return rights.deny_without_admin("a service of another stack with access to its host mounts the volume " +
+                                   volume + ", now or after a rollback");
+}
+
 Result<> check_volume_control(const Rights& rights, const std::string& volume,
-                              const std::string& except_service) {
-  if (!rights.is_limited()) return {};
-  for (const std::string& id : rights.store().indexes.services_by_volume(volume)) {
-    const ServiceSpec& spec = rights.store().service(id)->spec;
-    if (spec.name == except_service) continue;
-    const bool is_own = rights.owns(stack_of(spec.labels));
-    const auto is_claimed = [&](const Mount& mount) {
-      return mount.source == volume && mount.volume_labels.contains(kStackLabel) &&
-             !rights.owns(stack_of(mount.volume_labels));
-    };
+                              const std::string& through_service) {
+  if (!rights.is_limited() || volume.empty()) return {};
+  const auto mounts_it = [&](const std::string& service, const Labels& labels, const TaskSpec& task) {
+    return std::ranges::any_of(task.container.mounts, [&](const Mount& mount) {
+      return mount.type == "volume" && can_name_volume(rights.store(), service, labels, mount.source, volume);
+    });
+  };
+  const auto is_claimed = [&](const Mount& mount) {
+    return (names_volume(rights.store(), mount.source, volume) ||
+            names_volume(rights.store(), volume, mount.source)) &&
+           mount.volume_labels.contains(kStackLabel) && !rights.owns(stack_of(mount.volume_labels));
+  };
+  for (const auto& [id, service] : rights.store().services) {
+    const ServiceSpec& spec = service.spec;
+    if (!mounts_it(spec.name, spec.labels, spec.task)) continue;
     if (std::ranges::any_of(spec.task.container.mounts, is_claimed))
       return rights.deny_without_admin("the volume " + volume + " belongs to another stack");
-    const auto checked = check_within_rights(rights, spec);
-    if (checked) continue;
-    if (is_own)
-      return fail(explain_control("the volume " + volume + " is mounted by " + spec.name, checked.error()));
-    return rights.deny_without_admin("a service of another stack with access to its host mounts the volume " +
-                                     volume);
+    const auto checked =
+        spec.name == through_service ? check_earlier_spec(rights, spec) : check_within_rights(rights, spec);
+    if (!checked) return deny_volume(rights, volume, spec, spec.name, checked.error());
   }
+  for (const EarlierSpec& earlier : find_earlier_specs(rights.store(), mounts_it))
+    if (const auto checked = check_earlier_spec(rights, earlier.spec); !checked)
+      return deny_volume(rights, volume, earlier.spec, earlier.description, checked.error());
   return {};
 }
 
@@ -180,6 +198,17 @@ Result<> check_image_name(const Rights& rights, const std::string& reference) {
     if (const auto checked = check_within_rights(rights, service.spec); !checked)
       return fail(
           explain_control("the image " + reference + " is run by " + service.spec.name, checked.error()));
+  }
+  const auto runs_it = [&ref](const std::string&, const Labels&, const TaskSpec& task) {
+    return names_tag(task, ref);
+  };
+  for (const EarlierSpec& earlier : find_earlier_specs(rights.store(), runs_it)) {
+    const auto checked = check_earlier_spec(rights, earlier.spec);
+    if (checked) continue;
+    if (!rights.owns(stack_of(earlier.spec.labels)))
+      return rights.deny_without_admin("another stack can return to the image " + reference);
+    return fail(
+        explain_control("the image " + reference + " is run by " + earlier.description, checked.error()));
   }
   return {};
 }

@@ -16,9 +16,10 @@ bool may_reuse_credentials(const Rights& rights, const TaskSpec& stored, const T
 
 // Fails if the task has more rights than the user, who could take them over with `exec` or `cp`.
 Result<> check_task_control(const Rights& rights, const ClusterTask& task);
-// Fails if writing to the volume could change what a service with more rights runs.
+// Fails if writing to the volume could change what a service with more rights runs, now or after a rollback.
+// `through_service` is the one that the user updates or enters. Its stored spec counts as an earlier one.
 Result<> check_volume_control(const Rights& rights, const std::string& volume,
-                              const std::string& except_service = "");
+                              const std::string& through_service = "");
 // Fails unless the user may give an image this name, push it or remove it.
 Result<> check_image_name(const Rights& rights, const std::string& reference);
 

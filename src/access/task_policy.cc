@@ -4,9 +4,10 @@
 
 #include <algorithm>
 
+#include "access/bind_policy.h"
 #include "access/field_table.h"
 #include "access/object_policy.h"
-#include "access/user_spec.h"
+#include "access/volume_names.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "container/oci_spec.h"
@@ -62,21 +63,6 @@ static Result<> check_target(const Rights& rights, const std::string& target) {
       is_within(path, "/proc") || is_within(path, "/sys") || (is_within(path, "/dev") && path != "/dev/shm");
   return is_special || target.contains("{{") ? rights.deny_without_admin("the mount target " + target)
                                              : Result<>{};
-}
-
-// Returns the granted directory that contains the source. The shortest one is chosen, because the user may be
-// able to replace a longer one with a symbolic link.
-static Result<std::string> check_bind(const Rights& rights, const Mount& mount) {
-  const std::string source = clean_absolute_path(mount.source);
-  if (!mount.propagation.empty() && mount.propagation != "rprivate" && mount.propagation != "private")
-    return rights.deny_without_admin("the propagation " + mount.propagation + " of the bind mount " + source);
-  if (mount.source.contains("{{"))
-    return rights.deny_without_admin("a template in the bind mount " + mount.source);
-  for (const std::string& directory : rights.grants().binds)
-    if (is_within(source, directory)) return directory;
-  if (source == "/." || is_system_directory(source) || source.ends_with(".sock"))
-    return rights.deny_without_admin("the bind mount of " + mount.source);
-  return rights.deny("the bind mount of " + source, "bind", source);
 }
 
 static Result<> check_mount_on_host(const Rights& rights, const Mount& mount) {
@@ -162,17 +148,18 @@ static bool is_declared_by_stack(const Rights& rights, const Mount& mount) {
 // Returns the stack that must own the volume.
 static Result<std::string> check_named_volume(const Rights& rights, const Mount& mount) {
   // A slot is a number, so it cannot change the prefix of a name.
-  constexpr std::string_view kSlot = "{{.Task.Slot}}";
+  const bool has_slot = mount.source.ends_with(kSlotTemplate);
   std::string name = mount.source;
-  if (name.ends_with(kSlot)) name.replace(name.size() - kSlot.size(), kSlot.size(), "1");
+  if (has_slot) name.replace(name.size() - kSlotTemplate.size(), kSlotTemplate.size(), "1");
   if (name.contains("{{"))
     return rights.deny_without_admin("a template other than a final {{.Task.Slot}} in the volume " +
                                      mount.source);
 
-  if (const ClusterVolume* volume = rights.store().volume_by_name(name)) {
-    std::string stack = rights.stack_of_object(volume->labels, name);
-    if (rights.owns(stack)) return stack;
-    return rights.deny_without_admin("the stack has no volume " + name);
+  for (const auto& [id, volume] : rights.store().volumes) {
+    if (volume.is_removed || !names_volume(rights.store(), volume.name, mount.source)) continue;
+    std::string stack = rights.stack_of_object(volume.labels, volume.name);
+    if (!rights.owns(stack)) return rights.deny_without_admin("the stack has no volume " + volume.name);
+    if (!has_slot) return stack;
   }
   if (is_declared_by_stack(rights, mount)) return stack_of(mount.volume_labels);
   TRYV(check_new_name(rights, "volume", name, mount.volume_labels));

@@ -9,6 +9,7 @@
 #include "base/port_range.h"
 #include "base/text.h"
 #include "image/reference.h"
+#include "model/bind_grant.h"
 #include "model/task_options.h"
 
 namespace panal::access {
@@ -33,30 +34,18 @@ static Result<std::string> normalize_image(const std::string& value) {
   return name;
 }
 
-bool is_system_directory(const std::string& path) {
-  static constexpr std::string_view kWithContents[] = {"/bin/",
-                                                       "/boot/",
-                                                       "/dev/",
-                                                       "/etc/panal/",
-                                                       "/lib/",
-                                                       "/proc/",
-                                                       "/run/",
-                                                       "/sbin/",
-                                                       "/sys/",
-                                                       "/usr/bin/",
-                                                       "/usr/lib/",
-                                                       "/usr/sbin/",
-                                                       "/var/lib/docker/",
-                                                       "/var/lib/panal/",
-                                                       "/var/run/",
-                                                       "/var/spool/"};
-  // An application may have a directory of its own below these.
-  static constexpr std::string_view kWithoutContents[] = {"/home/", "/root/", "/usr/local/"};
-  const std::string directory = path.ends_with('/') ? path : path + "/";
-  const auto is_inside = [&directory](std::string_view system) { return system.starts_with(directory); };
-  const auto is_around = [&directory](std::string_view system) { return directory.starts_with(system); };
-  return std::ranges::any_of(kWithContents, is_inside) || std::ranges::any_of(kWithContents, is_around) ||
-         std::ranges::any_of(kWithoutContents, is_inside);
+static Result<std::string> normalize_bind(const std::string& value) {
+  BindGrant grant = BindGrant::parse(value);
+  grant.path = clean_absolute_path(grant.path);
+  const PathAccess limit = grantable_access(grant.path);
+  if (!value.starts_with('/') || BindGrant::parse(grant.path).path != grant.path ||
+      limit == PathAccess::kNone)
+    return fail(Code::kInvalid,
+                "expected an absolute directory that does not belong to the system, such as /srv/shop");
+  if (grant.access > limit)
+    return fail(Code::kInvalid,
+                "writing there would give the user control of the host: append :ro to permit only reading");
+  return grant.text();
 }
 
 // The errors say what is expected.
@@ -80,13 +69,10 @@ static Result<std::string> normalize_grant(std::string_view flag, const std::str
     return range->size() == 1 ? std::to_string(range->first)
                               : fmt::format("{}-{}", range->first, range->last);
   }
-  if (flag != "bind") return value;
-  std::string directory = clean_absolute_path(value);
-  if (value.starts_with('/') && directory != "/." && !is_system_directory(directory)) return directory;
-  return expected("an absolute directory that does not belong to the system, such as /srv/shop");
+  return flag == "bind" ? normalize_bind(value) : value;
 }
 
-Result<> normalize_user(ApiUser& user) {
+Result<> normalize_user(ApiUser& user, const std::set<std::string>& stored_binds) {
   if (!is_valid_name(user.name, 1) || user.name.size() > kMaxUserNameLength)
     return fail(Code::kInvalid, "a user's name has at most 64 letters, digits, dots, dashes and underscores");
   if (user.name == kSocketUser || user.name == kContainerUser || user.name == "create")
@@ -103,7 +89,8 @@ Result<> normalize_user(ApiUser& user) {
       return fail(Code::kInvalid,
                   fmt::format("--{} has no effect on the role {}", kind.flag, name_of(user.role)));
     for (const std::string& value : std::exchange(values, {})) {
-      const auto normalized = normalize_grant(kind.flag, value);
+      const bool is_stored = kind.flag == "bind" && stored_binds.contains(value);
+      const auto normalized = is_stored ? value : normalize_grant(kind.flag, value);
       if (!normalized)
         return fail(
             wrap(fmt::format("invalid --{} \"{}\"", kind.flag, value.substr(0, 64)), normalized.error()));
@@ -123,14 +110,19 @@ Result<> normalize_user(ApiUser& user) {
 }
 
 Result<> check_bind_grants(const UserDocument& users) {
-  std::map<std::string, std::string> owners;
+  std::map<std::string, std::string> owners, writers;
   for (const auto& [name, user] : users.users)
-    for (const std::string& directory : user.grants.binds) owners.emplace(directory + "/", name);
+    for (const std::string& text : user.grants.binds) {
+      const BindGrant grant = BindGrant::parse(text);
+      owners.emplace(grant.path + "/", name);
+      if (grant.access == PathAccess::kWrite) writers.emplace(grant.path + "/", name);
+    }
   // In sorted order, a directory is followed by those below it.
-  for (auto outer = owners.begin(); outer != owners.end(); ++outer)
-    if (const auto inner = std::next(outer); inner != owners.end() && inner->first.starts_with(outer->first))
+  for (const auto& [outer, writer] : writers)
+    if (const auto inner = owners.upper_bound(outer);
+        inner != owners.end() && inner->first.starts_with(outer))
       return fail(Code::kConflict, "the directory " + inner->first + " of user " + inner->second +
-                                       " lies below " + outer->first + " of user " + outer->second +
+                                       " lies below " + outer + " of user " + writer +
                                        ": grant separate directories, or the same one");
   return {};
 }

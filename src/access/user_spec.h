@@ -9,12 +9,10 @@ namespace panal::access {
 constexpr const char* kSocketUser = "socket";
 constexpr const char* kContainerUser = "panal.api";
 
-// Whether writing to this clean, absolute path gives control of a host.
-bool is_system_directory(const std::string& path);
-
-// Brings the grants into the one notation in which the policy compares them.
-Result<> normalize_user(ApiUser& user);
-// Fails if one user's directory lies below another's, who could replace it with a symbolic link.
+// Brings the grants into the one notation in which the policy compares them. Those in `stored_binds` pass, so
+// that a grant from an earlier release does not prevent other changes.
+Result<> normalize_user(ApiUser& user, const std::set<std::string>& stored_binds = {});
+// Fails if a granted path lies below a writable one, whose user could replace it with a symbolic link.
 Result<> check_bind_grants(const UserDocument& users);
 
 }  // namespace panal::access

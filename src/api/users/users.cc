@@ -7,6 +7,8 @@
 #include "base/json_path.h"
 #include "base/path.h"
 #include "io/user_certificates.h"
+#include "model/bind_grant.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -88,18 +90,30 @@ static Task<Result<>> confine_existing_binds(ApiDeps& deps) {
   co_return Result<>{};
 }
 
-// Covers the paths that this daemon's settings have moved, and those that symbolic links lead to.
-static Result<> check_binds_on_this_node(ApiDeps& deps, const ApiUser& user) {
+// Covers the paths that this daemon's settings have moved, those that symbolic links lead to, and the home
+// directories of accounts with SSH keys.
+static bool gives_control_of_this_node(ApiDeps& deps, const BindGrant& grant) {
+  HostFiles& files = deps.containers.host_files();
+  const std::string directory = files.real_path(grant.path).value_or(grant.path);
   std::vector<std::string> own_paths = deps.containers.read_api().full_sockets;
   own_paths.push_back(deps.system_info.data_root);
-  for (const std::string& granted : user.grants.binds) {
-    const std::string directory = deps.containers.host_files().real_path(granted).value_or(granted);
-    const auto overlaps = [&](const std::string& path) {
-      return is_within(path, directory) || is_within(directory, path);
-    };
-    if (access::is_system_directory(directory) || std::ranges::any_of(own_paths, overlaps))
+  const auto overlaps = [&](const std::string& path) {
+    return is_within(path, directory) || is_within(directory, path);
+  };
+  return grant.access > grantable_access(directory) || std::ranges::any_of(own_paths, overlaps) ||
+         files.exists(directory + "/.ssh");
+}
+
+static Result<> check_new_binds(ApiDeps& deps, const ApiUser& user,
+                                const std::set<std::string>& stored_binds) {
+  for (const std::string& text : user.grants.binds) {
+    if (stored_binds.contains(text)) continue;
+    const BindGrant grant = BindGrant::parse(text);
+    if (gives_control_of_this_node(deps, grant))
       return fail(Code::kInvalid,
-                  "invalid --bind \"" + granted + "\": it would give the user control of the host");
+                  "invalid --bind \"" + text + "\": it would give the user control of the host");
+    if (const ManagerPtr manager = deps.swarm.manager(); manager && grant.access == PathAccess::kRead)
+      TRYV(check_managers_support(manager->store(), "read-only grants", Release{0, 12, 0}));
   }
   return {};
 }
@@ -121,7 +135,7 @@ static Task<Result<>> handle_create_user(ApiDeps& deps, Call& call) {
   ApiUser user{decoded.name,         decoded.role, decoded.grants,      "",
                deps.loop.wall_now(), {},           decoded.server_names};
   CO_TRYV(access::normalize_user(user));
-  CO_TRYV(check_binds_on_this_node(deps, user));
+  CO_TRYV(check_new_binds(deps, user, /*stored_binds=*/{}));
   JsonObject response;
   CO_TRYV(co_await deps.users->edit([&](UserDocument& document) -> Result<> {
     if (document.users.contains(user.name))
@@ -143,9 +157,9 @@ static Task<Result<>> handle_update_user(ApiDeps& deps, Call& call) {
   CO_TRYV(co_await deps.users->edit([&](UserDocument& document) -> Result<> {
     TRY(ApiUser * user, find_user(document, call.arg()));
     user->role = decoded.role;
-    user->grants = decoded.grants;
-    TRYV(access::normalize_user(*user));
-    return check_binds_on_this_node(deps, *user);
+    const UserGrants stored = std::exchange(user->grants, decoded.grants);
+    TRYV(access::normalize_user(*user, stored.binds));
+    return check_new_binds(deps, *user, stored.binds);
   }));
   co_return co_await confine_existing_binds(deps);
 }
@@ -158,7 +172,8 @@ static Task<Result<>> handle_renew_user(ApiDeps& deps, Call& call) {
   CO_TRYV(co_await deps.users->edit([&](UserDocument& document) -> Result<> {
     TRY(ApiUser * user, find_user(document, call.arg()));
     if (const auto names = strings_at(request, {"ServerNames"}); !names.empty()) user->server_names = names;
-    TRYV(access::normalize_user(*user));
+    const UserGrants stored = user->grants;
+    TRYV(access::normalize_user(*user, stored.binds));
     TRY(response, issue_certificate(deps, document, *user, request));
     response["ServerNames"] = to_json(user->server_names);
     return {};

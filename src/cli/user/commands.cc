@@ -5,6 +5,7 @@
 
 #include "base/fd.h"
 #include "base/host_port.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
@@ -12,6 +13,7 @@
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "model/bind_grant.h"
 #include "model/users.h"
 
 namespace panal::cli {
@@ -106,6 +108,18 @@ Result<> parse_role(const Args& args, UserRole& role) {
   return fail(Code::kInvalid, "--role must be read, deploy or admin");
 }
 
+void warn_about_binds(const std::vector<std::string>& binds) {
+  for (const std::string& text : binds) {
+    BindGrant grant = BindGrant::parse(text);
+    grant.path = clean_absolute_path(grant.path);
+    if (needs_review(grant))
+      print_error(fmt::format(
+          "WARNING: the user can take control of a host that keeps its own {} in {}",
+          grant.access == PathAccess::kRead ? "keys or sockets" : "programs, settings, keys or sockets",
+          grant.path));
+  }
+}
+
 Result<int> create_user(Session& session) {
   const Args& args = session.args;
   ApiUser user{.name = args.positional[0]};
@@ -134,6 +148,7 @@ Result<int> create_user(Session& session) {
     TRY(const Json response, require_users(session.client.post("/panal/users/create", request)));
     TRYV(file.write(user.name, response, args.get_list("name")));
   }
+  warn_about_binds(args.get_list("bind"));
   if (args.get("output") != "-") print_escaped_line(user.name);
   return 0;
 }
@@ -168,6 +183,7 @@ Result<int> update_user(Session& session) {
     return fail(Code::kInvalid,
                 "without a stack, the role read sees all stacks: remove the user, or create another");
   TRYV(session.client.post(user_path(user.name) + "/update", to_json(user)));
+  warn_about_binds(args.get_list("bind-add"));
   print_escaped_line(user.name);
   return 0;
 }
@@ -244,7 +260,7 @@ Result<int> show_audit_log(Session& session) {
 constexpr Flag kUserRoleFlag[] = {
     {"role", 0, FlagType::kString, "What the user may do: read, deploy or admin"}};
 constexpr Flag kUserGrantFlags[] = {
-    {"bind", 0, FlagType::kStringList, "Host directory that the user's services may mount"},
+    {"bind", 0, FlagType::kStringList, "Host path that the user's services may mount, read-only as PATH:ro"},
     {"host", 0, FlagType::kCommaList,
      "Host name that the user may route, such as shop.example.org or *.example.org"},
     {"image", 0, FlagType::kCommaList,
@@ -254,8 +270,8 @@ constexpr Flag kUserGrantFlags[] = {
     {"stack", 0, FlagType::kCommaList,
      "Stack that the user may deploy, or to which the role read is limited"}};
 constexpr Flag kUserUpdateFlags[] = {
-    {"bind-add", 0, FlagType::kStringList, "Grant a host directory"},
-    {"bind-rm", 0, FlagType::kStringList, "Withdraw a host directory"},
+    {"bind-add", 0, FlagType::kStringList, "Grant a host path, read-only as PATH:ro"},
+    {"bind-rm", 0, FlagType::kStringList, "Withdraw a host path"},
     {"host-add", 0, FlagType::kCommaList, "Grant a host name"},
     {"host-rm", 0, FlagType::kCommaList, "Withdraw a host name"},
     {"image-add", 0, FlagType::kCommaList, "Grant an image repository"},

@@ -1,0 +1,63 @@
+"""Grants of paths on the host."""
+
+import os
+
+from access.base import ShopCase, bind, spec
+
+ONE_TASK = {"Mode": {"Replicated": {"Replicas": 1}}}
+
+
+class BindGrantTest(ShopCase):
+    def test_no_grant_or_advice_gives_control_of_the_host(self):
+        for path in ("/etc/passwd", "/etc/localtime", "/etc/cron.d", "/etc/ld.so.preload", "/etc/systemd/system", "/usr/local/bin", "/home/ana/.bashrc", "/var/lib/dpkg"):
+            with self.subTest(path):
+                self.assertIn("is not read-only; only the role admin", self.denial(spec("shop_web", bind(path))))
+                self.assertFails(self.update_user("--bind-add", path), "append :ro")
+        os.mkdir(self.directory + "/.ssh")
+        for path in ("/", "/etc", "/etc/shadow", "/root/.ssh", "/home/ana/.ssh/id_rsa", "/run", self.host.data_root, self.directory):
+            with self.subTest(path):
+                self.assertFails(self.update_user("--bind-add", path + ":ro"), "invalid --bind")
+        for path in ("/root/.ssh", "/etc/shop", "/home/ana"):
+            with self.subTest(path):
+                self.assertNotIn("--bind-add", self.denial(spec("shop_web", bind(path, ReadOnly=True))))
+        self.assertIn("WARNING", self.update_user("--bind-add", "/etc/shop").check().err)
+
+        reader = spec("shop_web", bind("/etc/passwd", ReadOnly=True))
+        self.assertRegex(self.denial(reader), "--bind-add /etc/passwd:ro$")
+        self.assertEqual(self.update_user("--bind-add", "/etc/passwd:ro").check().err, "")
+        self.accepted(self.user, reader)
+
+    def test_a_read_only_grant_permits_no_write(self):
+        uploads = self.directory + "/uploads"
+        self.update_user("--bind-add", self.directory + "/:ro").check()
+        self.assertEqual(self.user.api("GET", "/panal/whoami").json["Binds"], [self.directory + ":ro"])
+        for mount in (bind(uploads), bind(uploads, ReadOnly=True, BindOptions={"ReadOnlyNonRecursive": True})):
+            self.assertIn("is not read-only", self.denial(spec("shop_web", mount)))
+        self.assertIn("may not write", self.denial(spec("shop_web", bind(uploads, ReadOnly=True), labels={"panal.backup.binds": "/host"})))
+        self.accepted(self.user, spec("shop_web", bind(uploads, ReadOnly=True)) | ONE_TASK)
+        self.cluster.wait_tasks("shop_web", 1)
+        self.assertFails(self.user.docker("exec", "shop_web.1", "touch", "/host/file"), "Read-only file system")
+        self.assertFails(self.user.docker("cp", "ca.pem", "shop_web.1:/host/file"), "read-only")
+        self.assertEqual(os.listdir(uploads), [])
+
+        self.update_user("--bind-add", uploads).check()
+        self.accepted(self.user, spec("shop_writer", bind(uploads)))
+        self.assertFails(self.update_user("--bind-add", uploads + "/link:ro"), "lies below")
+
+    def test_a_grant_changes_neither_the_source_nor_the_backup_label(self):
+        uploads = self.directory + "/uploads"
+        service = spec("shop_web", bind(uploads), labels={"panal.backup.binds": uploads}) | ONE_TASK
+        self.update_user("--bind-add", self.directory).check()
+        self.accepted(self.host, service)
+        self.cluster.wait_tasks("shop_web", 1)
+        with self.subTest("inspect"):
+            container = self.host.inspect(self.cluster.containers("shop_web")[0][1])
+            self.assertEqual(container["Mounts"][0]["Source"], uploads)
+            self.assertEqual(container["HostConfig"]["Mounts"], [bind(uploads)])
+            self.assertEqual(self.docker("ps", "-q", "--no-trunc", "--filter", "volume=" + uploads).check().lines, [container["Id"]])
+
+        self.accepted(self.user, service)
+        self.accepted(self.user, spec("shop_web", bind(uploads), Labels={"panal.backup.binds": "/host"}))
+        self.assertIn("end the backups of " + uploads, self.denial(spec("shop_web", bind(uploads))))
+        self.assertIn("lists /srv/bank", self.denial(spec("shop_web", bind(uploads), labels={"panal.backup.binds": "/host,/srv/bank"})))
+        self.accepted(self.user, spec("shop_web"))
