@@ -37,6 +37,16 @@ class RegistryCommandsTest(PanalComposeCase):
         self.panal("pull", "app").check()
         self.assertNotEqual(self.host.inspect(app, "image")["Id"], first)
 
+    def test_run_prints_only_the_output_of_its_container(self) -> None:
+        image = f"{self.registry.name}/job:1"
+        self.docker("tag", "alpine", image).check()
+        self.docker("push", image).check()
+        self.define(pulled={"image": image}, built={"build": {"dockerfile_inline": "FROM alpine"}}, dependent={"image": "alpine", "depends_on": ["db"]},
+                    db={"image": "alpine", "command": "sleep 1000", "post_start": [{"command": "echo hook"}]})
+        for client, arguments in ((self.stock, "--pull always pulled"), (self.panal, "--pull always pulled"), (self.panal, "--quiet-build built"), (self.panal, "dependent")):
+            with self.subTest(client=client.__name__, arguments=arguments):
+                self.assertEqual(client("run", "--rm", "-T", *arguments.split(), "echo", "data").check().out, "data\n")
+
     def test_push_uploads_every_tag_of_a_built_service(self) -> None:
         repository = f"{self.registry.name}/pushed"
         self.define(app={"image": f"{repository}:1", "build": {"context": ".", "tags": [f"{repository}:extra"]}}, other={"image": f"{repository}:other"})

@@ -1,8 +1,10 @@
 // Implements `compose run`, which starts a one-off container of a service.
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cstdio>
 
+#include "base/fd.h"
 #include "base/text.h"
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/operations/converger.h"
@@ -146,6 +148,17 @@ Result<> start_dependencies(const CommandContext& ctx, const Project& project, c
   return wait_for_dependencies(ctx, project, service);
 }
 
+// Sends whatever `action` and its child processes print to standard error.
+Result<> with_stdout_on_stderr(const std::function<Result<>()>& action) {
+  const Fd original(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
+  if (!original || ::dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+    return fail(sys_error(errno, "redirect standard output"));
+  Result<> result = action();
+  std::fflush(stdout);
+  if (::dup2(original.get(), STDOUT_FILENO) < 0) return fail(sys_error(errno, "restore standard output"));
+  return result;
+}
+
 // Starts the container. With --detach, it prints the ID. Otherwise, it attaches through `panal start
 // --attach` and returns that command's exit code.
 Result<int> start_one_off(const CommandContext& ctx, const std::string& id) {
@@ -174,13 +187,16 @@ Result<int> run_command(CommandContext& ctx) {
   TRY(Project project, load_command_project(ctx, {name}));
   if (!project.find_service(name)) return fail(Code::kNotFound, "no such service: " + name);
   TRY(const ImageOptions images, image_options(args));
-  if (!args.get_bool("no-deps")) TRYV(start_dependencies(ctx, project, name, images));
 
   // This prepares only the image, networks and volumes. The one-off container is created below.
   Converger converger(
       ctx, project,
       {.services = {name}, .include_dependencies = false, .images = images, .create_containers = false});
-  TRYV(converger.create_resources());
+  // Standard output belongs to the container, but builds and the hooks of dependencies print there, too.
+  TRYV(with_stdout_on_stderr([&]() -> Result<> {
+    if (!args.get_bool("no-deps")) TRYV(start_dependencies(ctx, project, name, images));
+    return converger.create_resources();
+  }));
   YamlNode& service = project.model.at("services").at(name);
   TRYV(set_command(service, args, command));
   TRYV(apply_run_flags(service, ctx, project));

@@ -48,20 +48,6 @@ class ChildSignalGuard {
   std::vector<int> changed_;
 };
 
-// Removes the status line while another command draws on the terminal.
-class StatusLineGuard {
- public:
-  StatusLineGuard() : line_(set_status_line("")) {}
-  ~StatusLineGuard() {
-    if (!line_.empty()) set_status_line(line_);
-  }
-  StatusLineGuard(const StatusLineGuard&) = delete;
-  StatusLineGuard& operator=(const StatusLineGuard&) = delete;
-
- private:
-  std::string line_;
-};
-
 }  // namespace
 
 Result<int> run_cli(const Context& ctx, std::vector<std::string> args) {

@@ -4,6 +4,20 @@
 
 namespace panal::compose {
 
+// Removes the status line while another command draws on the terminal.
+class StatusLineGuard {
+ public:
+  StatusLineGuard() : line_(set_status_line("")) {}
+  ~StatusLineGuard() {
+    if (!line_.empty()) set_status_line(line_);
+  }
+  StatusLineGuard(const StatusLineGuard&) = delete;
+  StatusLineGuard& operator=(const StatusLineGuard&) = delete;
+
+ private:
+  std::string line_;
+};
+
 // Runs `panal ARGS...` in this process, prints its error and returns its exit code. The command must not
 // handle signals, change the terminal's mode or exit the process.
 Result<int> run_cli(const Context& ctx, std::vector<std::string> args);

@@ -230,20 +230,14 @@ Result<> pull_image(const Context& ctx, const Project& project, const std::strin
   }
   std::string platform = project.find_service(service)->text_of("platform");
   if (platform.empty()) platform = client::get_env("DOCKER_DEFAULT_PLATFORM");
-  const std::string failure = "failed to pull image " + image + " of service \"" + service + "\"";
-  // `panal pull --quiet` would still print the image's name.
-  if (is_quiet || ctx.progress != ProgressMode::kText) {
-    const auto pulled =
-        cli::pull_image(ctx.client, ctx.config, image, platform, /*all_tags=*/false, stdout, /*quiet=*/true);
-    if (!pulled) {
-      cli::print_error(pulled.error().message);
-      return fail(Code::kNotFound, failure);
-    }
-    if (ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pulled");
-    return {};
+  const StatusLineGuard status_line;
+  const auto pulled = cli::pull_image(ctx.client, ctx.config, image, platform, /*all_tags=*/false, stderr,
+                                      is_quiet || ctx.progress != ProgressMode::kText);
+  if (!pulled) {
+    cli::print_error(pulled.error().message);
+    return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
   }
-  TRY(const int code, run_cli(ctx, {"pull", "--platform=" + platform, "--", image}));
-  if (code) return fail(Code::kNotFound, failure);
+  if (ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pulled");
   return {};
 }
 
