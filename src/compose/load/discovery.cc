@@ -79,7 +79,8 @@ class FileFinder {
       if (add_files_in(dir)) return {};
       if (dir == "/") break;
     }
-    return fail(Code::kNotFound, "no configuration file provided: not found" + misnamed_file_hint());
+    return fail(Code::kNotFound, kNoComposeFile,
+                "no configuration file provided: not found" + misnamed_file_hint());
   }
 
   // Returns a hint if the working directory has a file with a nearly correct name, such as Docker-Compose.yml

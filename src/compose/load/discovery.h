@@ -14,6 +14,9 @@ struct ProjectFiles {
   std::vector<std::string> warnings;
 };
 
+// No Compose file is named, and no directory has a default one.
+inline constexpr ErrorReason kNoComposeFile{"no Compose file"};
+
 Result<ProjectFiles> discover_project_files(const LoadOptions& options, const ReadFile& read);
 
 // Adds the files' variables that `variables` does not have yet. A later file can use and override the

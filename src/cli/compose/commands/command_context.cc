@@ -9,6 +9,7 @@
 #include "cli/compose/swarm/removal.h"
 #include "client/swarm.h"
 #include "compose/dependencies.h"
+#include "compose/load/discovery.h"
 
 namespace panal::compose {
 
@@ -101,6 +102,7 @@ Result<ProjectState> load_project_state(const CommandContext& ctx) {
     out.project.name = ctx.load_options.name.empty() ? ctx.load_options.environment.at("COMPOSE_PROJECT_NAME")
                                                      : ctx.load_options.name;
     out.has_files = false;
+    if (!project.error().is(kNoComposeFile)) out.load_error = project.error();
   }
   TRY(out.containers, list_project_containers(ctx, out.project.name));
   if (out.containers.empty() && !ctx.args.get_bool("swarm")) warn_if_deployed_as_stack(ctx, out.project.name);

@@ -37,6 +37,7 @@ bool has_terminal();
 struct ProjectState {
   Project project;
   bool has_files = true;
+  std::optional<Error> load_error;  // set if `has_files` is false only because the files failed to load
   std::vector<ProjectContainer> containers;
 
   // Whether the container's service is no longer in the Compose files.

@@ -15,20 +15,31 @@
 #include "client/networks.h"
 #include "client/volumes.h"
 #include "compose/dependencies.h"
+#include "compose/plan/convert.h"
 
 namespace panal::compose {
 namespace {
 
 enum class Orphans { kSkip, kInclude };
 
+// Whether a command for the whole project leaves the container alone, because none of its service's profiles
+// is enabled. With -p and without -f, Docker Compose reads no file, and so acts on every profile.
+bool is_spared_by_profile(const CommandContext& ctx, const ProjectState& state,
+                          const ProjectContainer& container) {
+  if (!ctx.load_options.name.empty() && ctx.load_options.files.empty()) return false;
+  return state.project.defines_service(container.service) && !state.project.find_service(container.service);
+}
+
 // Returns the containers that a lifecycle command acts on. As in Compose, a command for the whole project
-// skips orphans, which are containers of services that the files no longer define, unless `orphans` includes
-// them.
+// skips inactive profiles, and orphans, which are containers of services that the files no longer define,
+// unless `orphans` includes them.
 Result<std::vector<ProjectContainer>> select_targets(const CommandContext& ctx, const ProjectState& state,
                                                      Orphans orphans = Orphans::kSkip) {
   TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
   if (orphans == Orphans::kSkip && ctx.args.positional.empty())
-    std::erase_if(containers, [&](const ProjectContainer& container) { return state.is_orphan(container); });
+    std::erase_if(containers, [&](const ProjectContainer& container) {
+      return state.is_orphan(container) || is_spared_by_profile(ctx, state, container);
+    });
   return containers;
 }
 
@@ -68,13 +79,25 @@ Result<> remove_images(const Context& ctx, const Project& project, const std::ve
   return {};
 }
 
-// Removes the networks or volumes that have the project's label. This works without a Compose file, and it
-// keeps external resources. A failed removal is only a warning.
+// Whether `section` of the active model defines a resource with this name, and no entry calls it external.
+bool manages_resource(const Project& project, std::string_view section, const std::string& name) {
+  bool is_defined = false;
+  for (const YamlEntry& resource : project.section(section).entries) {
+    if (resource.value.text_of("name") != name) continue;
+    if (is_enabled(resource.value, "external")) return false;
+    is_defined = true;
+  }
+  return is_defined;
+}
+
+// Removes the networks or volumes that the project has created and still manages. The label alone decides
+// only without a Compose file. A failed removal is only a warning.
 template <class Api>
-Result<> remove_labeled(const Context& ctx, const Api& api, const std::string& kind,
-                        const std::string& project) {
-  TRY(const auto resources, api.list(project_filter(project)));
+Result<> remove_resources(const Context& ctx, const ProjectState& state, const Api& api,
+                          const std::string& kind, std::string_view section) {
+  TRY(const auto resources, api.list(project_filter(state.project.name)));
   for (const auto& resource : resources) {
+    if (state.has_files && !manages_resource(state.project, section, resource.name)) continue;
     if (const auto removed = ignore_not_found(api.remove(resource.name)))
       ctx.report(kind, resource.name, "Removed");
     else
@@ -83,8 +106,22 @@ Result<> remove_labeled(const Context& ctx, const Api& api, const std::string& k
   return {};
 }
 
-AnonymousVolumes anonymous_volumes_flag(const Args& args) {
-  return args.get_bool("volumes") ? AnonymousVolumes::kRemove : AnonymousVolumes::kKeep;
+// --volumes deletes the anonymous volumes only of active services and of those on the command line.
+Result<> remove_targets(const CommandContext& ctx, const ProjectState& state,
+                        const std::vector<ProjectContainer>& containers) {
+  return for_each_parallel(ctx, containers, [&](const ProjectContainer& container) {
+    const bool is_selected =
+        !state.has_files || !ctx.args.positional.empty() || state.project.find_service(container.service);
+    return remove_container(
+        ctx, container,
+        is_selected && ctx.args.get_bool("volumes") ? AnonymousVolumes::kRemove : AnonymousVolumes::kKeep);
+  });
+}
+
+// Only the files say which volumes the user wants to keep.
+Result<> check_volumes_known(const Args& args, const ProjectState& state) {
+  if (!state.load_error || !args.get_bool("volumes")) return {};
+  return fail(wrap("--volumes needs the Compose files, which failed to load", *state.load_error));
 }
 
 // Whether the container's service depends on one of `services` with `restart: true`.
@@ -124,21 +161,27 @@ Result<int> down_command(CommandContext& ctx) {
   const std::string rmi = args.get("rmi");
   if (!rmi.empty() && rmi != "all" && rmi != "local")
     return fail(Code::kInvalid, "invalid value for --rmi: \"" + rmi + "\"");
+  TRYV(check_volumes_known(args, state));
   TRY(std::vector<ProjectContainer> containers, select_targets(ctx, state));
-  // For the whole project, --remove-orphans decides whether orphans and one-off containers are included.
-  if (args.positional.empty()) {
+  // For the whole project, --remove-orphans adds orphans and one-off containers.
+  if (args.positional.empty() && args.get_bool("remove-orphans")) {
     containers = state.containers;
     std::erase_if(containers, [&](const ProjectContainer& container) {
-      return (container.is_one_off || state.is_orphan(container)) && !args.get_bool("remove-orphans");
+      return is_spared_by_profile(ctx, state, container) && (!container.is_one_off || container.is_active());
     });
   }
   TRYV(stop_dependents_first(ctx, state.project, containers, stop_options(args)));
-  TRYV(remove_containers(ctx, containers, anonymous_volumes_flag(args)));
+  TRYV(remove_targets(ctx, state, containers));
+  if (!rmi.empty() && !state.has_files) warn("--rmi needs a Compose file, so no image was removed");
   if (!rmi.empty()) TRYV(remove_images(ctx, state.project, args.positional, rmi));
   // Networks and volumes are removed only together with the whole project.
   if (!args.positional.empty()) return 0;
-  TRYV(remove_labeled(ctx, ctx.client.networks(), "Network", state.project.name));
-  if (args.get_bool("volumes")) TRYV(remove_labeled(ctx, ctx.client.volumes(), "Volume", state.project.name));
+  if (state.load_error) {
+    warn("the networks were kept, because the Compose files failed to load: " + state.load_error->message);
+    return 0;
+  }
+  TRYV(remove_resources(ctx, state, ctx.client.networks(), "Network", "networks"));
+  if (args.get_bool("volumes")) TRYV(remove_resources(ctx, state, ctx.client.volumes(), "Volume", "volumes"));
   return 0;
 }
 
@@ -218,6 +261,7 @@ Result<int> unpause_command(CommandContext& ctx) {
 
 Result<int> rm_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
+  TRYV(check_volumes_known(ctx.args, state));
   TRY(std::vector<ProjectContainer> containers, select_targets(ctx, state));
   if (ctx.args.get_bool("stop")) {
     TRYV(stop_dependents_first(ctx, state.project, containers, {}));
@@ -238,7 +282,7 @@ Result<int> rm_command(CommandContext& ctx) {
     const int confirmation = std::getchar();
     if (confirmation != 'y' && confirmation != 'Y') return 0;
   }
-  TRYV(remove_containers(ctx, containers, anonymous_volumes_flag(ctx.args)));
+  TRYV(remove_targets(ctx, state, containers));
   return 0;
 }
 

@@ -117,10 +117,9 @@ Result<> remove_container(const Context& ctx, const ProjectContainer& container,
   return {};
 }
 
-Result<> remove_containers(const Context& ctx, const std::vector<ProjectContainer>& containers,
-                           AnonymousVolumes volumes) {
+Result<> remove_containers(const Context& ctx, const std::vector<ProjectContainer>& containers) {
   return for_each_parallel(ctx, containers, [&](const ProjectContainer& container) {
-    return remove_container(ctx, container, volumes);
+    return remove_container(ctx, container, AnonymousVolumes::kKeep);
   });
 }
 

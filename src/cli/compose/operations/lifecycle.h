@@ -21,8 +21,7 @@ enum class AnonymousVolumes { kKeep, kRemove };
 // Removes a container, and kills it first if it is running.
 Result<> remove_container(const Context& ctx, const ProjectContainer& container,
                           AnonymousVolumes volumes = AnonymousVolumes::kKeep);
-Result<> remove_containers(const Context& ctx, const std::vector<ProjectContainer>& containers,
-                           AnonymousVolumes volumes = AnonymousVolumes::kKeep);
+Result<> remove_containers(const Context& ctx, const std::vector<ProjectContainer>& containers);
 
 Result<> copy_into_container(const Context& ctx, const std::string& id,
                              const std::vector<InjectedFile>& files);
