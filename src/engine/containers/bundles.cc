@@ -63,6 +63,21 @@ static Task<Result<>> add_security(const ContainerHost& host, const Container& c
   co_return Result<>{};
 }
 
+// Replaces a symlink or a file at /dev, /proc or /sys with a directory. crun before 1.28 follows a link at
+// /dev out of the container (CVE-2026-47766). The init layer is not enough: BuildKit's steps have none, that
+// of an earlier release keeps the image's link, and the writable layer lies above it.
+static Result<> ensure_kernel_mount_points(const ContainerHost& host, const Container& c) {
+  const std::string root = host.paths.merged(c);
+  for (const char* directory : {"/dev", "/proc", "/sys"}) {
+    const auto info = host.files.stat(root + directory, HostFiles::Symlink::kNoFollow);
+    if (!info && info.error().code != Code::kNotFound) return fail(info.error());
+    if (!info || info->is_directory()) continue;  // The runtime creates a missing one.
+    TRYV(host.files.remove_file(root + directory));
+    TRYV(host.layers.make_dir_in_root(root, directory, host.id_mapping(c)));
+  }
+  return {};
+}
+
 // Has the runtime create the init process, which does not run yet, and records its PID in the draft.
 static Task<Result<>> create_process(const ContainerHost& host, std::unique_ptr<Conmon> conmon,
                                      RuntimeCreateOptions options, Container& draft) {
@@ -139,6 +154,7 @@ Result<> Bundles::adapt_to_host(Container& draft) {
 // Resolves the user, mounts the mount sources, creates the working directory and locates the files for /etc.
 Task<Result<>> Bundles::set_up_files(LivePtr live, const Container& draft, OciInputs& inputs) {
   inputs.rootfs = host_.paths.merged(draft);
+  CO_TRYV(ensure_kernel_mount_points(host_, draft));
   CO_TRY(inputs.user, host_.resolve_user_in_root(inputs.rootfs, draft.config.user, draft.host.group_add));
   CO_TRYV(co_await deps_.mounts.set_up(live));
   if (const std::string& dir = draft.config.working_dir; !dir.empty())

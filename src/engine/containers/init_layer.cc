@@ -72,7 +72,8 @@ Result<> link_init_layer(HostFiles& files, const std::string& store,
   std::vector<Entry> entries = {{"", {}}, {"/.dockerenv", kFile}};
   std::string name;
   for (const std::string directory : {"/dev", "/etc", "/proc", "/sys"}) {
-    const Attributes found = attributes_in_image(files, image_layers, directory);
+    Attributes found = attributes_in_image(files, image_layers, directory);
+    if (S_ISLNK(found.mode) && directory != "/etc") found = {};
     // The layer is named after these modes and owners, so images that agree on them share it.
     name += fmt::format("{}{:o}.{}.{}", name.empty() ? "" : "-", found.mode, found.uid, found.gid);
     if (S_ISLNK(found.mode)) continue;  // a directory would hide everything that the link leads to
