@@ -41,6 +41,8 @@ std::string default_apparmor_profile(const std::string& daemon_profile) {
   out += "  ptrace (trace, read, tracedby, readby) peer=" + profile_name + ",\n";
   out += "  ptrace (tracedby, readby) peer=unconfined,\n\n";
   out += "  deny mount,\n";
+  // Seccomp denies these families too, but cannot read the arguments of socketcall().
+  out += "  deny network alg,\n  deny network vsock,\n";
   // In /proc, a container may write only to the process directories and to the shared memory limits of its
   // own namespace.
   // The permission letters are r (read), w (write), k (lock), l (link) and x (execute).

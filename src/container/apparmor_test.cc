@@ -44,6 +44,12 @@ static bool is_denied(const std::string& profile, const std::string& path, char 
   return false;
 }
 
+TEST_CASE("AppArmor: the default profile denies the socket families that seccomp denies") {
+  const std::string profile = default_apparmor_profile("unconfined");
+  CHECK(profile.contains("\n  deny network alg,\n"));
+  CHECK(profile.contains("\n  deny network vsock,\n"));
+}
+
 TEST_CASE("AppArmor: the default profile denies access to host settings") {
   const std::string profile = default_apparmor_profile("unconfined");
   for (const auto* path :

@@ -44,8 +44,11 @@ Task<Result<>> ensure_apparmor_profile(AsioLoop& loop, std::string profile) {
   const std::string label = read_file("/proc/self/attr/current", 4096).value_or("unconfined");
   // The label has the form "panald (enforce)".
   const std::string daemon_profile(trim(label.substr(0, label.find(" ("))));
+  // Without an ABI, a mainline kernel enforces network rules only if the distribution pins one. Docker's
+  // profile names the same.
+  const std::string abi = exists("/etc/apparmor.d/abi/3.0") ? "abi <abi/3.0>,\n" : "";
   // -K skips the profile cache, and -r loads or replaces the profile, which the parser reads from stdin.
-  auto result = co_await run_program(loop, {kParser, "-Kr"}, default_apparmor_profile(daemon_profile));
+  auto result = co_await run_program(loop, {kParser, "-Kr"}, abi + default_apparmor_profile(daemon_profile));
   if (result && result->status != 0) result = fail(Code::kInternal, std::string(trim(result->err)));
   if (!result)
     co_return fail(Code::kInternal, "AppArmor enabled on system but the " + profile +
