@@ -317,6 +317,10 @@ TEST_CASE("traefik labels: a failed router that may guard the routers of other s
     CHECK_MESSAGE(rejection(with_router(rule, sso).back(), {front}) == "", rule);
   }
   CHECK(served_by(with_router("PathPrefix(`/admin`)", sso), "http:a.org", "/") == "front site");
+  for (const std::string& rule :
+       {std::string(1000, '!') + "Host(`a.org`)", "Host(" + std::string(1 << 18, ' ') + "`a.org`)",
+        std::string("HostRegexp(`(a+)+`) && Path(`/`)")})
+    CHECK(served_by(with_router(rule, sso), "http:a.org", "/") == "503");
   const RouteLabels noop = {{"routers.guard.service", "noop@internal"}};
   CHECK(served_by(with_router("Path(`/admin`) && !Query(`a`)", noop), "http:a.org", "/admin") == "503");
 

@@ -21,6 +21,21 @@ static TraefikEntryPoint::Port entry_port_of(std::string address) {
                          : TraefikEntryPoint::Port::kOther;
 }
 
+// Returns the definitions from Traefik's files as labels. Unlike in a label, a router's name may have dots.
+// They become colons, so that the router keeps its rule.
+static TraefikOptions file_definitions_as_labels(const TraefikOptions& options) {
+  TraefikOptions definitions = traefik_options_below(options, "http."), labels;
+  std::vector<std::string> dotted_names;
+  for (const auto& [key, value] : traefik_options_below(definitions, "routers."))
+    if (glob_match("*.*.rule", key)) dotted_names.push_back(key.substr(0, key.rfind('.')));
+  std::ranges::sort(dotted_names, std::greater());  // "a.b.c" takes its options before "a.b".
+  for (const std::string& name : dotted_names)
+    for (const auto& [key, value] : take_traefik_options_below(definitions, "routers." + name + "."))
+      labels[fmt::format("traefik.http.routers.{}.{}", join(split(name, '.'), ":"), key)] = value;
+  for (const auto& [key, value] : definitions) labels["traefik.http." + key] = value;
+  return labels;
+}
+
 TraefikInstance::TraefikInstance(const TraefikOptions& options)
     : options_(options), own_labels_(group_traefik_labels(options)) {
   std::vector<std::string> all;
@@ -37,11 +52,7 @@ TraefikInstance::TraefikInstance(const TraefikOptions& options)
       default_entry_points_.push_back(name);
   }
   if (default_entry_points_.empty()) default_entry_points_ = std::move(all);
-
-  TraefikOptions as_labels;
-  for (const auto& [key, value] : traefik_options_below(options, "http."))
-    as_labels["traefik.http." + key] = value;
-  files_ = group_traefik_labels(as_labels);
+  files_ = group_traefik_labels(file_definitions_as_labels(options));
 }
 
 std::string qualify_file_references(const std::string& list) {

@@ -68,6 +68,19 @@ static bool add_to_group(const std::string& key, const std::string& value, std::
   return group[name].emplace(key.substr(dot + 1), value).second;
 }
 
+// Traefik accepts any name, and the router may guard a path. So a router with an unsupported name gets a
+// substitute, and an unsupported option that closes it.
+static void add_misnamed_router(const std::string& key, const std::string& value, TraefikLabels& labels) {
+  constexpr std::string_view kPrefix = "http.routers.";
+  const size_t dot = key.find('.', kPrefix.size());
+  if (!key.starts_with(kPrefix) || dot == std::string::npos) return;
+  const std::string name = key.substr(kPrefix.size(), dot - kPrefix.size());
+  if (labels.routers.contains(name)) return;
+  TraefikOptions& router =
+      labels.routers["unsupported-name-" + std::to_string(std::hash<std::string>()(name))];
+  router.insert({{key.substr(dot + 1), value}, {"name=" + name, "true"}});
+}
+
 // Returns true if the value of a constraint label or a tag, which selects one of several Traefik instances,
 // names a public one. Only the customary names are known, and any other may stand for an instance that
 // listens on a private address.
@@ -99,6 +112,7 @@ TraefikLabels group_traefik_labels(const std::map<std::string, std::string>& lab
     } else if (!std::ranges::count(kHints, key) && !add_to_group(key, value, "http.routers.", out.routers) &&
                !add_to_group(key, value, "http.services.", out.services) &&
                !add_to_group(key, value, "http.middlewares.", out.middlewares)) {
+      add_misnamed_router(key, value, out);
       const bool is_read =
           key.starts_with("http.") || key.starts_with("docker.") || key.starts_with("swarm.");
       (is_read ? out.error : out.foreign_error) =

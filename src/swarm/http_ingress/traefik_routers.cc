@@ -264,7 +264,8 @@ static bool may_guard_other_sources(const ParsedRouter& router, const RouteMatch
     case RuleGap::kNone:
       return router.has_known_schemes || router.may_restrict;
     case RuleGap::kHosts:  // A rule for whole hosts would leave nothing to another router of those hosts.
-      return router.may_restrict && (match.path != "/" || router.route.has_explicit_priority);
+      return router.may_restrict && (match.path != "/" || match.kind == PathMatch::kExact ||
+                                     !match.conditions.empty() || router.route.has_explicit_priority);
     case RuleGap::kConditions:
       return router.may_restrict;
     case RuleGap::kSyntax:  // Traefik disables such a router, too.

@@ -17,6 +17,16 @@ constexpr size_t kMaxMatchConditions =
 constexpr size_t kMaxQueryBytes = 256;
 constexpr int kMaxRuleDepth = 16;
 
+// Traefik accepts a rule over the limits above, so the parser goes on to estimate its requests. Beyond these
+// limits, the estimate grows to every request.
+constexpr size_t kMaxEstimatedBytes = 128 << 10;
+constexpr size_t kMaxEstimatedMatches = 1024;
+constexpr size_t kMaxEstimatedPairs = 16 << 10;  // of all conjunctions together
+constexpr int kMaxEstimatedDepth = 128;
+
+constexpr const char* kTooComplexText = "the rule is too complex";
+constexpr ErrorReason kRuleTooDeep{"the rule is nested too deeply"};
+
 using RuleMatches = std::vector<RouteMatch>;  // A request matches if any of them does.
 using ConditionKind = RouteCondition::Kind;
 
@@ -112,22 +122,47 @@ Result<RouteMatch> match_if_regex(ConditionKind kind, std::string regex, std::st
   return match_if(kind, std::move(regex), std::move(header));
 }
 
-// A recursive descent parser. It fails on a syntax error, and continues after an unsupported matcher. It
-// moves each negation down to the matchers.
+// Keeps only the hosts and literal paths, because the proxy tries matches with conditions one after the
+// other.
+void drop_conditions(RuleMatches& matches) {
+  for (RouteMatch& match : matches)
+    std::erase_if(match.conditions,
+                  [](const RouteCondition& c) { return c.kind != ConditionKind::kHost || c.is_negated; });
+  matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
+}
+
+// Removes what Go ignores before a token.
+std::string_view skip_blanks_and_comments(std::string_view text) {
+  for (text = trim(text); text.starts_with("//") || text.starts_with("/*"); text = trim(text)) {
+    const std::string_view terminator = text[1] == '/' ? "\n" : "*/";
+    const size_t end = text.find(terminator, 2);
+    if (end == std::string_view::npos) return text[1] == '/' ? std::string_view() : text;
+    text.remove_prefix(end + terminator.size());
+  }
+  return text;
+}
+
+// A recursive descent parser for the Go expressions that Traefik accepts. It fails on a syntax error, and
+// continues after an unsupported matcher or an exceeded limit. It moves each negation down to the matchers.
 class TraefikRuleParser {
  public:
   TraefikRuleParser(std::string_view text, std::string_view syntax) : rest_(text), syntax_(syntax) {}
 
   TraefikRule parse() {
-    auto matches = rest_.size() <= kMaxRuleBytes ? parse_alternatives(0, false) : too_complex();
-    if (matches && !trim(rest_).empty()) matches = syntax_error();
+    if (rest_.size() > kMaxEstimatedBytes) return {{every_request()}, kTooComplexText, RuleGap::kConditions};
+    if (rest_.size() > kMaxRuleBytes) exceed_limit();
+    consume("\xef\xbb\xbf");  // a byte order mark
+    auto matches = parse_alternatives(0, false);
+    if (!matches && matches.error().is(kRuleTooDeep))
+      return {{every_request()}, kTooComplexText, RuleGap::kConditions};
+    if (matches && !skip_blanks_and_comments(rest_).empty()) matches = syntax_error();
     if (matches && matches->empty()) matches = fail(Code::kInvalid, "the rule matches no request");
     if (!matches) return {{every_request()}, matches.error().message, RuleGap::kSyntax};
+    if (is_too_complex_) drop_conditions(*matches);
     return {std::move(*matches), unsupported_, gap_};
   }
 
  private:
-  static Result<RuleMatches> too_complex() { return fail(Code::kInvalid, "the rule is too complex"); }
   std::unexpected<Error> syntax_error() const {
     return fail(Code::kInvalid, "the rule has a syntax error at " + quote_label_text(rest_));
   }
@@ -137,25 +172,40 @@ class TraefikRuleParser {
     if (unsupported_.empty()) unsupported_ = reason;
     return {every_request()};
   }
+  void exceed_limit() {
+    is_too_complex_ = true;
+    unsupported(RuleGap::kConditions, kTooComplexText);
+  }
   bool consume(std::string_view token) {
-    rest_ = trim(rest_);
+    rest_ = skip_blanks_and_comments(rest_);
     if (!rest_.starts_with(token)) return false;
     rest_.remove_prefix(token.size());
     return true;
   }
 
-  // Returns the requests that match both operands, or either of them.
-  static Result<RuleMatches> combine(RuleMatches a, const RuleMatches& b, bool needs_both) {
-    if ((needs_both ? a.size() * b.size() : a.size() + b.size()) > kMaxRuleMatches) return too_complex();
+  // Returns the requests that match both operands, or either of them. Over a limit, it may return more.
+  RuleMatches combine(RuleMatches a, const RuleMatches& b, bool needs_both) {
+    const size_t count = needs_both ? a.size() * b.size() : a.size() + b.size();
+    if (count > kMaxRuleMatches) exceed_limit();
     if (!needs_both) {
+      if (count > kMaxEstimatedMatches) return {every_request()};
       a.insert(a.end(), b.begin(), b.end());
       return a;
     }
+    if (count > std::min(kMaxEstimatedMatches, pairs_left_)) {
+      // Each operand includes the result. One that names its hosts closes no other site.
+      if (std::ranges::count(b, "", &RouteMatch::host) == 0) return b;
+      return a;
+    }
+    if (is_too_complex_) pairs_left_ -= count;
     RuleMatches all;
     for (const RouteMatch& first : a)
       for (const RouteMatch& second : b) {
-        if (first.conditions.size() + second.conditions.size() > kMaxMatchConditions) return too_complex();
-        if (auto both = intersect_matches(first, second)) all.push_back(std::move(*both));
+        if (first.conditions.size() + second.conditions.size() > kMaxMatchConditions) exceed_limit();
+        auto both = intersect_matches(first, second);
+        if (!both) continue;
+        both->conditions.resize(std::min(both->conditions.size(), kMaxMatchConditions));
+        all.push_back(std::move(*both));
       }
     return all;
   }
@@ -164,7 +214,7 @@ class TraefikRuleParser {
     TRY(RuleMatches matches, parse_conjunction(depth, negates));
     while (consume("||")) {
       TRY(const RuleMatches next, parse_conjunction(depth, negates));
-      TRY(matches, combine(std::move(matches), next, /*needs_both=*/negates));
+      matches = combine(std::move(matches), next, /*needs_both=*/negates);
     }
     return matches;
   }
@@ -173,13 +223,14 @@ class TraefikRuleParser {
     TRY(RuleMatches matches, parse_operand(depth, negates));
     while (consume("&&")) {
       TRY(const RuleMatches next, parse_operand(depth, negates));
-      TRY(matches, combine(std::move(matches), next, /*needs_both=*/!negates));
+      matches = combine(std::move(matches), next, /*needs_both=*/!negates);
     }
     return matches;
   }
 
   Result<RuleMatches> parse_operand(int depth, bool negates) {
-    if (depth > kMaxRuleDepth) return too_complex();
+    if (depth > kMaxEstimatedDepth) return fail(Code::kInvalid, kRuleTooDeep, kTooComplexText);
+    if (depth > kMaxRuleDepth) exceed_limit();
     if (consume("!")) return parse_operand(depth + 1, !negates);
     if (!consume("(")) return parse_matcher(negates);
     TRY(RuleMatches inner, parse_alternatives(depth + 1, negates));
@@ -190,7 +241,7 @@ class TraefikRuleParser {
   // Parses a call such as Host(`a`, `b`). Its arguments are alternatives, except for those of a header or a
   // query.
   Result<RuleMatches> parse_matcher(bool negates) {
-    const std::string written(trim(rest_.substr(0, rest_.find('('))));
+    const std::string written(trim(rest_.substr(0, rest_.find_first_of("(/"))));
     if (written.empty() || !is_alphanumeric_or(written, "") || !consume(written) || !consume("("))
       return syntax_error();
     if (consume(")"))
@@ -198,10 +249,17 @@ class TraefikRuleParser {
                          quote_label_text(written) +
                              " has no argument; in a shell, put a label with backticks in single quotes");
     std::vector<std::string> arguments;
-    do {
-      TRY(arguments.emplace_back(), parse_string());
-    } while (consume(","));
-    if (!consume(")")) return syntax_error();
+    bool has_escape = false;
+    for (bool is_closed = false; !is_closed;) {
+      TRY(arguments.emplace_back(), parse_string(has_escape));
+      consume("...");
+      const bool has_comma = consume(",");
+      is_closed = consume(")");
+      if (!has_comma && !is_closed) return syntax_error();
+    }
+    if (has_escape)
+      return unsupported(RuleGap::kConditions,
+                         quote_label_text(written) + " has an unsupported escape sequence: use backticks");
 
     const std::string name = lower(written);
     std::string header;
@@ -224,25 +282,28 @@ class TraefikRuleParser {
       const RuleMatches next = !match    ? unsupported(gap, match.error().message)
                                : negates ? negated(*match)
                                          : RuleMatches{*match};
-      TRY(matches, combine(std::move(matches), next, /*needs_both=*/negates));
+      matches = combine(std::move(matches), next, /*needs_both=*/negates);
     }
     return matches;
   }
 
-  Result<std::string> parse_string() {
+  // Sets `has_escape` if it leaves one of Go's escape sequences undecoded.
+  Result<std::string> parse_string(bool& has_escape) {
     const char quote = consume("`") ? '`' : consume("\"") ? '"' : '\0';
-    const size_t end = rest_.find(quote);
-    if (quote == '\0' || end == std::string_view::npos) return syntax_error();
     std::string text;
-    for (size_t i = 0; i < end; ++i) {
-      // In double quotes, Go reads two backslashes as one.
-      const bool is_escape = quote == '"' && rest_[i] == '\\';
-      if (is_escape && rest_[i + 1] != '\\') return syntax_error();
-      if (is_escape) ++i;
+    for (size_t i = 0; quote != '\0' && i < rest_.size(); ++i) {
+      if (rest_[i] == quote) {
+        rest_.remove_prefix(i + 1);
+        return text;
+      }
+      if (quote == '"' && rest_[i] == '\\') {
+        ++i;
+        if (i == rest_.size() || !std::string_view("\\\"abfnrtvxuU0123").contains(rest_[i])) break;
+        has_escape |= rest_[i] != '\\';
+      }
       text += rest_[i];
     }
-    rest_.remove_prefix(end + 1);
-    return text;
+    return syntax_error();
   }
 
   Result<RouteMatch> match_of(const std::string& matcher, const std::string& argument) const {
@@ -287,6 +348,8 @@ class TraefikRuleParser {
   const std::string_view syntax_;
   std::string unsupported_;  // the first reason
   RuleGap gap_ = RuleGap::kNone;
+  bool is_too_complex_ = false;
+  size_t pairs_left_ = kMaxEstimatedPairs;
 };
 
 }  // namespace
