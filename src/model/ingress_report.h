@@ -2,6 +2,7 @@
 // `panal doctor` and the web UI all show this report.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,10 @@ struct RouteReport {
   std::vector<std::string> warnings =
       {};                     // about options that are ignored, or work differently than in Traefik
   uint64_t restrictions = 0;  // its allowlists, passwords and forward authentications; only in a preview
-  bool is_rejected = false;   // IngressReport::rejected_routes has the error. Not in the JSON.
+  // Only in a preview. For each scheme that it serves, a digest of each way in which it keeps requests from
+  // the tasks. They are comparable only between previews of one daemon.
+  std::map<std::string, std::vector<std::string>> guards = {};
+  bool is_rejected = false;  // IngressReport::rejected_routes has the error. Not in the JSON.
 };
 
 // A node whose proxy does not run or is outdated.
@@ -63,6 +67,7 @@ void fields(A& a, RouteReport& route) {
   a("CertificateError", route.certificate_error);
   a.opt("Warnings", route.warnings);
   a.opt("Restrictions", route.restrictions);
+  a.opt("Guards", route.guards);
 }
 template <class A>
 void fields(A& a, ProxyReport& proxy) {

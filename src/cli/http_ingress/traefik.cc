@@ -10,6 +10,7 @@
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
 #include "cli/http_ingress/traefik_import.h"
+#include "cli/http_ingress/traefik_keys.h"
 #include "client/ingress.h"
 #include "client/swarm.h"
 
@@ -38,6 +39,11 @@ constexpr Flag kTraefikFlags[] = {
     {"unset", 0, FlagType::kStringList, "Remove a stored option of Traefik, or a section of them"},
 };
 
+void set_running_error(TraefikImport& stored, std::string message) {
+  stored.running_error = std::move(message);
+  stored.notes.push_back("WARNING: " + stored.running_error);
+}
+
 // Traefik may have changed since its configuration was stored, so the sites are compared with what it has
 // now.
 void add_running_traefik(const TraefikFinder& finder, const std::string& name, TraefikImport& stored) {
@@ -45,13 +51,16 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
   if (traefik && traefik->container_id.empty()) return;  // Without a task, it protects no site.
   auto running = traefik ? import_traefik(finder, *traefik) : fail(traefik.error());
   if (!running || !running->is_complete()) {
-    stored.running_error = fmt::format(
-        "failed to read the configuration of {}, which may protect a site that the stored one would open: {}",
-        name, running ? running->notes.front() : running.error().message);
-    stored.notes.push_back("WARNING: " + stored.running_error);
+    set_running_error(stored, fmt::format("failed to read the configuration of {}, which may protect a site "
+                                          "that the stored one would open: {}",
+                                          name, running ? running->notes.front() : running.error().message));
     return;
   }
   stored.running_options = stored_traefik_options(running->options);
+  // The user sets these to accept a limit of the proxy, and they admit no further client.
+  for (const auto& [key, value] : stored.options)
+    if (glob_match("*serverstransport*.insecureskipverify", key)) stored.running_options[key] = value;
+  stored.has_drifted = stored.running_options != stored.options;
   stored.certificates = std::move(running->certificates);
 }
 
@@ -68,6 +77,10 @@ Result<TraefikImport> read_traefik(const Session& session, const IngressSettings
   if (name.empty() && (candidates.size() != 1 || (!stored.options.empty() && stored.is_complete()))) {
     if (candidates.size() == 1 && (!current.traefik_labels || !session.args.positional.empty()))
       add_running_traefik(finder, candidates.front(), stored);
+    if (candidates.size() > 1 && !current.traefik_labels && !stored.options.empty())
+      set_running_error(
+          stored, "each of " + join(candidates, " and ") +
+                      " may protect a site that the stored configuration would open: choose one with --from");
     if (!candidates.empty() && (stored.options.empty() || stored.options != stored.running_options))
       stored.notes.push_back("The configuration of " + join(candidates, " and ") + " was not imported" +
                              (stored.options.empty() ? "" : ", because one is stored") +
@@ -112,6 +125,7 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
   if (stored_traefik_options(file).empty() && traefik_options_below(file, "tls.").empty())
     return fail(Code::kInvalid,
                 "it has no entry points, providers, middlewares, routers or TLS options of Traefik");
+  TRYV(check_traefik_keys(file));
   normalize_providers(file, "", imported.notes);
   // A definition in the file replaces the earlier one as a whole.
   for (const auto& [key, value] : file)
@@ -150,6 +164,12 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
     const auto is_flag = [&key](const char* end) { return key.ends_with(end); };
     if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
       return invalid_flag_value("--set", text, "the value must be true or false");
+    if (!key.starts_with("file:") && key != kIncompleteImportOption) {
+      // Traefik's own labels have the keys of a file, after a prefix.
+      const auto known =
+          check_traefik_keys({{key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key, value}});
+      if (!known) return invalid_flag_value("--set", text, known.error().message);
+    }
     imported.options[key] = value;
   }
   // The options of an entry point without an address, such as its password, would have no effect.
@@ -192,48 +212,90 @@ JsonObject site_row(RouteReport route, const std::set<std::string>& certified, b
           {"Reason", problem_line(route.error.empty() ? join(route.warnings, "; ") : route.error)}};
 }
 
-// Warns of each site that has fewer restrictions than with other options, and of each blocking router that is
-// gone.
-void compare_restrictions(const IngressReport& before, IngressReport& after, TraefikImport& imported) {
-  using Site = std::tuple<std::string, std::string, std::string, std::string>;
-  const auto site_of = [](const RouteReport& route) {
-    return Site(route.service, route.label, route.host, route.path);
-  };
-  std::map<Site, uint64_t> counts;
-  for (const RouteReport& route : before.routes) counts[site_of(route)] += route.restrictions;
-  std::set<Site> remaining;
-  for (const RouteReport& route : after.routes) {
-    remaining.insert(site_of(route));
-    counts[site_of(route)] -= std::min(counts[site_of(route)], route.restrictions);
+using TraefikSite = std::tuple<std::string, std::string, std::string, std::string>;
+
+TraefikSite site_of(const RouteReport& route) { return {route.service, route.label, route.host, route.path}; }
+
+struct SiteProtection {
+  uint64_t restrictions = 0;
+  std::map<std::string, std::set<std::string>> guards;  // by scheme
+  bool has_error = false;
+  bool has_guards() const {
+    return std::ranges::any_of(guards, [](const auto& scheme) { return !scheme.second.empty(); });
   }
-  for (RouteReport& route : after.routes)
-    if (counts[site_of(route)] > 0) {
+};
+
+std::map<TraefikSite, SiteProtection> protection_by_site(const IngressReport& report) {
+  std::map<TraefikSite, SiteProtection> sites;
+  for (const RouteReport& route : report.routes) {
+    if (route.host.empty()) continue;
+    SiteProtection& site = sites[site_of(route)];
+    site.restrictions += route.restrictions;
+    site.has_error |= !route.error.empty();
+    for (const auto& [scheme, guards] : route.guards)
+      site.guards[scheme].insert(guards.begin(), guards.end());
+  }
+  return sites;
+}
+
+// Whether `after` lacks one of the guards, or serves a further scheme.
+bool may_admit_more(const SiteProtection& before, SiteProtection after) {
+  for (const auto& [scheme, guards] : before.guards) {
+    if (!std::ranges::includes(after.guards[scheme], guards)) return true;
+    after.guards.erase(scheme);
+  }
+  return !after.guards.empty() && !after.has_error;
+}
+
+// Warns of each site that may admit more clients than with other options, and of each blocking router that is
+// gone. `is_on` says that the ingress already applies the stored options.
+void compare_restrictions(const IngressReport& before, IngressReport& after, bool is_on,
+                          TraefikImport& imported) {
+  auto earlier = protection_by_site(before), later = protection_by_site(after);
+  // Otherwise, the user has asked for the difference.
+  const bool is_unintended = imported.has_drifted && !is_on;
+  if (is_unintended && !later.empty() &&
+      std::ranges::all_of(later, [](const auto& site) { return site.second.guards.empty(); }))
+    set_running_error(imported,
+                      "Traefik's configuration differs from the stored one, and a daemon before 0.12.0 "
+                      "cannot compare them: import it again with --from");
+  for (RouteReport& route : after.routes) {
+    const SiteProtection &was = earlier[site_of(route)], &is = later[site_of(route)];
+    if (was.restrictions > is.restrictions) {
       route.warnings.emplace_back("this change removes a password, an allowlist or a forward authentication");
       imported.removes_protection = true;
+    } else if ((imported.has_drifted || was.restrictions > 0) && may_admit_more(was, is)) {
+      route.warnings.emplace_back(
+          "this change may admit other clients, because its restrictions or entry points differ");
+      imported.removes_protection |= is_unintended;
     }
-  for (const RouteReport& route : before.routes)
-    if (!route.host.empty() && (route.restrictions > 0 || !route.error.empty()) &&
-        remaining.insert(site_of(route)).second) {
-      imported.removes_protection = true;
-      imported.notes.push_back(
-          fmt::format("WARNING: this change removes the router that guards {}{}, so other routers may serve "
-                      "its requests.",
-                      route.host, route.path));
-    }
+  }
+  for (const auto& [site, was] : earlier) {
+    const bool was_protected = was.restrictions > 0 || was.has_error;
+    if (later.contains(site) || (!was_protected && !was.has_guards())) continue;
+    imported.removes_protection |= was_protected || is_unintended;
+    const auto& [service, label, host, path] = site;
+    for (RouteReport& route : after.routes)
+      if (imported.has_drifted && (route.host == host || host.find_first_of("*~") == 0))
+        route.warnings.push_back(fmt::format("this change removes the router that guards {}{}", host, path));
+    imported.notes.push_back(fmt::format(
+        "WARNING: this change removes the router that guards {}{}, so other routers may serve its requests.",
+        host, path));
+  }
 }
 
 // Returns one row for each host and path of Traefik's routers. `baseline` are the options that apply today.
 Result<std::vector<JsonObject>> compare_sites(const Session& session, IngressSettings settings,
                                               const TraefikOptions& baseline,
                                               const IngressSettingsUpdate& update, TraefikImport& imported) {
-  settings.traefik_labels = true;
+  const bool is_on = std::exchange(settings.traefik_labels, true);
   settings.traefik_options = stored_traefik_options(imported.options);
   if (update.acme) settings.acme.directory = update.acme->directory.value_or("");
   TRY(IngressReport preview, client::preview_ingress(session.client, settings));
   if (IngressSettings before = settings; !baseline.empty() && baseline != settings.traefik_options) {
     before.traefik_options = baseline;
     TRY(const IngressReport earlier, client::preview_ingress(session.client, before));
-    compare_restrictions(earlier, preview, imported);
+    compare_restrictions(earlier, preview, is_on, imported);
   }
   TRY(const auto certified, certified_hosts(session, imported));
 

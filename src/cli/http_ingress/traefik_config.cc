@@ -8,6 +8,7 @@
 #include <toml++/toml.h>
 
 #include "base/json_path.h"
+#include "base/terminal_text.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
 #include "base/yaml_tree.h"
@@ -28,9 +29,19 @@ std::string child_key(const std::string& parent, std::string_view name) {
   return parent + (parent.empty() ? "" : ".") + lower(name);
 }
 
+// Traefik tells such names apart, but their options would merge here.
+Result<> check_distinct_name(const TraefikOptions& options, const std::string& key) {
+  const bool is_definition = std::ranges::count(key, '.') == 2 &&
+                             (key.starts_with("http.routers.") || key.starts_with("http.middlewares."));
+  if (!is_definition || traefik_options_below(options, key + ".").empty()) return {};
+  return fail(Code::kInvalid, "the name " + escape_control_characters(key) +
+                                  " differs from another only by its case or by a part after a dot");
+}
+
 // An empty section turns its feature on, as in "tls: {}".
 Result<> flatten(const YamlNode& node, const std::string& key, TraefikOptions& options) {
   if (key.size() > kMaxTraefikKeyBytes) return fail(Code::kInvalid, "it has a key that is too long");
+  TRYV(check_distinct_name(options, key));
   if (node.is_scalar()) append_option(options, key, node.is_null() ? "" : node.text);
   if (node.is_map() && node.entries.empty()) options[key] = "true";
   for (const YamlEntry& entry : node.entries) TRYV(flatten(entry.value, child_key(key, entry.key), options));
@@ -41,6 +52,7 @@ Result<> flatten(const YamlNode& node, const std::string& key, TraefikOptions& o
 
 Result<> flatten(const toml::node& node, const std::string& key, TraefikOptions& options) {
   if (key.size() > kMaxTraefikKeyBytes) return fail(Code::kInvalid, "it has a key that is too long");
+  TRYV(check_distinct_name(options, key));
   if (const auto* table = node.as_table()) {
     if (table->empty()) options[key] = "true";
     for (const auto& entry : *table)

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "cli/http_ingress/traefik_keys.h"
 
 namespace panal::cli {
 
@@ -53,12 +54,21 @@ class TraefikReader {
  private:
   TraefikOptions& options() { return out_.options; }
 
-  // Returns nullopt if the file does not exist.
-  Result<std::optional<TraefikOptions>> read_options(const std::string& path) const {
+  // Returns nullopt if the file does not exist. It checks the keys of `sections`, because Traefik keeps its
+  // last valid configuration after an edit with a mistake.
+  Result<std::optional<TraefikOptions>> read_options(const std::string& path,
+                                                     std::initializer_list<std::string_view> sections) const {
     TRY(const auto bytes, finder_.read_file(traefik_, path));
     if (!bytes) return std::nullopt;
     auto parsed = parse_traefik_file(path, *bytes, traefik_.environment);
     if (!parsed) return fail(wrap("invalid file " + path + " in " + traefik_.name, parsed.error()));
+    for (const std::string_view section : sections)
+      if (const auto known = check_traefik_keys(*parsed, section); !known)
+        return fail(
+            Code::kInvalid,
+            fmt::format(
+                "invalid file {} in {}: {}: correct it, or import edited copies with --from none --file FILE",
+                path, traefik_.name, known.error().message));
     return std::move(*parsed);
   }
 
@@ -71,7 +81,8 @@ class TraefikReader {
     for (const char* base : {"/etc/traefik/traefik", "/root/.config/traefik", "traefik"})
       for (const char* extension : {".toml", ".yaml", ".yml"}) paths.push_back(std::string(base) + extension);
     for (const std::string& path : paths) {
-      TRY(auto file, read_options(path));
+      TRY(auto file,
+          read_options(path, {"entrypoints.", "providers.docker.", "providers.swarm.", "providers.file."}));
       if (!file) continue;
       options() = std::move(*file);
       // A file may be both the static and the dynamic one, but only a provider makes these keys count.
@@ -140,7 +151,7 @@ class TraefikReader {
       paths = {options().at("providers.file.filename")};
     }
     for (const std::string& path : paths) {
-      TRY(const auto read, read_options(path));
+      TRY(const auto read, read_options(path, {"http.", "tls."}));
       const TraefikOptions file = read.value_or(TraefikOptions{});
       if (has_section(file, "tcp") || has_section(file, "udp"))
         out_.notes.push_back("The TCP and UDP routers in " + path + " are not imported.");
@@ -153,8 +164,20 @@ class TraefikReader {
     return {};
   }
 
+  // A router's name may have dots, so its rule shows where the name ends.
+  static std::set<std::string> router_names(const TraefikOptions& file) {
+    std::set<std::string> names;
+    for (const auto& [key, value] : traefik_options_below(file, "http.routers."))
+      if (key.ends_with(".rule")) names.insert(key.substr(0, key.rfind('.')));
+    return names;
+  }
+
   // If two files define a name, the first one counts as a whole.
   void add_definitions(const TraefikOptions& file) {
+    for (const std::string& name : router_names(file))
+      if (const std::string prefix = "http.routers." + name + "."; !options().contains(prefix + "rule"))
+        for (const auto& [key, value] : traefik_options_below(file, prefix))
+          options().emplace(prefix + key, value);
     for (const std::string kind :
          {"http.routers.", "http.middlewares.", "http.serverstransports.", "tls.options."})
       for (const std::string& name : section_names(file, kind)) {

@@ -15,6 +15,7 @@ struct TraefikImport {
   // If `options` are the stored ones: those of the Traefik that still serves the sites.
   TraefikOptions running_options;
   std::string running_error;  // why they could not be read
+  bool has_drifted = false;   // They differ from the stored ones.
   bool removes_protection = false;
   bool is_complete() const { return !options.contains(kIncompleteImportOption); }
 };

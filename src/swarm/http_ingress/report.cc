@@ -1,5 +1,7 @@
 #include "swarm/http_ingress/report.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <unordered_map>
 
@@ -60,11 +62,51 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
   }
 }
 
+static std::string guard_digest(const std::string& text) {
+  return std::to_string(std::hash<std::string>()(text));
+}
+
+// Returns everything that decides whom a restriction admits.
+static std::string describe_restriction(const Middleware& step) {
+  if (const auto* list = std::get_if<middleware::AllowList>(&step)) {
+    std::vector<std::string> subnets = list->subnets;
+    std::ranges::sort(subnets);
+    return fmt::format("allow {} {}", list->checks_peer, join(subnets, ","));
+  }
+  if (const auto* auth = std::get_if<middleware::ForwardAuth>(&step))
+    return fmt::format("forward {} {} {} {} {}", auth->authority, auth->target, auth->keeps_method,
+                       join(auth->request_headers, ","), join(auth->response_headers, ","));
+  const auto& auth = std::get<middleware::BasicAuth>(step);
+  std::string text = "password " + auth.user_header;
+  for (const auto& [user, hash] : auth.users) text += fmt::format(" {}:{}", user, hash);
+  return text;
+}
+
+// `entries` are those of the route's matches. A guard is the same only if it also covers the same requests.
+static void add_guards(const HttpRoute& route, std::span<RouteReport> entries) {
+  std::vector<std::string> guards;
+  if (!route.has_servers) guards.emplace_back("no servers");
+  for (const Middleware& step : route.middlewares)
+    if (route.has_servers && restricts_access(step))
+      guards.push_back(guard_digest(describe_restriction(step)));
+  for (size_t i = 0; i < route.matches.size(); ++i) {
+    const RouteMatch& match = route.matches[i];
+    std::string requests = fmt::format(" {} {}", static_cast<int>(match.kind), match.priority);
+    for (const RouteCondition& c : match.conditions)
+      requests += fmt::format("\n{} {} {} {}", static_cast<int>(c.kind), c.is_negated, c.header, c.value);
+    std::vector<std::string> digests = guards;
+    for (std::string& digest : digests) digest = guard_digest(digest + requests);
+    if (route.plain_http == PlainHttp::kServe) entries[i].guards["http"] = digests;
+    if (route.serves_https) entries[i].guards["https"] = digests;
+  }
+}
+
 IngressReport preview_routes(std::span<const HttpRoute> routes) {
   IngressReport report;
   for (const HttpRoute& route : routes) {
     const size_t first = report.routes.size();
     add_route_reports(route, {.tasks = 1}, {}, {}, report);
+    add_guards(route, std::span(report.routes).subspan(first));
     for (RouteReport& entry : std::span(report.routes).subspan(first)) {
       entry.tasks = 0;
       entry.restrictions =
