@@ -1,9 +1,11 @@
 // The functions that register the routes of each resource.
 #pragma once
+#include <memory>
 
 namespace panal {
 
 class Api;
+class AttachedExits;
 class IngressCertificates;
 
 // Each is defined at the end of its resource's file.
@@ -12,8 +14,8 @@ void add_unsupported_routes(Api&);
 void add_event_routes(Api&);
 void add_disk_usage_routes(Api&);
 void add_container_create_route(Api&);
-void add_container_routes(Api&);
-void add_container_stream_routes(Api&);
+void add_container_routes(Api&, const std::shared_ptr<AttachedExits>&);
+void add_container_stream_routes(Api&, const std::shared_ptr<AttachedExits>&);
 void add_container_log_routes(Api&);
 void add_container_stats_routes(Api&);
 void add_exec_routes(Api&);

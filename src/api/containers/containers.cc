@@ -4,6 +4,7 @@
 #include "api/access/gate.h"
 #include "api/api.h"
 #include "api/body.h"
+#include "api/containers/attached_exits.h"
 #include "api/containers/view.h"
 #include "base/port_range.h"
 #include "base/text.h"
@@ -160,8 +161,9 @@ static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, out);
 }
 
-static Task<Result<>> handle_inspect_container(ApiDeps& deps, Call& call) {
-  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+static Task<Result<>> handle_inspect_container(std::shared_ptr<AttachedExits> exits, ApiDeps& deps,
+                                               Call& call) {
+  CO_TRY(const LivePtr live, exits->find(deps.containers, call.arg()));
   co_await wait_for_transition(deps.loop, live);
   Json out = container_inspect(deps, *live);
   adapt_container_inspect(live->record, api_minor_version(call.request()), out);
@@ -276,7 +278,9 @@ static Task<Result<>> handle_update_container(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, JsonObject{{"Warnings", null_if_empty(warnings)}});
 }
 
-static Task<Result<>> handle_remove_container(ApiDeps& deps, Call& call) {
+static Task<Result<>> handle_remove_container(std::shared_ptr<AttachedExits> exits, ApiDeps& deps,
+                                              Call& call) {
+  exits->forget(call.arg());
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   // With ?link, the name is that of a legacy link such as "web/db", and only the link is removed.
   if (call.request().flag("link")) co_return co_await deps.containers.updates().remove_link(call.arg());
@@ -319,12 +323,12 @@ static Task<Result<>> handle_resize(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200);
 }
 
-void add_container_routes(Api& api) {
+void add_container_routes(Api& api, const std::shared_ptr<AttachedExits>& exits) {
   // Inspect and remove use "{*}", because the name of a legacy link contains a slash.
   api.route("GET", "/containers/json", Access::kRead, handle_list_containers);
   api.route("POST", "/containers/prune", Access::kAdmin, prune_containers);
-  api.route("GET", "/containers/{*}/json", {Access::kRead, Subject::kContainer}, handle_inspect_container,
-            RouteScope::kSwarmTasks);
+  api.route("GET", "/containers/{*}/json", {Access::kRead, Subject::kContainer},
+            std::bind_front(handle_inspect_container, exits), RouteScope::kSwarmTasks);
   api.route("POST", "/containers/{}/start", Access::kAdmin, handle_start, RouteScope::kSwarmTasks);
   api.route("POST", "/containers/{}/stop", {Access::kControl, Subject::kContainer}, handle_stop,
             RouteScope::kSwarmTasks);
@@ -341,7 +345,8 @@ void add_container_routes(Api& api) {
   api.route("POST", "/containers/{}/rename", Access::kAdmin, handle_rename, RouteScope::kSwarmTasks);
   api.route("POST", "/containers/{}/resize", {Access::kControl, Subject::kContainer}, handle_resize,
             RouteScope::kSwarmTasks);
-  api.route("DELETE", "/containers/{*}", Access::kAdmin, handle_remove_container, RouteScope::kSwarmTasks);
+  api.route("DELETE", "/containers/{*}", Access::kAdmin, std::bind_front(handle_remove_container, exits),
+            RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

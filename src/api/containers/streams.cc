@@ -3,6 +3,7 @@
 
 #include "api/api.h"
 #include "api/body.h"
+#include "api/containers/attached_exits.h"
 #include "api/containers/streams.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -125,9 +126,16 @@ static Task<Result<>> replay_log(ApiDeps& deps, LivePtr live, LogQuery query, St
   co_return co_await follow_log(deps, live, query, [] { return false; }, write);
 }
 
+static Task<void> discard_attach_input(Stream& client) {
+  std::string ignored(4096, '\0');
+  for (;;)
+    if (auto n = co_await client.read(ignored); !n || *n == 0) co_return;
+}
+
 // Serves an attach request. It replays the stored log if `logs` is set. If `stream` is set, it then relays
 // the container's input and output until the output ends or the client detaches or disconnects.
-static Task<Result<>> attach(ApiDeps& deps, Call& call, AttachProtocol transport) {
+static Task<Result<>> attach(std::shared_ptr<AttachedExits> exits, AttachProtocol transport, ApiDeps& deps,
+                             Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const HttpRequest& request = call.request();
   CO_TRY(const std::string keys, decode_detach_keys(request.param("detachKeys")));
@@ -141,6 +149,7 @@ static Task<Result<>> attach(ApiDeps& deps, Call& call, AttachProtocol transport
   if (logs) CO_TRYV(check_log_readable(live->record));
   // As in Docker, WebSocket frames do not distinguish stdout from stderr.
   const bool raw = tty || transport == AttachProtocol::kWebSocket;
+  const auto registration = exits->add(live->record);
   std::unique_ptr<WebSocketStream> socket;
   CO_TRY(Stream * client, co_await hijack_connection(call, transport, tty, socket));
   if (logs) {
@@ -174,17 +183,12 @@ static Task<Result<>> attach(ApiDeps& deps, Call& call, AttachProtocol transport
       deps.containers.events().emit(live->record, "detach");
       process->close();
     };
-    auto input = [&]() -> Task<void> {
-      if (in) co_return co_await pump_input(*client, *process, tty ? keys : "", detach);
-      std::string ignored(4096, '\0');  // input of a client without stdin is discarded
-      for (;;)
-        if (auto n = co_await client->read(ignored); !n || *n == 0) co_return;
-    };
-    scope.spawn(input());
+    scope.spawn(in ? pump_input(*client, *process, tty ? keys : "", detach) : discard_attach_input(*client));
     const uint64_t run = live->exit_count;
     co_await pump_output(*client, *process, raw, out, err);
     process->close();
     co_await wait_for_teardown(deps, live, run, client_gone);
+    AttachedExits::keep(deps.loop, registration, *live);
     if (socket) co_await socket->send_close();
     co_await close_hijacked(deps.loop, *client, scope);
   }
@@ -203,14 +207,15 @@ static Result<WaitUntil> wait_condition_param(const HttpRequest& request) {
   return fail(Code::kInvalid, "invalid condition: \"" + text + "\"");
 }
 
-static Task<Result<>> handle_wait(ApiDeps& deps, Call& call) {
-  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+static Task<Result<>> handle_wait(std::shared_ptr<AttachedExits> exits, ApiDeps& deps, Call& call) {
+  CO_TRY(const LivePtr live, exits->find(deps.containers, call.arg()));
   CO_TRY(const WaitUntil condition, wait_condition_param(call.request()));
   // The headers are sent immediately, because the CLI starts the container only after it has received them.
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   const auto is_cancelled = [&call] { return call.http.is_closed(); };
   CO_TRY(const auto code, co_await deps.containers.lifecycle().wait(live, condition, is_cancelled));
+  if (condition == WaitUntil::kRemoved) exits->forget(live->record.id);
   JsonObject out{{"StatusCode", code}};
   // A container that is still in this phase and has an error has failed to start.
   if (!live->record.state.error.empty() && live->record.state.phase == Phase::kCreated)
@@ -219,16 +224,13 @@ static Task<Result<>> handle_wait(ApiDeps& deps, Call& call) {
   co_return co_await call.http.end_chunked();
 }
 
-void add_container_stream_routes(Api& api) {
-  const auto attach_with = [](AttachProtocol protocol) {
-    return [protocol](ApiDeps& deps, Call& call) { return attach(deps, call, protocol); };
-  };
+void add_container_stream_routes(Api& api, const std::shared_ptr<AttachedExits>& exits) {
   api.route("POST", "/containers/{}/attach", {Access::kControl, Subject::kContainer},
-            attach_with(AttachProtocol::kStream), RouteScope::kSwarmTasks);
+            std::bind_front(attach, exits, AttachProtocol::kStream), RouteScope::kSwarmTasks);
   api.route("GET", "/containers/{}/attach/ws", {Access::kControl, Subject::kContainer},
-            attach_with(AttachProtocol::kWebSocket), RouteScope::kSwarmTasks);
-  api.route("POST", "/containers/{}/wait", {Access::kRead, Subject::kContainer}, handle_wait,
-            RouteScope::kSwarmTasks);
+            std::bind_front(attach, exits, AttachProtocol::kWebSocket), RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/wait", {Access::kRead, Subject::kContainer},
+            std::bind_front(handle_wait, exits), RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

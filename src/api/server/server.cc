@@ -4,6 +4,7 @@
 #include "api/access/caller.h"
 #include "api/access/gate.h"
 #include "api/access/read_proxy.h"
+#include "api/containers/attached_exits.h"
 #include "api/task_proxy.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -17,8 +18,9 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_event_routes(*this);
   add_disk_usage_routes(*this);
   add_container_create_route(*this);
-  add_container_routes(*this);
-  add_container_stream_routes(*this);
+  const auto exits = std::make_shared<AttachedExits>();
+  add_container_routes(*this, exits);
+  add_container_stream_routes(*this, exits);
   add_container_log_routes(*this);
   add_container_stats_routes(*this);
   add_exec_routes(*this);
