@@ -1,4 +1,4 @@
-// What off-site backups need from the host: restic in a sandbox, and two operations on whole directory trees.
+// What off-site backups need from the host: restic in a sandbox, and operations on whole directory trees.
 // sys/backup implements it.
 #pragma once
 #include <map>
@@ -34,7 +34,9 @@ struct ResticJob {
   // Set if the target is a directory. restic sees only the subdirectory `repository`.
   std::string target_dir, repository;
   bool creates_repository = false;
-  std::string ssh_config;  // Set if restic needs ssh.
+  std::string ssh_config;              // Set if restic needs ssh.
+  bool refuses_linked_source = false;  // The job fails if `source_dir` leads through a symbolic link.
+  bool sends_errors_to_output = false;
 };
 
 template <class A>
@@ -50,12 +52,20 @@ void fields(A& a, ResticJob& job) {
   a("repository", job.repository);
   a("creates_repository", job.creates_repository);
   a("ssh_config", job.ssh_config);
+  a("refuses_linked_source", job.refuses_linked_source);
+  a("sends_errors_to_output", job.sends_errors_to_output);
 }
 
-// How a tree has changed since some time. A tree that cannot be read has both.
-struct TreeChanges {
-  bool has_any = false;
-  bool has_backdated_file = false;  // A file has changed although its mtime does not show it.
+// An earlier reading of a directory that containers may write to.
+struct EarlierPass {
+  WallTime started;            // zero if there is none
+  bool was_disturbed = false;  // Files have changed while it ran.
+};
+
+struct PreparedPass {
+  WallTime started;  // A file that is written after this time has a ctime after it.
+  // Whether each file that differs from what the earlier pass has read has another inode or ctime.
+  bool shows_all_changes = false;
 };
 
 class BackupHost {
@@ -65,7 +75,14 @@ class BackupHost {
   // `output` fails or if the daemon ends.
   virtual Task<Result<>> run_restic(ResticJob job, Source input, Sink output,
                                     std::shared_ptr<CancelToken> cancel) = 0;
-  virtual Task<TreeChanges> scan(std::string dir, WallTime since) = 0;
+  // Call it before restic reads a directory that containers may write to.
+  virtual Task<Result<PreparedPass>> prepare_pass(std::string dir, EarlierPass earlier) = 0;
+  // A tree that cannot be read counts as changed.
+  virtual Task<bool> has_changed(std::string dir, WallTime since) = 0;
+  // Takes the manifests of two snapshots of a cluster volume. Returns whether files with the same path, size
+  // and mtime have the same data in both.
+  virtual Task<Result<bool>> mtimes_show_all_changes(std::string old_manifest, std::string new_manifest) = 0;
+  virtual Task<Result<>> copy_file(std::string from, std::string to) = 0;
   virtual Task<Result<>> sync_file_system(std::string dir) = 0;
   virtual Task<bool> share_file_system(std::string dir, std::string other_dir) = 0;
 };

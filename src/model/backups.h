@@ -171,6 +171,7 @@ struct VolumeRestoreResult {
   std::string name, node;
   WallTime time;
   std::string saved_as;  // the snapshot or volume that has the previous data
+  std::string warning;   // what the restored files lack
 };
 
 }  // namespace panal

@@ -148,6 +148,7 @@ void fields(A& a, VolumeRestoreResult& r) {
   a("Node", r.node);
   optional_time_field(a, "Time", r.time);
   a("Previous", r.saved_as);
+  a.opt("Warning", r.warning);
 }
 
 }  // namespace panal

@@ -1,6 +1,8 @@
 // Runs restic for an off-site backup. restic is the first process of a new PID namespace, so its ssh ends
 // with it. This process stays outside, and ends restic once the daemon stops reading its output.
+#include <fcntl.h>
 #include <fmt/core.h>
+#include <linux/openat2.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -14,6 +16,7 @@
 #include <cstdio>
 
 #include "base/fd.h"
+#include "base/in_root.h"
 #include "base/json.h"
 #include "io/backup_host.h"
 #include "unpack/commands.h"
@@ -92,13 +95,27 @@ std::vector<char*> c_strings(std::vector<std::string>& strings) {
   return pointers;
 }
 
+// A container may replace a part of the source's path with a link at any moment.
+Result<> enter_sandbox_with_unlinked_source(const ProgramSandbox& sandbox, const std::string& source_dir) {
+  const Fd source = open_resolved(AT_FDCWD, source_dir, O_PATH | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
+  struct stat wanted{}, mounted{};
+  if (!source || ::fstat(source.get(), &wanted) != 0) return fail(sys_error(errno, "open", source_dir));
+  TRYV(enter_program_sandbox(sandbox));
+  if (::stat(kResticDataDir, &mounted) != 0 || mounted.st_dev != wanted.st_dev ||
+      mounted.st_ino != wanted.st_ino)
+    return fail(Code::kConflict, source_dir + " was replaced during the backup");
+  return {};
+}
+
 // It returns only after a failure.
 Result<> become_restic(ResticJob job, const ProgramSandbox& sandbox) {
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) return fail(sys_error(errno, "prctl"));
   // restic also works with the daemon's priorities. The I/O priority follows the niceness.
   (void)::setpriority(PRIO_PROCESS, 0, kResticNiceness);
   (void)write_file("/proc/self/oom_score_adj", "500");
-  TRYV(enter_program_sandbox(sandbox));
+  TRYV(job.refuses_linked_source ? enter_sandbox_with_unlinked_source(sandbox, job.source_dir)
+                                 : enter_program_sandbox(sandbox));
+  if (job.sends_errors_to_output && ::dup2(1, 2) < 0) return fail(sys_error(errno, "dup2"));
 
   std::vector<std::string> env = restic_environment(job);
   job.args.insert(job.args.begin(), kResticProgram);

@@ -35,7 +35,7 @@ std::vector<ExportableVolume> VolumeTrees::list() const {
   return volumes;
 }
 
-Task<Result<>> VolumeTrees::read(std::string name, Reader reader) {
+Task<Result<>> VolumeTrees::read(std::string name, ManifestVisitor visit_manifest, Reader reader) {
   CopyPtr copy = context_.copies.find_by_name(name);
   if (!copy || copy->role() != VolumeRole::kReplica) {
     CO_TRY(copy, co_await access_.find_primary(name));
@@ -48,7 +48,7 @@ Task<Result<>> VolumeTrees::read(std::string name, Reader reader) {
 
   const auto lock = co_await clones_mutex_.lock(context_.loop);
   co_await remove_clones();
-  const auto clones = co_await clone(copy);
+  const auto clones = co_await clone(copy, std::move(visit_manifest));
   if (clones) co_await reader(*clones);
   co_await remove_clones();
   CO_TRYV(clones);
@@ -74,7 +74,7 @@ Task<Result<>> VolumeTrees::pin_replica(CopyPtr copy, std::list<Source>& sources
 }
 
 // The clones share their blocks with the snapshots, and stay valid if the volumes move away.
-Task<Result<std::vector<ExportedVolume>>> VolumeTrees::clone(CopyPtr copy) {
+Task<Result<std::vector<ExportedVolume>>> VolumeTrees::clone(CopyPtr copy, ManifestVisitor visit_manifest) {
   std::list<Source> sources;
   CO_TRYV(co_await (copy->is_primary() ? pin_group(copy, sources) : pin_replica(copy, sources)));
   VolumePool& pool = context_.pool;
@@ -86,6 +86,8 @@ Task<Result<std::vector<ExportedVolume>>> VolumeTrees::clone(CopyPtr copy) {
     CO_TRY(std::string dir, co_await pool.stage(clone_id));
     CO_TRYV(co_await context_.streams.copy_tree(clone_id, pool.snapshot_tree(id, source.tree), dir,
                                                 VolumeStreams::Destination::kStaged, source.copy->term));
+    CO_TRYV(
+        co_await visit_manifest(source.copy->volume.name, pool.snapshot_tree(id, source.tree).manifest_path));
     clones.push_back({source.copy->volume.name, std::move(dir), pool.data_path(id), source.time});
   }
   co_return clones;

@@ -26,6 +26,8 @@ struct ExportedVolume {
 class VolumeTrees {
  public:
   using Reader = std::function<Task<void>(std::vector<ExportedVolume>)>;
+  // Gets the manifest of the snapshot that a directory is cloned from. The file lasts until it returns.
+  using ManifestVisitor = std::function<Task<Result<>>(std::string volume, std::string path)>;
   using Writer = std::function<Task<Result<>>(std::string dir)>;
 
   VolumeTrees(const VolumeContext& context, VolumeAccess& access, VolumeSnapshots& snapshots,
@@ -35,7 +37,7 @@ class VolumeTrees {
   std::vector<ExportableVolume> list() const;
   // A primary passes the volume's whole group at one instant, and a replica the data that a failover would
   // start with. The directories last until `reader` returns.
-  Task<Result<>> read(std::string name, Reader reader);
+  Task<Result<>> read(std::string name, ManifestVisitor visit_manifest, Reader reader);
   // Creates the volume if it is missing, and replaces its data with what `writer` puts in an empty directory.
   // Returns the name under which the previous data is kept, which is empty if there was none.
   Task<Result<std::string>> replace(ExportableVolume volume, int64_t size_bytes, Writer writer);
@@ -44,7 +46,7 @@ class VolumeTrees {
   struct Source;
   Task<Result<>> pin_group(CopyPtr copy, std::list<Source>& sources);
   Task<Result<>> pin_replica(CopyPtr copy, std::list<Source>& sources);
-  Task<Result<std::vector<ExportedVolume>>> clone(CopyPtr copy);
+  Task<Result<std::vector<ExportedVolume>>> clone(CopyPtr copy, ManifestVisitor visit_manifest);
   Task<void> remove_clones();
   Task<void> discard_saved_data(CopyPtr copy, std::string name);
 

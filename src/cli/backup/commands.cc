@@ -270,6 +270,7 @@ Result<int> restore_one_volume(const Session& session, BackupSelection selection
   print_escaped_line(fmt::format(
       "{} on {} has the data of {}.{}", result.name, result.node, format_local_rfc3339(result.time),
       result.saved_as.empty() ? "" : " Its previous data is kept as " + result.saved_as + "."));
+  if (!result.warning.empty()) print_error("WARNING: " + escape_control_characters(result.warning));
   return 0;
 }
 

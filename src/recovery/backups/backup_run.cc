@@ -28,7 +28,7 @@ Task<void> for_each_concurrently(size_t count, size_t limit, std::function<Task<
 ServiceLabels find_service_labels(const Store& store) {
   ServiceLabels found;
   for (const auto& [id, service] : store.services)
-    for (const char* key : {kBackupLabel, kBackupBindsLabel})
+    for (const char* key : {kBackupLabel, kBackupBindsLabel, kBackupMaxPauseLabel})
       if (const auto label = service.spec.labels.find(key); label != service.spec.labels.end())
         found[service.spec.name].insert(*label);
   return found;
@@ -66,6 +66,8 @@ class BackupRun {
       return upload_from(uploads[i].first, uploads[i].second);
     });
     CO_TRYV(check_not_cancelled());
+    // An upload may have failed because the target hangs, and only list() gives up on that.
+    if (has_failed_upload_) CO_TRYV(co_await archive_.list());
     CO_TRY(plan_.manifest.id, co_await archive_.add(plan_.manifest, std::move(swarm)));
     co_return std::move(plan_.manifest);
   }
@@ -188,6 +190,7 @@ class BackupRun {
       item.copy = std::move(reply.copy);
       item.copy.warning = to_utf8(item.copy.warning.substr(0, kMaxNodeTextBytes));
     } else {
+      has_failed_upload_ = true;
       record_gap(item, reply.error);
     }
     ++finished_count_;
@@ -213,6 +216,7 @@ class BackupRun {
   BackupPlan plan_;
   size_t upload_count_ = 0, finished_count_ = 0;
   int64_t finished_bytes_ = 0;
+  bool has_failed_upload_ = false;
 };
 
 }  // namespace

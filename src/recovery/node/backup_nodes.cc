@@ -116,10 +116,9 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
     co_return fail(Code::kUnsupported, "unknown operation of a backup");
   const auto lock = co_await download_mutex_.lock(loop);
   const Transfer& transfer = request.transfers.front();
-  CO_TRY(std::string saved_as,
-         co_await download_item(engine_, transfer.item,
-                                Repository(engine_.restic, request.access(transfer), cancel)));
-  co_return co_await send_reply({.saved_as = std::move(saved_as)});
+  Repository repository(engine_.restic, request.access(transfer), cancel);
+  CO_TRY(std::string saved_as, co_await download_item(engine_, transfer.item, repository));
+  co_return co_await send_reply({.saved_as = std::move(saved_as), .warning = repository.extract_warning()});
 }
 
 Task<void> BackupNodes::recover() {

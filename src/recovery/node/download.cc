@@ -2,6 +2,7 @@
 
 #include "agent/volumes/retention.h"
 #include "engine/images/load.h"
+#include "recovery/node/inventory.h"
 
 namespace panal {
 
@@ -83,6 +84,7 @@ static Task<Result<std::string>> download_local_volume(const BackupEngine& engin
 
 static Task<Result<>> download_bind(const BackupEngine& engine, BackupItem item, Repository& repository) {
   HostFiles& files = engine.restic.files;
+  CO_TRYV(MountUsers(engine.containers, {}).check_stays_in_grant(files, item.name));
   const std::string marker = item.name + "/" + kUnfinishedMarker;
   if (!files.list_dir(item.name).empty() && !files.exists(marker))
     co_return fail(Code::kConflict, "the directory " + item.name + " is not empty: move it away");
@@ -105,7 +107,7 @@ static Task<Result<>> download_image(const BackupEngine& engine, BackupItem item
   co_return co_await engine.restic.host.sync_file_system(engine.data_root);
 }
 
-Task<Result<std::string>> download_item(const BackupEngine& engine, BackupItem item, Repository repository) {
+Task<Result<std::string>> download_item(const BackupEngine& engine, BackupItem item, Repository& repository) {
   if (auto found = co_await repository.find({item.copy.snapshot}); !found) {
     if (found.error().code == Code::kNotFound) found.error().message += ", and --at selects another backup";
     co_return fail(found.error());

@@ -6,6 +6,6 @@
 namespace panal {
 
 // Returns the name under which the previous data is kept, which is empty if there was none.
-Task<Result<std::string>> download_item(const BackupEngine& engine, BackupItem item, Repository repository);
+Task<Result<std::string>> download_item(const BackupEngine& engine, BackupItem item, Repository& repository);
 
 }  // namespace panal

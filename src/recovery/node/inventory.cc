@@ -10,15 +10,24 @@
 
 namespace panal {
 
+static constexpr Duration kDefaultBackupPause = 1min, kMaxBackupPause = 24h;
+
 static std::string absolute_path(std::string_view path) { return "/" + clean_path(path); }
+
+// The source of a confined bind mount is the granted directory above it.
+static std::string mounted_path(const MountPoint& mount) {
+  return absolute_path(mount.source + "/" + mount.subpath);
+}
 
 MountUsers::MountUsers(const Containers& containers, ServiceLabels service_labels)
     : service_labels_(std::move(service_labels)) {
   for (const auto& [id, live] : containers.all())
     for (const MountPoint& mount : live->record.mounts) {
       if (mount.type != "volume" && mount.type != "bind") continue;
-      std::vector<LivePtr>& users = users_[mount.type == "bind" ? absolute_path(mount.source) : mount.name];
+      std::vector<LivePtr>& users = users_[mount.type == "bind" ? mounted_path(mount) : mount.name];
       if (users.empty() || users.back() != live) users.push_back(live);
+      if (mount.type == "bind" && !mount.subpath.empty())
+        grants_[mounted_path(mount)] = absolute_path(mount.source);
     }
 }
 
@@ -57,6 +66,49 @@ BackupMode MountUsers::mode_of(const BackupItem& item) const {
   for (const LivePtr& user : users)
     mode = std::max(mode, parse_backup_mode(label_of(user->record, kBackupLabel)));
   return mode;
+}
+
+Result<Duration> MountUsers::max_pause_of(const BackupItem& item) const {
+  Duration shortest = kMaxBackupPause;
+  for (const LivePtr& user : of(item)) {
+    const std::string text = label_of(user->record, kBackupMaxPauseLabel);
+    if (!is_up(user->record.state.phase)) continue;
+    const auto limit = text.empty() ? kDefaultBackupPause : parse_duration(trim(text));
+    if (!limit || *limit < 1s || *limit > kMaxBackupPause)
+      return fail(Code::kInvalid, fmt::format("the label {} must be from 1s to 24h", kBackupMaxPauseLabel));
+    shortest = std::min(*limit, shortest);
+  }
+  return shortest;
+}
+
+static std::unexpected<Error> leaves_grant(const std::string& path, const std::string& grant) {
+  return fail(Code::kForbidden, fmt::format("a symbolic link in {} leads out of {}", path, grant));
+}
+
+Result<> MountUsers::check_stays_in_grant(HostFiles& files, const std::string& path) const {
+  const auto grant = grants_.find(path);
+  if (grant == grants_.end() || !files.exists(grant->second)) return {};
+  TRY(const bool escapes, files.escapes_root(grant->second, clean_path(path.substr(grant->second.size()))));
+  if (escapes) return leaves_grant(path, grant->second);
+  return {};
+}
+
+Result<std::string> MountUsers::resolve_bind(const BackupEngine& engine, const std::string& path) const {
+  for (const std::string& own : {engine.data_root, engine.exec_root})
+    if (is_within(own, path))
+      return fail(Code::kInvalid, fmt::format("it contains Panal's own directory {}: mount the directories "
+                                              "beside that one, and list those in {}",
+                                              own, kBackupBindsLabel));
+  TRY(std::string real, engine.restic.files.real_path(path));
+  // Only a container's record tells whether the link may be followed.
+  if (real != path && !users_.contains(path))
+    return fail(Code::kConflict,
+                "its path has a symbolic link, and its container was removed during the backup");
+  if (const auto grant = grants_.find(path); grant != grants_.end()) {
+    TRY(const std::string real_grant, engine.restic.files.real_path(grant->second));
+    if (!is_within(real, real_grant)) return leaves_grant(path, grant->second);
+  }
+  return real;
 }
 
 namespace {
@@ -98,20 +150,33 @@ class InventoryBuilder {
             ? "service " + label_value(container.config.labels, "com.docker.swarm.service.name")
             : "container " + clean_path(container.name);
 
+    std::set<std::string> unmatched(wanted.begin(), wanted.end());
     for (const MountPoint& mount : container.mounts) {
-      const std::string source = absolute_path(mount.source);
-      const bool is_wanted =
-          std::ranges::count(wanted, source) + std::ranges::count(wanted, mount.destination) > 0;
+      const std::string source = mounted_path(mount);
+      bool is_wanted = false;
+      for (const std::string& name :
+           {source, absolute_path(mount.source), absolute_path(mount.destination)}) {
+        is_wanted = is_wanted || std::ranges::count(wanted, name) > 0;
+        unmatched.erase(name);
+      }
       const auto volume = engine_.volumes.find(mount.name);
       if (mount.type == "volume" && volume && (*volume)->anonymous && !is_ended_task)
         uncovered_.insert(
             fmt::format("the anonymous volume at {} in {}: give it a name", mount.destination, owner));
-      if (mount.type != "bind" || is_system_path(source)) continue;
-      if (is_wanted)
+      if (mount.type != "bind") continue;
+      // The upload refuses a directory above the data root, which makes the backup partial.
+      const bool has_user_data = !is_system_path(source) || (is_above_data_root(source) && !is_ended_task);
+      if (is_wanted && has_user_data)
         included_binds_.insert(source);
-      else if (!is_ended_task)
+      else if (is_wanted)
+        uncovered_.insert(fmt::format("bind mount {} of {}: it is a system path", source, owner));
+      else if (has_user_data && source != "/" && !is_ended_task)
         other_binds_.emplace(source, owner);
     }
+    if (is_ended_task) return;
+    for (const std::string& path : unmatched)
+      uncovered_.insert(fmt::format("{} in the label {} of {}: no mount has this source or target", path,
+                                    kBackupBindsLabel, owner));
   }
 
   void add_binds() {
@@ -145,6 +210,10 @@ class InventoryBuilder {
                                          [](const LivePtr& user) { return is_up(user->record.state.phase); });
     const bool is_skipped = users_.mode_of(item) == BackupMode::kSkip;
     return entries_.emplace_back(NodeInventory::Entry{std::move(item), is_skipped});
+  }
+
+  bool is_above_data_root(const std::string& path) const {
+    return path != engine_.data_root && is_within(engine_.data_root, path);
   }
 
   // Such a path has no data of the user's, or would give restic the swarm's keys.

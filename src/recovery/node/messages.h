@@ -10,8 +10,10 @@ namespace panal {
 inline constexpr const char* kBackupLabel = "panal.backup";
 // On a container or a service. The value lists the bind mounts to back up, by source or target.
 inline constexpr const char* kBackupBindsLabel = "panal.backup.binds";
+// On a container or a service. The value is the longest time for which a backup may suspend it.
+inline constexpr const char* kBackupMaxPauseLabel = "panal.backup.max-pause";
 
-// The two labels above, for the services that have either, by name.
+// The labels above, for the services that have any, by name.
 using ServiceLabels = std::map<std::string, std::map<std::string, std::string>>;
 
 // What one node has. An item has no repository or copy yet.
@@ -53,6 +55,7 @@ struct NodeReply {
   BackupCopy copy;
   std::string error;
   std::string saved_as;  // download: the snapshot or volume that has the previous data
+  std::string warning;   // download: what the restored files lack
 };
 using SendReply = std::function<Task<Result<>>(NodeReply)>;
 
@@ -87,6 +90,7 @@ void fields(A& a, NodeReply& r) {
   a("Copy", r.copy);
   a.opt("Error", r.error);
   a.opt("SavedAs", r.saved_as);
+  a.opt("Warning", r.warning);
 }
 
 }  // namespace panal

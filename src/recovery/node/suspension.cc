@@ -4,8 +4,6 @@
 
 namespace panal {
 
-// After this time, the last writes no longer look like changes during the backup.
-static constexpr Duration kFileTimeResolution = 20ms;
 static constexpr const char* kSuspensionRow = "backup-suspension";
 static constexpr const char* kPausedForBackup = "\"paused\"";
 static constexpr const char* kStoppedForBackup = "\"stopped\"";
@@ -27,7 +25,6 @@ Task<Result<>> suspend_containers(const BackupEngine& engine, std::vector<LivePt
     if (!suspended && container.state.phase == Phase::kRunning)
       co_return fail(wrap("suspend container " + container.name, suspended.error()));
   }
-  co_await engine.restic.loop.sleep(kFileTimeResolution);
   co_return Result<>{};
 }
 

@@ -24,12 +24,15 @@ class Uploader {
   };
 
   const BackupItem& item(size_t index) const { return request_.transfers[index].item; }
-  Repository repository(size_t index) const;
+  Repository repository(size_t index, Cancel cancel) const;
+  std::optional<size_t> find_cluster_volume(const std::string& name) const;
   Task<void> upload_cluster_volume(size_t index);
   Task<Result<BackupCopy>> upload_image(size_t index);
-  Task<Result<BackupCopy>> upload_directory(size_t index, ExportedVolume source, WallTime previous_time);
   std::vector<LiveDirectory> take_shared_directories(const MountUsers& users);
   Task<void> upload_live_directories(const MountUsers& users, std::vector<LiveDirectory> group);
+  Task<Result<BackupCopy>> upload_first_pass(const MountUsers& users, LiveDirectory& live);
+  Task<void> upload_while_suspended(const MountUsers& users, std::vector<LiveDirectory*> group,
+                                    Duration limit);
   Task<void> finish(size_t index, Result<BackupCopy> copy);
 
   const BackupEngine& engine_;

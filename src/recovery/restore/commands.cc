@@ -166,10 +166,10 @@ Task<Result<VolumeRestoreResult>> restore_volume(const BackupContext& context, B
   const Store* store = context.documents.store();
   VolumeRestoreResult result{item.name, store ? node_name(*store, node_id) : context.hostname,
                              item.copy.time};
-  const auto saved_as = co_await restore_item_on(context, archive, node_id, item);
-  if (!saved_as)
-    co_return fail(wrap(fmt::format("restore {} on {}", item.name, result.node), saved_as.error()));
-  result.saved_as = *saved_as;
+  const auto reply = co_await restore_item_on(context, archive, node_id, item);
+  if (!reply) co_return fail(wrap(fmt::format("restore {} on {}", item.name, result.node), reply.error()));
+  result.saved_as = reply->saved_as;
+  result.warning = reply->warning;
   co_return result;
 }
 

@@ -10,14 +10,16 @@
 namespace panal {
 
 static constexpr Duration kIdleRestoreInterval = 5s, kRestoreStepInterval = 500ms;
+static constexpr size_t kMaxRestoreMessageBytes = 1000;
 
-Task<Result<std::string>> restore_item_on(const BackupContext& context, const BackupArchive& archive,
-                                          std::string node_id, BackupItem item) {
+Task<Result<NodeReply>> restore_item_on(const BackupContext& context, const BackupArchive& archive,
+                                        std::string node_id, BackupItem item) {
   NodeRequest request{.operation = "download", .target = archive.target(), .writer = archive.writer()};
   request.transfers.push_back({item, archive.access(item.repository).password});
   CO_TRY(NodeReply reply,
          co_await context.nodes.ask(std::move(node_id), std::move(request), archive.cancel()));
-  co_return std::move(reply.saved_as);
+  reply.warning = to_utf8(reply.warning.substr(0, kMaxRestoreMessageBytes));
+  co_return reply;
 }
 
 bool Restorer::has_work() const {
@@ -81,16 +83,17 @@ Task<void> Restorer::download(size_t index, Cancel cancel) {
   Attempt& attempt = attempts_.at(index);
   RestoreItem entry = attempt.outcome;
   const BackupArchive archive = context_.open(context_.documents.get<BackupSettings>(), std::move(cancel));
-  const auto saved_as = co_await restore_item_on(context_, archive, entry.node_id, entry.item);
-  if (saved_as) {
+  const auto reply = co_await restore_item_on(context_, archive, entry.node_id, entry.item);
+  if (reply) {
     // The task that waits for the volume is on that node already, so the record matters only to later ones.
     (void)co_await record_location(entry);
     entry.step = RestoreStep::kDone;
-    entry.message = saved_as->empty() ? "" : "its previous data is kept as " + *saved_as;
+    entry.message = reply->saved_as.empty() ? "" : "its previous data is kept as " + reply->saved_as;
+    if (!reply->warning.empty()) entry.message += (entry.message.empty() ? "" : "; ") + reply->warning;
     log::info("restored from a backup", {{"item", entry.item.description()}, {"node", entry.node}});
   } else {
     entry.step = RestoreStep::kFailed;
-    entry.message = to_utf8(saved_as.error().message.substr(0, 1000));
+    entry.message = to_utf8(reply.error().message.substr(0, kMaxRestoreMessageBytes));
     attempt.retry_at = context_.loop.now() + attempt.backoff.next_delay();
   }
   attempt.outcome = std::move(entry);

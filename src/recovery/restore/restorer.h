@@ -6,9 +6,9 @@
 
 namespace panal {
 
-// Makes a node download the item. Returns the name under which its previous data is kept, if it had any.
-Task<Result<std::string>> restore_item_on(const BackupContext& context, const BackupArchive& archive,
-                                          std::string node_id, BackupItem item);
+// Makes a node download the item.
+Task<Result<NodeReply>> restore_item_on(const BackupContext& context, const BackupArchive& archive,
+                                        std::string node_id, BackupItem item);
 
 class Restorer {
  public:

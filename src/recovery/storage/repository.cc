@@ -11,6 +11,7 @@ namespace panal {
 static constexpr Duration kTargetResponseTimeout = 30s;
 static constexpr size_t kMaxSnapshotListBytes = 16 << 20, kKeptOutputBytes = 8 << 10;
 static constexpr const char* kLearnedHostsFile = "/known_hosts";
+static constexpr const char* kManifestDirSuffix = ".manifests";
 
 static Sink collect_into(std::string& text, size_t limit_bytes) {
   return [&text, limit_bytes](std::string_view data) -> Task<Result<>> {
@@ -32,11 +33,18 @@ static Sink keep_end_in(std::string& text) {
 
 static Task<Result<>> discard_output(std::string_view) { co_return Result<>{}; }
 
+Result<> Repository::check_name() const {
+  if (!is_valid_name(access_.name)) return fail(Code::kInvalid, "invalid name of a repository");
+  return {};
+}
+
+std::string Repository::manifest_dir() const { return cache_dir() + kManifestDirSuffix; }
+
 // ---- Running restic
 
 // Adds the repository and its credentials to the job.
 Result<ResticJob> Repository::complete(ResticJob job) const {
-  if (!is_valid_name(access_.name)) return fail(Code::kInvalid, "invalid name of a repository");
+  TRYV(check_name());
   const BackupTarget& target = access_.target;
   job.hostname = access_.writer;
   job.cache_dir = cache_dir();
@@ -111,12 +119,11 @@ Task<Result<std::vector<ResticSnapshot>>> Repository::list() {
   co_return parse_snapshots(output);
 }
 
-Task<Result<>> Repository::create_if_missing() {
-  const auto snapshots = co_await list();
-  if (snapshots) co_return Result<>{};
-  if (!snapshots.error().is(kRepositoryMissing)) co_return fail(snapshots.error());
+Task<Result<std::vector<ResticSnapshot>>> Repository::create_if_missing() {
+  auto snapshots = co_await list();
+  if (snapshots || !snapshots.error().is(kRepositoryMissing)) co_return snapshots;
   CO_TRYV(co_await run_briefly({.args = {"init"}, .creates_repository = true}));
-  co_return Result<>{};
+  co_return std::vector<ResticSnapshot>();
 }
 
 Task<Result<>> Repository::find(std::set<std::string> snapshots) {
@@ -140,10 +147,19 @@ Task<Result<BackupCopy>> Repository::add(ResticJob job, Producer input) {
   co_return parse_backup_summary(output);
 }
 
-Task<Result<BackupCopy>> Repository::add_directory(std::string dir, Reading reading) {
-  // A clone of a snapshot has new inodes and ctimes each time.
-  const char* detection = reading == Reading::kAll ? "--force" : "--ignore-inode";
-  return add({.args = {detection, kResticDataDir}, .source_dir = std::move(dir)});
+// By itself, restic would choose the latest snapshot, which may be that of an interrupted backup.
+static std::string parent_flag(const std::string& parent) {
+  return parent.empty() ? "--force" : "--parent=" + parent;
+}
+
+Task<Result<BackupCopy>> Repository::add_live_directory(std::string dir, std::string parent) {
+  return add({.args = {parent_flag(parent), "--tag", kLiveSnapshotTag, kResticDataDir},
+              .source_dir = std::move(dir),
+              .refuses_linked_source = true});
+}
+
+Task<Result<BackupCopy>> Repository::add_clone(std::string dir, std::string parent) {
+  return add({.args = {parent_flag(parent), "--ignore-inode", kResticDataDir}, .source_dir = std::move(dir)});
 }
 
 Task<Result<BackupCopy>> Repository::add_files(std::map<std::string, std::string> files,
@@ -157,16 +173,41 @@ Task<Result<BackupCopy>> Repository::add_stream(std::string file_name, Producer 
   return add({.args = {"--stdin", "--stdin-filename", std::move(file_name)}}, std::move(producer));
 }
 
+// Returns a warning if nothing has failed but extended attributes.
+Task<Result<std::string>> Repository::restore(ResticJob job) {
+  RestoreErrors errors;
+  const Sink collect = [&errors](std::string_view data) -> Task<Result<>> {
+    errors.append(data);
+    co_return Result<>{};
+  };
+  job.sends_errors_to_output = true;
+  const auto restored = co_await run(std::move(job), collect);
+  if (restored) co_return std::string();
+  if (cancel_->is_cancelled() || errors.other_lines().empty()) co_return fail(restored.error());
+  if (errors.are_all_about_attributes()) co_return errors.describe_attributes();
+  co_return fail(explain_restic_error({restored.error().code, errors.other_lines()}));
+}
+
 Task<Result<>> Repository::extract(std::string snapshot, std::string dir) {
-  ResticJob job{.args = {"restore", "--no-lock", "--target", kResticRestoreDir, snapshot, "--sparse"},
-                .destination_dir = dir};
-  auto restored = co_await run(job, discard_output);
+  ResticJob job{
+      .args = {"restore", "--quiet", "--no-lock", "--target", kResticRestoreDir, snapshot, "--sparse"},
+      .destination_dir = dir};
+  auto warning = co_await restore(job);
   // Release 0.14 cannot restore holes.
-  if (!restored && restored.error().message.contains("unknown flag")) {
+  if (!warning && warning.error().is(kUnknownResticFlag)) {
     job.args.pop_back();
-    restored = co_await run(job, discard_output);
+    warning = co_await restore(job);
   }
-  CO_TRYV(restored);
+  CO_TRY(extract_warning_, std::move(warning));
+
+  // restic gives up on a file's attributes at the first failure. From release 0.18, it can add those that the
+  // sandbox may set, and downloads nothing again.
+  if (!extract_warning_.empty()) {
+    for (const char* pattern : {"user.*", "system.posix_acl_*", "security.capability"})
+      job.args.push_back(fmt::format("--include-xattr={}", pattern));
+    const auto repeated = co_await restore(job);
+    if (!repeated && !repeated.error().is(kUnknownResticFlag)) co_return fail(repeated.error());
+  }
   co_return co_await host_.host.sync_file_system(dir);
 }
 
@@ -192,7 +233,8 @@ Task<Result<>> Repository::check(int percent_of_data) {
 
 Task<void> remove_other_caches(const ResticHost& host, std::vector<std::string> repositories) {
   for (const std::string& name : host.files.list_dir(host.cache_dir)) {
-    if (name == kIndexRepository || std::ranges::count(repositories, name) > 0) continue;
+    const std::string owner = name.substr(0, name.rfind(kManifestDirSuffix));
+    if (owner == kIndexRepository || std::ranges::count(repositories, owner) > 0) continue;
     const auto remove = [&] { return host.files.remove_tree(host.cache_dir + "/" + name); };
     (void)co_await blocking(host.loop, remove, Lane::kLong);  // The next backup tries again.
   }

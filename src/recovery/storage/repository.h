@@ -12,6 +12,10 @@ namespace panal {
 
 using Cancel = std::shared_ptr<CancelToken>;
 
+// Marks the snapshots of add_live_directory(). Those of releases before 0.12.0 lack it, and may have old
+// content under a file's current times.
+inline constexpr const char* kLiveSnapshotTag = "live";
+
 // What this node needs to run restic. It outlives all repositories.
 struct ResticHost {
   Loop& loop;
@@ -42,21 +46,30 @@ class Repository {
 
   // Call one of these three first. Unlike the others, they give up on an unreachable target within a minute.
   Task<Result<std::vector<ResticSnapshot>>> list();
-  Task<Result<>> create_if_missing();
+  // Returns the snapshots.
+  Task<Result<std::vector<ResticSnapshot>>> create_if_missing();
   // Fails with kNotFound if the repository or one of the snapshots is missing.
   Task<Result<>> find(std::set<std::string> snapshots);
   // Returns the key of an SFTP server that the target does not know yet, after a first call.
   std::string learned_host_key() const;
+  // The name comes from another node, and becomes a part of paths.
+  Result<> check_name() const;
+  // Returns a directory that lasts as long as restic's cache, but which restic cannot write to.
+  std::string manifest_dir() const;
 
-  // With kChanged, restic trusts that a file with the same size and mtime as in the last snapshot is equal.
-  enum class Reading { kChanged, kAll };
-  Task<Result<BackupCopy>> add_directory(std::string dir, Reading reading);
+  // restic skips the files that have the same size, mtime, ctime and inode in the snapshot `parent`. Without
+  // a parent, it reads all. The path must have no symbolic link.
+  Task<Result<BackupCopy>> add_live_directory(std::string dir, std::string parent);
+  // A clone has new inodes and ctimes each time, so only sizes and mtimes are compared.
+  Task<Result<BackupCopy>> add_clone(std::string dir, std::string parent);
   // The snapshot has the files in kResticFilesDir + "/backup".
   Task<Result<BackupCopy>> add_files(std::map<std::string, std::string> files, std::vector<std::string> tags);
   Task<Result<BackupCopy>> add_stream(std::string file_name, Producer producer);
 
-  // Restores a snapshot of add_directory() into `dir`, and syncs it.
+  // Restores the snapshot of a directory into `dir`, and syncs it.
   Task<Result<>> extract(std::string snapshot, std::string dir);
+  // Says which extended attributes extract() could not restore, if any.
+  const std::string& extract_warning() const { return extract_warning_; }
   // Writes a file, or a directory as a tar archive.
   Task<Result<>> dump(std::string snapshot, std::string path, Sink sink);
   Task<Result<std::string>> read(std::string snapshot, std::string path, size_t limit_bytes);
@@ -72,10 +85,12 @@ class Repository {
   Task<Result<>> run_locked(ResticJob job, Sink output, Producer input = nullptr);
   Task<Result<std::string>> run_briefly(ResticJob job);
   Task<Result<BackupCopy>> add(ResticJob job, Producer input = nullptr);
+  Task<Result<std::string>> restore(ResticJob job);
 
   const ResticHost& host_;
   const RepositoryAccess access_;
   const Cancel cancel_;
+  std::string extract_warning_;
 };
 
 // Deletes the caches of all repositories but these.

@@ -1,13 +1,17 @@
 #include "recovery/storage/restic_output.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <utility>
 
 #include "base/json_path.h"
 #include "base/text.h"
+#include "io/backup_host.h"
 
 namespace panal {
 
-static constexpr size_t kMaxResticErrorLines = 3, kMaxResticLineBytes = 300;
+static constexpr size_t kMaxResticErrorLines = 3, kMaxResticLineBytes = 300, kMaxRestoreErrorBytes = 64 << 10;
 
 static bool contains_any(std::string_view text, std::initializer_list<std::string_view> parts) {
   return std::ranges::any_of(parts, [text](std::string_view part) { return text.contains(part); });
@@ -88,6 +92,7 @@ Error explain_restic_error(Error error) {
   if (error.message.contains("unable to start the sftp session"))
     return explain_ssh_error(error.message, lines);
   if (error.message.contains("repository is already locked")) error.reason = &kRepositoryLocked;
+  if (error.message.starts_with("unknown flag")) error.reason = &kUnknownResticFlag;
   if (says_files_have_vanished(lines)) error.reason = &kFilesVanished;
 
   // The first lines have the cause, and the last one restic's conclusion.
@@ -99,6 +104,49 @@ Error explain_restic_error(Error error) {
   }
   error.message = lines.empty() ? "restic has failed without a message" : join(lines, "; ");
   return error;
+}
+
+void RestoreErrors::append(std::string_view data) {
+  for (const char c : data) {
+    if (c == '\n')
+      add_line(std::exchange(partial_line_, {}));
+    else if (partial_line_.size() < kMaxRestoreErrorBytes)
+      partial_line_ += c;
+  }
+}
+
+// The line is "ignoring error for PATH: xattr.CALL /restore/PATH NAME: CAUSE". Returns the rest from the
+// second path, which shows that the words in between are no part of a file's name.
+static std::string_view find_attribute_error(std::string_view line) {
+  constexpr std::string_view kPrefix = "ignoring error for ";
+  if (!line.starts_with(kPrefix)) return {};
+  line.remove_prefix(kPrefix.size());
+  for (const char* call : {"LSet", "LRemove"}) {
+    const std::string separator = fmt::format(": xattr.{} {}", call, kResticRestoreDir);
+    const size_t end = line.find(separator);
+    if (end == line.npos) continue;
+    const std::string_view rest = line.substr(end + separator.size());
+    if (rest.starts_with(line.substr(0, end))) return rest;
+  }
+  return {};
+}
+
+void RestoreErrors::add_line(const std::string& line) {
+  constexpr std::string_view kTotalPrefix = "Fatal: There were ", kDataDir = kResticDataDir;
+  if (std::string_view error = find_attribute_error(line); !error.empty()) {
+    if (error.starts_with(kDataDir)) error.remove_prefix(kDataDir.size());
+    if (attribute_count_++ == 0)
+      first_attribute_error_ = to_utf8("." + std::string(error.substr(0, kMaxResticLineBytes)));
+    return;
+  }
+  if (line.empty()) return;
+  total_count_ = line.starts_with(kTotalPrefix) ? parse_int(split(line, ' ')[3]).value_or(0) : 0;
+  if (other_lines_.size() < kMaxRestoreErrorBytes) other_lines_ += line + "\n";
+}
+
+std::string RestoreErrors::describe_attributes() const {
+  return fmt::format("some extended attributes of {} {} could not be restored, such as {}", attribute_count_,
+                     attribute_count_ == 1 ? "file" : "files", first_attribute_error_);
 }
 
 bool is_snapshot_id(std::string_view text) {

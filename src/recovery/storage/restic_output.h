@@ -10,6 +10,7 @@ namespace panal {
 inline constexpr ErrorReason kRepositoryMissing{"the repository does not exist"};
 inline constexpr ErrorReason kWrongRepositoryPassword{"the password does not open the repository"};
 inline constexpr ErrorReason kRepositoryLocked{"the repository is locked"};
+inline constexpr ErrorReason kUnknownResticFlag{"this release of restic lacks a flag"};
 // restic has saved a snapshot, which lacks only files that were deleted while it ran.
 inline constexpr ErrorReason kFilesVanished{"files have vanished during the backup"};
 
@@ -17,6 +18,23 @@ struct ResticSnapshot {
   std::string id, hostname;
   WallTime time;
   std::vector<std::string> tags;
+};
+
+// Reads the standard error of `restic restore`, which can have a line for each file.
+class RestoreErrors {
+ public:
+  void append(std::string_view data);
+  // Whether restic has finished, and each error that it has counted is about an extended attribute.
+  bool are_all_about_attributes() const { return attribute_count_ > 0 && attribute_count_ == total_count_; }
+  std::string describe_attributes() const;
+  // Returns the first lines that are about something else.
+  const std::string& other_lines() const { return other_lines_; }
+
+ private:
+  void add_line(const std::string& line);
+
+  std::string partial_line_, other_lines_, first_attribute_error_;
+  int64_t attribute_count_ = 0, total_count_ = 0;
 };
 
 // Reduces restic's standard error to its cause, and sets one of the reasons above if it applies.

@@ -36,4 +36,19 @@ TEST_CASE("restic output: retries are reported once") {
             .message == "disk full; unable to save snapshot");
 }
 
+TEST_CASE("restic output: a restore may lack only extended attributes") {
+  const auto is_accepted = [](const std::string& text) {
+    RestoreErrors errors;
+    errors.append(text.substr(0, 30));
+    errors.append(text.substr(30));
+    return errors.are_all_about_attributes();
+  };
+  const std::string label =
+      "ignoring error for /data/a: xattr.LRemove /restore/data/a security.selinux: permission denied\n";
+  const std::string lost = "ignoring error for /data/b: xattr.LSet b: no space left on device\n";
+  CHECK(is_accepted(label + label + "Fatal: There were 2 errors\n\n"));
+  CHECK(!is_accepted(label + lost + "Fatal: There were 2 errors\n"));
+  CHECK(!is_accepted(label));
+}
+
 }  // namespace panal

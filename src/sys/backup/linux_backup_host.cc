@@ -2,21 +2,18 @@
 
 #include <fcntl.h>
 #include <fmt/core.h>
-#include <fts.h>
 #include <signal.h>
 #include <sys/stat.h>
 
-#include <array>
+#include <filesystem>
 
 #include "base/fd.h"
 #include "base/json.h"
+#include "sys/backup/change_detection.h"
 #include "sys/process/find_program.h"
 #include "sys/process/unpack_process.h"
 
 namespace panal {
-
-// File times come from a clock that lags by up to one timer tick.
-static constexpr Duration kFileClockLag = 10ms;
 
 static Result<std::string> find_package_program(const std::string& program, const std::string& package) {
   if (std::string path = find_program(program); !path.empty()) return path;
@@ -48,38 +45,30 @@ Task<Result<>> LinuxBackupHost::run_restic(ResticJob job, Source input, Sink out
   co_return co_await run_unpack(loop_, argv, source, std::move(output), on_process);
 }
 
-static WallTime file_time(const timespec& time) {
-  constexpr int64_t kMaxSeconds = INT64_MAX / 1'000'000'000 - 1;
-  return WallTime(std::chrono::seconds(std::clamp<int64_t>(time.tv_sec, 0, kMaxSeconds)) +
-                  Duration(time.tv_nsec));
+Task<Result<PreparedPass>> LinuxBackupHost::prepare_pass(std::string dir, EarlierPass earlier) {
+  return blocking(loop_, [dir, earlier] { return prepare_live_tree(dir, earlier); }, Lane::kRemote);
 }
 
-static TreeChanges scan_tree(std::string dir, WallTime since) {
-  constexpr TreeChanges kUnknown = {true, true};
-  const std::array<char*, 2> roots = {dir.data(), nullptr};
-  const std::unique_ptr<FTS, decltype(&fts_close)> walk(
-      ::fts_open(roots.data(), FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, nullptr), ::fts_close);
-  if (!walk) return kUnknown;
-
-  TreeChanges changes;
-  while (const FTSENT* entry = ::fts_read(walk.get())) {
-    if (entry->fts_info == FTS_NS || entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR) {
-      if (entry->fts_errno != ENOENT) return kUnknown;
-      changes.has_any = true;
-      continue;
-    }
-    const WallTime changed = file_time(entry->fts_statp->st_ctim);
-    const WallTime modified = file_time(entry->fts_statp->st_mtim);
-    if (changed < since - kFileClockLag) continue;
-    changes.has_any = true;
-    if (entry->fts_info == FTS_F && modified != changed && (modified < since || modified > changed))
-      return {true, true};
-  }
-  return errno == 0 ? changes : kUnknown;
+Task<bool> LinuxBackupHost::has_changed(std::string dir, WallTime since) {
+  return blocking(loop_, [dir, since] { return has_tree_changed(dir, since); }, Lane::kRemote);
 }
 
-Task<TreeChanges> LinuxBackupHost::scan(std::string dir, WallTime since) {
-  return blocking(loop_, [dir, since] { return scan_tree(dir, since); }, Lane::kRemote);
+Task<Result<bool>> LinuxBackupHost::mtimes_show_all_changes(std::string old_manifest,
+                                                            std::string new_manifest) {
+  const auto compare = [old_manifest, new_manifest] {
+    return manifest_mtimes_show_all_changes(old_manifest, new_manifest);
+  };
+  return blocking(loop_, compare, Lane::kLong);
+}
+
+Task<Result<>> LinuxBackupHost::copy_file(std::string from, std::string to) {
+  const auto copy = [from, to]() -> Result<> {
+    std::error_code error;
+    std::filesystem::copy_file(from, to, std::filesystem::copy_options::overwrite_existing, error);
+    if (error) return fail(sys_error(error.value(), "copy", from));
+    return {};
+  };
+  return blocking(loop_, copy, Lane::kLong);
 }
 
 Task<Result<>> LinuxBackupHost::sync_file_system(std::string dir) {

@@ -1,0 +1,61 @@
+#include "recovery/node/directory_upload.h"
+
+#include <algorithm>
+
+namespace panal {
+
+// The other manifests have the names of their restic snapshots.
+static constexpr const char* kNextManifest = "next";
+
+static const ResticSnapshot* find_snapshot_of(const std::vector<ResticSnapshot>& snapshots,
+                                              const BackupCopy& copy) {
+  if (!is_snapshot_id(copy.snapshot)) return nullptr;
+  const auto found = std::ranges::find_if(
+      snapshots, [&copy](const ResticSnapshot& snapshot) { return snapshot.id.starts_with(copy.snapshot); });
+  return found == snapshots.end() ? nullptr : &*found;
+}
+
+Task<Result<BackupCopy>> DirectoryUpload::add_live(std::string dir, BackupCopy previous) {
+  CO_TRY(const auto snapshots, co_await repository_.create_if_missing());
+  const ResticSnapshot* parent = find_snapshot_of(snapshots, previous);
+  if (!parent || std::ranges::count(parent->tags, kLiveSnapshotTag) == 0) previous = {};
+  co_return co_await add_live_pass(std::move(dir), std::move(previous));
+}
+
+Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupCopy previous) {
+  const EarlierPass earlier{.started = previous.time, .was_disturbed = !previous.warning.empty()};
+  CO_TRY(const PreparedPass pass, co_await host_.host.prepare_pass(dir, earlier));
+  if (!pass.shows_all_changes) previous = {};
+  CO_TRY(BackupCopy copy, co_await repository_.add_live_directory(dir, previous.snapshot));
+  copy.time = pass.started;
+  if (co_await host_.host.has_changed(dir, pass.started))
+    copy.warning = "its files changed while they were read, so a database in it may not start";
+  co_return copy;
+}
+
+Task<Result<>> DirectoryUpload::keep_manifest(std::string path) {
+  CO_TRYV(repository_.check_name());
+  CO_TRYV(host_.files.make_dirs(repository_.manifest_dir()));
+  co_return co_await host_.host.copy_file(std::move(path), manifest_path(kNextManifest));
+}
+
+Task<Result<BackupCopy>> DirectoryUpload::add_clone(std::string dir, BackupCopy previous) {
+  CO_TRY(const auto snapshots, co_await repository_.create_if_missing());
+  std::string parent;
+  if (find_snapshot_of(snapshots, previous)) {
+    const auto is_safe = co_await host_.host.mtimes_show_all_changes(manifest_path(previous.snapshot),
+                                                                     manifest_path(kNextManifest));
+    if (is_safe.value_or(false)) parent = previous.snapshot;
+  }
+  CO_TRY(BackupCopy copy, co_await repository_.add_clone(std::move(dir), std::move(parent)));
+
+  // A failure only makes the next backup read everything. The previous manifest stays in case this backup is
+  // interrupted.
+  (void)host_.files.rename(manifest_path(kNextManifest), manifest_path(copy.snapshot));
+  for (const std::string& name : host_.files.list_dir(repository_.manifest_dir()))
+    if (name != copy.snapshot && name != previous.snapshot)
+      (void)host_.files.remove_file(manifest_path(name));
+  co_return copy;
+}
+
+}  // namespace panal

@@ -1,0 +1,29 @@
+// Adds one directory to its repository. restic may skip a file only on evidence that the previous copy has
+// its content. docs/internals/backups.md explains the evidence.
+#pragma once
+#include "recovery/storage/repository.h"
+
+namespace panal {
+
+class DirectoryUpload {
+ public:
+  DirectoryUpload(const ResticHost& host, Repository repository)
+      : host_(host), repository_(std::move(repository)) {}
+
+  // The copy has a warning if files have changed meanwhile.
+  Task<Result<BackupCopy>> add_live(std::string dir, BackupCopy previous);
+  // `previous` is empty, or a result of add_live() that the repository is known to have.
+  Task<Result<BackupCopy>> add_live_pass(std::string dir, BackupCopy previous);
+
+  // Call this first, with the manifest of the volume snapshot that the directory is cloned from.
+  Task<Result<>> keep_manifest(std::string path);
+  Task<Result<BackupCopy>> add_clone(std::string dir, BackupCopy previous);
+
+ private:
+  std::string manifest_path(const std::string& name) const { return repository_.manifest_dir() + "/" + name; }
+
+  const ResticHost& host_;
+  Repository repository_;
+};
+
+}  // namespace panal
