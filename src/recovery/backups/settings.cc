@@ -54,23 +54,28 @@ static void keep_by_period(const std::vector<BackupSummary>& backups, const Rete
     kept.insert(backup->id);
 }
 
+static void keep_by_rule(const std::vector<BackupSummary>& backups, const RetentionRule& rule,
+                         std::set<std::string>& kept) {
+  if (rule.period != Duration{}) return keep_by_period(backups, rule, kept);
+  for (const BackupSummary& backup : backups | std::views::reverse | std::views::take(rule.count))
+    kept.insert(backup.id);
+}
+
 std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& backups,
                                               const std::vector<RetentionRule>& rules) {
   if (backups.empty() || rules.empty()) return {};
   std::set<std::string> kept = {backups.back().id};
-  const auto newest_complete =
-      std::find_if(backups.rbegin(), backups.rend(), std::mem_fn(&BackupSummary::is_complete));
-  if (newest_complete != backups.rend()) kept.insert(newest_complete->id);
+  std::vector<BackupSummary> complete = backups;
+  std::erase_if(complete, [](const BackupSummary& backup) { return !backup.is_complete; });
+  if (!complete.empty()) kept.insert(complete.back().id);
 
   // Every backup stays for the shortest period, up to a day, so that one taken by hand outlasts the next.
   Duration grace = std::chrono::days(1);
   for (const RetentionRule& rule : rules) {
     grace = std::min(grace, rule.period);
-    if (rule.period != Duration{})
-      keep_by_period(backups, rule, kept);
-    else
-      for (const BackupSummary& backup : backups | std::views::reverse | std::views::take(rule.count))
-        kept.insert(backup.id);
+    keep_by_rule(complete, rule, kept);
+    // While a node is away, partial backups are the only history of the others.
+    keep_by_rule(backups, rule, kept);
   }
   std::vector<std::string> expired;
   for (const BackupSummary& backup : backups)

@@ -27,6 +27,16 @@ TEST_CASE("backup retention: a burst of backups displaces no earlier one") {
   CHECK(find_expired_backups(backups, *parse_keep("daily:4")).size() == 9);
 }
 
+TEST_CASE("backup retention: partial backups displace no complete one") {
+  std::vector<BackupSummary> backups;
+  backups.reserve(8);
+  for (int day = 0; day < 8; ++day)
+    backups.push_back({std::to_string(day), kFirstBackupDay + day * 24h, day < 4});
+  for (const char* keep : {"last:3", "daily:3", "hourly:3"})
+    CHECK_MESSAGE((find_expired_backups(backups, *parse_keep(keep)) == std::vector<std::string>{"0", "4"}),
+                  keep);
+}
+
 TEST_CASE("backup retention: the newest and the newest complete backup always stay") {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     test::SeededEntropy random(seed);
