@@ -67,6 +67,17 @@ static Task<Result<std::vector<std::string>>> check_directory(const BackupContex
   co_return warnings;
 }
 
+// A new index would send the backups to the bare mount point of a share.
+static Task<Result<>> check_index_exists(BackupArchive& archive) {
+  const auto backups = co_await archive.list();
+  if (backups) co_return Result<>{};
+  if (!backups.error().is(kRepositoryMissing)) co_return fail(backups.error());
+  co_return fail(Code::kConflict,
+                 fmt::format("the backups are missing from {}, so nothing was changed: mount it again, or, "
+                             "if they are lost, run \"panal backup target --rm\" and set it up anew",
+                             archive.target().url));
+}
+
 Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
                                                   Cancel cancel) {
   Documents& documents = context.documents;
@@ -89,9 +100,10 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
     settings = stored;
     return {};
   }));
+  const bool is_new = target.url != settings.target.url;
   settings.target = std::move(target);
   BackupArchive archive = context.open(settings, std::move(cancel));
-  const auto created = co_await archive.create_if_missing();
+  const auto created = co_await (is_new ? archive.create_if_missing() : check_index_exists(archive));
   if (!created && created.error().is(kWrongRepositoryPassword))
     co_return fail(
         Code::kConflict,

@@ -9,7 +9,7 @@ BackupStatus read_backup_status(const BackupContext& context);
 // Fails unless backups are set up.
 Task<Result<BackupSettings>> require_backup_settings(const BackupContext& context);
 
-// Tests the target, creates its index if it has none, and only then makes it the current one.
+// Tests the target, creates the index of a new one, and only then makes it the current one.
 Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
                                                   Cancel cancel);
 // Ends the backups. It deletes none, and keeps the recovery key.
