@@ -6,6 +6,7 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "store/document_codec.h"
 #include "swarm/control/lookup.h"
 
 namespace panal::access {
@@ -79,10 +80,8 @@ std::unexpected<Error> Rights::deny(std::string_view reason) const {
 }
 
 UserDocument read_users(const std::map<std::string, std::string>& documents) {
-  const auto text = documents.find(UserDocument::kDocument);
-  if (text == documents.end()) return {};
   // A document that cannot be read lets no user in.
-  return decode_json<UserDocument>(text->second).value_or(UserDocument{});
+  return read_document<UserDocument>(documents).value_or(UserDocument{});
 }
 
 }  // namespace panal::access

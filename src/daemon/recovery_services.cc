@@ -1,8 +1,10 @@
 #include "daemon/recovery_services.h"
 
 #include "api/doctor/problem_monitor.h"
+#include "base/log.h"
 #include "recovery/backups/problems.h"
 #include "recovery/backups/setup.h"
+#include "recovery/document_repair.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal {
@@ -22,10 +24,23 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
   deps_.alerts = &alerts_;
 }
 
+static std::vector<Problem> find_document_problems(const Documents& documents, const ApiDeps& deps) {
+  const std::vector<std::string>& sockets = deps.containers.read_api().full_sockets;
+  return check_documents(documents.texts(), sockets.empty() ? "SOCKET" : sockets.front());
+}
+
+static Task<void> log_document_problems(const Documents& documents, const ApiDeps& deps, CancelToken& stop) {
+  do {
+    for (const Problem& problem : find_document_problems(documents, deps))
+      log::error("failed to read a stored document", {{"error", problem.message}});
+  } while (co_await sleep_unless_cancelled(deps.loop, 10min, stop));
+}
+
 Result<> RecoveryServices::start() {
   TRYV(documents_.load());
   deps_.problems->more_checks.emplace_back([this](DoctorReport& report) { add_problems(report); });
   scope_.spawn(documents_.hand_over_to_swarm(stop_));
+  scope_.spawn(log_document_problems(documents_, deps_, stop_));
   backups_.start(scope_, stop_);
   alerts_.start(scope_, stop_);
   return {};
@@ -37,10 +52,13 @@ Task<DoctorReport> RecoveryServices::list_problems() {
 }
 
 void RecoveryServices::add_problems(DoctorReport& report) const {
-  const BackupStatus status = read_backup_status(backups_.context());
-  check_backup_status(status, documents_.store(), deps_.loop.wall_now(), report);
+  for (Problem& problem : find_document_problems(documents_, deps_))
+    report.problems.push_back(std::move(problem));
+  const auto status = read_backup_status(backups_.context());
+  if (status) check_backup_status(*status, documents_.store(), deps_.loop.wall_now(), report);
   alerts_.add_problems(report);
-  if (status.target.empty() && !read_document<BackupSettings>(documents_.dormant_texts()).target.url.empty())
+  const auto dormant = read_document<BackupSettings>(documents_.dormant_texts());
+  if (status && status->target.empty() && (!dormant || !dormant->target.url.empty()))
     report.hints.push_back(
         {.check = "backup",
          .message = "This machine's own backups and alerts have stopped since it joined a swarm.",

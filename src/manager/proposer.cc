@@ -5,6 +5,7 @@
 #include "access/command_policy.h"
 #include "io/dial_error.h"
 #include "manager/leader_errors.h"
+#include "store/document_codec.h"
 #include "store/rules.h"
 #include "swarm/control/http_routes.h"
 #include "swarm/control/networks.h"
@@ -95,13 +96,32 @@ Task<Result<std::string>> Proposer::on_propose(std::string bytes) {
   co_return std::to_string(raft_.store().index);
 }
 
+// The users' grants decide how a new bind mount is confined, and which names a new stack may have.
+static bool needs_grants(const Store& store, const Change& change) {
+  const Service* service = change.object ? std::get_if<Service>(&*change.object) : nullptr;
+  if (!service) return false;
+  const std::string stack = stack_of(service->spec.labels);
+  if (!stack.empty() && store.indexes.services_by_stack(stack).empty()) return true;
+  const Service* before = store.service(change.id);
+  if (before && before->previous && before->previous->task == service->spec.task)
+    return false;  // A rollback must not stall.
+  return std::ranges::any_of(service->spec.task.container.mounts, [before](const Mount& mount) {
+    return mount.type == "bind" &&
+           (!before || std::ranges::count(before->spec.task.container.mounts, mount) == 0);
+  });
+}
+
 // The manager that has built the command may not have known the latest grants.
 static Result<> reauthorize(const Store& store, Command& command) {
   const auto& documents = store.cluster.documents;
   const bool depends_on_users = documents.contains(UserDocument::kDocument) &&
                                 std::ranges::count(command.changes, Kind::kService, &Change::kind) > 0;
   if (command.author.user.empty() && !depends_on_users) return {};
-  return access::authorize_command(store, access::read_users(documents), command);
+  auto users = read_document<UserDocument>(documents);
+  if (!users && std::ranges::any_of(command.changes,
+                                    [&store](const Change& change) { return needs_grants(store, change); }))
+    return fail(users.error());
+  return access::authorize_command(store, std::move(users).value_or(UserDocument{}), command);
 }
 
 // The reference check is valid only after all conflicting writes are applied, including those of the previous

@@ -26,11 +26,17 @@ const UserDocument& UserDirectory::current() {
   return users_;
 }
 
+Task<Result<>> UserDirectory::catch_up() {
+  CO_TRYV(co_await documents_.catch_up());
+  CO_TRYV(documents_.get<UserDocument>());
+  co_return Result<>{};
+}
+
 Task<Result<>> UserDirectory::edit(std::function<Result<>(UserDocument&)> change) {
   CO_TRYV(co_await documents_.catch_up());
   co_return co_await documents_.edit_all([&](DocumentTexts& texts, RestoreHolds&) -> Result<> {
     if (documents_.store()) TRYV(check_managers_support(*documents_.store(), kUsersFeature, kRelease11));
-    UserDocument document = access::read_users(texts);
+    TRY(UserDocument document, read_document<UserDocument>(texts));
     TRYV(change(document));
     TRYV(access::check_bind_grants(document));
     write_document(texts, document);
@@ -46,7 +52,9 @@ Task<Result<ApiUser>> UserDirectory::authenticate(Credential credential) {
                 "access denied for user " + credential.user + ": " + reason);
   };
   const ApiUser* user = current().find(credential.user);
-  if (!user) co_return refuse("there is no such user");
+  if (!user)
+    co_return refuse(documents_.get<UserDocument>() ? "there is no such user"
+                                                    : "the stored users cannot be read");
   if (!credential.certificate_id) co_return *user;
   if (user->certificate_id.empty() || user->certificate_id != credential.certificate_id)
     co_return refuse("the certificate was replaced, so import the user's current context");

@@ -17,7 +17,8 @@ class UserDirectory {
   bool has_users() const { return documents_.texts().contains(UserDocument::kDocument); }
   // Do not keep the result across a co_await.
   const UserDocument& current();
-  Task<Result<>> catch_up() { return documents_.catch_up(); }
+  // Also fails if the users cannot be read, in which case current() has none.
+  Task<Result<>> catch_up();
   // The edit is repeated if another write comes first.
   Task<Result<>> edit(std::function<Result<>(UserDocument&)> change);
 

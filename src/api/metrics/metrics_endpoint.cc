@@ -125,7 +125,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   write_route_metrics(out, routes);
   write_certificate_metrics(out, known_certificates(deps_.swarm));
   write_volume_metrics(out, volumes);
-  write_backup_metrics(out, read_backup_status(deps_.backups->context()));
+  if (const auto status = read_backup_status(deps_.backups->context())) write_backup_metrics(out, *status);
   write_problem_metrics(out, problems);
   co_await http.reply(200, out.take(), kExpositionContentType);
 }

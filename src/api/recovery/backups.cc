@@ -4,6 +4,7 @@
 
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/recovery/documents.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/commands.h"
 
@@ -23,7 +24,8 @@ static Task<Result<>> catch_up_if_possible(Documents& documents) {
 
 static Task<Result<>> handle_backup_status(const BackupContext& context, Call& call) {
   CO_TRYV(co_await catch_up_if_possible(context.documents));
-  co_return co_await call.reply(200, encode_json(read_backup_status(context)));
+  CO_TRY(const BackupStatus status, read_backup_status(context));
+  co_return co_await call.reply(200, encode_json(status));
 }
 
 static Task<Result<>> handle_set_target(const BackupContext& context, Call& call) {
@@ -38,10 +40,10 @@ static Task<Result<>> handle_remove_target(const BackupContext& context, Call&) 
 
 static Task<Result<>> handle_recovery_key(const BackupContext& context, Call& call) {
   CO_TRYV(co_await catch_up_if_possible(context.documents));
-  const std::string key = context.documents.get<BackupSettings>().key;
-  if (key.empty())
+  CO_TRY(const auto settings, context.documents.get<BackupSettings>());
+  if (settings.key.empty())
     co_return fail(Code::kNotFound, "there is no recovery key yet: run \"panal backup target\"");
-  co_return co_await call.reply_json(200, Json(key));
+  co_return co_await call.reply_json(200, Json(settings.key));
 }
 
 static Task<Result<>> handle_pause_backups(const BackupContext& context, Call&) {
@@ -119,6 +121,7 @@ void add_offsite_backup_routes(Api& api) {
   route("POST", "/restore-volume", handle_restore_volume);
   route("POST", "/dump", handle_dump_file);
   api.route("POST", "/panal/backups/restore", Access::kAdmin, handle_restore_everything);
+  add_document_routes(api);
 }
 
 }  // namespace panal

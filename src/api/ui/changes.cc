@@ -47,8 +47,9 @@ static Task<std::string> fetch_problems_json(ApiDeps& deps) {
 }
 
 static Task<std::string> fetch_backup_json(ApiDeps& deps) {
-  const BackupAttempt last = read_backup_status(deps.backups->context()).state.last;
-  if (last.finished == WallTime{}) co_return "{}";
+  const auto status = read_backup_status(deps.backups->context());
+  if (!status || status->state.last.finished == WallTime{}) co_return "{}";
+  const BackupAttempt& last = status->state.last;
   co_return dump(JsonObject{{"time", last.started.time_since_epoch() / 1s}, {"result", last.result()}});
 }
 

@@ -16,9 +16,10 @@ static AlertChannel without_secrets(AlertChannel channel) {
   return channel;
 }
 
-AlertStatus Alerts::read_status() const {
-  const auto settings = context_.documents.get<AlertSettings>();
-  auto state = context_.documents.get<AlertState>();
+Result<AlertStatus> Alerts::read_status() const {
+  TRY(const auto settings, context_.documents.get<AlertSettings>());
+  // The sender replaces a state that cannot be read.
+  auto state = context_.documents.get<AlertState>().value_or(AlertState{});
   AlertStatus status{.heartbeat = public_part_of(settings.heartbeat),
                      .heartbeat_error = settings.heartbeat.empty() ? "" : state.heartbeat_error,
                      .is_heartbeat_paused = settings.is_heartbeat_paused,
@@ -78,7 +79,7 @@ Task<Result<>> Alerts::remove(std::string id) {
 
 Task<Result<AlertStatus>> Alerts::test() {
   CO_TRY(AlertStatus result, co_await status());
-  const auto settings = context_.documents.get<AlertSettings>();
+  CO_TRY(const auto settings, context_.documents.get<AlertSettings>());
   if (settings.channels.empty() && settings.heartbeat.empty())
     co_return fail(Code::kConflict, "alerts are not set up: run \"panal alerts add\"");
   for (size_t i = 0; i < settings.channels.size(); ++i) {
@@ -123,7 +124,9 @@ Task<Result<>> Alerts::set_delay(Duration delay) {
 }
 
 void Alerts::add_problems(DoctorReport& report) const {
-  const AlertStatus status = read_status();
+  const auto stored = read_status();
+  if (!stored) return;  // check_documents() reports it.
+  const AlertStatus& status = *stored;
   for (const auto& [channel, error, queued] : status.channels)
     if (!error.empty())
       report.problems.push_back(

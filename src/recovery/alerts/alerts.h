@@ -25,7 +25,7 @@ class Alerts {
   void add_problems(DoctorReport& report) const;
 
  private:
-  AlertStatus read_status() const;
+  Result<AlertStatus> read_status() const;
   Task<Result<>> send_test(AlertChannel channel);
 
   const AlertContext context_;

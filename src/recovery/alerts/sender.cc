@@ -39,17 +39,18 @@ Task<void> AlertSender::run(CancelToken& stop) {
   }
 }
 
-void AlertSender::load() {
+void AlertSender::load(AlertSettings settings) {
   const Documents& documents = context_.documents;
-  if (auto settings = documents.get<AlertSettings>(); settings != settings_) {
+  if (settings != settings_) {
     settings_ = std::move(settings);
     retries_.clear();
     next_heartbeat_ = {};
   }
   // This daemon's own writes may be committed late, and are then older than its memory.
   if (auto stored = documents.get<AlertState>();
-      stored.author != author_ && state_text(documents.texts()) != loaded_state_) {
-    state_ = std::move(stored);
+      (!stored || stored->author != author_) && state_text(documents.texts()) != loaded_state_) {
+    if (!stored) log::error("the stored state of the alerts cannot be read, so open alerts are sent again");
+    state_ = std::move(stored).value_or(AlertState{});
     loaded_state_ = state_text(documents.texts());
     tracker_ = {};
   }
@@ -77,7 +78,10 @@ static std::set<std::string> find_roaming_nodes(const Store* store) {
 }
 
 Task<void> AlertSender::step() {
-  load();
+  // Without the settings, the queued messages stay, and the missing heartbeat tells the user.
+  auto settings = context_.documents.get<AlertSettings>();
+  if (!settings) co_return;
+  load(std::move(*settings));
   if (!settings_.channels.empty()) {
     DoctorReport report = co_await context_.list_problems();
     if (!context_.documents.is_leader()) co_return;

@@ -38,7 +38,7 @@ class AlertSender {
     MonoTime at;
   };
 
-  void load();
+  void load(AlertSettings settings);
   Task<void> step();
   void open_incident(std::vector<Problem> problems);
   void enqueue(const AlertMessage& message, const Incident& incident);

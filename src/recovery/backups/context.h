@@ -22,9 +22,10 @@ struct BackupContext {
 };
 
 // Returns the state of the current target. Only the requests outlast a change of the target.
-inline BackupState read_backup_state(const DocumentTexts& texts) {
-  BackupState state = read_document<BackupState>(texts);
-  const std::string target = read_document<BackupSettings>(texts).target.url;
+inline BackupState read_backup_state(const DocumentTexts& texts, const std::string& target) {
+  // The backups go on without their state. It may have had a failed check, which must still prevent expiry.
+  BackupState state = read_document<BackupState>(texts).value_or(
+      BackupState{.target = target, .check_error = "its stored result cannot be read"});
   if (state.target == target) return state;
   return {.target = target, .served_backup = state.served_backup, .served_check = state.served_check};
 }

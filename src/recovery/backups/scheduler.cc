@@ -17,9 +17,10 @@ static constexpr size_t kMaxStatusEntries = 50;
 BackupScheduler::Job BackupScheduler::find_due_job() const {
   const Documents& documents = context_.documents;
   if (!documents.is_leader() || context_.loop.now() < idle_until_) return Job::kNone;
-  const auto settings = documents.get<BackupSettings>();
-  if (!settings.is_active()) return Job::kNone;
-  const BackupState state = read_backup_state(documents.texts());
+  const auto stored = documents.get<BackupSettings>();
+  if (!stored || !stored->is_active()) return Job::kNone;
+  const BackupSettings& settings = *stored;
+  const BackupState state = read_backup_state(documents.texts(), settings.target.url);
   const WallTime now = context_.loop.wall_now();
   if (state.served_backup < settings.requested_backup) return Job::kBackup;
   if (state.served_check < settings.requested_check) return Job::kCheck;
@@ -35,17 +36,18 @@ Task<void> BackupScheduler::run(CancelToken& stop) {
         find_due_job() != Job::kNone && co_await documents.catch_up() ? find_due_job() : Job::kNone;
     const auto settings = documents.get<BackupSettings>();
     if (job == Job::kNone) {
-      if (documents.is_leader() && !read_backup_state(documents.texts()).activity.empty())
-        co_await edit_state(settings.target.url, [](BackupState& state) { state.activity.clear(); });
+      if (settings && documents.is_leader() &&
+          !read_backup_state(documents.texts(), settings->target.url).activity.empty())
+        co_await edit_state(settings->target.url, [](BackupState& state) { state.activity.clear(); });
       co_await documents.wait(kScheduleInterval, stop);
       continue;
     }
     const auto cancel = std::make_shared<CancelToken>();
-    BackupArchive archive = context_.open(settings, cancel);
+    BackupArchive archive = context_.open(*settings, cancel);
     activity_ = job == Job::kBackup ? "starting a backup" : "starting a check";
     Scope scope;
-    scope.spawn(supervise(settings, cancel, stop));
-    co_await (job == Job::kBackup ? back_up(settings, archive) : check(settings, archive));
+    scope.spawn(supervise(*settings, cancel, stop));
+    co_await (job == Job::kBackup ? back_up(*settings, archive) : check(*settings, archive));
     cancel->cancel();
     co_await scope.join();
   }
@@ -58,7 +60,7 @@ Task<void> BackupScheduler::supervise(BackupSettings settings, Cancel cancel, Ca
   stop.on_cancel(this, [cancel] { cancel->cancel(); });
   do {
     const auto current = documents.get<BackupSettings>();
-    if (!documents.is_leader() || !current.is_active() || current.target != settings.target ||
+    if (!documents.is_leader() || !current || !current->is_active() || current->target != settings.target ||
         context_.swarm.membership().cluster_id != cluster_id)
       cancel->cancel();
     else
@@ -71,8 +73,9 @@ Task<void> BackupScheduler::edit_state(std::string target, std::function<void(Ba
   Documents& documents = context_.documents;
   const auto edited = co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) -> Result<> {
     TRYV(documents.check_is_leader());
-    BackupState state = read_backup_state(texts);
-    if (state.target != target) return {};
+    TRY(const auto settings, read_document<BackupSettings>(texts));
+    if (settings.target.url != target) return {};
+    BackupState state = read_backup_state(texts, target);
     change(state);
     write_document(texts, state);
     return {};
@@ -116,7 +119,7 @@ static void log_backup(const BackupAttempt& attempt) {
 Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& archive) {
   const Store* store = context_.documents.store();
   const std::string ca_certificate = store ? store->cluster.ca_certificate : "";
-  const BackupState before = read_backup_state(context_.documents.texts());
+  const BackupState before = read_backup_state(context_.documents.texts(), settings.target.url);
   BackupAttempt attempt{.started = context_.loop.wall_now()};
   const auto manifest =
       co_await take_backup(context_, settings, archive, before.damaged_repositories,
@@ -143,7 +146,9 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
   if (!manifest || !before.check_error.empty()) co_return;
 
   // The user may have asked to keep more in the meantime.
-  settings.keep = context_.documents.get<BackupSettings>().keep;
+  const auto current = context_.documents.get<BackupSettings>();
+  if (!current) co_return;
+  settings.keep = current->keep;
   const auto expired = co_await expire_backups(archive, settings, *manifest);
   if (archive.cancel()->is_cancelled()) co_return;
   co_await edit_state(settings.target.url, [&](BackupState& state) {
@@ -160,10 +165,10 @@ Task<void> BackupScheduler::record_ca_backup(std::string ca_certificate) {
 }
 
 Task<void> BackupScheduler::check(BackupSettings settings, BackupArchive& archive) {
-  const bool is_requested =
-      read_backup_state(context_.documents.texts()).served_check < settings.requested_check;
+  const BackupState before = read_backup_state(context_.documents.texts(), settings.target.url);
+  const bool is_requested = before.served_check < settings.requested_check;
   // A sample could miss the damage that an earlier check has found.
-  const bool is_sound = read_backup_state(context_.documents.texts()).check_error.empty();
+  const bool is_sound = before.check_error.empty();
   const int percent = !is_sound ? 100 : is_requested ? settings.check_percent : kDefaultCheckPercent;
   const auto checked = co_await check_backups(
       archive, percent, [this](std::string activity) { activity_ = std::move(activity); });

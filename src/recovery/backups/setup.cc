@@ -12,17 +12,18 @@ static std::unexpected<Error> not_set_up() {
   return fail(Code::kConflict, "backups are not set up: run \"panal backup target\", or name a target");
 }
 
-BackupStatus read_backup_status(const BackupContext& context) {
+Result<BackupStatus> read_backup_status(const BackupContext& context) {
   const Documents& documents = context.documents;
-  const auto settings = documents.get<BackupSettings>();
-  if (settings.target.url.empty()) return {};
+  TRY(const auto settings, documents.get<BackupSettings>());
+  if (settings.target.url.empty()) return BackupStatus{};
+  TRY(auto restore, documents.get<RestoreState>());
   BackupStatus status{.target = settings.target.url,
                       .keep = settings.keep,
                       .schedule = effective_schedule(settings),
                       .time_zone = settings.time_zone.empty() ? "UTC" : settings.time_zone,
                       .is_paused = settings.is_paused,
-                      .state = read_backup_state(documents.texts()),
-                      .restore = documents.get<RestoreState>()};
+                      .state = read_backup_state(documents.texts(), settings.target.url),
+                      .restore = std::move(restore)};
   if (!settings.is_paused)
     status.next = next_backup_time(settings, status.state, documents.store(), context.loop.wall_now());
   return status;
@@ -30,7 +31,7 @@ BackupStatus read_backup_status(const BackupContext& context) {
 
 Task<Result<BackupSettings>> require_backup_settings(const BackupContext& context) {
   CO_TRYV(co_await context.documents.catch_up());
-  auto settings = context.documents.get<BackupSettings>();
+  CO_TRY(auto settings, context.documents.get<BackupSettings>());
   if (settings.target.url.empty()) co_return not_set_up();
   co_return settings;
 }
@@ -82,10 +83,11 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
                                                   Cancel cancel) {
   Documents& documents = context.documents;
   CO_TRYV(co_await documents.catch_up());
-  auto settings = documents.get<BackupSettings>();
+  CO_TRY(auto settings, documents.get<BackupSettings>());
+  CO_TRY(const auto restore, documents.get<RestoreState>());
   CO_TRY(BackupTarget target, choose_target(settings.target, setup.location));
   CO_TRYV(apply_schedule(setup, settings));
-  if (target.url != settings.target.url && !documents.get<RestoreState>().backup_id.empty())
+  if (target.url != settings.target.url && !restore.backup_id.empty())
     co_return fail(Code::kConflict,
                    "a restore reads the current target: end it with \"panal backup resume\" first");
   BackupSetupResult result;
@@ -124,7 +126,8 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
 
 Task<Result<>> remove_backup_target(const BackupContext& context) {
   CO_TRYV(co_await require_backup_settings(context));
-  if (!context.documents.get<RestoreState>().backup_id.empty())
+  CO_TRY(const auto restore, context.documents.get<RestoreState>());
+  if (!restore.backup_id.empty())
     co_return fail(Code::kConflict, "a restore reads the target: end it with \"panal backup resume\" first");
   co_return co_await context.documents.edit<BackupSettings>([](BackupSettings& settings) -> Result<> {
     settings.target = {};
@@ -137,7 +140,9 @@ Task<Result<BackupArchive>> open_backups(const BackupContext& context, BackupLoc
                                          Cancel cancel) {
   // Another target can be read on any node, even without a quorum.
   if (location.target.empty()) CO_TRYV(co_await require_backup_settings(context));
-  auto settings = context.documents.get<BackupSettings>();
+  auto stored = context.documents.get<BackupSettings>();
+  if (!stored && location.key.empty()) co_return fail(stored.error());
+  BackupSettings settings = std::move(stored).value_or(BackupSettings{});
   CO_TRY(settings.target, choose_target(settings.target, location));
   if (!location.key.empty() || settings.key.empty()) {
     CO_TRY(settings.key, parse_recovery_key(location.key));
@@ -158,25 +163,27 @@ Task<Result<>> pause_backups(const BackupContext& context) {
 
 Task<Result<>> resume_backups(const BackupContext& context, UnrestoredItems unrestored) {
   CO_TRYV(co_await require_backup_settings(context));
-  co_return co_await context.documents.edit_all([unrestored](DocumentTexts& texts,
-                                                             RestoreHolds& holds) -> Result<> {
-    const auto restore = read_document<RestoreState>(texts);
-    const auto left = std::ranges::find_if_not(restore.items, &RestoreItem::has_ended);
-    if (left != restore.items.end() && unrestored == UnrestoredItems::kRefuse)
-      return fail(Code::kConflict,
-                  left->item.description() +
-                      " is not restored yet: see \"panal backup status\"; with --force, services "
-                      "start without such data, and its copies expire with their backups");
-    texts.erase(RestoreState::kDocument);
-    holds.clear();
+  co_return co_await context.documents.edit_all(
+      [unrestored](DocumentTexts& texts, RestoreHolds& holds) -> Result<> {
+        if (unrestored == UnrestoredItems::kAbandon) texts.erase(RestoreState::kDocument);
+        TRY(const auto restore, read_document<RestoreState>(texts));
+        const auto left = std::ranges::find_if_not(restore.items, &RestoreItem::has_ended);
+        if (left != restore.items.end())
+          return fail(Code::kConflict,
+                      left->item.description() +
+                          " is not restored yet: see \"panal backup status\"; with --force, services "
+                          "start without such data, and its copies expire with their backups");
+        texts.erase(RestoreState::kDocument);
+        holds.clear();
 
-    auto settings = read_document<BackupSettings>(texts);
-    settings.is_paused = false;
-    write_document(texts, settings);
-    if (auto alerts = read_document<AlertSettings>(texts); std::exchange(alerts.is_heartbeat_paused, false))
-      write_document(texts, alerts);
-    return {};
-  });
+        TRY(auto settings, read_document<BackupSettings>(texts));
+        settings.is_paused = false;
+        write_document(texts, settings);
+        if (auto alerts = read_document<AlertSettings>(texts);
+            alerts && std::exchange(alerts->is_heartbeat_paused, false))
+          write_document(texts, *alerts);
+        return {};
+      });
 }
 
 static Task<Result<uint64_t>> request_job(const BackupContext& context,

@@ -5,7 +5,7 @@
 
 namespace panal {
 
-BackupStatus read_backup_status(const BackupContext& context);
+Result<BackupStatus> read_backup_status(const BackupContext& context);
 // Fails unless backups are set up.
 Task<Result<BackupSettings>> require_backup_settings(const BackupContext& context);
 

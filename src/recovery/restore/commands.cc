@@ -20,7 +20,8 @@ namespace panal {
 // The backups and the heartbeat stay paused, so that a test restore neither harms nor hides the original.
 static void write_restore(const BackupContext& context, const BackupArchive& archive,
                           const RestoreState& restore, DocumentTexts& texts) {
-  auto settings = read_document<BackupSettings>(texts);
+  // If the rules for expiry are unknown, nothing expires.
+  auto settings = read_document<BackupSettings>(texts).value_or(BackupSettings{.keep = "all"});
   settings.target = archive.target();
   settings.key = archive.key();
   settings.writer = generate_writer(context.entropy);
@@ -31,9 +32,9 @@ static void write_restore(const BackupContext& context, const BackupArchive& arc
   write_document(texts, restore);
   texts.erase(BackupState::kDocument);
   texts.erase(AlertState::kDocument);
-  if (auto alerts = read_document<AlertSettings>(texts); !alerts.heartbeat.empty()) {
-    alerts.is_heartbeat_paused = true;
-    write_document(texts, alerts);
+  if (auto alerts = read_document<AlertSettings>(texts); alerts && !alerts->heartbeat.empty()) {
+    alerts->is_heartbeat_paused = true;
+    write_document(texts, *alerts);
   }
 }
 
@@ -57,8 +58,8 @@ static Task<Result<>> restore_swarm_state(const BackupContext& context, BackupAr
 
 // Returns true if the restore has begun already.
 static Result<bool> check_can_restore(const BackupContext& context, const BackupSelection& selection) {
-  const auto settings = context.documents.get<BackupSettings>();
-  const auto restore = context.documents.get<RestoreState>();
+  TRY(const auto settings, context.documents.get<BackupSettings>());
+  TRY(const auto restore, context.documents.get<RestoreState>());
   TRY(const std::string url, parse_target_url(selection.location.target));
   const bool has_begun = !restore.backup_id.empty() && settings.target.url == url;
   const bool is_same = selection.id.empty()
@@ -88,7 +89,8 @@ Task<Result<>> start_restore(const BackupContext& context, BackupSelection selec
 
   CO_TRYV(check_can_restore(context, selection));
   co_return co_await context.documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) -> Result<> {
-    if (!std::ranges::all_of(read_document<RestoreState>(texts).items, &RestoreItem::has_ended))
+    TRY(const auto earlier, read_document<RestoreState>(texts));
+    if (!std::ranges::all_of(earlier.items, &RestoreItem::has_ended))
       return fail(Code::kConflict, "another restore has not ended: see \"panal backup status\"");
     for (const auto& [name, text] : manifest.documents) texts[name] = text;
     write_restore(context, archive, begin_restore(manifest, /*backup=*/nullptr), texts);

@@ -23,8 +23,9 @@ Task<Result<NodeReply>> restore_item_on(const BackupContext& context, const Back
 }
 
 bool Restorer::has_work() const {
-  return context_.documents.is_leader() &&
-         !std::ranges::all_of(context_.documents.get<RestoreState>().items, &RestoreItem::has_ended);
+  if (!context_.documents.is_leader() || !context_.documents.get<BackupSettings>()) return false;
+  const auto restore = context_.documents.get<RestoreState>();
+  return restore && !std::ranges::all_of(restore->items, &RestoreItem::has_ended);
 }
 
 Task<void> Restorer::run(CancelToken& stop) {
@@ -45,7 +46,10 @@ Task<void> Restorer::run(CancelToken& stop) {
 
 Task<void> Restorer::step(Scope& downloads, const Cancel& cancel) {
   Documents& documents = context_.documents;
-  auto restore = documents.get<RestoreState>();
+  const auto settings = documents.get<BackupSettings>();
+  auto stored = documents.get<RestoreState>();
+  if (!settings || !stored) co_return;
+  RestoreState& restore = *stored;
   std::set<std::string> busy_nodes;
   for (RestoreItem& entry : restore.items)
     if (entry.step == RestoreStep::kRunning) entry.step = RestoreStep::kPending;
@@ -66,7 +70,7 @@ Task<void> Restorer::step(Scope& downloads, const Cancel& cancel) {
     if (!busy_nodes.insert(entry.node_id).second) continue;
     entry.step = RestoreStep::kRunning;
     attempts_[index].outcome = entry;
-    downloads.spawn(download(index, cancel));
+    downloads.spawn(download(index, context_.open(*settings, cancel)));
   }
 
   // After a failure, the next step writes the same.
@@ -79,10 +83,9 @@ Task<void> Restorer::step(Scope& downloads, const Cancel& cancel) {
   });
 }
 
-Task<void> Restorer::download(size_t index, Cancel cancel) {
+Task<void> Restorer::download(size_t index, BackupArchive archive) {
   Attempt& attempt = attempts_.at(index);
   RestoreItem entry = attempt.outcome;
-  const BackupArchive archive = context_.open(context_.documents.get<BackupSettings>(), std::move(cancel));
   const auto reply = co_await restore_item_on(context_, archive, entry.node_id, entry.item);
   if (reply) {
     // The task that waits for the volume is on that node already, so the record matters only to later ones.

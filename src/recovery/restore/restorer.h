@@ -25,7 +25,7 @@ class Restorer {
 
   bool has_work() const;
   Task<void> step(Scope& downloads, const Cancel& cancel);
-  Task<void> download(size_t index, Cancel cancel);
+  Task<void> download(size_t index, BackupArchive archive);
   Task<Result<>> record_location(RestoreItem entry);
 
   const BackupContext& context_;

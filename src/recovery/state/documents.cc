@@ -21,7 +21,11 @@ Documents::Documents(Loop& loop, Database& db, SwarmNode& swarm) : loop_(loop), 
 Result<> Documents::load() {
   TRY(const auto rows, db_.list(kDocumentsRow));
   if (rows.empty()) return {};
-  TRY(local_, decode_json<DocumentTexts>(rows.front().second));
+  auto texts = decode_json<DocumentTexts>(rows.front().second);
+  if (!texts)
+    return fail(wrap("read the settings of backups, alerts and users from the row \"documents\" of node.db",
+                     texts.error()));
+  local_ = std::move(*texts);
   return {};
 }
 

@@ -1,25 +1,11 @@
 // Stores the settings and the progress of backups and alerts: in the swarm's settings, or outside a swarm in
-// the node's database. A document is a type with a JSON codec and a name in `kDocument`.
+// the node's database.
 #pragma once
-#include "base/json.h"
 #include "io/database.h"
 #include "node/swarm_node.h"
+#include "store/document_codec.h"
 
 namespace panal {
-
-using DocumentTexts = std::map<std::string, std::string>;
-
-// A missing document has its default values.
-template <class T>
-T read_document(const DocumentTexts& texts) {
-  const auto text = texts.find(T::kDocument);
-  return text == texts.end() ? T{} : decode_json<T>(text->second).value_or(T{});
-}
-
-template <class T>
-void write_document(DocumentTexts& texts, const T& document) {
-  texts[T::kDocument] = encode_json(document);
-}
 
 class Documents {
  public:
@@ -41,7 +27,7 @@ class Documents {
   // They are empty on a worker.
   const DocumentTexts& texts() const;
   template <class T>
-  T get() const {
+  Result<T> get() const {
     return read_document<T>(texts());
   }
   // Returns what this node had set up before it joined a swarm, and does not use while it is a member.
@@ -53,7 +39,7 @@ class Documents {
   template <class T>
   Task<Result<>> edit(std::function<Result<>(T&)> change) {
     return edit_all([change](DocumentTexts& texts, RestoreHolds&) -> Result<> {
-      T document = read_document<T>(texts);
+      TRY(T document, read_document<T>(texts));
       TRYV(change(document));
       write_document(texts, document);
       return {};

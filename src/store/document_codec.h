@@ -1,0 +1,55 @@
+// Reads and writes the JSON documents in the settings of a swarm, or of a daemon in no swarm. A document is a
+// type with a JSON codec and a name in `kDocument`.
+#pragma once
+#include <algorithm>
+
+#include "base/json.h"
+
+namespace panal {
+
+using DocumentTexts = std::map<std::string, std::string>;
+
+// The decoder would give a member whose name is damaged its default. An older release only omits members, and
+// a newer one only adds some, so an object that does both is damaged.
+inline Result<> check_member_names(const Json& stored, const Json& expected) {
+  if (stored.is_array() && expected.is_array())
+    for (size_t i = 0; i < std::min(stored.get_array().size(), expected.get_array().size()); ++i)
+      TRYV(check_member_names(stored.get_array()[i], expected.get_array()[i]));
+  if (!stored.is_object() || !expected.is_object()) return {};
+  const bool has_unknown_member = std::ranges::any_of(stored.get_object(), [&expected](const auto& member) {
+    return !expected.get_object().contains(member.key());
+  });
+  for (const auto& member : expected.get_object()) {
+    const std::string name(member.key());
+    const Json* value = find_field(stored.get_object(), name);
+    if (!value && has_unknown_member) return fail(Code::kInvalid, "the member " + name + " is missing");
+    if (value) TRYV(check_member_names(*value, member.value()));
+  }
+  return {};
+}
+
+template <class T>
+Result<T> decode_document(std::string_view text) {
+  TRY(const Json json, parse_json(text));
+  if (!json.is_object() || json.get_object().empty()) return fail(Code::kInvalid, "it has no members");
+  TRY(T document, from_json<T>(json));
+  TRYV(check_member_names(json, to_json(document)));
+  return document;
+}
+
+// A missing document has its default values. The error omits the cause, which could quote a secret.
+template <class T>
+Result<T> read_document(const DocumentTexts& texts) {
+  const auto text = texts.find(T::kDocument);
+  if (text == texts.end()) return T{};
+  if (auto document = decode_document<T>(text->second)) return document;
+  return fail(Code::kInternal,
+              "the stored document " + text->first + " cannot be read: run \"panal doctor\"");
+}
+
+template <class T>
+void write_document(DocumentTexts& texts, const T& document) {
+  texts[T::kDocument] = encode_json(document);
+}
+
+}  // namespace panal
