@@ -2,6 +2,7 @@
 
 #include "api/doctor/problem_monitor.h"
 #include "base/log.h"
+#include "base/shell_words.h"
 #include "recovery/backups/problems.h"
 #include "recovery/backups/setup.h"
 #include "recovery/document_repair.h"
@@ -25,8 +26,9 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
 }
 
 static std::vector<Problem> find_document_problems(const Documents& documents, const ApiDeps& deps) {
+  // The list ends with this daemon's own socket.
   const std::vector<std::string>& sockets = deps.containers.read_api().full_sockets;
-  return check_documents(documents.texts(), sockets.empty() ? "SOCKET" : sockets.front());
+  return check_documents(documents.texts(), sockets.empty() ? "SOCKET" : shell_quote(sockets.back()));
 }
 
 static Task<void> log_document_problems(const Documents& documents, const ApiDeps& deps, CancelToken& stop) {
