@@ -1,0 +1,147 @@
+"""A complete backup has the current content of all that it was asked to cover, and gives it back."""
+
+import glob
+import hashlib
+import json
+import mmap
+import os
+import struct
+import subprocess
+import threading
+import unittest
+
+import cluster
+from recovery.base import RecoveryCase
+from recovery.offsite import CURRENT_PROGRAMS, HAS_CURRENT_PROGRAMS
+from recovery.rest_server import RestServer
+
+
+class ContentCase(RecoveryCase):
+    managers, workers = 1, 0
+
+    def create_volume(self, name):
+        """Returns its directory."""
+        self.panal("volume", "create", name).check()
+        return self.cluster.host(1).inspect(name, "volume")["Mountpoint"]
+
+    def stored(self, volume, path):
+        return self.panal("backup", "restore", "--volume", volume, "--path", path).check().out
+
+    def restic(self, target, volume, *arguments):
+        [repository] = glob.glob(f"{target.directory}/volume-{volume}-*")
+        password = hashlib.sha256(f"{os.path.basename(repository)}:{self.panal('backup', 'key').check().line}".encode()).hexdigest()
+        return subprocess.run(["restic", "--no-cache", "-r", repository, *arguments], env={**os.environ, "RESTIC_PASSWORD": password},
+                              capture_output=True, check=True).stdout
+
+    def has_skipped_files(self, target, volume):
+        return "parent" in json.loads(self.restic(target, volume, "snapshots", "--json"))[-1]
+
+    def map_file(self, path):
+        with open(path, "w+b") as file:
+            file.truncate(3)
+            return self.enterContext(mmap.mmap(file.fileno(), 3))
+
+
+class ChangeDetectionTest(ContentCase):
+    def test_changes_that_keep_the_size_and_the_mtime(self):
+        mapped = self.map_file(self.create_volume("plain") + "/mapped")
+        self.panal("volume", "create", "-d", "panal", "pooled").check()
+        for volume in ("plain", "pooled"):
+            self.shell(volume, "mkdir current next; printf v1 > current/f; printf v2 > next/f; touch -d '2020-01-01 00:00:00' current/f next/f")
+        mapped[:] = b"old"
+        target = self.storage.directory()
+        self.set_target(target, "--keep", "all")
+        mapped[:] = b"new"
+        for volume in ("plain", "pooled"):
+            self.shell(volume, "rm -r current; mv next current; touch current/other")
+        self.back_up()
+        self.assertEqual([self.stored("plain", "mapped"), self.stored("plain", "current/f"), self.stored("pooled", "current/f")], ["new", "v2", "v2"])
+
+        self.shell("pooled", "mkdir more; echo x > current/other")
+        self.back_up()
+        self.assertEqual([self.has_skipped_files(target, volume) for volume in ("plain", "pooled")], [True, True])
+
+
+class PauseTest(ContentCase):
+    def start(self, on_write, max_pause):
+        self.panal("run", "-d", "--name", "db", "--network", "none", "-l", "panal.backup=pause", "-l", "panal.backup.max-pause=" + max_pause,
+                   "-v", "data:/data", "alpine", "sleep", "1000").check()
+        server = self.enterContext(RestServer(self.cluster.switch, cluster.CLIENT, on_write))
+        self.set_target(server.target, "--keep", "all")
+
+    def is_paused(self):
+        return self.cluster.host(1).inspect("db")["State"]["Paused"]
+
+    def test_the_second_pass_finds_a_mapped_write_that_follows_the_first_reading(self):
+        mapped = self.map_file(self.create_volume("data") + "/mapped")
+        writes = {"locks": b"old", "snapshots": b"new"}
+
+        def write(repository, directory):
+            if repository.startswith("volume-") and directory in writes:
+                mapped[:] = writes.pop(directory)
+        self.start(write, "1h")
+        self.assertEqual((self.stored("data", "mapped"), self.status()["State"]["Last"]["Warnings"]), ("new", []))
+
+    def test_a_hanging_target_does_not_prolong_the_pause(self):
+        ended = threading.Event()
+        self.addCleanup(ended.set)
+        self.start(lambda *_: self.is_paused() and ended.wait(), "2s")
+        self.assertFalse(self.is_paused())
+        self.assertIn("local volume data on node1: its containers were resumed after 2s", self.problems()["backup-failed"]["Message"])
+
+
+class BindTest(ContentCase):
+    def test_a_requested_directory_is_never_left_out_silently(self):
+        parent = os.path.dirname(self.cluster.host(1).data_root)
+        self.panal("create", "--name", "app", "-l", "panal.backup.binds=/srv,/shm,/typo", "-v", parent + ":/srv", "-v", "/dev/shm:/shm", "alpine", "true").check()
+        self.set_target(self.storage.directory(), "--keep", "all")
+        status = self.panal("backup", "status").check().out
+        for text in ("PARTIAL", f"bind mount {parent} on node1: it contains Panal's own directory", "/dev/shm of container app: it is a system path",
+                     "/typo in the label panal.backup.binds"):
+            self.assertIn(text, status)
+
+    def test_a_directory_below_a_grant(self):
+        uploads = self.storage.directory("shop/uploads").directory
+        self.storage.write("shop/uploads/photo", "cat")
+        self.form_swarm()
+        self.cluster.host(1).api("POST", "/panal/users/create", {"Name": "ci", "Role": "deploy", "Stacks": ["shop"], "Binds": [os.path.dirname(uploads)]}).expect(201)
+        self.create("web", "-l", "panal.backup=pause", "-l", "panal.backup.max-pause=1h", "-l", "panal.backup.binds=" + uploads, "--mount", f"type=bind,src={uploads},dst=/uploads",
+                    image="alpine", command=("sleep", "1000"))
+        self.cluster.wait_tasks("web", 1)
+        self.set_target(self.storage.directory(), "--keep", "all")
+        self.assertEqual((self.status()["State"]["Last"]["Uncovered"], self.stored(uploads, "photo")), ([], "cat"))
+
+        os.rename(uploads, uploads + ".old")
+        os.symlink(self.storage.directory("other").directory, uploads)
+        self.assertIn("leads out of", self.panal("backup", "now").check(1).out)
+        self.assertFails(self.panal("backup", "restore", "--volume", uploads), "leads out of")
+
+
+@unittest.skipUnless(HAS_CURRENT_PROGRAMS, "the current restic needs micromamba")
+class AttributeTest(ContentCase):
+    images = ()
+
+    @classmethod
+    def make_cluster(cls):
+        hosts = super().make_cluster()
+        hosts.host(1).engine_environment["PATH"] = CURRENT_PROGRAMS + ":" + os.environ["PATH"]
+        return hosts
+
+    def test_a_volume_returns_without_the_attributes_that_cannot_be_set(self):
+        share = self.create_volume("share")
+        kept = {"user.tag": b"red", "security.capability": struct.pack("<5I", 0x2000001, 1 << 10, 0, 0, 0)}
+        for number in range(700):  # Their errors exceed what the daemon keeps of a program's standard error.
+            path = self.storage.write(f"{share}/{number}", "text")
+            for name, value in {"security.NTACL": b"x", **kept}.items():
+                os.setxattr(path, name, value)
+        os.link(share + "/0", share + "/hard")
+        os.symlink("0", share + "/soft")
+        os.mkfifo(share + "/fifo")
+        os.setxattr(share, "security.NTACL", b"x")
+        self.set_target(self.storage.directory(), "--keep", "all")
+        self.assertRegex(self.panal("backup", "restore", "--volume", "share", "--to", "copy").check().err, "WARNING: .* of 702 files .*security.NTACL")
+        copy = self.cluster.host(1).inspect("copy", "volume")["Mountpoint"]
+        self.assertEqual((len(os.listdir(copy)), os.stat(copy + "/hard").st_nlink), (703, 2))
+        for path in (copy + "/soft", copy + "/699"):
+            with open(path, encoding="ascii") as file:
+                self.assertEqual((file.read(), {name: os.getxattr(path, name) for name in kept}), ("text", kept))

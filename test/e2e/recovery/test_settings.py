@@ -1,0 +1,85 @@
+"""Settings survive an absent target, and damage to the documents that store them."""
+
+import contextlib
+import json
+import os
+import sqlite3
+
+import cluster
+from recovery.base import RecoveryCase
+from recovery.offsite import Receiver
+
+
+class SettingsTest(RecoveryCase):
+    managers, workers = 1, 0
+    images = ()
+
+    def damage(self, replacements):
+        """Replaces a text in each named document, and returns the documents as they were."""
+        host = self.cluster.host(1)
+        host.stop()
+        with contextlib.closing(sqlite3.connect(host.data_root + "/node.db")) as database, database:
+            intact = json.loads(database.execute("SELECT json FROM rows WHERE kind = 'documents'").fetchone()[0])
+            damaged = {name: intact[name].replace(old, new, 1) for name, (old, new) in replacements.items()}
+            database.execute("UPDATE rows SET json = ? WHERE kind = 'documents'", [json.dumps(intact | damaged)])
+        host.start()
+        return intact
+
+    def unreadable(self):
+        problems = self.cluster.host(1).api("GET", "/panal/problems").expect().json["Problems"]
+        return {problem["Object"].removeprefix("document/"): problem for problem in problems if problem["Kind"] == "document-unreadable"}
+
+    def test_a_change_does_not_initialize_the_mount_point_of_an_absent_share(self):
+        target = self.storage.directory()
+        self.set_target(target, "--keep", "all")
+        os.rename(target.url, target.url + ".away")
+        os.mkdir(target.url)
+        for arguments in (("--schedule", "0 4 * * *"), (target.url + "/",)):
+            self.assertFails(self.panal("backup", "target", *arguments), "the backups are missing")
+        self.assertEqual(os.listdir(target.url), [])
+        os.rename(target.url + ".away", target.url)
+        self.panal("backup", "target", "--schedule", "0 4 * * *").check()
+
+    def test_unreadable_backup_settings_keep_the_key(self):
+        host, target = self.cluster.host(1), self.storage.directory()
+        key_file = self.set_target(target, "--keep", "all")
+        key = self.panal("backup", "key").check().out
+        for old, new in (('"Key":', '"Key";'), ('"Key":', '"Kez":')):
+            intact = self.damage({"backup-settings": (old, new)})
+            for command in (("status",), ("key",), ("now",), ("target", target.url), ("target", "--rm"), ("restore", target.url, "--key-file", key_file)):
+                self.assertFails(self.panal("backup", *command), "backup-settings cannot be read")
+            self.assertIn("backup-settings cannot be read", host.engine_log())
+            export, store = self.unreadable()["backup-settings"]["Commands"]
+            for command in (export, store):
+                self.assertIn(host.socket, command)
+            host.run_in("sh", "-ec", f"cd {host.scratch}; {export}; sed -i 's/{new}/{old}/' backup-settings.json; {store}").check()
+            self.assertEqual((self.unreadable(), self.panal("backup", "key").out), ({}, key))
+        host.api("PUT", "/panal/documents/backup-settings", json.loads(intact["backup-settings"])).expect(404)
+        host.api("POST", "/panal/documents/backup-settings/export").expect(404)
+
+        self.damage({"backup-state": ("{", "[")})
+        self.wait(lambda: self.status()["State"]["Last"]["ID"], "the backups go on")
+        self.assertIn("Nothing expires", self.problems()["backup-check"]["Message"])
+        self.panal("backup", "check").check()
+        self.assertNotIn("backup-check", self.problems())
+
+    def test_unreadable_users_and_alerts_fail_closed(self):
+        host, receiver = self.cluster.host(1), self.enterContext(Receiver(self.cluster.switch, cluster.CLIENT))
+        self.panal("alerts", "add", receiver.url + "/hook").check()
+        host.api("POST", "/panal/users/create", {"Name": "ana", "Role": "read", "Stacks": ["shop"]}).expect(201)
+        # Without her list of stacks, ana would see all of them.
+        intact = self.damage({"users": ("Stacks", "Stackz"), "alert-settings": ("{", "[")})
+        self.assertFails(self.panal("system", "dial-stdio", "--user", "ana"), "users cannot be read")
+        for command in (("user", "ls"), ("user", "rm", "ana"), ("alerts", "ls"), ("alerts", "add", receiver.url + "/other")):
+            self.assertFails(self.panal(*command), "cannot be read")
+        self.form_swarm()
+        self.wait(lambda: set(self.unreadable()) == {"users", "alert-settings"}, "the swarm has the documents")
+        create = ("service", "create", "-d", "--no-resolve-image", "--replicas", "0")
+        self.assertFails(self.panal(*create, "--mount", "type=bind,src=/srv/shop,dst=/shop", "alpine"), "users cannot be read")
+        self.panal(*create, "alpine").check()
+
+        host.api("PUT", "/panal/documents/users", {"Users": 1}).expect(400)
+        host.api("PUT", "/panal/documents/users", json.loads(intact["users"])).expect(204)
+        host.api("DELETE", "/panal/documents/alert-settings").expect(204)
+        self.assertEqual((self.unreadable(), host.api("GET", "/panal/users/ana").expect().json["Stacks"]), ({}, ["shop"]))
+        self.panal("alerts", "add", receiver.url + "/other").check()
