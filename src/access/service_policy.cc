@@ -18,10 +18,11 @@
 namespace panal::access {
 
 static constexpr std::string_view kServiceLabels[] = {
-    "com.docker.stack.image", "panal.rebalance",       "panal.autoscale",    "panal.schedule",
-    "panal.follow-tag",       "panal.volume-affinity", "panal.snapshot.pre", "panal.snapshot.post",
-    "panal.backup",           kBackedUpBindsLabel};
-static constexpr std::string_view kContainerLabels[] = {"panal.backup", kBackedUpBindsLabel};
+    "com.docker.stack.image", "panal.rebalance",       "panal.autoscale",       "panal.schedule",
+    "panal.follow-tag",       "panal.volume-affinity", "panal.snapshot.pre",    "panal.snapshot.post",
+    "panal.backup",           kBackedUpBindsLabel,     "panal.backup.max-pause"};
+static constexpr std::string_view kContainerLabels[] = {"panal.backup", kBackedUpBindsLabel,
+                                                        "panal.backup.max-pause"};
 
 static Result<> check_service_labels(const Rights& rights, const ServiceSpec& spec, const Labels& labels,
                                      std::span<const std::string_view> allowed) {
