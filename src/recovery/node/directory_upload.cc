@@ -15,10 +15,14 @@ static const ResticSnapshot* find_snapshot_of(const std::vector<ResticSnapshot>&
   return found == snapshots.end() ? nullptr : &*found;
 }
 
+bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy) {
+  const ResticSnapshot* snapshot = find_snapshot_of(snapshots, copy);
+  return snapshot && std::ranges::count(snapshot->tags, kLiveSnapshotTag) > 0;
+}
+
 Task<Result<BackupCopy>> DirectoryUpload::add_live(std::string dir, BackupCopy previous) {
   CO_TRY(const auto snapshots, co_await repository_.create_if_missing());
-  const ResticSnapshot* parent = find_snapshot_of(snapshots, previous);
-  if (!parent || std::ranges::count(parent->tags, kLiveSnapshotTag) == 0) previous = {};
+  if (!can_be_live_parent(snapshots, previous)) previous = {};
   co_return co_await add_live_pass(std::move(dir), std::move(previous));
 }
 

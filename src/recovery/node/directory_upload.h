@@ -5,6 +5,9 @@
 
 namespace panal {
 
+// Whether the repository has the copy, and later copies of a live directory may take files from it.
+bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy);
+
 class DirectoryUpload {
  public:
   DirectoryUpload(const ResticHost& host, Repository repository)
