@@ -1,5 +1,7 @@
 #include "client/volume_data.h"
 
+#include "client/frames.h"
+
 namespace panal::client {
 
 VolumeSnapshot VolumeSnapshot::decode(const Json& json) {
@@ -67,7 +69,27 @@ Result<> VolumeDataApi::remove_snapshot(const SnapshotChoice& snapshot) const {
 Result<> VolumeDataApi::back_up(const SnapshotChoice& snapshot, const BodySink& sink) const {
   Query request = query("backup");
   request.add_if_set("snapshot", snapshot.name).add_flag("skip-hooks", snapshot.skips_hooks);
-  return client_.stream_backup(request.target(), sink);
+  request.add_flag("multiplex", true);
+
+  constexpr size_t kMaxErrorBytes = 64 << 10;
+  FrameReader frames;
+  std::optional<bool> is_multiplexed;
+  std::string error;
+  Result<> streamed = client_.stream_backup(request.target(), [&](std::string_view data) -> bool {
+    if (data.empty()) return true;
+    // A daemon before 0.12.0 sends the plain archive. No magic number of zstd starts with this byte.
+    if (!is_multiplexed.has_value()) is_multiplexed = static_cast<StreamId>(data[0]) == StreamId::kStdout;
+    if (!*is_multiplexed) return sink(data);
+    while (const auto chunk = frames.next_chunk(data)) {
+      if (chunk->stream == StreamId::kSystemError)
+        error += chunk->payload;
+      else if (!sink(chunk->payload))
+        return false;
+    }
+    return error.size() < kMaxErrorBytes;
+  });
+  if (!error.empty()) return fail(Code::kInternal, error);
+  return streamed;
 }
 
 Result<std::vector<VolumeBackup>> VolumeDataApi::list_backups() const {

@@ -67,10 +67,22 @@ static Task<Result<>> handle_remove_snapshot(ApiDeps& deps, Call& call, VolumeCo
   co_return Result<>{};
 }
 
+// A plain response that has begun can only break off. A multiplexed one ends with the error's message.
 static Task<Result<>> handle_volume_backup(ApiDeps& deps, Call& call, VolumeCommandKind kind) {
-  const Sink sink = response_sink(call.http, "application/zstd");
-  CO_TRYV(co_await run_command(deps, call, {.kind = kind, .name = call.request().param("snapshot")},
-                               /*input=*/nullptr, sink));
+  constexpr int kDataStream = 1, kErrorStream = 3;
+  const bool is_multiplexed = call.request().flag("multiplex");
+  const Sink body = response_sink(
+      call.http, is_multiplexed ? "application/vnd.docker.multiplexed-stream" : "application/zstd");
+  const Sink frames = [&body](std::string_view data) -> Task<Result<>> {
+    co_return co_await body(stream_frame(kDataStream, data));
+  };
+  const Sink& sink = is_multiplexed ? frames : body;
+  const auto written =
+      co_await run_command(deps, call, {.kind = kind, .name = call.request().param("snapshot")},
+                           /*input=*/nullptr, sink);
+  if (!written && is_multiplexed && call.http.has_started())
+    (void)co_await body(stream_frame(kErrorStream, written.error().message));
+  CO_TRYV(written);
   co_return co_await call.http.end_chunked();
 }
 

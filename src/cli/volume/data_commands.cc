@@ -78,7 +78,7 @@ Result<int> list_snapshots(Session& session) {
   return print_list(session, list_spec, rows);
 }
 
-// A response that has begun cannot carry a warning or an error, so the volume's status supplies them.
+// The volume's status supplies a warning, the remedy for damage, and the error of a daemon before 0.12.0.
 void explain_backup(const Session& session, bool has_succeeded) {
   const auto volumes = client::ClusterVolumeApi(session.client).list();
   if (!volumes) return;

@@ -99,7 +99,7 @@ class DamagedSectorTest(StreamCase):
         self.damage(2, 0, b"r")
         self.assertFails(self.volume("verify", "files"), "/ledger")
         self.assert_content(b"p" * 512 + CONTENT[512:], b"r" * 512 + CONTENT[512:])
-        self.assertNotEqual(self.volume("backup", "files").code, 0)
+        self.assertFails(self.volume("backup", "files"), "a backup has read damaged data", "/ledger")
         self.volume("verify", "--trust-primary", "files").check()
         self.assert_content(*[b"p" * 512 + CONTENT[512:]] * 2)
         self.assertEqual(self.volume("verify", "files").check().line, "node2: identical")
