@@ -90,6 +90,13 @@ static Task<Result<>> upload(VolumeCall& call, Source input) {
   co_return Result<>{};
 }
 
+static Task<Result<std::unique_ptr<RpcStream>>> open_command_call(const VolumeContext& context,
+                                                                  std::string node_id) {
+  const std::string address = context.swarm.address_of(node_id);
+  CO_TRYV(co_await drop_half_open_connection(context.transport, address));
+  co_return co_await open_volume_call(context.transport, address, node_id, kVolumeCommandMethod);
+}
+
 CommandRouter::CommandRouter(const VolumeContext& context, VolumeAccess& access, VolumeCommands& commands,
                              LineageCheck& lineage)
     : context_(context), access_(access), commands_(commands), lineage_(lineage) {
@@ -154,9 +161,7 @@ Task<Result<CommandOutput>> CommandRouter::restore_into_new_volume(VolumeCommand
 
 // Relays the archive of another node's `local` volume to the primary. That node may be this one.
 Task<Result<CommandOutput>> CommandRouter::restore_from_node(VolumeCommand command) {
-  const std::string address = context_.swarm.address_of(command.node_id);
-  CO_TRY(const auto stream,
-         co_await open_volume_call(context_.transport, address, command.node_id, kVolumeCommandMethod));
+  CO_TRY(const auto stream, co_await open_command_call(context_, command.node_id));
   VolumeCall call(context_.loop, *stream, std::make_shared<CancelToken>(), kCommandTimeout);
   const VolumeCommand request{CommandKind::kExportLocal, command.volume, command.name};
   CO_TRYV(co_await call.write_message(encode_json(request)));
@@ -220,8 +225,7 @@ Result<std::string> CommandRouter::find_primary_node(const std::string& name) co
 
 Task<Result<CommandOutput>> CommandRouter::forward(std::string node_id, VolumeCommand command, Source input,
                                                    Sink output) {
-  const auto stream = co_await open_volume_call(context_.transport, context_.swarm.address_of(node_id),
-                                                node_id, kVolumeCommandMethod);
+  const auto stream = co_await open_command_call(context_, node_id);
   if (!stream) co_return fail(wrap("connect to the primary of volume " + command.volume, stream.error()));
   VolumeCall call(context_.loop, **stream, std::make_shared<CancelToken>(), kCommandTimeout);
   CO_TRYV(co_await call.write_message(encode_json(command)));

@@ -163,6 +163,8 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   const auto slot = co_await context_.sends.acquire(priority, link->transfer, kSlotTimeout);
   if (!slot) co_return fail(Code::kCancelled, "the transfer did not start");
   const std::string address = context_.swarm.address_of(node_id);
+  // A verification reports the result of one attempt.
+  if (link->needs_verification) CO_TRYV(co_await drop_half_open_connection(context_.transport, address));
   CO_TRY(const auto stream,
          co_await open_volume_call(context_.transport, address, node_id, kReceiveVolumeMethod));
   VolumeCall call(context_.loop, *stream, link->transfer, kOfferTimeout);

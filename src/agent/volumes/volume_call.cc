@@ -1,5 +1,8 @@
 #include "agent/volumes/volume_call.h"
 
+#include "agent/volumes/transfer_messages.h"
+#include "io/dial_error.h"
+
 namespace panal {
 
 // The rate limit is applied to chunks of this size, so that the traffic is even.
@@ -13,6 +16,15 @@ Task<Result<std::unique_ptr<RpcStream>>> open_volume_call(Transport& transport, 
   if (call->peer_node_id().value_or(node_id) != node_id)
     co_return fail(Code::kUnavailable, "another node than " + node_id + " responds at " + address);
   co_return call;
+}
+
+Task<Result<>> drop_half_open_connection(Transport& transport, std::string address) {
+  constexpr Duration kProbeTimeout = 15s;  // TCP gives up on a silent peer within this time.
+  if (address.empty()) co_return Result<>{};
+  // Without a volume's ID, this call has no effect in any release.
+  const auto response = co_await transport.call(address, kSyncVolumeMethod, "", kProbeTimeout);
+  if (!response && response.error().is(kDialFailed)) co_return fail(response.error());
+  co_return Result<>{};
 }
 
 VolumeCall::VolumeCall(Loop& loop, RpcStream& call, std::shared_ptr<CancelToken> cancel, Duration timeout)

@@ -10,6 +10,9 @@ namespace panal {
 // Opens a call, and makes sure that the node at `address` is the intended one.
 Task<Result<std::unique_ptr<RpcStream>>> open_volume_call(Transport& transport, std::string address,
                                                           std::string node_id, std::string method);
+// A connection to a node that has rebooted looks open until it is used. This uses it, so that a call which is
+// not repeated gets a new one. It fails only if the node cannot be dialed.
+Task<Result<>> drop_half_open_connection(Transport& transport, std::string address);
 
 class VolumeCall final : public Stream {
  public:
