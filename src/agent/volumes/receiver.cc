@@ -27,6 +27,15 @@ static Result<> check_names(const std::vector<KeptSnapshot>& named) {
   return fail(Code::kInvalid, "invalid list of named snapshots");
 }
 
+// A primary without damage vouches only for its latest version, so a replica with other data keeps its
+// warning.
+static Task<Result<>> follow_offered_damage(const VolumeContext& context, CopyPtr copy,
+                                            const TransferOffer& offer) {
+  const bool has_offered_data = offer.latest.snapshot.is_set() && is_ancestor(offer.latest, copy->version());
+  if (!offer.has_damage && !has_offered_data) co_return Result<>{};
+  co_return co_await inherit_damage(context, copy, offer.has_damage);
+}
+
 VolumeReceiver::VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots,
                                VolumeDivergence& divergence)
     : context_(context), snapshots_(snapshots), divergence_(divergence) {
@@ -125,7 +134,7 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   if (!is_ahead) {
     if (has_lineage) CO_TRYV(co_await divergence_.save_unless_contained(copy, offer.latest));
     // Only now does the replica follow this primary. One that is ahead keeps its data, and so its warning.
-    CO_TRYV(co_await inherit_damage(context_, copy, offer.has_damage));
+    CO_TRYV(co_await follow_offered_damage(context_, copy, offer));
     // A replica never returns to older data, so it must not go on without a named snapshot.
     if (const auto followed = co_await snapshots_.sync_named_snapshots(copy, offer.named); !followed)
       co_return fail(wrap("keep a named snapshot", followed.error()));
@@ -144,6 +153,7 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
     CO_TRYV(co_await context_.copies.update(copy, [](CopyRecord& record) { record.version = {}; }));
   CO_TRYV(co_await keep_fallback(copy, offer));
   CO_TRYV(co_await receive(copy, call, reception));
+  CO_TRYV(co_await follow_offered_damage(context_, copy, offer));
   // A move must not wait for this, and the target's first snapshot records the checksums.
   if (transfer_urgency(*copy, copy->node_id) == TransferLimits::Urgency::kReplication)
     checksums_.spawn(record_checksums(copy));

@@ -89,15 +89,14 @@ Task<Result<std::string>> VolumeRestores::replace_data(Group targets, Group grou
     co_await limit_size(context_, copy);
     copy->primary.backup_hint.clear();
     // After a failure, the volume only keeps its warnings.
-    (void)co_await context_.copies.update(copy, [](CopyRecord& record) {
-      record.was_restored = true;
-      record.damage.clear();
-    });
+    (void)co_await context_.copies.update(copy, [](CopyRecord& record) { record.was_restored = true; });
   }
   // Replicas need a new snapshot, or a failover would undo the restore.
   const CopyPtr& first = targets.front();
   if (snapshots_.check_supported())
     set_outcome(context_, *first, "snapshot", co_await snapshots_.take_locked(first, std::move(group)));
+  // An earlier offer would vouch for the snapshot of the replaced data.
+  for (const CopyPtr& copy : targets) co_await set_damage(context_, copy, "");
   co_return saved_as;
 }
 

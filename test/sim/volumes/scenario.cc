@@ -69,6 +69,8 @@ class Scenario {
       check_group_restore();
     else if (random_.chance(0.4))
       check_stale_offer();
+    else if (random_.chance(0.3))
+      check_restore_after_damage();
     if (random_.chance(0.3)) check_removal();
   }
 
@@ -264,9 +266,8 @@ class Scenario {
     if (!primary) return;
     const ClusterVolume volume = store().volumes.begin()->second;
     primary->disk.volumes.at(volume.meta.id).has_bad_sector = true;
-    // The first attempt may use a connection that a crash has left half open.
-    const auto verify = [&] { return commands_.run({VolumeCommand::Kind::kVerify, volume.name}); };
-    if (!(verify() || verify()) || primary->disk.volumes.at(volume.meta.id).has_bad_sector)
+    if (!commands_.run({VolumeCommand::Kind::kVerify, volume.name}) ||
+        primary->disk.volumes.at(volume.meta.id).has_bad_sector)
       return world_.violate("a verification has not repaired the primary");
     converge();
   }
@@ -332,10 +333,8 @@ class Scenario {
     const auto volumes = store().volumes;
     const ClusterVolume& damaged = volumes.begin()->second;
     primary->disk.volumes.at(damaged.meta.id).has_bad_sector = true;
-    // The first attempt may use a connection that a crash has left half open.
-    for (int attempt = 0; attempt < 2; ++attempt)
-      if (commands_.run({VolumeCommand::Kind::kBackup, damaged.name}))
-        return world_.violate("a backup of damaged data has succeeded");
+    if (commands_.run({VolumeCommand::Kind::kBackup, damaged.name}))
+      return world_.violate("a backup of damaged data has succeeded");
     const RowId content = primary->disk.volumes.at(damaged.meta.id).data;
     const auto are_replicas_warned = [&] {
       return std::ranges::all_of(damaged.replicas, [&](const std::string& node_id) {
@@ -353,16 +352,50 @@ class Scenario {
     converge();
   }
 
+  // Takes the snapshot "kept" of the volume's group, to which the data may then return.
+  bool keep_snapshot(const Host& primary, const std::string& name) {
+    write_for(1s);
+    if (!commands_.run({VolumeCommand::Kind::kSnapshotGroup, name, "kept"})) return false;
+    for (const auto& [id, volume] : primary.disk.volumes)
+      for (const auto& [tree, content] : volume.snapshots)
+        if (tree.ends_with(".kept")) checker_.allow_older_content(id, content);
+    return true;
+  }
+
+  // A restore ends the primary's damage. A replica keeps its warning until it has the restored data.
+  void check_restore_after_damage() {
+    using enum VolumeCommand::Kind;
+    Host* primary = find_replicated_primary();
+    if (!primary) return;
+    const ClusterVolume volume = store().volumes.begin()->second;
+    const std::string& id = volume.meta.id;
+    if (!keep_snapshot(*primary, volume.name)) return world_.violate("a snapshot has failed");
+    const RowId earlier = primary->disk.volumes.at(id).data;
+    write_for(2s);
+    converge();
+    if (find_replicated_primary() != primary || primary->disk.volumes.at(id).data == earlier) return;
+
+    const RowId damaged = primary->disk.volumes.at(id).data;
+    const std::string replica = store().volume(id)->replicas.front();
+    const auto is_warned = [&] { return is_warned_of_damage(replica, id, damaged); };
+    primary->disk.volumes.at(id).has_bad_sector = true;
+    if (commands_.run({kBackup, volume.name}) || !world_.run_until(is_warned, 2min))
+      return world_.violate("a replica has not learned of the primary's damage");
+    primary->disk.volumes.at(id).has_bad_sector = false;
+    commands_.start({kRestoreGroup, volume.name, "kept"});
+    if (!world_.run_until([&] { return !is_warned(); }, 2min))
+      return world_.violate("a replica keeps its warning about damage after a restore");
+    if (host_of(replica).disk.volumes.at(id).data == damaged)
+      return world_.violate("a replica has dropped its warning before the damaged data");
+    converge();
+  }
+
   void check_group_restore() {
     using enum VolumeCommand::Kind;
     Host* primary = find_replicated_primary();
     if (!primary) return;
     const std::string name = store().volumes.begin()->second.name;
-    write_for(1s);
-    if (!commands_.run({kSnapshotGroup, name, "kept"})) return world_.violate("a snapshot has failed");
-    for (const auto& [id, volume] : primary->disk.volumes)
-      for (const auto& [tree, content] : volume.snapshots)
-        if (tree.ends_with(".kept")) checker_.allow_older_content(id, content);
+    if (!keep_snapshot(*primary, name)) return world_.violate("a snapshot has failed");
     write_for(2s);
     if (!commands_.run({kRestoreGroup, name, "kept"})) return world_.violate("a restore has failed");
     converge();
