@@ -129,6 +129,13 @@ struct VolumeRemoval {
   bool operator==(const VolumeRemoval&) const = default;
 };
 
+// The options that a volume had until a service's mount declared others. A rollback restores them.
+struct ReplacedVolumeOptions {
+  std::string service;  // its name; set instead of `declared` if the service had declared nothing
+  std::map<std::string, std::string> declared, actual;
+  bool operator==(const ReplacedVolumeOptions&) const = default;
+};
+
 struct ClusterVolume {
   PANAL_RECORD(ClusterVolume);
   Meta meta;  // Nodes key their data by the ID, because a name can be used again.
@@ -136,7 +143,8 @@ struct ClusterVolume {
   Labels labels;
   std::map<std::string, std::string> driver_options;  // as the user wrote them
   VolumeOptions options;
-  std::vector<SnapshotHooks> hooks;  // sorted by service ID
+  std::vector<ReplacedVolumeOptions> replaced_options;  // the latest ones, oldest first
+  std::vector<SnapshotHooks> hooks;                     // sorted by service ID
 
   std::string primary;              // a node ID; empty until a node is chosen, and after the removal
   uint64_t epoch = 0;               // the fencing token; it increases with each new primary

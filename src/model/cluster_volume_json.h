@@ -91,12 +91,19 @@ void fields(A& a, VolumeRemoval& r) {
   time_field(a, "Time", r.time);
 }
 template <class A>
+void fields(A& a, ReplacedVolumeOptions& r) {
+  a.opt("Service", r.service);
+  a.opt("Declared", r.declared);
+  a.opt("Actual", r.actual);
+}
+template <class A>
 void fields(A& a, ClusterVolume& v) {
   a("Meta", v.meta);
   a("Name", v.name);
   a.opt("Labels", v.labels);
   a.opt("DriverOptions", v.driver_options);
   a("Options", v.options);
+  a.opt("ReplacedOptions", v.replaced_options);
   a.opt("Hooks", v.hooks);
   a.opt("Primary", v.primary);
   a.opt("Epoch", v.epoch);

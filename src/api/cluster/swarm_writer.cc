@@ -84,6 +84,14 @@ std::string SwarmWriter::find_deployment(const Command& command) const {
                                      deps_.loop.now());
 }
 
+bool SwarmWriter::is_deployment_of(const Service& service) {
+  Command update;
+  update.author.user = call_.user_name();
+  update.put(Kind::kService, service);
+  if (std::string id = find_deployment(update); !id.empty()) deployment_ = std::move(id);
+  return deployment_.has_value();
+}
+
 Result<> SwarmWriter::check_deployment_is_open(const Command& command) const {
   const auto history = store().stacks.find(changed_stack(store(), command));
   if (history == store().stacks.end()) return {};

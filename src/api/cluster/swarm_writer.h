@@ -38,6 +38,8 @@ class SwarmWriter {
   }
   // Authorizes the command and sets its author, for a caller that proposes it by itself.
   Result<Command> sign(Command command);
+  // Whether this request, which updates the service, is part of a stack's deployment.
+  bool is_deployment_of(const Service& service);
 
  private:
   std::string find_deployment(const Command& command) const;

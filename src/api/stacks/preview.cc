@@ -9,6 +9,7 @@
 #include "swarm/control/lookup.h"
 #include "swarm/control/networks.h"
 #include "swarm/control/services.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -51,6 +52,19 @@ class StackPreview {
  private:
   const Store& real_store() const { return writer_.manager().store(); }
 
+  JsonArray changed_volumes(const Service& service) const {
+    JsonArray volumes;
+    for (const std::string& name : cluster_volume_names(writer_.store(), service.spec.task)) {
+      const ClusterVolume* before = real_store().volume_by_name(name);
+      const ClusterVolume* after = writer_.store().volume_by_name(name);
+      if (before && after && before->driver_options != after->driver_options)
+        volumes.push_back(JsonObject{{"Name", name},
+                                     {"Before", to_json(before->driver_options)},
+                                     {"After", to_json(after->driver_options)}});
+    }
+    return volumes;
+  }
+
   Task<Result<JsonObject>> try_service(const PreviewStep& step) {
     if (!step.id.empty()) CO_TRYV(writer_.find_service(step.id));
     if (step.spec.is_null()) {
@@ -65,11 +79,13 @@ class StackPreview {
       CO_TRY(written, co_await write_new_service(writer_, request_, step.spec, complete));
     } else {
       CO_TRY(const Service* current, writer_.find_service(step.id));
-      const control::ServiceUpdate update{current->meta.version, ServiceSpec()};
+      const control::ServiceUpdate update{
+          .version = current->meta.version, .spec = ServiceSpec(), .is_deployment = true};
       CO_TRY(written, co_await write_service_update(writer_, request_, step.id, update, step.spec, complete));
     }
     JsonObject out = service_change_json(real_store(), written.id, writer_.store().service(written.id));
     out["After"] = stack_spec_view(writer_.store(), writer_.store().service(written.id)->spec);
+    out["Volumes"] = changed_volumes(*writer_.store().service(written.id));
     out["Warnings"] = json_array(written.warnings);
     co_return out;
   }

@@ -154,18 +154,27 @@ Result<> check_services_can_adopt(const Store& store, const std::string& name) {
   return check_data_is_shared(store, name);
 }
 
-// Returns the mount that describes the volume: the first one with options, or else the last one.
-static const Mount* find_describing_mount(const Store& store, const ServiceSpec& spec,
-                                          const std::string& name) {
-  const Mount* found = nullptr;
-  for (const Mount& mount : spec.task.container.mounts)
-    if (mount.source == name && is_cluster_mount(store, mount) && (!found || found->driver_options.empty()))
-      found = &mount;
-  return found;
+static Result<> add_changed_volume(const Store& store, ClusterVolume volume, Command& command) {
+  const ClusterVolume* stored = store.volume(volume.meta.id);
+  if (volume == *stored) return {};
+  TRYV(check_new_options(store, volume, stored));
+  command.put(Kind::kVolume, std::move(volume), stored->meta.version);
+  return {};
+}
+
+Result<> add_volume_rollbacks(const Store& store, const std::vector<SpecRollback>& rollbacks,
+                              Command& command) {
+  std::map<std::string, ClusterVolume> volumes;
+  for (const SpecRollback& rollback : rollbacks)
+    for (const ClusterVolume* stored : volumes_in_rollback(store, rollback))
+      restore_declared_options(store, rollback, volumes.try_emplace(stored->name, *stored).first->second);
+  for (auto& [name, volume] : volumes) TRYV(add_changed_volume(store, std::move(volume), command));
+  return {};
 }
 
 Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, const Service* current,
-                            Command& command) {
+                            SpecOrigin origin, Command& command) {
+  const ServiceSpec* before = current ? &current->spec : nullptr;
   const Store& store = context.store;
   for (const std::string& name : cluster_volume_names(store, spec.task)) {
     const Mount& mount = *find_describing_mount(store, spec, name);
@@ -179,20 +188,14 @@ Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, con
       command.put(Kind::kVolume, std::move(volume), 0);
       continue;
     }
-    // Only a change of the mount's options applies, so that other updates keep what `volume create` has set.
-    const Mount* before = current ? find_describing_mount(store, current->spec, name) : nullptr;
-    // A mount with neither a driver nor options only refers to the volume, like an external volume of a
-    // stack.
-    const bool is_external = mount.driver_name.empty() && mount.driver_options.empty();
-    if (is_external || mount.driver_options == (before ? before->driver_options : DriverOptions{}) ||
-        mount.driver_options == stored->driver_options)
-      continue;
+    if (origin == SpecOrigin::kRollback) continue;
     ClusterVolume volume = *stored;
-    TRYV(set_volume_options(volume, mount.driver_options));
-    TRYV(check_new_options(store, volume, stored));
-    command.put(Kind::kVolume, std::move(volume), stored->meta.version);
+    TRYV(apply_declared_options(store, before, spec, volume));
+    if (origin == SpecOrigin::kDeployment) repair_declared_options(store, spec, volume);
+    TRYV(add_changed_volume(store, std::move(volume), command));
   }
-  return {};
+  if (origin != SpecOrigin::kRollback) return {};
+  return add_volume_rollbacks(store, {SpecRollback{before, &spec}}, command);
 }
 
 // Returns the options of the mount, or else those of the existing volume. Invalid ones are rejected

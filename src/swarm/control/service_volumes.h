@@ -2,15 +2,21 @@
 // services have at most one task at a time.
 #pragma once
 #include "swarm/control/context.h"
+#include "swarm/volumes/declared_options.h"
 
 namespace panal::control {
 
 // Rejects a spec that cannot use its cluster volumes.
 Result<> check_service_volumes(const Store& store, const ServiceSpec& spec);
-// Adds the writes that create the spec's missing volumes and apply changed options to a command that writes
-// the service. `current` is null for a new service.
+
+enum class SpecOrigin { kRequest, kDeployment, kRollback };
+// Adds the writes that create the spec's missing volumes and apply its options to a command that writes the
+// service. `current` is null for a new service.
 Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, const Service* current,
-                            Command& command);
+                            SpecOrigin origin, Command& command);
+// Adds the writes that restore the options of the services' volumes, one for each volume.
+Result<> add_volume_rollbacks(const Store& store, const std::vector<SpecRollback>& rollbacks,
+                              Command& command);
 // Returns a warning if the service's volumes cannot get their replicas or cannot fail over together, or an
 // empty string.
 std::string replica_warning(const Store& store, const ServiceSpec& spec);

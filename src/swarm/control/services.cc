@@ -67,7 +67,7 @@ Result<Command> create_service(const Context& context, const Service& service) {
   TRYV(check_service_spec(context, service.spec, /*service_id=*/""));
   Command command = creation(context, Kind::kService, service);
   // The same command creates the missing cluster volumes and the network of the HTTP ingress, if needed.
-  TRYV(add_volume_changes(context, service.spec, nullptr, command));
+  TRYV(add_volume_changes(context, service.spec, nullptr, SpecOrigin::kRequest, command));
   return with_http_network(context, std::move(command));
 }
 
@@ -88,7 +88,10 @@ Result<Command> update_service(const Context& context, const std::string& name, 
   else if (update.uses_previous_auth)
     service.registry_auth = current->previous_auth;
   TRY(Command command, replacement(context, Kind::kService, std::move(service), update.version));
-  TRYV(add_volume_changes(context, spec, current, command));
+  const SpecOrigin origin = !update.spec           ? SpecOrigin::kRollback
+                            : update.is_deployment ? SpecOrigin::kDeployment
+                                                   : SpecOrigin::kRequest;
+  TRYV(add_volume_changes(context, spec, current, origin, command));
   return with_http_network(context, std::move(command));
 }
 

@@ -23,6 +23,7 @@ struct ServiceUpdate {
   std::optional<ServiceSpec> spec;  // nullopt: roll back to the previous spec
   std::string registry_auth = {};   // empty: keep the credentials of the current or the previous spec
   bool uses_previous_auth = false;  // selects the previous spec (registryAuthFrom=previous-spec)
+  bool is_deployment = false;       // The spec comes from a stack file.
 };
 Result<Command> update_service(const Context& context, const std::string& name, const ServiceUpdate& update);
 

@@ -3,6 +3,7 @@
 #include "store/references.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/restart_policy.h"
+#include "swarm/volumes/declared_options.h"
 
 namespace panal {
 
@@ -78,6 +79,17 @@ static bool exceeds_failure_ratio(const ServiceSlots& slots, const UpdateStatus&
              slots.config.max_failure_ratio * static_cast<double>(std::max<uint64_t>(status.slot_count, 1));
 }
 
+static void roll_back_volume_options(Draft& draft, const Service& service) {
+  const SpecRollback rollback{&service.spec, &*service.previous};
+  for (const ClusterVolume* stored : volumes_in_rollback(draft.base, rollback)) {
+    const ClusterVolume* current = draft.volume(stored->meta.id);
+    if (!current) continue;
+    ClusterVolume volume = *current;
+    restore_declared_options(draft.base, rollback, volume);
+    if (volume != *current) draft.put(std::move(volume));
+  }
+}
+
 // Pauses the rollout, unless it is configured to roll back and can do so. A failed rollback always pauses.
 // Returns false after a rollback.
 static bool fail_rollout(ServiceSlots& slots, UpdateStatus next, const std::string& cause) {
@@ -93,6 +105,7 @@ static bool fail_rollout(ServiceSlots& slots, UpdateStatus next, const std::stri
     set_update(slots, std::move(next));
     return true;
   }
+  roll_back_volume_options(slots.draft, slots.service);
   roll_back_service(slots.service, "update rolled back" + cause, slots.draft.now);
   slots.draft.put(slots.service);
   return false;

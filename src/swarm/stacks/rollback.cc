@@ -8,6 +8,7 @@
 #include "swarm/control/lookup.h"
 #include "swarm/control/secret_versions.h"
 #include "swarm/control/service_validation.h"
+#include "swarm/control/service_volumes.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/volumes/mounts.h"
 
@@ -67,6 +68,7 @@ class StackRollback {
     for (const auto& [name, recorded] : wanted)
       if (const auto restored = restore_service(*recorded, updated[name]); !restored)
         return fail(wrap("service " + name, restored.error()));
+    TRYV(restore_volume_options());
 
     command_.time = context_.now;
     command_.author.restored_revision = revision;
@@ -85,6 +87,20 @@ class StackRollback {
         TRYV(trial_.apply(trial_.index + 1, renames));
       }
     }
+    return {};
+  }
+
+  Result<> restore_volume_options() {
+    std::vector<SpecRollback> rollbacks;
+    for (const Change& change : command_.changes) {
+      if (change.kind != Kind::kService) continue;
+      const Service* current = store_.service(change.id);
+      rollbacks.push_back({current ? &current->spec : nullptr,
+                           change.object ? &std::get<Service>(*change.object).spec : nullptr});
+    }
+    Command writes;
+    TRYV(add_volume_rollbacks(store_, rollbacks, writes));
+    command_.changes.insert(command_.changes.end(), writes.changes.begin(), writes.changes.end());
     return {};
   }
 

@@ -1,5 +1,5 @@
-// Returns the services of a stack to an earlier revision, in one command. It creates, changes and removes no
-// volume, so that it cannot touch their data.
+// Returns the services of a stack to an earlier revision, in one command. It restores the options of their
+// cluster volumes, but creates and removes no volume.
 #pragma once
 #include "swarm/control/context.h"
 

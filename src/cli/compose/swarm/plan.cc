@@ -14,17 +14,30 @@ using Action = PlannedChange::Action;
 static constexpr const char* kActionNames[] = {"create", "update", "keep", "remove"};
 static constexpr size_t kMaxListedTasks = 10;
 
+static std::string describe_volume_options(const Json& volume, std::string_view side) {
+  std::string text;
+  for (const auto& [key, value] : string_map_at(volume, {side}))
+    text += (text.empty() ? "" : " ") + key + "=" + value;
+  return text;
+}
+
 PlannedChange read_service_change(const Json& json) {
   const Json *before = find_at(json, {"Before"}), *after = find_at(json, {"After"});
   PlannedChange change{.kind = "service", .name = string_at(json, {"Name"})};
   change.runs_job = bool_at(json, {"RunsJob"});
+  if (before) change.spec_before = *before;
+  if (after) change.spec_after = *after;
+  if (before && after) change.fields = describe_spec_changes(*before, *after);
+  for (const Json& volume : array_at(json, {"Volumes"}))
+    change.fields.push_back({"volumes." + string_at(volume, {"Name"}) + ".driver_opts",
+                             describe_volume_options(volume, "Before"),
+                             describe_volume_options(volume, "After")});
   if (!before || !after) {
     change.action = after ? Action::kCreate : Action::kRemove;
     if (after)
       change.image = split(string_at(*after, {"TaskTemplate", "ContainerSpec", "Image"}) + "@", '@')[0];
     return change;
   }
-  change.fields = describe_spec_changes(*before, *after);
   if (find_at(json, {"Restarts"})) change.restarts = strings_at(json, {"Restarts"});
   const bool restarts = change.restarts && !change.restarts->empty();
   change.action = change.fields.empty() && !restarts && !change.runs_job ? Action::kKeep : Action::kUpdate;

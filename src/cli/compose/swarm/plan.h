@@ -14,11 +14,12 @@ struct PlannedChange {
   std::vector<FieldChange> fields = {};
   std::optional<std::vector<std::string>> restarts = {};  // the tasks that are replaced; unset: unknown
   bool runs_job = false;
-  std::string error = {};  // why the swarm would reject the change
+  std::string error = {};                            // why the swarm would reject the change
+  Json spec_before = nullptr, spec_after = nullptr;  // of a service
 };
 using Plan = std::vector<PlannedChange>;
 
-// Reads {Name, Before, After, Restarts, RunsJob}, of which one spec may be missing.
+// Reads {Name, Before, After, Restarts, RunsJob, Volumes}, of which one spec may be missing.
 PlannedChange read_service_change(const Json& json);
 // Compares the specs of two revisions.
 Plan diff_revisions(const JsonArray& before, const JsonArray& after);
