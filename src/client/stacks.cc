@@ -30,7 +30,8 @@ Result<StackHistoryInfo> StackApi::history() const {
     out.atomic = {.id = string_at(json, {"Atomic", "ID"}),
                   .state = state,
                   .base_revision = static_cast<uint64_t>(int_at(json, {"Atomic", "Base"})),
-                  .message = string_at(json, {"Atomic", "Message"})};
+                  .message = string_at(json, {"Atomic", "Message"}),
+                  .pruned = strings_at(json, {"Atomic", "Prune"})};
   return out;
 }
 
@@ -50,6 +51,14 @@ Result<StackApi::Rollback> StackApi::roll_back(const std::string& revision, Mode
   const std::string query = "?revision=" + url_encode(revision) + (mode == Mode::kDryRun ? "&dry-run=1" : "");
   TRY(const Json json, require_history(client_.post(path_ + "/rollback" + query)));
   return Rollback{static_cast<uint64_t>(int_at(json, {"Revision"})), array_at(json, {"Services"})};
+}
+
+Result<bool> StackApi::begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const {
+  const JsonObject request{{"State", name_of(AtomicState::kSending)}, {"Prune", to_json(pruned)}};
+  TRYV(require_history(client_.post(path_ + "/deployments/" + id, request)));
+  if (pruned.empty()) return true;
+  TRY(const StackHistoryInfo stored, history());
+  return stored.atomic && !stored.atomic->pruned.empty();
 }
 
 Result<> StackApi::set_atomic_state(const std::string& id, AtomicState state,

@@ -36,6 +36,8 @@ class StackApi {
   };
   // An empty `revision` selects the previous one.
   Result<Rollback> roll_back(const std::string& revision, Mode mode) const;
+  // Returns whether the swarm will remove the services with the IDs `pruned` if the deployment succeeds.
+  Result<bool> begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const;
   Result<> set_atomic_state(const std::string& id, AtomicState state, const std::string& message = "") const;
 
  private:

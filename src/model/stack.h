@@ -79,7 +79,9 @@ struct AtomicDeployment {
   AtomicState state = AtomicState::kSending;
   uint64_t base_revision = 0;  // the target of its rollback; 0: the empty stack
   WallTime started = {}, last_request = {};
-  std::string message = {};  // why it has failed
+  std::string message = {};              // why it has failed
+  std::vector<std::string> pruned = {};  // the IDs of the services that its success removes
+  std::string pruned_by = {};            // the user, as in Revision
 
   bool is_active() const { return state <= AtomicState::kFailed; }
 };
@@ -114,6 +116,7 @@ struct AtomicTransition {
   std::string stack, id;
   AtomicState state = AtomicState::kSending;
   std::string message = {};
+  std::vector<std::string> pruned = {};  // for kSending
 };
 
 }  // namespace panal

@@ -31,6 +31,8 @@ void fields(A& a, AtomicDeployment& d) {
   time_field(a, "Started", d.started);
   time_field(a, "LastRequest", d.last_request);
   a.opt("Message", d.message);
+  a.opt("Pruned", d.pruned);
+  a.opt("PrunedBy", d.pruned_by);
 }
 template <class A>
 void fields(A& a, StackHistory& h) {
@@ -45,6 +47,7 @@ void fields(A& a, AtomicTransition& t) {
   a("ID", t.id);
   a("State", t.state);
   a.opt("Message", t.message);
+  a.opt("Pruned", t.pruned);
 }
 
 }  // namespace panal

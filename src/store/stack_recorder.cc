@@ -184,6 +184,9 @@ class StackRecorder {
   // `service` is null if it has left the stack.
   void set_spec(StackHistory& history, const std::string& name, const Service* service, Revision revision) {
     note_change_in_atomic(history, revision);
+    // The leader prunes on behalf of the deployment's user.
+    if (command_.atomic && history.atomic && history.atomic->id == revision.deployment)
+      revision.user = history.atomic->pruned_by;
     if (extended_.insert(history.meta.id).second && !extends_latest(history, revision)) {
       // A stack that was removed starts a new history.
       if (!history.has_services()) forget_revisions(history);
@@ -232,7 +235,7 @@ class StackRecorder {
 
   void advance_atomic(const AtomicTransition& transition) {
     StackHistory& history = edit(transition.stack);
-    if (transition.state == AtomicState::kSending) return begin_atomic(history, transition.id);
+    if (transition.state == AtomicState::kSending) return begin_atomic(history, transition);
     if (!history.atomic || history.atomic->id != transition.id || !history.atomic->is_active() ||
         transition.state <= history.atomic->state)
       return;
@@ -245,14 +248,16 @@ class StackRecorder {
   }
 
   // A deployment that replaces an active one inherits its base, which is the last revision known to work.
-  void begin_atomic(StackHistory& history, const std::string& id) const {
+  void begin_atomic(StackHistory& history, const AtomicTransition& transition) const {
     const bool replaces_active = history.atomic && history.atomic->is_active();
     if (!replaces_active && !history.has_services()) forget_revisions(history);
     history.atomic =
-        AtomicDeployment{.id = id,
+        AtomicDeployment{.id = transition.id,
                          .base_revision = replaces_active ? history.atomic->base_revision : history.latest(),
                          .started = replaces_active ? history.atomic->started : command_.time,
-                         .last_request = command_.time};
+                         .last_request = command_.time,
+                         .pruned = transition.pruned,
+                         .pruned_by = transition.pruned.empty() ? "" : command_.author.user};
   }
 
   Store& store_;

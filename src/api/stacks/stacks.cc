@@ -8,6 +8,7 @@
 #include "api/stacks/preview.h"
 #include "base/text.h"
 #include "store/stack_recorder.h"
+#include "swarm/spec/feature_gates.h"
 #include "swarm/stacks/rollback.h"
 
 namespace panal {
@@ -63,7 +64,8 @@ static Task<Result<>> handle_list_revisions(ApiDeps& deps, Call& call) {
     out["Atomic"] = JsonObject{{"ID", atomic->id},
                                {"State", name_of(atomic->state)},
                                {"Base", atomic->base_revision},
-                               {"Message", atomic->message}};
+                               {"Message", atomic->message},
+                               {"Prune", json_array(atomic->pruned)}};
   co_return co_await call.reply_json(200, out);
 }
 
@@ -137,6 +139,24 @@ static Task<Result<>> handle_stack_rollback(ApiDeps& deps, Call& call) {
 
 // ---- Atomic deployments
 
+// Authorizes the removal of the listed services, and returns those that the leader is to remove. Returns none
+// while a manager that would ignore them can become the leader.
+static Result<std::vector<std::string>> accept_pruned(SwarmWriter& writer, const std::string& stack,
+                                                      const std::vector<std::string>& ids) {
+  Command removals;
+  std::vector<std::string> accepted;
+  const std::set<std::string> listed(ids.begin(), ids.end());
+  for (const std::string& id : writer.store().indexes.services_by_stack(stack)) {
+    if (!listed.contains(id)) continue;
+    removals.remove(Kind::kService, id);
+    accepted.push_back(id);
+  }
+  TRYV(writer.sign(std::move(removals)));
+  if (!check_managers_support(writer.store(), "pruning after a deployment", Release{0, 12, 0}))
+    accepted.clear();
+  return accepted;
+}
+
 // The client reports the states kSending, kWatching and kFailed. The leader decides on the others.
 static Task<Result<>> handle_atomic_transition(ApiDeps& deps, Call& call) {
   call.is_audited = false;
@@ -145,13 +165,21 @@ static Task<Result<>> handle_atomic_transition(ApiDeps& deps, Call& call) {
   CO_TRY(transition.state, decode_field<AtomicState>(body.get_object(), "State"));
   CO_TRY(const auto message, decode_field<std::string>(body.get_object(), "Message"));
   transition.message = to_utf8(message.substr(0, kMaxAbortMessageBytes));
+  CO_TRY(const auto pruned, decode_field<std::vector<std::string>>(body.get_object(), "Prune"));
   CO_TRYV(check_swarm_id(transition.id));
+  if (!pruned.empty() && transition.state != AtomicState::kSending)
+    co_return fail(Code::kInvalid, "only the state sending can have services to prune");
   if (transition.state > AtomicState::kFailed)
     co_return fail(Code::kInvalid, "the state must be sending, watching or failed");
   if (!is_valid_dns_component(transition.stack + "_a"))
     co_return fail(Code::kInvalid, "invalid stack name: \"" + transition.stack.substr(0, 64) + "\"");
 
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
+  if (!pruned.empty()) {
+    call.is_audited = true;
+    CO_TRY(transition.pruned, accept_pruned(writer, transition.stack, pruned));
+    call.object = transition.stack;
+  }
   CO_TRYV(co_await writer.propose([&transition](const control::Context& context) -> Result<Command> {
     TRYV(check_history_is_kept(context.store));
     Command command;

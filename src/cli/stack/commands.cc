@@ -9,6 +9,7 @@
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "cli/compose/operations/containers.h"
+#include "cli/compose/swarm/atomic_plan.h"
 #include "cli/compose/swarm/deployer.h"
 #include "cli/compose/swarm/preview.h"
 #include "cli/compose/swarm/removal.h"
@@ -72,27 +73,17 @@ Result<int> preview_stack(const compose::Context& ctx, const compose::Project& p
   if (rejected > 0)
     return fail(Code::kInvalid, "the swarm would reject " + std::to_string(rejected) +
                                     " of these changes; nothing was changed");
+  if (options.atomic != compose::Atomic::kNo && options.prune)
+    TRYV(compose::plan_atomic_deployment(ctx, project, options));
   print_escaped_line(compose::changes_nothing(plan) ? "The deployment would change nothing."
                                                     : "This was a dry run, so nothing was changed.");
   return 0;
 }
 
-// Keeps an atomic deployment from restarting some services before the swarm rejects another.
-Result<> check_nothing_is_rejected(const compose::Context& ctx, const compose::Project& project,
-                                   compose::DeployOptions options) {
-  options.warn = options.warn_about_image = [](const std::string&) {};
-  TRY(const compose::Plan plan, compose::preview_deployment(ctx, project, options));
-  for (const compose::PlannedChange& change : plan)
-    if (!change.error.empty())
-      return fail(Code::kInvalid, "nothing was changed, because the swarm would reject the " + change.kind +
-                                      " " + change.name + ": " + change.error);
-  return {};
-}
-
 Result<int> deploy_stack(Session& session) {
   const std::string& stack = session.args.positional[0];
   if (trim(stack).empty()) return fail(Code::kInvalid, "invalid stack name: \"" + stack + "\"");
-  TRY(const compose::DeployOptions options, stack_deploy_options(session.args));
+  TRY(compose::DeployOptions options, stack_deploy_options(session.args));
   compose::LoadOptions load_options = stack_load_options(session.args);
   load_options.name = stack;
   TRY(const compose::Project project, compose::load_local_project(load_options));
@@ -100,7 +91,9 @@ Result<int> deploy_stack(Session& session) {
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   const Args& args = session.args;
   if (args.get_bool("dry-run")) return preview_stack(ctx, project, options);
-  if (options.atomic != compose::Atomic::kNo) TRYV(check_nothing_is_rejected(ctx, project, options));
+  if (options.atomic != compose::Atomic::kNo) {
+    TRY(options.pruned_first, compose::plan_atomic_deployment(ctx, project, options));
+  }
   TRY(const int code, compose::deploy_stack(ctx, project, options));
   const bool is_quiet = args.get_bool("quiet");
   if (code != 0 && options.atomic != compose::Atomic::kNo) {

@@ -76,6 +76,7 @@ Result<bool> has_settled(const Store& store, const StackHistory& history, WallTi
     const auto service = control::find_service(store, recorded.spec.name);
     const Revision* origin = history.find(recorded.first_revision);
     if (!service || !origin || origin->number <= atomic.base_revision) continue;
+    if (std::ranges::count(atomic.pruned, (*service)->meta.id) > 0) continue;
     const std::string name = "service " + recorded.spec.name;
     if (recorded.has_failed && origin->deployment == atomic.id) {
       const auto& update = (*service)->update;
@@ -95,6 +96,14 @@ Command transition(const StackHistory& history, AtomicState state, std::string m
   Command command;
   command.time = now;
   command.atomic = {history.meta.id, history.atomic->id, state, std::move(message)};
+  return command;
+}
+
+Command succeed_and_prune(const control::Context& context, const StackHistory& history) {
+  Command command = transition(history, AtomicState::kSucceeded, "", context.now);
+  command.author.deployment = history.atomic->id;
+  for (const std::string& id : context.store.indexes.services_by_stack(history.meta.id))
+    if (std::ranges::count(history.atomic->pruned, id) > 0) command.remove(Kind::kService, id);
   return command;
 }
 
@@ -130,7 +139,7 @@ Command AtomicWatcher::next_command(const control::Context& context) {
     if (!*settled)
       settled_since_.erase(atomic.id);
     else if (atomic.state == AtomicState::kWatching)
-      return transition(history, AtomicState::kSucceeded, "", context.now);
+      return succeed_and_prune(context, history);
     else if (is_abandoned(atomic, context.now))
       return undo(context, history, "the client has gone before it sent the whole stack");
   }

@@ -6,6 +6,7 @@
 
 #include "cli/compose/swarm/service_wait.h"
 #include "client/stacks.h"
+#include "client/swarm.h"
 
 namespace panal::compose {
 
@@ -32,36 +33,45 @@ static Result<AtomicDeployment> wait_for_outcome(const client::StackApi& stack, 
 }
 
 Result<> deploy_atomically(const client::Client& client, const std::string& stack, const std::string& id,
-                           const DeployOptions& options, const std::function<Result<>()>& send) {
+                           const DeployOptions& options, const AtomicSteps& steps) {
   const client::StackApi api(client, stack);
-  TRYV(api.set_atomic_state(id, AtomicState::kSending));
-  if (const Result<> sent = send(); !sent) {
+  std::vector<std::string> pruned_ids;
+  pruned_ids.reserve(steps.pruned_last.size());
+  for (const auto& [name, service_id] : steps.pruned_last) pruned_ids.push_back(service_id);
+  TRY(const bool swarm_prunes, api.begin_atomic(id, pruned_ids));
+  if (!swarm_prunes)
+    options.warn("A manager runs a release before 0.12.0, so this command must wait for the result to prune");
+  if (const Result<> sent = steps.send(); !sent) {
     // Without this request, the leader rolls back once it has given up on the client.
     if (!api.set_atomic_state(id, AtomicState::kFailed, sent.error().message)) return sent;
   } else {
     TRYV(api.set_atomic_state(id, AtomicState::kWatching));
-    if (options.atomic == Atomic::kDetached) return {};
+    if (options.atomic == Atomic::kDetached && swarm_prunes) return {};
     options.report("Waiting for the services. If one fails, the swarm rolls the stack back.");
   }
 
   TRY(const AtomicDeployment outcome, wait_for_outcome(api, id));
   if (outcome.state == AtomicState::kSucceeded) {
+    for (const auto& [name, service_id] : steps.pruned_last) {
+      if (!swarm_prunes) TRYV(ignore_not_found(client.services().remove(service_id)));
+      options.report("Removing service " + name);
+    }
     options.report("The deployment has succeeded.");
     return {};
   }
   if (outcome.state == AtomicState::kSuperseded)
-    return fail(Code::kConflict,
-                "another request has changed the stack, so the swarm no longer watches this "
-                "deployment and will not roll it back");
+    return fail(Code::kConflict, fmt::format("another request has changed the stack, so the swarm no longer "
+                                             "watches this deployment and will not roll it back{}",
+                                             pruned_ids.empty() ? "" : " or finish pruning"));
   if (outcome.state == AtomicState::kRollbackFailed)
     return fail(Code::kConflict, "the deployment has failed: " + outcome.message);
   const std::string result =
       outcome.base_revision == 0
           ? fmt::format("The services of the new stack {} were removed.", stack)
           : fmt::format("The stack {} returns to revision {}.", stack, outcome.base_revision);
-  return fail(
-      Code::kConflict, kUpdateRolledBack,
-      fmt::format("The deployment has failed: {}. {} Volume data is unchanged.", outcome.message, result));
+  return fail(Code::kConflict, kUpdateRolledBack,
+              fmt::format("The deployment has failed: {}. {} Named volumes keep their current data.",
+                          outcome.message, result));
 }
 
 }  // namespace panal::compose

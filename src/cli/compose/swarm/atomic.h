@@ -5,9 +5,14 @@
 
 namespace panal::compose {
 
-// Announces the deployment `id`, calls `send` for its requests, and waits for the outcome as the options say.
+struct AtomicSteps {
+  std::function<Result<>()> send;
+  std::map<std::string, std::string> pruned_last = {};  // the IDs of services by name
+};
+
+// Announces the deployment `id`, sends its requests, and waits for the outcome as the options say.
 // A rollback is an error with the reason kUpdateRolledBack.
 Result<> deploy_atomically(const client::Client& client, const std::string& stack, const std::string& id,
-                           const DeployOptions& options, const std::function<Result<>()>& send);
+                           const DeployOptions& options, const AtomicSteps& steps);
 
 }  // namespace panal::compose

@@ -143,7 +143,8 @@ class StackDeployer {
   StackDeployer(const Context& ctx, const Project& project, const DeployOptions& options)
       : ctx_(ctx), project_(project), options_(options), images_(ctx, project, options) {}
 
-  Result<> run(const std::string& id) {
+  // An atomic deployment takes no requests once it has ended, so `follow_up` sends another ID than `id`.
+  Result<> run(const std::string& id, const client::Client& follow_up) {
     TRYV(check_deployable());
     TRYV(choose_device_labels());
     const std::vector<std::string> services =
@@ -151,7 +152,11 @@ class StackDeployer {
     if (options_.atomic != Atomic::kNo) {
       // The leader gives up on a client that is silent for as long as a build may take.
       for (const std::string& service : services) TRYV(images_.prepare(service));
-      return deploy_atomically(ctx_.client, project_.name, id, options_, [&] { return send(services); });
+      AtomicSteps steps{.send = [&] { return send(services); }};
+      TRY(const ServicesByName obsolete, list_obsolete_services());
+      for (const auto& [name, service] : obsolete)
+        if (!is_pruned_first(name)) steps.pruned_last[name] = service.id;
+      return deploy_atomically(follow_up, project_.name, id, options_, steps);
     }
     TRYV(send(services));
     if (!options_.wait || ctx_.dry_run) return {};
@@ -161,7 +166,7 @@ class StackDeployer {
 
  private:
   Result<> send(const std::vector<std::string>& services) {
-    if (options_.prune) TRYV(prune());
+    TRYV(prune());
     for (const YamlEntry& network : project_.section("networks").entries) TRYV(ensure_network(network));
     TRY(ids_, ensure_secrets_and_configs(ctx_, project_, options_));
 
@@ -218,9 +223,9 @@ class StackDeployer {
     return out;
   }
 
-  // Removes the stack's services that the file no longer defines. This comes first, so that a renamed
-  // service can take over the ports of the old one.
-  Result<> prune() const {
+  // Returns the services to prune: those of the stack that the file no longer defines.
+  Result<ServicesByName> list_obsolete_services() const {
+    if (!options_.prune) return ServicesByName{};
     TRY(ServicesByName obsolete, list_services());
     for (const YamlEntry& service : project_.section("services").entries)
       obsolete.erase(scoped_name(project_.name, service.key));
@@ -228,7 +233,18 @@ class StackDeployer {
       for (const YamlEntry& service : project_.disabled_services.entries)
         obsolete.erase(scoped_name(project_.name, service.key));
     }
+    return obsolete;
+  }
+
+  bool is_pruned_first(const std::string& name) const {
+    return !options_.pruned_first || options_.pruned_first->contains(name);
+  }
+
+  // This comes first, so that a renamed service can take over the ports of the old one.
+  Result<> prune() const {
+    TRY(const ServicesByName obsolete, list_obsolete_services());
     for (const auto& [name, service] : obsolete) {
+      if (!is_pruned_first(name)) continue;
       TRYV(ignore_not_found(ctx_.client.services().remove(service.id)));
       options_.report("Removing service " + name);
     }
@@ -353,7 +369,8 @@ Result<int> deploy_stack(const Context& ctx, const Project& project, const Deplo
   const std::string id = new_deployment_id();
   Context deployment = ctx;
   deployment.client = ctx.client.with_header(kDeploymentHeader, id);
-  const auto deployed = StackDeployer(deployment, project, options).run(id);
+  const auto deployed = StackDeployer(deployment, project, options)
+                            .run(id, ctx.client.with_header(kDeploymentHeader, new_deployment_id()));
   if (deployed) return 0;
   if (!deployed.error().is(kUpdateRolledBack)) return fail(deployed.error());
   options.warn(deployed.error().message);

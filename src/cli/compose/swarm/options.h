@@ -1,5 +1,7 @@
 // The options of a stack deployment, which `stack deploy`, `compose up --swarm` and the web UI share.
 #pragma once
+#include <set>
+
 #include "cli/command/session.h"
 #include "cli/compose/operations/images.h"
 #include "cli/compose/operations/local_files.h"
@@ -23,6 +25,9 @@ struct DeployOptions {
   bool wait_for_dependencies = true;
   int wait_timeout_seconds = 0;  // for each service; 0 is unlimited
   Atomic atomic = Atomic::kNo;
+  // The services that `prune` removes before it writes any; unset: all. An atomic deployment removes the
+  // others once it has succeeded.
+  std::optional<std::set<std::string>> pruned_first = {};
 
   ImageOptions images = {};  // PullPolicy::kMissing keeps the digest of an unchanged image.
   ResolveImage resolve_image = ResolveImage::kAlways;

@@ -1,0 +1,115 @@
+"""A failed deployment leaves the options of cluster volumes, and the services that it would have pruned."""
+
+import json
+
+from cluster import PATIENCE
+from compose.test_stack_history import StackCase, service, stack_file
+from lab import until
+
+PROTECTED = {"replicas": "1", "keep": "daily:7", "backup": "/tmp,daily:7"}
+UNPROTECTED = {"replicas": "0"}
+IDLE = "replicas: 0"
+
+
+class VolumeOptionsTest(StackCase):
+    def setUp(self):
+        super().setUp()
+        self.volume = "shop_" + self._testMethodName[-30:]
+
+    def file(self, options, command="sleep 999", deploy=IDLE, names=("db",)):
+        volume = {"external": True} if options is None else {"driver": "panal", "driver_opts": options}
+        return stack_file(f"volumes: {json.dumps({'data': {'name': self.volume, **volume}})}\n",
+                          **{name: service(command, "volumes: ['data:/data']", deploy) for name in names})
+
+    def options(self):
+        return self.cluster.host(1).api("GET", "/volumes/" + self.volume).json["Options"]
+
+    def set_options(self, options):
+        self.docker("volume", "create", "-d", "panal", *(f"--opt={key}={value}" for key, value in options.items()), self.volume).check()
+
+    def test_automatic_rollbacks_restore_them(self):
+        self.deploy(self.file(PROTECTED)).check()
+        failing = self.file(UNPROTECTED, "false", deploy="")
+        self.assertFails(self.deploy(failing, "--atomic"), "returns to revision", code=2)
+        self.assertEqual(self.options(), PROTECTED)
+
+        self.deploy(self.file(PROTECTED, deploy=""), "--wait").check()
+        self.deploy_with_docker(failing.replace("update_config: {", "update_config: {failure_action: rollback, "))
+        until(lambda: self.commands() == {"shop_db": "sleep 999"}, "the service is rolled back", PATIENCE)
+        self.assertEqual(self.options(), PROTECTED)
+
+    def test_requested_rollbacks_restore_what_the_volume_had(self):
+        self.set_options(PROTECTED)
+        for declared in (PROTECTED, {"replicas": "1"}, {}, None):
+            for rollback in (("stack", "rollback", "-d", "shop"), ("service", "rollback", "-d", "shop_db")):
+                with self.subTest(declared=declared, rollback=rollback[0]):
+                    self.deploy(self.file(declared)).check()
+                    self.set_options(PROTECTED)
+                    self.deploy(self.file(UNPROTECTED)).check()
+                    self.assertEqual(self.options(), UNPROTECTED)
+                    self.panal(*rollback).check()
+                    self.assertEqual(self.options(), PROTECTED)
+
+    def test_a_rollback_restores_those_of_a_shared_volume(self):
+        self.deploy(self.file({"replicas": "1"}, names=("b", "c"))).check()
+        self.set_options(PROTECTED)
+        for options, names in ((UNPROTECTED, "bc"), (UNPROTECTED, "abc"), (UNPROTECTED, "d"), (PROTECTED, "bc")):
+            with self.subTest(options=options, names=names):
+                self.deploy(self.file(options, names=names), "--prune").check()
+                self.panal("stack", "rollback", "-d", "shop").check()
+                self.assertEqual(self.options(), PROTECTED)
+
+    def test_an_unchanged_file_adds_what_the_volume_lacks(self):
+        text = self.file(PROTECTED)
+        self.deploy(text).check()
+        for deploy in (lambda text: self.deploy(text).check(), self.deploy_with_docker):
+            self.set_options(UNPROTECTED)
+            self.assertIn("driver_opts: replicas=0 -> backup=/tmp,daily:7 keep=daily:7 replicas=1", self.deploy(text, "--dry-run").check().out)
+            self.docker("service", "scale", "-d", "shop_db=0").check()
+            self.assertEqual(self.options(), UNPROTECTED)
+            deploy(text)
+            self.assertEqual(self.options(), PROTECTED)
+
+        raised = {**PROTECTED, "replicas": "2", "keep": "daily:30", "interval": "1m"}
+        self.set_options(raised)
+        self.deploy(text).check()
+        self.assertEqual(self.options(), raised)
+
+
+class AtomicPruneTest(StackCase):
+    def test_the_leader_prunes_only_after_a_success(self):
+        self.deploy(stack_file(web=service(), db=service(fields="volumes: [/data], ports: ['5432:5432']")), "--atomic").check()
+        self.cluster.exec("shop_db", "touch", "/data/row").check()
+        self.assertFails(self.deploy(stack_file(web=service("false")), "--atomic", "--prune"), "returns to revision", code=2)
+        self.assertEqual(self.cluster.exec("shop_db", "ls", "/data").check().lines, ["row"])
+
+        self.deploy(stack_file(web=service("sleep 998")), "--atomic", "--prune", "--detach").check()
+        until(lambda: self.atomic_state() == "succeeded", "the deployment ends", PATIENCE)
+        self.assertEqual(self.commands(), {"shop_web": "sleep 998"})
+        self.assertEqual(self.history()[-1][1:], ("deploy", "db, web"))
+
+    def test_only_services_with_a_successor_go_first(self):
+        def file(prefix, **others):
+            services = {"port": service(fields="ports: ['8080:80']", deploy=IDLE),
+                        "host": service(fields="ports: [{target: 80, published: 8081, mode: host}]", deploy=IDLE),
+                        "route": service(deploy=IDLE + ", labels: {panal.ingress: 'shop.localhost port=80 tls=off'}"),
+                        "volume": service(fields="volumes: ['files:/data']", deploy=IDLE), "plain": service(deploy=IDLE)}
+            return stack_file("volumes: {files: {}}\n", **{prefix + name: text for name, text in services.items()}, **others)
+
+        self.deploy(file("old")).check()
+        before = self.specs()
+        result = self.deploy(file("new", web=service("false")), "--atomic", "--prune")
+        self.assertFails(result, "service shop_web", code=2)
+        self.assertEqual([line.split()[-1] for line in result.lines if line.startswith("Removing")],
+                         ["shop_oldhost", "shop_oldport", "shop_oldroute", "shop_oldvolume"])
+        self.assertEqual(self.specs(), before)
+        self.deploy(file("new"), "--atomic", "--prune").check()
+        self.assertEqual(set(self.specs()), {name.replace("old", "new") for name in before})
+
+    def test_a_service_with_an_anonymous_volume_never_goes_first(self):
+        self.docker("build", "-q", "-t", "with-volume", "-", input="FROM alpine\nVOLUME /data").check()
+        database = service(fields="ports: ['5432:5432']", image="with-volume")
+        self.deploy(stack_file(db=database), "--atomic").check()
+        for flags in (["--dry-run"], []):
+            self.assertFails(self.deploy(stack_file(renamed=database), "--atomic", "--prune", *flags), "anonymous volume at /data", "service rm shop_db")
+        self.assertEqual(list(self.specs()), ["shop_db"])
