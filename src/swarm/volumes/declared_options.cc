@@ -111,7 +111,9 @@ void restore_declared_options(const Store& store, SpecRollback rollback, Cluster
   if (from == to) return;
   const std::string& service = (rollback.from ? rollback.from : rollback.to)->name;
   std::optional<Labels> options = take_replaced_options(volume, service, to);
-  if (!options && from == volume.driver_options) options = to;
+  // Another service with the same declaration may have been rolled back first.
+  const bool is_restored = find_replaced_options(volume, service, from) != volume.replaced_options.end();
+  if (!options && !is_restored && from == volume.driver_options) options = to;
   if (!options) return;
   // A schedule that the undone spec does not declare was added with `volume create`.
   for (const char* key : {"keep", "backup"})
