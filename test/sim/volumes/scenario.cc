@@ -383,6 +383,8 @@ class Scenario {
       return world_.violate("a replica has not learned of the primary's damage");
     primary->disk.volumes.at(id).has_bad_sector = false;
     commands_.start({kRestoreGroup, volume.name, "kept"});
+    // A whole transfer fits between two checks of run_until().
+    for (int step = 0; step < 2000 && is_warned(); ++step) world_.run_for(1ms);
     if (!world_.run_until([&] { return !is_warned(); }, 2min))
       return world_.violate("a replica keeps its warning about damage after a restore");
     if (host_of(replica).disk.volumes.at(id).data == damaged)
