@@ -140,6 +140,11 @@ void link_layer_database(const std::string& data_root) {
   if (!result) log::warn("cAdvisor will not find the containers", {{"error", result.error().message}});
 }
 
+bool is_shared_with_docker(const std::string& config_file) {
+  return is_same_file(config_file, kDockerConfig) &&
+         (is_docker_installed() || exists(kDockerDisabledFile) || exists(kDockerConfig + ".before-panal"));
+}
+
 // The file is not read by default: it may be left from a Docker installation, and its data-root or hosts
 // would then change a working node at the next upgrade.
 std::vector<std::string> docker_config_warnings(const DaemonOptions& options) {

@@ -24,6 +24,10 @@ void release_docker_mounts_for(const std::string& data_root);
 // Links the directory in which cAdvisor looks for ID/mount-id to the containers' directories.
 void link_layer_database(const std::string& data_root);
 
+// Returns whether `config_file` is /etc/docker/daemon.json on a machine that has Docker or was migrated from
+// it.
+bool is_shared_with_docker(const std::string& config_file);
+
 // Returns a warning if /etc/docker/daemon.json holds settings that no daemon on this machine reads.
 std::vector<std::string> docker_config_warnings(const DaemonOptions& options);
 

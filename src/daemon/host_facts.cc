@@ -11,6 +11,7 @@
 #include "base/json.h"
 #include "base/json_path.h"
 #include "daemon/cgroup_view.h"
+#include "daemon/data_root_records.h"
 #include "daemon/docker_paths.h"
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
@@ -157,6 +158,15 @@ bool starts_at_boot() {
   return !is_systemd_unit || is_enabled_in("/etc/systemd/system") || is_enabled_in("/lib/systemd/system");
 }
 
+Problem vanished_data_root_problem(const std::string& data_root) {
+  return {.check = "disk",
+          .message = "The daemon does not start, because its data root " + data_root + " has vanished.",
+          .fix = fmt::format("Mount its file system. To start without its data instead, remove {}.",
+                             kLastDataRootFile),
+          .commands = {"mount -a", "systemctl restart panal"},
+          .kind = "disk-missing"};
+}
+
 Task<void> report_and_stop(AsioLoop& loop, DaemonOptions options, std::string config_error,
                            DoctorReport& report) {
   HostFacts facts = co_await collect_host_facts(loop, std::move(options));
@@ -229,12 +239,15 @@ int print_host_report(const std::vector<std::string>& args) {
     // A file that this user may not read is not a problem of the configuration.
     if (::access(options->config_file.c_str(), R_OK) != 0 && errno == EACCES) config_error.clear();
   }
+  if (const auto pinned = use_pinned_data_root(*options); !pinned) config_error = pinned.error().message;
   if (::geteuid() != 0) report.notes.emplace_back("Run the command as root to check the kernel, too.");
 
   AsioLoop loop;
   Scope scope;
   loop.post([&] { scope.spawn(report_and_stop(loop, *options, config_error, report)); });
   loop.run();
+  if (::geteuid() == 0 && has_data_root_vanished(*options))
+    report.problems.push_back(vanished_data_root_problem(options->data_root));
   std::puts(encode_json(report).c_str());
   return 0;
 }

@@ -18,6 +18,7 @@
 #include "daemon/config/service_devices.h"
 #include "daemon/config/setting_table.h"
 #include "daemon/daemon.h"
+#include "daemon/data_root_records.h"
 #include "daemon/docker_paths.h"
 #include "daemon/host_facts.h"
 #include "daemon/idle_memory.h"
@@ -195,11 +196,25 @@ Result<> prepare_mounts(const DaemonOptions& options) {
 // Sets up the environment, the root directories and the mounts. It must run before any thread starts. The
 // caller must keep the returned locks while the daemon runs.
 Result<InstanceLocks> prepare_process(DaemonOptions& options) {
+  TRYV(use_pinned_data_root(options));
+  if (has_data_root_vanished(options))
+    return fail(Code::kNotFound, "the data root " + options.data_root +
+                                     " has vanished: mount its file system, or remove " + kLastDataRootFile +
+                                     " to start without its data");
   apply_to_process(options);
   TRYV(make_root_directories(options.data_root, options.exec_root));
   TRY(InstanceLocks locks, acquire_instance_locks(options));
   TRYV(prepare_mounts(options));
   return locks;
+}
+
+Result<std::unique_ptr<Database>> open_node_database(AsioLoop& loop, const DaemonOptions& options) {
+  TRY(auto db, open_database(loop, options.data_root + "/node.db"));
+  record_data_root(options);
+  // This must follow the creation of node.db, or resolve_data_root() would mistake the directory for
+  // Docker's.
+  link_layer_database(options.data_root);
+  return db;
 }
 
 // With userns-remap, this also prepares the layers and the directory of root file systems for the remapped
@@ -346,10 +361,7 @@ Result<> run(DaemonOptions options) {
   KernelEntropy entropy;
   const std::string program_dir = std::filesystem::read_symlink("/proc/self/exe").parent_path();
   TRY(const IdMap ids, load_userns_remap(options));
-  TRY(auto db, open_database(loop, options.data_root + "/node.db"));
-  // This must follow the creation of node.db, or resolve_data_root() would mistake the directory for
-  // Docker's.
-  link_layer_database(options.data_root);
+  TRY(auto db, open_node_database(loop, options));
   DiskLayerStore layers(loop, entropy, options.data_root, program_dir + "/panal-unpack");
   TRYV(open_layers(layers, ids, options.exec_root));
   ConfinedFiles files(loop, program_dir + "/panal-unpack");
@@ -475,6 +487,7 @@ int main(int argc, char** argv) {
   if (std::erase(args, "--diagnose") > 0) return print_host_report(args);
   if (std::erase(args, "--check-import") > 0) return print_import_problems(args);
   if (args.size() == 2 && args[0] == "--forget-imports") return forget_imports(args[1]);
+  if (args.size() == 1 && args[0] == "--pin-data-root") return run_pin_data_root();
   auto options = parse_options(args);
   if (!options) {
     std::fprintf(stderr, "panald: %s\nSee 'panal daemon --help'.\n", options.error().message.c_str());

@@ -8,6 +8,7 @@
 #include "base/json_path.h"
 #include "container/runtimes.h"
 #include "daemon/config/options.h"
+#include "daemon/data_root_records.h"
 #include "daemon/kernel_entropy.h"
 #include "daemon/root_directories.h"
 #include "daemon/security_profiles.h"
@@ -93,5 +94,7 @@ int forget_imports(const std::string& data_root) {
     return {};
   }());
 }
+
+int run_pin_data_root() { return exit_code_of(pin_data_root()); }
 
 }  // namespace panal

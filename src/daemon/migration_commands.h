@@ -1,4 +1,4 @@
-// The modes of panald that `panal migrate` runs while no daemon serves the data.
+// The modes of panald that `panal migrate` runs instead of a daemon.
 #pragma once
 #include <string>
 #include <vector>
@@ -14,5 +14,8 @@ int print_import_problems(const std::vector<std::string>& args);
 // Implements --forget-imports. It deletes the records of everything but images from a stopped daemon's data
 // root, and no files.
 int forget_imports(const std::string& data_root);
+
+// Implements --pin-data-root. See data_root_records.h.
+int run_pin_data_root();
 
 }  // namespace panal
