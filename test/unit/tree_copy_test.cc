@@ -1,6 +1,10 @@
 #include "cli/migrate/node/tree_copy.h"
 
+#include <sched.h>
+#include <sys/mount.h>
 #include <unistd.h>
+
+#include <thread>
 
 #include "unit/volume_trees.h"
 
@@ -32,6 +36,27 @@ TEST_CASE("tree copy: a symlink that becomes a directory leads no write outside 
   REQUIRE(copy.run());
   CHECK(list_dir(outside).empty());
   CHECK(list_dir(scratch.path() + "/target/entry") == std::vector<std::string>{"inner"});
+}
+
+TEST_CASE("tree copy: equal inode numbers on two file systems are different files") {
+  const test::ScratchDirectory scratch;
+  const std::string source = scratch.make("source"), target = scratch.path() + "/target";
+  // The mounts end with the thread.
+  std::thread([&] {
+    if (::unshare(CLONE_NEWNS) != 0 || ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
+      MESSAGE("skipped, because mounts need root");
+      return;
+    }
+    for (const std::string name : {"a", "b"}) {
+      const std::string disk = scratch.make("source/" + name);
+      CHECK(::mount("tmpfs", disk.c_str(), "tmpfs", 0, nullptr) == 0);
+      CHECK(write_file(disk + "/file", name));
+      CHECK(::link((disk + "/file").c_str(), (disk + "/link").c_str()) == 0);
+    }
+    CHECK(TreeCopy(source, target, TreeCopy::Kind::kVolume).run());
+    CHECK(read_file(target + "/a/link").value_or("") == "a");
+    CHECK(read_file(target + "/b/link").value_or("") == "b");
+  }).join();
 }
 
 }  // namespace panal::cli::migrate

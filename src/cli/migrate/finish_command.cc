@@ -5,12 +5,22 @@
 
 namespace panal::cli::migrate {
 
+static std::string list_item(const NodeLink& link, const std::string& text) {
+  return "\n  " + (link.name.empty() ? "" : link.name + ": ") + text;
+}
+
 static Result<> confirm_deletion(const Session& session, const Links& links) {
-  TRY(const auto results, call_all(links, "list-left-behind"));
+  TRY(const auto results,
+      call_all(links, "list-left-behind", [](const NodeLink&) { return JsonObject{{"AsObject", true}}; }));
   std::string left_behind;
-  for (size_t i = 0; i < links.size(); ++i)
-    for (const std::string& object : strings_at(results[i], {}))
-      left_behind += "\n  " + (links[i]->name.empty() ? "" : links[i]->name + ": ") + object;
+  for (size_t i = 0; i < links.size(); ++i) {
+    if (results[i].is_array())
+      return fail(Code::kConflict,
+                  "Nothing was changed, because the release on " + links[i]->name +
+                      " may delete files that are not Docker's. First run 'panal swarm upgrade'.");
+    for (const std::string& object : strings_at(results[i], {"Objects"}))
+      left_behind += list_item(*links[i], object);
+  }
   if (session.args.get_bool("force")) return {};
   if (!left_behind.empty())
     return fail(Code::kConflict,
@@ -19,6 +29,22 @@ static Result<> confirm_deletion(const Session& session, const Links& links) {
   if (::isatty(0) && !confirm("Delete Docker's data? You can then no longer return to Docker."))
     return fail(Code::kCancelled, "Nothing was changed.");
   return {};
+}
+
+static std::string advise_on_packages(const Links& links) {
+  std::string risks;
+  std::vector<std::string> names;
+  for (const auto& link : links) {
+    const auto listed = link->call("list-purge-risks");
+    if (!listed) risks += "\n  Files that could not be checked: " + listed.error().message;
+    for (const std::string& risk : strings_at(listed.value_or(nullptr), {})) risks += list_item(*link, risk);
+    names.push_back(link->name.empty() ? "this machine" : link->name);
+  }
+  if (!risks.empty())
+    return "WARNING: Do not purge Docker's packages or delete /var/lib/docker. That would delete:" + risks +
+           "\nTo check again, run 'panal migrate finish' on that machine.";
+  return "You can now remove Docker's packages from " + join(names, ", ") +
+         ". If that removes the docker command, 'sudo panal install --replace-docker' provides it again.";
 }
 
 Result<int> finish(Session& session) {
@@ -44,9 +70,7 @@ Result<int> finish(Session& session) {
     TRYV(links[0]->call("finish"));
     TRYV(call_all(std::span(links).subspan(1), "finish"));
   }
-  say("The migration is finished. You can now remove Docker's packages. If that removes the docker command, "
-      "'sudo panal "
-      "install --replace-docker' provides it again.");
+  say("The migration is finished.\n" + advise_on_packages(links));
   return 0;
 }
 

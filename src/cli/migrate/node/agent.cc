@@ -12,8 +12,10 @@
 #include "base/text.h"
 #include "cli/migrate/node/changes.h"
 #include "cli/migrate/node/cutover.h"
+#include "cli/migrate/node/docker_state.h"
 #include "cli/migrate/node/docker_swarm.h"
 #include "cli/migrate/node/finish.h"
+#include "cli/migrate/node/host_paths.h"
 #include "cli/migrate/node/rollback.h"
 #include "cli/migrate/node/volume_data.h"
 #include "client/swarm.h"
@@ -62,6 +64,7 @@ class Agent {
     if (step == "status") return status();
     if (step == "lock") return lock(request);
     if (step == "examine") return examine(request);
+    if (step == "list-purge-risks") return list_purge_risks();
     if (cutover_)
       if (auto result = advance_cutover(step, request)) return std::move(*result);
     return handle_with_journal(step, request);
@@ -143,8 +146,8 @@ class Agent {
     Journal& journal = *journal_;
     if (step == "commit") return done(journal.advance(Phase::kMigrated));
     if (step == "list-changes") return describe_changes(request);
-    if (step == "list-left-behind") return describe_left_behind();
-    if (step == "finish") return done(finish_migration(host_, journal));
+    if (step == "list-left-behind") return describe_left_behind(request);
+    if (step == "finish") return done(finish());
     if (step == "follow") return done(follow());
     if (!rollback_) rollback_.emplace(host_, journal, may_use_old_copies_);
     if (step == "decide-rollback") return decide_rollback();
@@ -182,20 +185,26 @@ class Agent {
                                                                : "--unlock-key-file has another key"));
   }
 
+  Result<std::vector<std::string>> find_data_obstacles(const std::set<std::string>& used_paths) const {
+    if (const auto checked = check_docker_state(*journal_); !checked)
+      return std::vector{checked.error().message};
+    if (const auto checked = check_data_root(*journal_); !checked)
+      return may_use_old_copies_ ? std::vector<std::string>{} : std::vector{checked.error().message};
+    return find_conflicts(*journal_, used_paths);
+  }
+
   // Obstacles prevent a rollback even with --force.
   Result<Json> describe_changes(const Json& request) {
-    std::vector<std::string> changes, obstacles = find_conflicts(*journal_);
-    if (const auto checked = host_.run({"check-docker"}); !checked)
-      obstacles.push_back(checked.error().message);
-    if (const auto checked = check_data_root(*journal_); !checked && !may_use_old_copies_)
-      obstacles = {checked.error().message};
-    if (const auto found = find_unlock_key(string_at(request, {"UnlockKey"})); !found)
-      obstacles.push_back(found.error().message);
     const Scope scope = journal_->availability.empty() ? Scope::kHost : Scope::kSwarm;
     const auto panal = host_.is_panal_responding() ? read_inventory(host_.panal(), scope)
                                                    : fail(Code::kUnavailable, "its daemon does not respond");
+    TRY(auto obstacles, find_data_obstacles(panal ? find_used_paths(*panal) : std::set<std::string>{}));
+    if (const auto checked = host_.run({"check-docker"}); !checked)
+      obstacles.push_back(checked.error().message);
+    if (const auto found = find_unlock_key(string_at(request, {"UnlockKey"})); !found)
+      obstacles.push_back(found.error().message);
     const auto listed = panal ? list_changes(*panal) : fail(panal.error());
-    changes = listed.value_or(std::vector<std::string>{});
+    std::vector<std::string> changes = listed.value_or(std::vector<std::string>{});
     if (!listed) changes.push_back("Panal cannot list the changes: " + listed.error().message);
     for (const Json& volume : panal ? panal->volumes : JsonArray{})
       if (string_at(volume, {"Driver"}) == "panal")
@@ -207,11 +216,22 @@ class Agent {
         {"HasFirstManagerReturned", journal_->is_follower() && has_first_manager_returned(*journal_)}};
   }
 
-  Result<Json> describe_left_behind() const {
-    TRYV(check_data_root(*journal_));
-    if (!host_.is_panal_responding())
-      return fail(Code::kUnavailable, "Panal's daemon does not respond: see 'panal doctor'");
-    return to_json(list_left_behind(*journal_));
+  // Commands and agents before 0.12.0 exchange only the list.
+  Result<Json> describe_left_behind(const Json& request) {
+    TRYV(prepare_finish(host_, *journal_));
+    Json objects = to_json(std::vector(journal_->skipped.begin(), journal_->skipped.end()));
+    if (!bool_at(request, {"AsObject"})) return objects;
+    return JsonObject{{"Objects", std::move(objects)}};
+  }
+
+  Result<> finish() {
+    TRYV(prepare_finish(host_, *journal_));
+    return finish_migration(host_, *journal_);
+  }
+
+  Result<Json> list_purge_risks() const {
+    TRY(const auto risks, find_purge_risks(host_));
+    return to_json(risks);
   }
 
   const Host& host_;

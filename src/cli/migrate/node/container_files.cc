@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "base/text.h"
+#include "cli/migrate/node/files.h"
 #include "cli/migrate/node/image_transfer.h"
 #include "cli/migrate/node/inventory.h"
 #include "client/containers.h"
@@ -92,7 +93,8 @@ Result<> ContainerFiles::copy_layer() { return layer_ ? layer_->run() : Result<>
 // Both engines have the same format. With a hard link, Docker also has the later lines after a rollback.
 Result<> ContainerFiles::link_json_logs(const std::string& directory) const {
   const std::string source = journal_.docker_dir("containers") + "/" + id_ + "/";
-  for (const std::string& name : list_dir(source)) {
+  TRY(const auto names, read_names(source));
+  for (const std::string& name : names) {
     if (!name.starts_with(id_ + "-json.log") ||
         ::link((source + name).c_str(), (directory + name).c_str()) == 0)
       continue;

@@ -6,6 +6,9 @@
 
 #include "base/text.h"
 #include "cli/migrate/node/differences.h"
+#include "cli/migrate/node/docker_root.h"
+#include "cli/migrate/node/files.h"
+#include "cli/migrate/node/host_paths.h"
 #include "cli/migrate/node/tree_copy.h"
 #include "client/containers.h"
 #include "client/images.h"
@@ -28,6 +31,8 @@ class Examination {
     count_objects();
     TRYV(check_host());
     TRYV(check_with_daemon());
+    TRYV(find_displaced_files());
+    for (const HostPath& used : list_host_paths(inventory_)) check_host_path(used);
     for (const Json& container : inventory_.containers) check_container(container);
     for (const Json& container : inventory_.other_containers)
       if (is_task_container(container) && is_active(container)) check_task(container);
@@ -36,6 +41,9 @@ class Examination {
     TRYV(estimate_costs());
     report_.notes = find_differences(inventory_, layout_);
     std::ranges::move(setting_warnings_, std::back_inserter(report_.notes));
+    if (!displaced_files_.empty())
+      report_.notes.push_back("These files are not Docker's, and move to " + journal_.set_aside_dir() + ": " +
+                              summarize_names(displaced_files_) + ".");
     return std::move(report_);
   }
 
@@ -53,6 +61,9 @@ class Examination {
   void count_objects();
   Result<> check_host();
   Result<> check_with_daemon();
+  Result<> find_displaced_files();
+  bool is_served_by_view(const HostPath& used, const std::string& path) const;
+  void check_host_path(const HostPath& used);
   void check_container(const Json& container);
   void check_task(const Json& container);
   void check_mounts(const std::string& kind, const std::string& name, const Json& container);
@@ -67,6 +78,8 @@ class Examination {
   const Options& options_;
   Report report_;
   std::vector<std::string> setting_warnings_;
+  std::set<std::string> moving_volumes_;
+  std::vector<std::string> displaced_files_;  // not Docker's, but in the directories that the views replace
 };
 
 void Examination::count_objects() {
@@ -106,12 +119,12 @@ Result<> Examination::check_host() {
   if (!objects.empty())
     block("host", "Panal already has " + summarize_names(objects),
           "remove them from Panal, with 'panal -H unix:///run/panal.sock'. Its images may stay");
+  TRY(auto names, read_names(journal_.data_root));
+  names.erase("lost+found");
   if (is_in_memory(journal_.data_root) && !is_in_memory(journal_.docker_root))
     block("host", journal_.data_root + " is in memory, and would be lost at a reboot",
           "use --data-root with a directory on a disk");
-  else if (!exists(journal_.data_root + "/node.db") && !list_dir(journal_.data_root).empty() &&
-           list_dir(journal_.data_root) != std::vector<std::string>{"lost+found"} &&
-           !exists(journal_.staging_dir()))
+  else if (!names.empty() && !names.contains("node.db") && !exists(journal_.staging_dir()))
     block("host", journal_.data_root + " has other files", "use --data-root with a new directory");
   return {};
 }
@@ -156,18 +169,57 @@ Result<> Examination::check_with_daemon() {
   return {};
 }
 
-void Examination::check_mounts(const std::string& kind, const std::string& name, const Json& container) {
-  for (const Json& mount : array_at(container, {"Mounts"})) {
-    const std::string volume = string_at(mount, {"Name"}), source = string_at(mount, {"Source"});
-    if (inventory_.skipped.contains("volume/" + volume))
-      block_object(kind, name, "it uses the skipped volume " + volume, "migrate the volume");
-    if (string_at(mount, {"Type"}) != "bind") continue;
-    std::error_code error;
-    const std::string resolved = std::filesystem::weakly_canonical(source, error);
-    if (is_within(resolved, journal_.docker_root + "/volumes") && !journal_.has_views)
-      block_object(kind, name, "it mounts " + source + ", whose data moves away",
-                   "mount the volume by its name");
+Result<> Examination::find_displaced_files() {
+  for (const Json& volume : inventory_.volumes)
+    if (has_local_data(volume)) moving_volumes_.insert(display_name(volume));
+  if (may_exist(journal_.set_aside_dir()))
+    block("host", journal_.set_aside_dir() + " is left from an earlier migration", "move it elsewhere");
+  if (!journal_.has_views) return {};
+  DockerRoot root{.path = journal_.docker_root};
+  TRY(const JsonArray volumes, read_volumes(Host::connect(journal_.docker_socket)));
+  for (const Json& volume : volumes) root.volumes.insert(display_name(volume));
+  TRY(const DockerFiles files, classify_docker_files(root));
+  for (const std::string& path : files.foreign)
+    if (is_within(path, root.path + "/volumes") || is_within(path, root.path + "/containers"))
+      displaced_files_.push_back(path);
+  return {};
+}
+
+// `path` is a real path in Docker's directory of volumes.
+bool Examination::is_served_by_view(const HostPath& used, const std::string& path) const {
+  const std::string view = journal_.docker_root + "/volumes";
+  if (!journal_.has_views || used.is_device) return false;
+  // The daemon makes only those mounts writable that name the view itself.
+  if (used.is_writable && !is_within(clean_absolute_path(used.path), view)) return false;
+  return path == view || std::ranges::any_of(moving_volumes_, [&](const std::string& volume) {
+           return path == view + "/" + volume || is_within(path, view + "/" + volume + "/_data");
+         });
+}
+
+void Examination::check_host_path(const HostPath& used) {
+  const std::string volumes = trace_path(journal_.docker_root + "/volumes").back();
+  const auto block_mount = [&](const std::string& reason, const std::string& remedy) {
+    block_object(used.kind, used.name, "it mounts " + used.path + ", " + reason, remedy);
+  };
+  for (const std::string& path : trace_path(used.path)) {
+    if (is_within(journal_.docker_root, path)) continue;
+    const auto displaced = std::ranges::find_if(displaced_files_, [&path](const std::string& file) {
+      return is_within(path, file) || is_within(file, path);
+    });
+    if (displaced != displaced_files_.end())
+      return block_mount("but " + *displaced + " belongs to no volume and would not move",
+                         "keep these files outside " + journal_.docker_root + " and mount them from there");
+    if (is_within(path, volumes) && !is_served_by_view(used, path))
+      return block_mount("which is among Docker's volumes, whose data moves away",
+                         "mount a volume by its name and keep other files outside " + volumes);
   }
+}
+
+void Examination::check_mounts(const std::string& kind, const std::string& name, const Json& container) {
+  for (const Json& mount : array_at(container, {"Mounts"}))
+    if (const std::string volume = string_at(mount, {"Name"});
+        inventory_.skipped.contains("volume/" + volume))
+      block_object(kind, name, "it uses the skipped volume " + volume, "migrate the volume");
 }
 
 void Examination::check_container(const Json& container) {
@@ -188,9 +240,11 @@ void Examination::check_container(const Json& container) {
 
 void Examination::check_task(const Json& container) {
   const std::string service = string_at(container, {"Config", "Labels", "com.docker.swarm.service.name"});
-  if (std::ranges::count(options_.skip, service) + std::ranges::count(options_.skip, "service/" + service) ==
+  if (std::ranges::count(options_.skip, service) + std::ranges::count(options_.skip, "service/" + service) >
       0)
-    check_mounts("service", service, container);
+    return;
+  check_mounts("service", service, container);
+  for (const HostPath& used : bind_sources_of(container)) check_host_path(used);
 }
 
 Result<> Examination::check_volumes() {

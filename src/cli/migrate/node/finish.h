@@ -5,9 +5,11 @@
 
 namespace panal::cli::migrate {
 
-// Returns the objects that only Docker has, as KIND/NAME.
-std::vector<std::string> list_left_behind(const Journal& journal);
-// It may be repeated after a crash.
+// Fails unless Panal serves without anything that finish_migration() deletes. Sets Journal::used_paths.
+Result<> prepare_finish(const Host& host, Journal& journal);
+// Deletes only what Docker has created, and reports the rest. It may be repeated after a crash.
 Result<> finish_migration(const Host& host, Journal& journal);
+// Describes the data that a purge of Docker's packages would delete.
+Result<std::vector<std::string>> find_purge_risks(const Host& host);
 
 }  // namespace panal::cli::migrate

@@ -94,8 +94,4 @@ bool is_mounted_on_itself(const std::string& directory) {
          above.st_ino == below.st_ino;
 }
 
-bool is_within(const std::string& path, const std::string& directory) {
-  return (path + "/").starts_with(directory + "/");
-}
-
 }  // namespace panal::cli::migrate

@@ -3,6 +3,7 @@
 #pragma once
 #include <functional>
 
+#include "base/path.h"
 #include "base/time.h"
 #include "client/client.h"
 
@@ -53,6 +54,5 @@ bool is_in_memory(const std::string& path);
 bool is_same_mount(const std::string& first, const std::string& second);
 // dockerd mounts its root on itself unless the parent mount is shared, and does not always undo that.
 bool is_mounted_on_itself(const std::string& directory);
-bool is_within(const std::string& path, const std::string& directory);
 
 }  // namespace panal::cli::migrate

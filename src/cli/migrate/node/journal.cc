@@ -1,6 +1,7 @@
 #include "cli/migrate/node/journal.h"
 
 #include "base/fd.h"
+#include "cli/migrate/node/files.h"
 #include "cli/migrate/node/host.h"
 
 namespace panal::cli::migrate {
@@ -46,6 +47,7 @@ void fields(A& a, Journal& journal) {
   set_field(a, "Volumes", journal.volumes);
   set_field(a, "CopiedVolumes", journal.copied_volumes);
   set_field(a, "Skipped", journal.skipped);
+  set_field(a, "UsedPaths", journal.used_paths);
   a.opt("NewVolumes", journal.new_volumes);
   a.opt("FirstManager", journal.first_manager);
   a.opt("FirstManagerAddr", journal.first_manager_address);
@@ -59,7 +61,7 @@ void fields(A& a, Journal& journal) {
 
 std::string Journal::docker_dir(const std::string& name) const {
   const std::string aside = set_aside_dir() + "/" + name;
-  return exists(aside) ? aside : docker_root + "/" + name;
+  return may_exist(aside) ? aside : docker_root + "/" + name;
 }
 
 Result<> Journal::save() const {

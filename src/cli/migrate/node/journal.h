@@ -35,6 +35,7 @@ struct Journal {
   std::set<std::string> volumes;                   // those whose data moves
   std::set<std::string> copied_volumes;            // those of them that are on another file system
   std::set<std::string> skipped;                   // as KIND/NAME
+  std::set<std::string> used_paths;                // the result of find_used_paths() when `finish` began
   std::vector<Json> new_volumes;  // the inspect output of those that were created under Panal
 
   // The first manager is the one on which the command runs. The others have its address, and Docker's root

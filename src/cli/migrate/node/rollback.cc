@@ -4,6 +4,7 @@
 #include "cli/migrate/node/container_control.h"
 #include "cli/migrate/node/docker_secrets.h"
 #include "cli/migrate/node/docker_swarm.h"
+#include "cli/migrate/node/files.h"
 #include "cli/migrate/node/swarm_slots.h"
 #include "cli/migrate/node/volume_data.h"
 #include "client/containers.h"
@@ -145,7 +146,8 @@ Result<> Rollback::discard_panal_objects() {
   std::erase(time, ':');
   const std::string kept = root + "/rolled-back-" + time;
   for (const std::string name : {"containers", "swarm", "pool", "volume-records"}) {
-    if (!journal_.has_served || list_dir(root + "/" + name).empty()) continue;
+    TRY(const auto names, read_names(root + "/" + name));
+    if (!journal_.has_served || names.empty()) continue;
     TRYV(make_dirs(kept));
     TRYV(rename_path(root + "/" + name, kept + "/" + name));
   }

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "base/text_encoding.h"
+#include "cli/migrate/node/files.h"
 #include "client/system.h"
 
 namespace panal::cli::migrate {
@@ -88,7 +89,7 @@ Result<Layout> read_layout(const Host& host, const Options& options) {
   Journal& journal = layout.journal;
   journal.docker_socket = docker_socket_of(docker);
   journal.docker_exec_root = docker.value("exec-root", "/run/docker");
-  if (std::error_code error; std::filesystem::equivalent(journal.docker_socket, "/run/panal.sock", error))
+  if (is_same_inode(journal.docker_socket, "/run/panal.sock"))
     return fail(Code::kConflict,
                 journal.docker_socket + " leads to Panal: run 'systemctl restart docker.socket'");
   TRY(const Json info, Host::connect(journal.docker_socket).system().info());
@@ -116,11 +117,12 @@ Result<Layout> read_layout(const Host& host, const Options& options) {
 // A request would start a daemon that is stopped, so its files are read instead.
 Result<std::vector<std::string>> list_panal_objects(const Host& host, const std::string& data_root) {
   std::vector<std::string> objects;
-  for (const std::string& name : list_dir(data_root + "/volumes")) objects.push_back("volume/" + name);
+  TRY(const auto volumes, read_names(data_root + "/volumes"));
+  for (const std::string& name : volumes) objects.push_back("volume/" + name);
   if (exists(data_root + "/swarm/identity.json")) objects.emplace_back("a swarm");
   if (!host.is_panal_responding()) {
-    for (const std::string& id : list_dir(data_root + "/containers"))
-      objects.push_back("container/" + id.substr(0, 12));
+    TRY(const auto ids, read_names(data_root + "/containers"));
+    for (const std::string& id : ids) objects.push_back("container/" + id.substr(0, 12));
     return objects;
   }
   TRY(const Inventory panal, read_inventory(host.panal(), Scope::kHost));

@@ -5,9 +5,9 @@
 #include <sys/xattr.h>
 
 #include <filesystem>
-#include <set>
 
 #include "base/text.h"
+#include "cli/migrate/node/files.h"
 #include "cli/migrate/node/host.h"
 
 namespace panal::cli::migrate {
@@ -26,16 +26,6 @@ struct TreeCopy::Entry {
 
 static std::string descriptor_path(int fd) { return "/proc/self/fd/" + std::to_string(fd); }
 static int64_t nanoseconds(const timespec& time) { return time.tv_sec * 1'000'000'000 + time.tv_nsec; }
-
-static Result<std::set<std::string>> read_names(const std::string& directory) {
-  std::set<std::string> names;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
-       it.increment(error))
-    names.insert(it->path().filename());
-  if (error && error.value() != ENOENT) return fail(sys_error(error.value(), "readdir"));
-  return names;
-}
 
 static Result<> copy_content(const std::string& source, const std::string& target, off_t size,
                              bool is_flushed) {
@@ -100,13 +90,14 @@ Result<> TreeCopy::copy_metadata(const Entry& entry) const {
 
 Result<> TreeCopy::copy_file(const Entry& entry) {
   const struct stat& status = entry.status;
+  const FileId file{status.st_dev, status.st_ino};
   if (status.st_nlink > 1)
-    if (const auto [first, is_first] = first_links_.emplace(status.st_ino, entry.path); !is_first) {
+    if (const auto [first, is_first] = first_links_.emplace(file, entry.path); !is_first) {
       TRYV(remove_tree(entry.target));
       const bool is_linked = ::link((target_ + first->second).c_str(), entry.target.c_str()) == 0;
       return is_linked ? Result<>{} : fail(sys_error(errno, "link"));
     }
-  const Version version{status.st_ino, nanoseconds(status.st_ctim)};
+  const Version version{file, nanoseconds(status.st_ctim)};
   const bool is_settled = version.ctime_ns < started_ns_ - kTimestampMarginNs;
   if (is_settled) copied_[entry.path] = version;
   if (const auto before = copied_before_.find(entry.path);

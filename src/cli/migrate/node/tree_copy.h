@@ -4,6 +4,7 @@
 #pragma once
 #include <sys/stat.h>
 
+#include <map>
 #include <unordered_map>
 
 #include "base/fd.h"
@@ -22,9 +23,11 @@ class TreeCopy {
 
  private:
   struct Entry;
+  // Mounts and subvolumes in the source repeat inode numbers.
+  using FileId = std::pair<dev_t, ino_t>;
   // Any change of a file sets its ctime, and no program can set that back.
   struct Version {
-    ino_t inode = 0;
+    FileId file;
     int64_t ctime_ns = 0;
     bool operator==(const Version&) const = default;
   };
@@ -37,7 +40,7 @@ class TreeCopy {
   std::string source_, target_;
   Kind kind_;
   std::unordered_map<std::string, Version> copied_, copied_before_;  // by path
-  std::unordered_map<ino_t, std::string> first_links_;  // the path of each file with several names
+  std::map<FileId, std::string> first_links_;  // the path of each file with several names
   int64_t started_ns_ = 0;
 };
 

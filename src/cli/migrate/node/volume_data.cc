@@ -4,11 +4,12 @@
 
 #include <filesystem>
 
+#include "cli/migrate/node/docker_state.h"
+#include "cli/migrate/node/files.h"
 #include "cli/migrate/node/host.h"
+#include "cli/migrate/report.h"
 
 namespace panal::cli::migrate {
-
-static constexpr std::array kViewDirectories = {"containers", "volumes"};
 
 static std::string docker_data(const Journal& journal, const std::string& volume) {
   return journal.docker_dir("volumes") + "/" + volume + "/_data";
@@ -16,13 +17,6 @@ static std::string docker_data(const Journal& journal, const std::string& volume
 
 static std::string panal_data(const Journal& journal, const std::string& volume) {
   return journal.data_root + "/volumes/" + volume + "/_data";
-}
-
-static bool is_present(const std::string& path) { return exists(path) || std::filesystem::is_symlink(path); }
-
-// A symlink leads to data elsewhere.
-static bool has_data(const std::string& path) {
-  return std::filesystem::is_symlink(path) || !list_dir(path).empty();
 }
 
 // Replaces an empty directory.
@@ -50,31 +44,14 @@ Result<> VolumeMover::move_to_panal() {
   TRYV(make_dirs(journal_.data_root + "/volumes", 0711));
   for (const std::string& volume : journal_.volumes) {
     const std::string source = docker_data(journal_, volume);
-    if (!is_present(source)) continue;
+    if (!may_exist(source)) continue;
     auto moved = copies_.contains(volume) ? fail(Code::kUnsupported, "")
                                           : move_data(source, panal_data(journal_, volume));
     if (!moved && moved.error().code == Code::kUnsupported) moved = copy_ahead(volume);
     TRYV(about("volume", volume, moved));
   }
   if (!copies_.empty()) TRYV(sync_file_system(journal_.data_root));
-  if (!journal_.has_views) return {};
-  TRYV(make_dirs(journal_.set_aside_dir()));
-  for (const std::string name : kViewDirectories)
-    TRYV(rename_path(journal_.docker_root + "/" + name, journal_.set_aside_dir() + "/" + name));
-  return {};
-}
-
-static Result<> restore_docker_directories(const Journal& journal) {
-  for (const std::string name : kViewDirectories) {
-    const std::string original = journal.docker_root + "/" + name;
-    if (journal.docker_dir(name) == original) continue;
-    // A bind mount creates its source if the view is missing.
-    if (has_data(original))
-      TRYV(rename_path(original, original + ".panal-" + std::to_string(::time(nullptr))));
-    TRYV(rename_path(journal.docker_dir(name), original));
-  }
-  ::rmdir(journal.set_aside_dir().c_str());
-  return {};
+  return set_docker_state_aside(journal_);
 }
 
 static Result<> return_volume(const Journal& journal, const std::string& volume) {
@@ -83,15 +60,17 @@ static Result<> return_volume(const Journal& journal, const std::string& volume)
     return TreeCopy(source, path, TreeCopy::Kind::kVolume).run();
   };
   if (journal.copied_volumes.contains(volume))
-    return journal.has_served && is_present(source) ? copy_to(target) : Result<>{};
+    return journal.has_served && may_exist(source) ? copy_to(target) : Result<>{};
+  TRY(const bool has_source_data, has_data(source));
+  TRY(const bool has_target_data, has_data(target));
   // Panal creates an empty directory for a volume that has already moved back.
-  if (!is_present(source) || (!has_data(source) && is_present(target))) return {};
+  if (!may_exist(source) || (!has_source_data && may_exist(target))) return {};
   if (!is_same_mount(source, source + "/..") && !std::filesystem::is_symlink(source))
     return {};  // a mounted device
   const std::string partial = target + ".partial";
-  if (has_data(target) && !exists(source + ".copied"))
+  if (has_target_data && !exists(source + ".copied"))
     return fail(Code::kConflict, "both " + source + " and " + target + " have data: move one of them away");
-  if (has_data(target)) return {};
+  if (has_target_data) return {};
   const auto moved = move_data(source, target);
   if (moved || moved.error().code != Code::kUnsupported) return moved;
   TRYV(copy_to(partial));
@@ -108,43 +87,77 @@ Result<> check_data_root(const Journal& journal) {
                   "--use-old-copies' returns with the data that Docker still has");
 }
 
-std::vector<std::string> find_conflicts(const Journal& journal) {
+// Omits those that the daemon is removing.
+static Result<std::set<std::string>> list_panal_volumes(const Journal& journal) {
+  TRY(auto volumes, read_names(journal.data_root + "/volumes"));
+  std::erase_if(volumes, [](const std::string& volume) { return volume.starts_with('.'); });
+  return volumes;
+}
+
+// A writable bind mount below /var/lib/docker/volumes can put files beside a volume's data.
+static Result<std::vector<std::string>> find_stray_files(const Journal& journal, const std::string& volume) {
+  const std::string directory = journal.data_root + "/volumes/" + volume;
+  if (!is_real_directory(directory)) return std::vector{directory};
+  std::vector<std::string> paths;
+  TRY(const auto names, read_names(directory));
+  for (const std::string& name : names) {
+    if (name == "_data" || name.starts_with("_data.copied")) continue;
+    TRY(const bool is_filled, has_data(directory + "/" + name));
+    if (is_filled) paths.push_back(directory + "/" + name);
+  }
+  return paths;
+}
+
+Result<std::vector<std::string>> find_conflicts(const Journal& journal,
+                                                const std::set<std::string>& used_paths) {
   std::vector<std::string> conflicts;
-  for (const std::string& volume : find_unmoved_volumes(journal))
-    if (has_data(panal_data(journal, volume)))
-      conflicts.push_back("Docker has other data in its volume " + volume +
-                          ": remove Panal's volume, or move " + docker_data(journal, volume) + " away");
+  TRY(const auto volumes, list_panal_volumes(journal));
+  for (const std::string& volume : volumes) {
+    TRY(const auto strays, find_stray_files(journal, volume));
+    if (!strays.empty())
+      conflicts.push_back("Docker would not get these files, which belong to no volume: move " +
+                          summarize_names(strays) + " to another directory");
+    const std::string target = docker_data(journal, volume);
+    TRY(const bool has_source_data, has_data(panal_data(journal, volume)));
+    TRY(const bool has_target_data, has_data(target));
+    if (journal.copied_volumes.contains(volume)) {
+      for (const std::string& path : used_paths)
+        if (is_within(path, target))
+          conflicts.push_back("the volume " + volume + " would overwrite " + path +
+                              ": save that directory, and remove the container or volume that mounts it");
+    } else if (has_source_data && has_target_data) {
+      conflicts.push_back("Docker has other data in its volume " + volume + ": move " + target +
+                          " away, and Docker gets Panal's data");
+    }
+  }
   return conflicts;
 }
 
 Result<> move_volumes_to_docker(const Journal& journal) {
-  TRYV(restore_docker_directories(journal));
+  TRYV(restore_docker_state(journal));
   if (!journal.has_stopped) return {};
   // A daemon that has lost its data root starts a new one, whose volumes must not replace Docker's.
-  for (const std::string& volume :
-       check_data_root(journal) ? list_dir(journal.data_root + "/volumes") : std::vector<std::string>{})
-    if (!volume.starts_with('.')) TRYV(about("volume", volume, return_volume(journal, volume)));
+  if (check_data_root(journal)) {
+    TRY(const auto volumes, list_panal_volumes(journal));
+    for (const std::string& volume : volumes) TRYV(about("volume", volume, return_volume(journal, volume)));
+  }
+  TRYV(make_dirs(journal.docker_dir("volumes"), 0701));
   // Docker still knows a volume that was removed in Panal.
   for (const std::string& volume : journal.volumes)
-    if (!is_present(docker_data(journal, volume))) TRYV(make_dirs(docker_data(journal, volume), 0755));
+    if (!may_exist(docker_data(journal, volume))) TRYV(make_dirs(docker_data(journal, volume), 0755));
   return sync_file_system(journal.docker_dir("volumes"));
 }
 
 Result<> remove_returned_volumes(const Journal& journal) {
-  for (const std::string& volume : list_dir(journal.data_root + "/volumes")) {
+  TRY(const auto volumes, read_names(journal.data_root + "/volumes"));
+  for (const std::string& volume : volumes) {
     const std::string data = panal_data(journal, volume);
-    if (!has_data(data) || journal.copied_volumes.contains(volume) || exists(data + ".copied"))
+    TRY(const auto strays, find_stray_files(journal, volume));
+    TRY(const bool is_filled, has_data(data));
+    if (strays.empty() && (!is_filled || journal.copied_volumes.contains(volume) || exists(data + ".copied")))
       TRYV(remove_tree(journal.data_root + "/volumes/" + volume));
   }
   return {};
-}
-
-std::vector<std::string> find_unmoved_volumes(const Journal& journal) {
-  std::vector<std::string> volumes = list_dir(journal.docker_dir("volumes"));
-  std::erase_if(volumes, [&journal](const std::string& volume) {
-    return journal.copied_volumes.contains(volume) || !has_data(docker_data(journal, volume));
-  });
-  return volumes;
 }
 
 }  // namespace panal::cli::migrate

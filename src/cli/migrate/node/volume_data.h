@@ -23,14 +23,13 @@ class VolumeMover {
 
 // Fails if the data root is no longer the one to which the volumes were moved.
 Result<> check_data_root(const Journal& journal);
-// Describes the volumes of which both engines have data.
-std::vector<std::string> find_conflicts(const Journal& journal);
+// Describes the data that a rollback would overwrite or leave behind. check_docker_state() must have passed.
+Result<std::vector<std::string>> find_conflicts(const Journal& journal,
+                                                const std::set<std::string>& used_paths);
 // Moves the current data of all of Panal's volumes to Docker, including new ones. Neither engine may run. It
 // may be repeated until Docker starts.
 Result<> move_volumes_to_docker(const Journal& journal);
 // Deletes the directories in Panal's data root whose data Docker has again.
 Result<> remove_returned_volumes(const Journal& journal);
-// Returns the volumes with data that only Docker's directory has.
-std::vector<std::string> find_unmoved_volumes(const Journal& journal);
 
 }  // namespace panal::cli::migrate

@@ -1,0 +1,184 @@
+"""What Docker's API does not show: other files in Docker's root, disks, units and settings."""
+
+import json
+
+from migration.hosts import MIGRATE
+from migration.test_host import HostCase
+from talk import until
+
+# The disk is mounted only for a unit that requires it.
+ADD_DISK = """
+systemctl stop docker.socket docker && { umount /var/lib/docker; mkdir -p /var/disk $1 /etc/systemd/system/docker.service.d; } &&
+echo "/var/disk $1 none bind,noauto" >> /etc/fstab && cd /etc/systemd/system &&
+printf '[Service]\\nType=oneshot\\nRemainAfterExit=yes\\nExecStart=/bin/touch /run/unlocked\\n' > 'un\\x2dlock.service' &&
+printf '%s\\n' [Unit] "RequiresMountsFor=$1" 'Requires=un\\x2dlock.service' 'After=un\\x2dlock.service' > docker.service.d/disk.conf &&
+systemctl daemon-reload && systemctl start docker
+"""
+PURGE_ADVICE = "You can now remove Docker's packages"
+
+
+class HostFilesCase(HostCase):
+    long = True
+
+    def sh(self, script):
+        return self.host.sh(script).check().out
+
+    def write(self, *paths):
+        for path in paths:
+            self.sh(f"mkdir -p $(dirname {path}) && echo mine > {path}")
+
+    def run_database(self):
+        self.run_idle("db", "--restart", "always", "-v", "data:/data")
+        self.shell("db", "echo row > /data/file")
+
+    def create_bind_volume(self, name, device):
+        self.docker("volume", "create", "-o", "type=none", "-o", "o=bind", "-o", "device=" + device, name).check()
+
+    def restart_panal(self):
+        return self.host.sh("systemctl reset-failed && systemctl restart panal")
+
+    def reboot(self):
+        self.sh("sync")
+        self.host.power_off()
+        self.host.reboot()
+
+    def check_database(self, engine="Panal"):
+        self.assertEqual(self.host.engine_name(), engine)
+        self.assertIn(["/db"], [listed["Names"] for listed in self.host.containers()])
+        until(lambda: self.host.is_running("db"), "the container runs")
+        self.assertEqual(self.shell("db", "cat /data/file"), "row\n")
+
+
+class DefaultRootTest(HostFilesCase):
+    def check_mounts_that_would_be_empty_are_blockers(self):
+        self.write("/var/lib/docker/volumes/cloud/config/file", "/var/lib/docker/volumes/data/beside", "/var/lib/docker/containers/media/file")
+        self.sh("ln -s /var/lib/docker/volumes/cloud /srv/inward && ln -s /opt /var/lib/docker/volumes/outward")
+        sources = {"cloud": "/var/lib/docker/volumes/cloud/config", "beside": "/var/lib/docker/volumes/data", "media": "/var/lib/docker/containers/media",
+                   "inward": "/srv/inward", "outward": "/var/lib/docker/volumes/outward"}
+        for name, source in sources.items():
+            self.docker("create", "--name", name, "-v", source + ":/mounted", "alpine").check()
+        self.create_bind_volume("device", "/var/lib/docker/volumes/data/_data")
+        result = self.host.migrate("--dry-run")
+        self.docker("rm", *sources).check()
+        self.docker("volume", "rm", "device").check()
+        self.assertFails(result, "6 blockers")
+        for name, source in sources.items():
+            self.assertIn(f"container {name}: it mounts {source},", result.out)
+        self.assertIn("volume device: it mounts", result.out)
+
+    def check_back_leaves_no_file_behind(self):
+        self.docker("run", "--rm", "-v", "/var/lib/docker/volumes/later:/later", "alpine", "touch", "/later/file").check()
+        self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "/var/lib/panal/volumes/later/file")
+        self.sh("rm -r /var/lib/panal/volumes/later")
+
+    def check_an_unreadable_directory_is_not_empty(self):
+        failing = "strace -f --seccomp-bpf -o /dev/null -e trace=getdents64 -e inject=getdents64:error=EIO -P /var/lib/panal/volumes/data/_data"
+        self.assertFails(self.host.sh(f"{failing} {MIGRATE} back --force", timeout=180), "input/output error")
+        self.check_database()
+
+    def check_back_needs_dockers_files(self):
+        for name in ("before-panal", "before-panal/containers", "overlay2"):
+            self.sh(f"mv /var/lib/docker/{name} /var/lib/docker/lost")
+            result = self.host.migrate("back --force")
+            self.sh(f"mv /var/lib/docker/lost /var/lib/docker/{name}")
+            self.assertFails(result, "Nothing was changed", "Docker's data is missing")
+            self.assertNotIn("other data", result.err)
+        self.check_database()
+
+    def check_finish_keeps_other_files(self):
+        output = self.host.migrate("finish --force").check().out
+        for path in ("volumes/cloud/config/file", "volumes/data/beside", "containers/media/file"):
+            self.assertEqual(self.sh("cat /var/lib/docker/before-panal/" + path), "mine\n")
+            self.assertIn("Keeping /var/lib/docker/before-panal/" + path.removesuffix("/file"), output)
+        self.assertNotIn(PURGE_ADVICE, output)
+        self.sh("mv /var/lib/docker/before-panal /srv")
+        self.assertIn(PURGE_ADVICE, self.host.migrate("finish").check().out)
+
+    def test_other_files_and_missing_files(self):
+        self.run_database()
+        self.check_mounts_that_would_be_empty_are_blockers()
+        self.host.migrate().check()
+        self.check_back_leaves_no_file_behind()
+        self.check_an_unreadable_directory_is_not_empty()
+        self.check_back_needs_dockers_files()
+        self.check_finish_keeps_other_files()
+
+
+class OwnDiskTest(HostFilesCase):
+    def migrate_from_a_custom_root(self):
+        self.sh("set -- /mnt/ssd\n" + ADD_DISK)
+        self.host.configure_docker({"data-root": "/mnt/ssd/docker"})
+        self.host.load("alpine")
+        self.run_database()
+        self.write("/mnt/ssd/docker/containers/media/file")
+        self.host.migrate().check()
+
+    def check_dockerd_does_not_start(self):
+        self.assertEqual(self.sh("ls /mnt/ssd/docker/containers"), "media\n")
+        self.assertFails(self.host.sh("dockerd"), "docker.pid")
+        self.check_database()
+
+    def check_panal_waits_for_its_disk(self):
+        self.reboot()
+        self.check_database()
+        self.sh("test -e /run/unlocked")
+        self.assertIn("/mnt/ssd/panal", self.sh("systemctl show -p RequiresMountsFor panal"))
+
+    def check_finish_keeps_other_files(self):
+        paths = ["/mnt/ssd/docker/" + path for path in ("containers/media", "volumes/photos/file", "swarm/stacks", "volumes/manual/_data", "plugins/storage/file")]
+        self.write(*(path + "/file" for path in paths))
+        self.create_bind_volume("used", "/mnt/ssd/docker/plugins/storage")
+        output = self.host.migrate("finish --force").check().out
+        self.assertCountEqual(self.sh("find /mnt/ssd/docker ! -type d").split(), [path + "/file" for path in paths])
+        self.assertIn("Keeping /mnt/ssd/docker/swarm/stacks", output)
+        self.assertIn(PURGE_ADVICE, output)
+        self.assertNotIn("data-root", self.sh("cat /etc/docker/daemon.json"))
+
+    def check_dockers_settings_do_not_locate_the_data(self):
+        for change in ("cp /etc/docker/daemon.json.before-panal /etc/docker/daemon.json", "rm -r /etc/docker"):
+            self.sh(change)
+            self.restart_panal().check()
+            self.check_database()
+
+    def check_a_reinstallation_repairs_an_earlier_migration(self):
+        self.sh("rm -rf /etc/panal/*data-root /etc/systemd/system/panal.service.d && mkdir -p /etc/docker")
+        self.host.sh("cat > /etc/docker/daemon.json", input=json.dumps({"data-root": "/mnt/ssd/panal", "labels": ["a=b"]})).check()
+        self.sh("panal uninstall --force")
+        self.assertEqual(json.loads(self.sh("cat /etc/docker/daemon.json")), {"labels": ["a=b"]})
+        self.sh("/root/panal-*/panal install")
+        self.check_panal_waits_for_its_disk()
+        self.assertCode(self.host.sh("pgrep dockerd"), 1)
+
+    def check_a_vanished_data_root_is_not_recreated(self):
+        self.sh("docker stop db && systemctl stop panal.socket panal && mv /mnt/ssd/panal /mnt/ssd/lost")
+        self.assertCode(self.restart_panal(), 1)
+        self.sh("systemctl stop panal.socket panal && test ! -e /mnt/ssd/panal")
+        self.assertIn("/etc/panal/last-data-root", self.host.sh("panal doctor").out)
+        self.sh("rm /etc/panal/last-data-root")
+        self.restart_panal().check()
+
+    def test_a_custom_root(self):
+        self.migrate_from_a_custom_root()
+        self.check_dockerd_does_not_start()
+        self.check_panal_waits_for_its_disk()
+        self.check_finish_keeps_other_files()
+        self.check_dockers_settings_do_not_locate_the_data()
+        self.check_a_reinstallation_repairs_an_earlier_migration()
+        self.check_a_vanished_data_root_is_not_recreated()
+
+    def test_a_data_root_inside_dockers(self):
+        self.sh("set -- /var/lib/docker\n" + ADD_DISK)
+        self.host.load("alpine")
+        self.run_database()
+        self.host.migrate("--data-root /var/lib/docker/panal").check()
+        self.host.migrate("back").check()
+        self.check_database("Docker")
+        self.host.migrate("--data-root /var/lib/docker/panal").check()
+        for _ in range(2):
+            output = self.host.migrate("finish").check().out
+            self.assertNotIn(PURGE_ADVICE, output)
+            self.assertIn("Panal's data root /var/lib/docker/panal", output)
+        # These are the guide's steps, with the effect of the purge.
+        self.sh("panal ps -q | xargs -r panal stop && systemctl stop panal.socket panal && umount -R /var/lib/docker && test ! -e /var/lib/docker/panal")
+        self.sh("rm -r /var/lib/docker && mkdir -p /var/lib/docker && mount /var/lib/docker && systemctl start panal && panal start db")
+        self.check_database()
