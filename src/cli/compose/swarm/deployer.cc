@@ -14,6 +14,7 @@
 #include "compose/plan/requests.h"
 #include "compose/stack/devices.h"
 #include "compose/stack/diff.h"
+#include "compose/stack/host_ips.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {
@@ -192,6 +193,7 @@ class StackDeployer {
       return fail(
           Code::kUnsupported,
           "the Compose file uses options that swarm services do not support:\n  " + join(rejected, "\n  "));
+    if (has_host_ips(project_)) TRYV(client::check_loopback_ports_supported(ctx_.client));
     const std::vector<std::string> ignored = ignored_stack_fields(project_);
     if (!ignored.empty())
       options_.warn("Ignoring options that do not apply to swarm services: " + join(ignored, ", "));
