@@ -152,8 +152,7 @@ static Result<std::vector<std::string>> accept_pruned(SwarmWriter& writer, const
     accepted.push_back(id);
   }
   TRYV(writer.sign(std::move(removals)));
-  if (!check_managers_support(writer.store(), "pruning after a deployment", Release{0, 12, 0}))
-    accepted.clear();
+  if (!check_managers_support(writer.store(), "pruning after a deployment", kRelease12)) accepted.clear();
   return accepted;
 }
 

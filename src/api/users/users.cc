@@ -113,7 +113,7 @@ static Result<> check_new_binds(ApiDeps& deps, const ApiUser& user,
       return fail(Code::kInvalid,
                   "invalid --bind \"" + text + "\": it would give the user control of the host");
     if (const ManagerPtr manager = deps.swarm.manager(); manager && grant.access == PathAccess::kRead)
-      TRYV(check_managers_support(manager->store(), "read-only grants", Release{0, 12, 0}));
+      TRYV(check_managers_support(manager->store(), "read-only grants", kRelease12));
   }
   return {};
 }
