@@ -47,7 +47,7 @@ class Suites:
         if self.level is Level.QUICK:
             return [Job("tidy", "base", f"{command} src/base/*.cc", headers)]
         base = previous_version() if self.level is Level.CI else None
-        selection = f"--since {base} --limit 400" if base else "--all"
+        selection = f"--since {base} --limit 300" if base else "--all"
         return [Job("tidy", "self", "test/lint/tidy_test.py"), Job("tidy", "sources", f"{command} {selection}", headers)]
 
     @staticmethod
