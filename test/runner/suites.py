@@ -48,7 +48,7 @@ class Suites:
             return [Job("tidy", "base", f"{command} src/base/*.cc", headers)]
         base = previous_version() if self.level is Level.CI else None
         selection = f"--since {base} --limit 300" if base else "--all"
-        return [Job("tidy", "self", "test/lint/tidy_test.py"), Job("tidy", "sources", f"{command} {selection}", headers)]
+        return [Job("tidy", "self", "test/lint/tidy_test.py", kind=Kind.TEST), Job("tidy", "sources", f"{command} {selection}", headers)]
 
     @staticmethod
     def unit_tests(suite: str, program: str, build: Job, property_settings: str = "") -> list[Job]:
