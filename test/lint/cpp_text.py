@@ -2,6 +2,7 @@
 
 Every function keeps offsets and line breaks, so that a position in the result is a position in the file.
 """
+import functools
 import os
 import re
 
@@ -10,6 +11,7 @@ HEADERS = (".h", ".hpp", ".hh", ".hxx", ".inc", ".ipp")
 SKIPPED_FOLDERS = {".git", "node_modules", "__pycache__"}
 
 _RAW = re.compile(r'(?:u8|u|U|L)?R"([^()\\\s]{0,16})\(')
+_PLAIN = re.compile(r"""[^/"'RuUL]*""")
 
 
 def read(path):
@@ -44,6 +46,7 @@ def _spaces(text):
     return re.sub(r"[^\n]", " ", text)
 
 
+@functools.cache
 def blank(text, keep_strings=False):
     """Comments and literals become spaces. With keep_strings ordinary "..." and '...' stay; raw strings never do."""
     out = []
@@ -78,8 +81,8 @@ def blank(text, keep_strings=False):
             end = min(end + 1, size) if end < size and text[end] == char else min(end, size)
             out.append(text[at:end] if keep_strings else _spaces(text[at:end]))
         else:
-            end = at + 1
-            out.append(char)
+            end = _PLAIN.match(text, at + 1).end()
+            out.append(text[at:end])
         at = end
     return "".join(out)
 
