@@ -6,7 +6,7 @@ import { after, describe, test } from 'node:test';
 import { type Browser, type BrowserContext, type BrowserContextOptions, type Page, chromium } from 'playwright-core';
 
 const screenshotDir = 'build/log/browser';
-const timeoutMs = 30_000;
+const timeoutMs = 30_000 * Number(process.env['PANAL_E2E_SLOW'] ?? 1);
 /** Playwright has no timeout for some calls, such as evaluate() and close(), so each test and hook has its own. */
 const testLimits = { timeout: 480_000 };
 const hookLimits = { timeout: 120_000 };

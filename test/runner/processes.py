@@ -15,6 +15,8 @@ from schedule import Schedule
 LOGS = ROOT / "build/log"
 STOP_SECONDS = 30
 IDLE_SAMPLE_SECONDS = 2
+# The kernel shares the CPUs equally between the jobs and all their test hosts, which would starve a build that other jobs wait for.
+RAISE_PRIORITY = "[ ! -w /proc/self/autogroup ] || echo -5 > /proc/self/autogroup || true"
 
 
 def log_of(job: Job) -> Path:
@@ -31,6 +33,8 @@ class Process:
         self.cgroup.mkdir()
         self.started = time.monotonic()
         script = f"set -eo pipefail; echo $$ > {self.cgroup}/cgroup.procs; . scripts/steps; {job.command}"
+        if job.lock:
+            script = f"{RAISE_PRIORITY}; {script}"
         with log_of(job).open("w") as log:
             self.shell = subprocess.Popen(["bash", "-c", script, job.part], cwd=ROOT, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                           env={**os.environ, cpu_usage.LOG_VARIABLE: str(self.cpu_log)}, start_new_session=True)
