@@ -106,7 +106,10 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
   std::vector<const Sighting*> causes;
   for (const auto& [identity, sighting] : sightings_)
     if (cause_rank(sighting.problem) != 0) causes.push_back(&sighting);
-  std::ranges::stable_sort(causes, {}, [](const Sighting* cause) { return cause_rank(cause->problem); });
+  // A roaming node comes last, because nothing that its absence explains is sent.
+  std::ranges::stable_sort(causes, {}, [&input](const Sighting* cause) {
+    return std::pair(cause_rank(cause->problem), input.roaming_nodes.contains(cause->problem.node));
+  });
   const auto find_cause = [&](const Sighting* effect) {
     for (bool has_found = true; has_found;) {
       const auto cause = std::ranges::find_if(causes, [&](const Sighting* other) {

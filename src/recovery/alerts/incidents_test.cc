@@ -121,6 +121,13 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: a roaming node raises nothing by 
   CHECK((sent.size() == 1 && resolved_count == 0));
 }
 
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: a roaming node does not hide the effects of a dead one") {
+  roaming_nodes = {"node1"};
+  pass(3min, {node_down_problem("node1"), node_down_problem("node2"), kCrashingService});
+  REQUIRE(sent.size() == 1);
+  CHECK(sent[0].back().object == "service/web");
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: many nodes that fail together are one alert") {
   std::vector<Problem> problems;
   problems.reserve(200);
