@@ -22,7 +22,7 @@ Result<> validate_document(std::string_view text) {
   return {};
 }
 
-// The leader writes the states of backups and alerts anew, so they need no repair.
+// The leader recreates the states of backups and alerts, so they need no repair.
 constexpr DocumentKind kDocumentKinds[] = {
     {BackupSettings::kDocument, validate_document<BackupSettings>, "backup",
      "no backups are taken. It has the recovery key"},

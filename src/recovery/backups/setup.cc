@@ -75,7 +75,7 @@ static Task<Result<>> check_index_exists(BackupArchive& archive) {
   if (!backups.error().is(kRepositoryMissing)) co_return fail(backups.error());
   co_return fail(Code::kConflict,
                  fmt::format("the backups are missing from {}, so nothing was changed: mount it again, or, "
-                             "if they are lost, run \"panal backup target --rm\" and set it up anew",
+                             "if they are lost, run \"panal backup target --rm\" and set it up again",
                              archive.target().url));
 }
 
