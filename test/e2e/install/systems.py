@@ -36,7 +36,8 @@ tar -c $name | gzip -1 > /root/$name.tar.gz && rm -r $PWD && echo $new /root/$na
 
 
 def run_script(script, *arguments):
-    done = subprocess.run([os.path.join(lab.REPO, script), *arguments], capture_output=True, text=True, check=False)
+    environment = {**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "1"}  # The default level takes a minute for unoptimized programs.
+    done = subprocess.run([os.path.join(lab.REPO, script), *arguments], env=environment, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise lab.LabError(f"{script} failed:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
     return done.stdout.strip()
