@@ -1,12 +1,14 @@
 """Decides which job starts next. It starts no process and reads no clock.
 
 Most end-to-end tests wait for most of their time, so the number of jobs says little about the load. The schedule adds up the measured
-loads of the running jobs instead. The longest chain of jobs starts first, so that the run does not end with a lone long test.
+loads of the running jobs instead. The longest job starts first, so that the run does not end with a lone long test. A build counts
+together with the jobs that wait for it.
 """
 from jobs import Cost, Job, with_prerequisites
 
 UNMEASURED = Cost(cpu_seconds=20, seconds=60)
 MAX_JOBS_PER_CORE = 7
+BUSY_LOAD_PER_CORE = 0.85  # The kernel's own threads take the rest.
 
 
 class Schedule:
@@ -14,17 +16,17 @@ class Schedule:
         jobs = with_prerequisites(jobs)
         self.cores = cores
         self.costs = {job: costs.get(job.name, UNMEASURED) for job in jobs}
-        chain_seconds: dict[Job, float] = {}
+        total_seconds: dict[Job, float] = {}
         for job in reversed(jobs):
-            later = [seconds for other, seconds in chain_seconds.items() if job in other.needs]
-            chain_seconds[job] = self.costs[job].seconds + max(later, default=0)
-        self.waiting = sorted(jobs, key=lambda job: -chain_seconds[job])
+            later = [seconds for other, seconds in total_seconds.items() if job in other.needs]
+            total_seconds[job] = self.costs[job].seconds + sum(later)
+        self.waiting = sorted(jobs, key=lambda job: -total_seconds[job])
         self.running: set[Job] = set()
         self.passed: set[Job] = set()
 
     def start_next(self, idle_cores: float = 0) -> Job | None:
         """Returns the job to start now, if any. Cores that were seen idle overrule the costs, which another machine may have measured."""
-        is_busy = sum(self.costs[job].load for job in self.running) >= self.cores and idle_cores < 0.2
+        is_busy = sum(self.costs[job].load for job in self.running) >= BUSY_LOAD_PER_CORE * self.cores and idle_cores < 0.2
         if is_busy or len(self.running) >= MAX_JOBS_PER_CORE * self.cores:
             return None
         locks = {job.lock for job in self.running if job.lock}

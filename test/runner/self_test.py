@@ -41,7 +41,7 @@ class ScheduleTest(unittest.TestCase):
         self.assertEqual(started(schedule), ["build", "waits", "busy"])
         self.assertEqual(schedule.start_next(idle_cores=1), Job("t", "short", ""))
 
-    def test_the_build_with_the_longest_chain_runs_first_and_alone(self) -> None:
+    def test_the_build_that_most_work_waits_for_runs_first_and_alone(self) -> None:
         first, second = Job("t", "first", "", lock="build"), Job("t", "second", "", lock="build")
         schedule = Schedule([second, Job("t", "a", "", (first,)), Job("t", "b", "", (first,))], {}, cores=2)
         self.assertEqual(started(schedule), ["first"])
