@@ -209,6 +209,10 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
       for (const auto& id : ids) update_rows(store, kind, id);
   }
   update_dependent_routes(store, touched);
+  // The end of an update or of an atomic deployment changes the effective options of its volumes.
+  if (touched.contains(Kind::kService) || touched.contains(Kind::kStack))
+    for (const auto& [id, volume] : store.volumes)
+      if (!volume.replaced_options.empty()) update_rows(store, Kind::kVolume, id);
   // A task's rows include data of its node.
   if (auto nodes = touched.find(Kind::kNode); nodes != touched.end())
     for (const auto& node : nodes->second) {

@@ -12,6 +12,7 @@
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/held_tasks.h"
 #include "swarm/spec/task_template.h"
+#include "swarm/volumes/declared_options.h"
 
 namespace panal {
 
@@ -184,7 +185,7 @@ static void add_http_row(const Store& store, Kind kind, const std::string& id, R
 
 // Adds the volume for each node that has a role in it. Every node learns the name, so that it never creates a
 // local volume in its place.
-static void add_rows(const ClusterVolume& v, RowsByKey& rows) {
+static void add_rows(const Store& store, const ClusterVolume& v, RowsByKey& rows) {
   if (!v.is_removed) rows[{kGlobalScope, "volume-name/" + v.meta.id}] = encode_json(v.name);
   // Fields that only the leader and the API use must not cause an update.
   ClusterVolume trimmed = v;
@@ -197,6 +198,7 @@ static void add_rows(const ClusterVolume& v, RowsByKey& rows) {
     trimmed.operation->copied_bytes = trimmed.operation->total_bytes = 0;
     trimmed.operation->error.clear();
   }
+  trimmed.options = effective_volume_options(store, v);
   const std::string json = encode_json(trimmed);
   for (const std::string& node_id : member_nodes(v)) rows[{"node/" + node_id, "volume/" + v.meta.id}] = json;
 }
@@ -210,7 +212,7 @@ RowsByKey derive_assignment_rows(const Store& store, Kind kind, const std::strin
   if (const auto* n = kind == Kind::kNode ? store.node(id) : nullptr) add_rows(*n, rows);
   if (const auto* s = kind == Kind::kService ? store.service(id) : nullptr) add_rows(store, *s, rows);
   if (const auto* n = kind == Kind::kNetwork ? store.network(id) : nullptr) add_rows(*n, rows);
-  if (const auto* v = kind == Kind::kVolume ? store.volume(id) : nullptr) add_rows(*v, rows);
+  if (const auto* v = kind == Kind::kVolume ? store.volume(id) : nullptr) add_rows(store, *v, rows);
   if (const auto* t = kind == Kind::kTask ? store.task(id) : nullptr) add_rows(store, *t, rows);
   // Each secret and config has its own scope, so only the nodes whose tasks need it receive it.
   if (kind == Kind::kSecret || kind == Kind::kConfig) {

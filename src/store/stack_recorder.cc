@@ -91,7 +91,10 @@ class StackRecorder {
       if (change.kind == Kind::kService) record(change);
     }
     if (command_.atomic && !find_manager_without_history(store_)) advance_atomic(*command_.atomic);
-    for (const std::string& stack : edited_) store_.indexes.add(Kind::kStack, stack, store_.stacks.at(stack));
+    for (const std::string& stack : edited_) {
+      store_.indexes.add(Kind::kStack, stack, store_.stacks.at(stack));
+      store_.touched[Kind::kStack].insert(stack);
+    }
   }
 
  private:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/cluster_state.h"
 #include "swarm/volumes/mounts.h"
 #include "swarm/volumes/options.h"
 
@@ -121,6 +122,32 @@ void restore_declared_options(const Store& store, SpecRollback rollback, Cluster
       options->emplace(key, volume.driver_options.at(key));
   save_replaced_options(volume, service, from);
   (void)set_volume_options(volume, *options);  // They were validated when they were stored.
+}
+
+static bool is_being_deployed(const Store& store, const Service& service) {
+  return has_unfinished_update(service) ||
+         store.indexes.atomic_stacks.members().contains(stack_of(service.spec.labels));
+}
+
+static void raise_retention_counts(std::vector<RetentionRule>& rules,
+                                   const std::vector<RetentionRule>& floors) {
+  for (RetentionRule& rule : rules)
+    if (const auto floor = std::ranges::find(floors, rule.name, &RetentionRule::name); floor != floors.end())
+      rule.count = std::max(rule.count, floor->count);
+}
+
+VolumeOptions effective_volume_options(const Store& store, const ClusterVolume& volume) {
+  VolumeOptions options = volume.options;
+  const auto may_roll_back = [&store](const Service* service) { return is_being_deployed(store, *service); };
+  if (volume.replaced_options.empty() ||
+      std::ranges::none_of(services_mounting(store, volume.name), may_roll_back))
+    return options;
+  for (const ReplacedVolumeOptions& replaced : volume.replaced_options)
+    if (const auto earlier = parse_volume_options(replaced.actual)) {
+      raise_retention_counts(options.keep, earlier->keep);
+      raise_retention_counts(options.backup_keep, earlier->backup_keep);
+    }
+  return options;
 }
 
 }  // namespace panal

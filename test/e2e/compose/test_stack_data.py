@@ -1,6 +1,8 @@
 """A failed deployment leaves the options of cluster volumes, and the services that it would have pruned."""
 
 import json
+import os
+import shutil
 
 from cluster import PATIENCE
 from compose.test_stack_history import StackCase, service, stack_file
@@ -37,6 +39,53 @@ class VolumeOptionsTest(StackCase):
         self.deploy_with_docker(failing.replace("update_config: {", "update_config: {failure_action: rollback, "))
         until(lambda: self.commands() == {"shop_db": "sleep 999"}, "the service is rolled back", PATIENCE)
         self.assertEqual(self.options(), PROTECTED)
+
+    def test_lower_counts_wait_until_the_deployment_has_succeeded(self):
+        host = self.cluster.host(1)
+        directory = os.path.join(host.scratch, "archives")
+        os.mkdir(directory)
+        older = [os.path.join(directory, f"{self.volume}-monthly-2020010{day}-0000.tar.zst") for day in (1, 2)]
+        gate = "healthcheck: {test: 'test -e /open', interval: 200ms, start_period: 1h, start_interval: 200ms}"
+
+        def file(count, db="", **others):
+            options = {"replicas": "0", "interval": "1s", "keep": f"monthly:{count}", "backup": f"{directory},monthly:{count}"}
+            volumes = {"data": {"name": self.volume, "driver": "panal", "driver_opts": options}}
+            return stack_file(f"volumes: {json.dumps(volumes)}\n", db=service(fields=db + "volumes: ['data:/data']"), **others)
+
+        def snapshot_count():
+            """Returns the count by which the primary expires snapshots. A second one would take a whole period."""
+            records = os.path.join(host.data_root, "volume-records")
+            for name in os.listdir(records):
+                if name.endswith(".json"):
+                    with open(os.path.join(records, name)) as record:
+                        volume = json.load(record)["Volume"]
+                    if volume["Name"] == self.volume:
+                        return volume["Options"]["Keep"][0]["Count"]
+            return None
+
+        def back_up():
+            # The second backup starts only after the first has expired the archives.
+            for _ in range(2):
+                os.remove(current)
+                until(lambda: os.path.exists(current), "the archive is replaced", PATIENCE)
+
+        self.deploy(file(7), "--wait").check()
+        self.cluster.exec("shop_db", "touch", "/data/row").check()
+        current = os.path.join(directory, until(lambda: [name for name in os.listdir(directory) if name.endswith(".zst")], "the first backup", PATIENCE)[0])
+        for after, text, flags in ((2, file(2, db=gate + ", "), []), (1, file(1, web=service(fields=gate)), ["--atomic"])):
+            with self.subTest(flags):
+                for path in older:
+                    shutil.copy(current, path)
+                self.deploy(text, "--detach", *flags).check()
+                if flags:
+                    until(lambda: self.docker("service", "inspect", "-f", "{{.UpdateStatus.State}}", "shop_db").out == "completed\n", "only web is pending", PATIENCE)
+                pending = until(lambda: self.docker("ps", "-q", "-f", "health=starting").lines, "the new task has started", PATIENCE)[0]
+                back_up()
+                held = len(os.listdir(directory)), snapshot_count()
+                host.exec(pending, "touch", "/open").check()
+                until(lambda count=after: snapshot_count() == count, "the new count applies", PATIENCE)
+                back_up()
+                self.assertEqual((held, len(os.listdir(directory))), ((3, 7), after))
 
     def test_requested_rollbacks_restore_what_the_volume_had(self):
         self.set_options(PROTECTED)
