@@ -33,7 +33,7 @@ constexpr Flag kTraefikFlags[] = {
      "Output format of --dry-run: table, json or a Go template (default table)"},
     {"from", 0, FlagType::kString,
      "Service or container whose configuration replaces the stored one (none clears it; default: the one "
-     "with Traefik's image, if nothing is stored)"},
+     "that runs Traefik, if nothing is stored)"},
     {"set", 0, FlagType::kStringList, "Set a stored option of Traefik, as KEY=VALUE"},
     {"show", 0, FlagType::kBool, "Print the stored options of Traefik"},
     {"unset", 0, FlagType::kStringList, "Remove a stored option of Traefik, or a section of them"},
@@ -64,14 +64,21 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
   stored.certificates = std::move(running->certificates);
 }
 
+// Only Traefik has one of its files with a mistake, or one of its providers for labels.
+bool runs_traefik(const TraefikFinder& finder, const std::string& name) {
+  const auto deployment = finder.describe(name);
+  if (!deployment) return false;
+  const auto imported = import_traefik(finder, *deployment);
+  if (!imported) return imported.error().code == Code::kInvalid;
+  return traefik_option(imported->options, "providers.docker") == "true" ||
+         traefik_option(imported->options, "providers.swarm") == "true";
+}
+
 // Returns what the running Traefik has, or else the stored options. An incomplete import never replaces any.
-Result<TraefikImport> read_traefik(const Session& session, const IngressSettings& current) {
+Result<TraefikImport> choose_traefik_options(const Session& session, const TraefikFinder& finder,
+                                             const IngressSettings& current) {
   const std::string name = session.args.get("from");
   if (name == "none") return TraefikImport{};
-  if (session.args.has("from") && name.empty())
-    return fail(Code::kInvalid, "--from is empty: name Traefik's service or container");
-  TraefikFinder finder(session.client);
-  TRYV(finder.load());
   TraefikImport stored{.options = current.traefik_options};
   const std::vector<std::string> candidates = finder.candidates();
   if (name.empty() && (candidates.size() != 1 || (!stored.options.empty() && stored.is_complete()))) {
@@ -95,6 +102,51 @@ Result<TraefikImport> read_traefik(const Session& session, const IngressSettings
                                      imported.notes.front());
   stored.notes = {imported.notes.front()};
   return stored;
+}
+
+Result<TraefikImport> read_traefik(const Session& session, const IngressSettings& current) {
+  const std::string name = session.args.get("from");
+  if (session.args.has("from") && name.empty())
+    return fail(Code::kInvalid, "--from is empty: name Traefik's service or container");
+  TraefikFinder finder(session.client);
+  TRYV(finder.load());
+  const bool is_named = !name.empty() && name != "none";
+  if (!is_named)
+    finder.identify_custom_images(
+        [&finder](const std::string& other) { return runs_traefik(finder, other); });
+  TRY(TraefikImport imported, choose_traefik_options(session, finder, current));
+
+  const std::vector<std::string> candidates = is_named ? std::vector{name} : finder.candidates();
+  // choose_traefik_options() has reported a failure.
+  if (candidates.size() == 1)
+    imported.deployment = finder.describe(candidates.front()).value_or(TraefikDeployment{});
+  const std::vector<std::string> others = finder.other_web_servers();
+  imported.is_unchecked = name.empty() && candidates.empty() && !others.empty() && !current.traefik_labels;
+  if (imported.is_unchecked)
+    imported.notes.push_back(fmt::format(
+        "WARNING: {0} publishes port 80 or 443, and the sites were not compared with it. If it runs Traefik, "
+        "add --from {0}.",
+        others.front()));
+  return imported;
+}
+
+// Reports the web ports that Traefik has on one address, and that the ingress would serve on all of them.
+void check_private_ports(TraefikImport& imported) {
+  const TraefikOptions entry_points = traefik_options_below(imported.options, "entrypoints.");
+  for (const std::string port : {"80", "443"}) {
+    const auto address = imported.deployment.private_address(port);
+    const auto is_public = [&port](const auto& entry) { return entry.second == ":" + port; };
+    if (!address || std::ranges::any_of(imported.deployment.published, is_public)) continue;
+    const std::string text =
+        fmt::format("{} is published only on {}, but the ingress serves its sites on all addresses",
+                    imported.deployment.name, *address);
+    if (entry_points.empty() && imported.running_error.empty()) {
+      set_running_error(imported, text + " unless it knows the entry points: add --file or --set");
+    } else if (std::ranges::any_of(entry_points, is_public)) {
+      imported.notes.push_back("WARNING: " + text + ".");
+      imported.is_unchecked = true;
+    }
+  }
 }
 
 // The file may name the paths in Traefik's container, so a missing one is no error.
@@ -127,6 +179,12 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
                 "it has no entry points, providers, middlewares, routers or TLS options of Traefik");
   TRYV(check_traefik_keys(file));
   normalize_providers(file, "", imported.notes);
+  // The file has the addresses in the container, which the host may publish on only one of its own.
+  for (auto& [key, value] : file)
+    if (glob_match("entrypoints.*.address", key))
+      if (const auto address =
+              imported.deployment.private_address(split(value.substr(value.rfind(':') + 1) + "/", '/')[0]))
+        value = *address;
   // A definition in the file replaces the earlier one as a whole.
   for (const auto& [key, value] : file)
     if (const std::vector<std::string> parts = split(key, '.');
@@ -300,7 +358,8 @@ Result<std::vector<JsonObject>> compare_sites(const Session& session, IngressSet
   TRY(const auto certified, certified_hosts(session, imported));
 
   const bool has_entry_points = !traefik_options_below(settings.traefik_options, "entrypoints.").empty();
-  const bool is_known = has_entry_points && imported.is_complete() && imported.running_error.empty();
+  const bool is_known =
+      has_entry_points && imported.is_complete() && imported.running_error.empty() && !imported.is_unchecked;
   std::vector<JsonObject> rows;
   for (RouteReport& route : preview.routes)
     if (route.label.starts_with("traefik."))
@@ -324,6 +383,7 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
                                   : current.traefik_options.empty() ? stored_traefik_options(imported.options)
                                                                     : current.traefik_options;
   TRYV(apply_option_flags(session.args, imported));
+  check_private_ports(imported);
   IngressSettingsUpdate update = settings_like_traefik(imported, current);
   auto rows = compare_sites(session, current, baseline, update, imported);
   // A daemon before release 0.9.0 has only the switch.

@@ -6,6 +6,9 @@
 #include "cli/files/tar.h"
 #include "client/containers.h"
 #include "client/swarm.h"
+#include "model/ingress_status.h"
+#include "model/loopback_ports.h"
+#include "model/traefik_options.h"
 
 namespace panal::cli {
 
@@ -19,36 +22,73 @@ static bool is_traefik_image(std::string image) {
   return image.substr(0, image.find(':')) == "traefik";
 }
 
+std::optional<std::string> TraefikDeployment::private_address(const std::string& port) const {
+  const auto [first, end] = published.equal_range(port);
+  if (first == end ||
+      std::any_of(first, end, [](const auto& entry) { return entry.second.starts_with(':'); }))
+    return std::nullopt;
+  return first->second;
+}
+
 Result<> TraefikFinder::load() {
   TRY(const client::LocalNodeInfo node, client_.swarm().local_node());
   if (node.is_manager) {
     TRY(const auto services, client_.services().list());
-    for (const client::ServiceInfo& service : services)
+    for (const client::ServiceInfo& service : services) {
+      const ContainerSpec& container = service.typed_spec.task.container;
       workloads_.push_back(
           {service.name, service.image(), service.labels, true,
-           std::ranges::any_of(service.ports, is_web_port, &client::PublishedPort::published)});
+           std::ranges::any_of(service.ports, is_web_port, &client::PublishedPort::published),
+           join(container.command, " ") + " " + join(container.args, " ")});
+    }
   }
   TRY(const auto containers, client_.containers().list({.all = true}));
-  for (const client::ContainerSummary& container : containers)
-    if (!container.labels.contains("com.docker.swarm.task.id") && !container.names.empty())
+  for (const client::ContainerSummary& container : containers) {
+    if (container.names.empty() || container.names.front() == kIngressProxyName) continue;
+    if (!container.labels.contains("com.docker.swarm.task.id")) {
       workloads_.push_back(
           {container.names.front(), container.image, container.labels, false,
-           std::ranges::any_of(container.ports, is_web_port, &client::ContainerPort::host_port)});
+           std::ranges::any_of(container.ports, is_web_port, &client::ContainerPort::host_port),
+           container.command});
+      continue;
+    }
+    // Only a task shows the command of a service's image.
+    const std::string name = traefik_option(container.labels, "com.docker.swarm.service.name");
+    if (const auto service = std::ranges::find(workloads_, name, &Workload::name);
+        service != workloads_.end())
+      service->command += " " + container.command;
+  }
+  // A container's image shows as an ID once its tag has moved on.
+  for (Workload& workload : workloads_)
+    workload.is_traefik = is_traefik_image(workload.image) ||
+                          traefik_option(workload.labels, "org.opencontainers.image.title") == "Traefik";
   return {};
+}
+
+void TraefikFinder::identify_custom_images(const std::function<bool(const std::string& name)>& runs_traefik) {
+  for (Workload& workload : workloads_) {
+    const std::string command = lower(workload.command);
+    const bool has_hint = command.contains("traefik") || command.contains("--providers.");
+    if (!workload.is_traefik && (has_hint || workload.has_web_port))
+      workload.is_traefik = runs_traefik(workload.name);
+  }
 }
 
 std::vector<std::string> TraefikFinder::candidates() const {
   std::vector<std::string> all, on_web_ports;
   for (const Workload& workload : workloads_) {
-    // A container's image shows as an ID once its tag has moved on.
-    if (!is_traefik_image(workload.image) &&
-        !(workload.labels.contains("org.opencontainers.image.title") &&
-          workload.labels.at("org.opencontainers.image.title") == "Traefik"))
-      continue;
+    if (!workload.is_traefik) continue;
     all.push_back(workload.name);
     if (workload.has_web_port) on_web_ports.push_back(workload.name);
   }
   return on_web_ports.empty() ? all : on_web_ports;
+}
+
+std::vector<std::string> TraefikFinder::other_web_servers() const {
+  std::vector<std::string> names;
+  for (const Workload& workload : workloads_)
+    if (workload.has_web_port && !workload.is_traefik) names.push_back(workload.name);
+  return names;
 }
 
 TraefikUsers TraefikFinder::users() const {
@@ -86,13 +126,31 @@ Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
   traefik.environment = container.env;
   for (const PortConfig& port : service.typed_spec.ports)
     if (port.protocol != "udp")
-      traefik.published.emplace(std::to_string(port.target),
-                                port.published ? ":" + std::to_string(port.published) : ":");
+      for (const std::string& address : host_ip_prefixes(port.name, ":"))
+        traefik.published.emplace(std::to_string(port.target),
+                                  port.published ? address + std::to_string(port.published) : address);
   TRY(const auto tasks, client_.tasks().list({{"service", {service.id}}}));
   for (const client::TaskInfo& task : tasks)
     if (task.state == client::TaskInfo::State::kRunning && task.desired_state == task.state)
       traefik.container_id = task.container_id;
   return {};
+}
+
+static void add_published_ports(const Json& container, TraefikDeployment& traefik) {
+  for (const auto& port : object_at(container, {"HostConfig", "PortBindings"}))
+    for (const Json& binding : array_at(port.value(), {})) {
+      const std::string key(port.key());
+      if (key.ends_with("/udp")) continue;
+      std::string address = string_at(binding, {"HostIp"});
+      // The network or the daemon may have a default address.
+      for (const Json& bound : array_at(container, {"NetworkSettings", "Ports", key}))
+        if (address.empty() && string_at(bound, {"HostPort"}) == string_at(binding, {"HostPort"}))
+          address = string_at(bound, {"HostIp"});
+      if (address == "0.0.0.0" || address == "::") address.clear();
+      traefik.published.emplace(
+          key.substr(0, key.find('/')),
+          (address.contains(':') ? "[" + address + "]" : address) + ":" + string_at(binding, {"HostPort"}));
+    }
 }
 
 Result<> TraefikFinder::describe_container(TraefikDeployment& traefik) const {
@@ -105,14 +163,15 @@ Result<> TraefikFinder::describe_container(TraefikDeployment& traefik) const {
   traefik.labels.merge(std::map<std::string, std::string>{
       {"org.opencontainers.image.version",
        string_at(container, {"Config", "Labels", "org.opencontainers.image.version"})}});
-  for (const auto& port : object_at(container, {"HostConfig", "PortBindings"}))
-    for (const Json& binding : array_at(port.value(), {})) {
-      const std::string key(port.key()), address = string_at(binding, {"HostIp"});
-      if (!key.ends_with("/udp"))
-        traefik.published.emplace(key.substr(0, key.find('/')),
-                                  (address == "0.0.0.0" || address == "::" ? "" : address) + ":" +
-                                      string_at(binding, {"HostPort"}));
-    }
+  constexpr std::string_view kSharedNetwork = "container:";
+  const std::string network = string_at(container, {"HostConfig", "NetworkMode"});
+  if (!network.starts_with(kSharedNetwork)) {
+    add_published_ports(container, traefik);
+    return {};
+  }
+  const auto owner = client_.containers().inspect_raw(network.substr(kSharedNetwork.size()));
+  if (!owner && owner.error().code != Code::kNotFound) return fail(owner.error());
+  if (owner) add_published_ports(*owner, traefik);
   return {};
 }
 

@@ -14,6 +14,9 @@ struct TraefikDeployment {
   // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
   std::multimap<std::string, std::string> published = {};
   bool is_on_host_network = false;
+
+  // Returns the host's "ADDRESS:PORT" if the container's port is published, but not on all addresses.
+  std::optional<std::string> private_address(const std::string& port) const;
 };
 
 // What the labels of all services and containers say.
@@ -28,9 +31,13 @@ class TraefikFinder {
 
   // Lists the services and the standalone containers. Call this first.
   Result<> load();
-  // Returns the names of those whose image is Traefik's. If any of them publishes port 80 or 443, it omits
-  // the others.
+  // Asks `runs_traefik` about those with another image whose command or ports could be Traefik's.
+  void identify_custom_images(const std::function<bool(const std::string& name)>& runs_traefik);
+  // Returns the names of those that run Traefik. If any of them publishes port 80 or 443, it omits the
+  // others.
   std::vector<std::string> candidates() const;
+  // Returns the names of the others that publish port 80 or 443, except the ingress.
+  std::vector<std::string> other_web_servers() const;
   Result<TraefikDeployment> describe(const std::string& name) const;
   TraefikUsers users() const;
 
@@ -46,6 +53,8 @@ class TraefikFinder {
     std::string name, image;
     std::map<std::string, std::string> labels;
     bool is_service = false, has_web_port = false;
+    std::string command = {};
+    bool is_traefik = false;
   };
   Result<> describe_service(TraefikDeployment& traefik) const;
   Result<> describe_container(TraefikDeployment& traefik) const;

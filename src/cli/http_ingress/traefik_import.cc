@@ -121,6 +121,9 @@ class TraefikReader {
 
   std::string published_address(const std::string& name, const std::string& address) {
     const std::string port = address.substr(address.rfind(':') + 1);
+    // Such an entry point may be on a VPN's interface in the container.
+    const std::string host = address.substr(0, address.rfind(':'));
+    if (traefik_.published.empty() && !host.empty() && host != "0.0.0.0" && host != "[::]") return address;
     std::string found;
     for (auto [it, end] = traefik_.published.equal_range(port); it != end; ++it)
       if (found != ":80" && found != ":443") found = it->second;

@@ -17,6 +17,8 @@ struct TraefikImport {
   std::string running_error;  // why they could not be read
   bool has_drifted = false;   // They differ from the stored ones.
   bool removes_protection = false;
+  bool is_unchecked = false;     // A note says why the sites may not behave as they do today.
+  TraefikDeployment deployment;  // of the Traefik that serves the sites, if there is one
   bool is_complete() const { return !options.contains(kIncompleteImportOption); }
 };
 

@@ -65,6 +65,63 @@ class ImportTest(OwnHostCase):
         self.run_traefik_command("on", "--from", "proxy").check()
         Client(self.host).wait("shop.test", 403)
 
+    def test_a_second_switch_finds_a_traefik_whose_image_has_another_name(self):
+        dynamic = self.write("dynamic.toml", f'[http.middlewares.lan.ipAllowList]\nsourceRange = ["{ELSEWHERE}"]\n')
+        static = self.write("static.yml", "{entryPoints: {web: {address: ':80', http: {middlewares: [lan@file]}}}, providers: {docker: {}, file: {filename: /dynamic.toml}}}")
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
+        self.docker("create", "--name", "auth", "--entrypoint", "traefik-forward-auth", "echo", "--providers.oidc.client-id=a").check()
+        self.run_traefik_command("--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
+        self.assertIn("same", self.run_traefik_command("on", "--dry-run").check().out)
+        for arguments in (("create", "--entrypoint", "/proxy", "echo", *FLAGS), ("run", "-d", "-p", "80:80", "-v", static + ":/etc/traefik/traefik.yml", "echo")):
+            with self.subTest(arguments[0]):
+                self.docker(arguments[0], "--name", "proxy", "-v", dynamic + ":/dynamic.toml", *arguments[1:]).check()
+                switch = self.run_traefik_command("on")
+                self.run_traefik_command("off").check()
+                self.docker("rm", "-f", "proxy").check()
+                self.assertFails(switch, "would open", "--from")
+        self.docker("run", "-d", "--name", "unknown", "-p", "80:80", "echo").check()
+        self.assertIn("unchecked", self.run_traefik_command("on", "--dry-run").check().out)
+        self.assertIn("--from unknown", self.run_traefik_command("on").check().err)
+
+    def test_a_port_on_one_address_does_not_open_on_all(self):
+        def result(*flags):
+            return json.loads(self.run_traefik_command("on", "--dry-run", "--format", "json", *flags).check().out)["Result"]
+
+        def create(*options, flags=("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=:80")):
+            self.docker("rm", "-f", "proxy")
+            self.docker("create", "--name", "proxy", *options, "--entrypoint", "traefik", "traefik:v3.1", *flags).check()
+
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
+        self.docker("network", "create", "-o", "com.docker.network.bridge.host_binding_ipv4=127.0.0.1", "private").check()
+        self.docker("run", "-d", "--name", "owner", "--network", "private", "-p", "80:80", "echo").check()
+        static = self.write("static.yml", "entryPoints: {web: {address: ':80'}}")
+        for options in (("-p", lab.HOST_ADDRESS + ":80:80"), ("-p", "[::1]:80:80"), ("--network", "container:owner"), ("-p", "127.0.0.1:80:80")):
+            with self.subTest(options):
+                create(*options)
+                self.assertEqual((result(), result("--file", static), result("--from", "none", "--file", static)), ("closed",) * 3)
+        with self.subTest("the user opens the port"):
+            self.assertEqual(result("--set", "entrypoints.web.address=:80"), "unchecked")
+        self.docker("rm", "-f", "owner").check()
+        with self.subTest("the entry point has the address"):
+            create(flags=("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=100.64.0.1:80"))
+            self.assertEqual(result(), "closed")
+        with self.subTest("the entry points are unknown"):
+            create("-p", "127.0.0.1:80:80", flags=("-c", "start"))
+            switch = self.run_traefik_command("on")
+            self.run_traefik_command("off").check()
+            self.assertFails(switch, "nothing has changed", "127.0.0.1:80")
+
+        self.run_traefik_command("--from", "none", "--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
+        create("-p", "127.0.0.1:80:80")
+        self.assertFails(self.run_traefik_command("on"), "would open")
+        self.docker("rm", "proxy").check()
+        self.docker("swarm", "init", "--advertise-addr", lab.HOST_ADDRESS).check()
+        panal(self.host, "service", "create", "-d", "--no-resolve-image", "--name", "proxy", "--replicas", "0", "-p", "127.0.0.1:80:80", "traefik:v3.1", *FLAGS[:2])
+        self.run_traefik_command("--from", "none").check()
+        self.run_traefik_command("on").check()
+        self.assertIn("entrypoints.web.address=127.0.0.1:80\n", self.run_traefik_command("--show").out)
+
     def test_a_second_switch_fails_if_traefik_cannot_be_read(self):
         self.docker("tag", "echo", "traefik:v3.1").check()
         self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
