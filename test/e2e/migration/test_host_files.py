@@ -2,7 +2,7 @@
 
 import json
 
-from migration.hosts import MIGRATE
+from migration.hosts import IMAGE_STORES, MIGRATE
 from migration.test_host import HostCase
 from talk import until
 
@@ -85,6 +85,22 @@ class DefaultRootTest(HostFilesCase):
             self.assertNotIn("other data", result.err)
         self.check_database()
 
+    def check_back_needs_containerds_files(self):
+        self.host.configure_docker(IMAGE_STORES["containerd"])
+        self.host.load("alpine")
+        self.run_idle("stored")
+        self.host.migrate().check()
+        self.sh("mv /var/lib/containerd /var/lib/lost")
+        # A containerd that starts again creates an empty store.
+        for command in ("true", "systemctl stop containerd", "systemctl start containerd"):
+            self.sh(command)
+            self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "Docker's data is missing from /var/lib/containerd")
+        self.sh("systemctl stop containerd && rm -r /var/lib/containerd && mv /var/lib/lost /var/lib/containerd")
+        self.host.migrate("back").check()
+        self.assertTrue(self.host.is_running("stored"))
+        self.docker("rm", "-f", "stored").check()
+        self.host.configure_docker(IMAGE_STORES["classic"])
+
     def check_finish_keeps_other_files(self):
         output = self.host.migrate("finish --force").check().out
         for path in ("volumes/cloud/config/file", "volumes/data/beside", "containers/media/file"):
@@ -95,6 +111,7 @@ class DefaultRootTest(HostFilesCase):
         self.assertIn(PURGE_ADVICE, self.host.migrate("finish").check().out)
 
     def test_other_files_and_missing_files(self):
+        self.check_back_needs_containerds_files()
         self.run_database()
         self.check_mounts_that_would_be_empty_are_blockers()
         self.host.migrate().check()

@@ -186,7 +186,7 @@ class Agent {
   }
 
   Result<std::vector<std::string>> find_data_obstacles(const std::set<std::string>& used_paths) const {
-    if (const auto checked = check_docker_state(*journal_); !checked)
+    if (const auto checked = check_docker_state(host_, *journal_); !checked)
       return std::vector{checked.error().message};
     if (const auto checked = check_data_root(*journal_); !checked)
       return may_use_old_copies_ ? std::vector<std::string>{} : std::vector{checked.error().message};

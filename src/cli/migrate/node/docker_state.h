@@ -1,5 +1,6 @@
 // Keeps the state with which Docker can serve again, out of the reach of a dockerd that is started by hand.
 #pragma once
+#include "cli/migrate/node/host.h"
 #include "cli/migrate/node/journal.h"
 
 namespace panal::cli::migrate {
@@ -10,6 +11,6 @@ Result<> set_docker_state_aside(const Journal& journal);
 // It may be repeated.
 Result<> restore_docker_state(const Journal& journal);
 // Fails if Docker's files have been deleted since a completed migration.
-Result<> check_docker_state(const Journal& journal);
+Result<> check_docker_state(const Host& host, const Journal& journal);
 
 }  // namespace panal::cli::migrate
