@@ -13,6 +13,7 @@
 namespace panal::firewall {
 
 static constexpr Duration kLegacyPollInterval = 1s;
+static constexpr int kMaxUnsettledPolls = 10;
 static constexpr Duration kIdlePollInterval = 60s;  // notices that the legacy backend was installed
 static constexpr Duration kRetryInterval = 1s;
 static constexpr Duration kSyncTimeout = 30s;
@@ -132,10 +133,17 @@ Task<void> HostFirewall::run_iptables() {
     publish(iptables_reconciler_, declared, std::move(status));
 
     const Duration poll_interval = fingerprint ? kLegacyPollInterval : kIdlePollInterval;
+    auto latest = legacy_fingerprint();
+    // After its own edits, another pass follows even if a reload has brought the old fingerprint back.
+    int unsettled_polls = latest == fingerprint ? 0 : 1;
     while (is_idle(iptables_reconciler_)) {
-      const bool was_woken = co_await wake_.wait(loop_, succeeded ? poll_interval : kRetryInterval, &stop_);
-      // A timeout starts another pass only to retry a failure, or if the legacy table has changed.
-      if (!was_woken && (!succeeded || legacy_fingerprint() != fingerprint)) break;
+      if (co_await wake_.wait(loop_, succeeded ? poll_interval : kRetryInterval, &stop_)) continue;
+      if (!succeeded) break;
+      // A change is repaired only once it has ended. A script such as ufw's fails if Panal refills a chain
+      // between its flush and its deletion.
+      const auto previous = std::exchange(latest, legacy_fingerprint());
+      if (previous && latest != previous && ++unsettled_polls < kMaxUnsettledPolls) continue;
+      if (latest != fingerprint || unsettled_polls > 0) break;
     }
   }
 }

@@ -168,6 +168,10 @@ class FirewallStartsLaterTest(OwnHostCase):
         for chain in ("FORWARD", "INPUT"):
             self.host.run_in("iptables-legacy", "-P", chain, "DROP").check()
         self.assert_only_panal_is_open()
+        # Like ufw's script, this one fails if Panal adds a rule between the flush and the deletion.
+        script = "iptables-legacy -F; for step in $(seq 15); do iptables-legacy -N step$step; sleep 0.1; done; iptables-legacy -X"
+        self.host.run_in("sh", "-ec", script).check()
+        self.assert_only_panal_is_open()
 
 
 @unittest.skipUnless(os.path.exists(lab.DOCKERD), firewalls.NO_PEER)
