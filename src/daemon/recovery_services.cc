@@ -39,7 +39,7 @@ static Task<void> log_document_problems(const Documents& documents, const ApiDep
 }
 
 Result<> RecoveryServices::start() {
-  TRYV(documents_.load());
+  TRYV(documents_.load(restore_document_names));
   deps_.problems->more_checks.emplace_back([this](DoctorReport& report) { add_problems(report); });
   scope_.spawn(documents_.hand_over_to_swarm(stop_));
   scope_.spawn(log_document_problems(documents_, deps_, stop_));

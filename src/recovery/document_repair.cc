@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/log.h"
 #include "model/users.h"
 #include "recovery/alerts/settings.h"
 #include "recovery/backups/settings.h"
@@ -39,7 +40,29 @@ Result<const DocumentKind*> find_unreadable(const DocumentTexts& texts, const st
   return kind;
 }
 
+// Only the exact encoding counts, so that a newer release's document is not mistaken for it.
+template <class T>
+void restore_document_name(DocumentTexts& texts) {
+  if (texts.contains(T::kDocument)) return;
+  const auto found = std::ranges::find_if(texts, [](const auto& entry) {
+    const auto document = decode_document<T>(entry.second);
+    return document && encode_json(*document) == entry.second;
+  });
+  if (found == texts.end()) return;
+  log::warn("restored the damaged name of a stored document", {{"document", T::kDocument}});
+  texts[T::kDocument] = std::move(found->second);
+  texts.erase(found);
+}
+
 }  // namespace
+
+void restore_document_names(DocumentTexts& texts) {
+  restore_document_name<BackupSettings>(texts);
+  restore_document_name<BackupState>(texts);
+  restore_document_name<RestoreState>(texts);
+  restore_document_name<AlertSettings>(texts);
+  restore_document_name<UserDocument>(texts);
+}
 
 std::vector<Problem> check_documents(const DocumentTexts& texts, const std::string& socket) {
   std::vector<Problem> problems;

@@ -18,7 +18,7 @@ Documents::Documents(Loop& loop, Database& db, SwarmNode& swarm) : loop_(loop), 
   });
 }
 
-Result<> Documents::load() {
+Result<> Documents::load(const std::function<void(DocumentTexts&)>& repair) {
   TRY(const auto rows, db_.list(kDocumentsRow));
   if (rows.empty()) return {};
   auto texts = decode_json<DocumentTexts>(rows.front().second);
@@ -26,6 +26,7 @@ Result<> Documents::load() {
     return fail(wrap("read the settings of backups, alerts and users from the row \"documents\" of node.db",
                      texts.error()));
   local_ = std::move(*texts);
+  repair(local_);
   return {};
 }
 

@@ -11,7 +11,8 @@ class Documents {
  public:
   // Must be created before the swarm resumes.
   Documents(Loop& loop, Database& db, SwarmNode& swarm);
-  Result<> load();
+  // `repair` may correct the texts that the node has stored.
+  Result<> load(const std::function<void(DocumentTexts&)>& repair);
   // Runs until `stop`. It moves this node's documents to a swarm that the node has created.
   Task<void> hand_over_to_swarm(CancelToken& stop);
 

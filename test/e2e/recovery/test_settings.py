@@ -14,14 +14,15 @@ class SettingsTest(RecoveryCase):
     managers, workers = 1, 0
     images = ()
 
-    def damage(self, replacements):
-        """Replaces a text in each named document, and returns the documents as they were."""
+    def damage(self, replacements, renamed=None):
+        """Replaces a text in each named document and the last letter of the name `renamed`, and returns the documents as they were."""
         host = self.cluster.host(1)
         host.stop()
         with contextlib.closing(sqlite3.connect(host.data_root + "/node.db")) as database, database:
             intact = json.loads(database.execute("SELECT json FROM rows WHERE kind = 'documents'").fetchone()[0])
             damaged = {name: intact[name].replace(old, new, 1) for name, (old, new) in replacements.items()}
-            database.execute("UPDATE rows SET json = ? WHERE kind = 'documents'", [json.dumps(intact | damaged)])
+            documents = {name[:-1] + "z" if name == renamed else name: text for name, text in (intact | damaged).items()}
+            database.execute("UPDATE rows SET json = ? WHERE kind = 'documents'", [json.dumps(documents)])
         host.start()
         return intact
 
@@ -44,7 +45,14 @@ class SettingsTest(RecoveryCase):
         host, target = self.cluster.host(1), self.storage.directory()
         key_file = self.set_target(target, "--keep", "all")
         key = self.panal("backup", "key").check().out
-        for old, new in (('"Key":', '"Key";'), ('"Key":', '"Kez":')):
+        self.damage({}, renamed="backup-settings")
+        self.assertEqual(self.panal("backup", "key").out, key)
+        self.panal("backup", "target", target.url, "--schedule", "0 4 * * *").check()
+        # A newer release may add members.
+        self.damage({"backup-settings": ("{", '{"Later":1,')})
+        self.assertEqual(self.panal("backup", "key").out, key)
+
+        for old, new in (('"Key":', '"Key";'), ('"Key":', '"Kez":'), ('"Schedule":', '"Schedulf":')):
             intact = self.damage({"backup-settings": (old, new)})
             for command in (("status",), ("key",), ("now",), ("target", target.url), ("target", "--rm"), ("restore", target.url, "--key-file", key_file)):
                 self.assertFails(self.panal("backup", *command), "backup-settings cannot be read")
@@ -79,6 +87,7 @@ class SettingsTest(RecoveryCase):
         self.panal(*create, "alpine").check()
 
         host.api("PUT", "/panal/documents/users", {"Users": 1}).expect(400)
+        host.api("PUT", "/panal/documents/users", json.loads(intact["users"].replace("Created", "Createe"))).expect(400)
         host.api("PUT", "/panal/documents/users", json.loads(intact["users"])).expect(204)
         host.api("DELETE", "/panal/documents/alert-settings").expect(204)
         self.assertEqual((self.unreadable(), host.api("GET", "/panal/users/ana").expect().json["Stacks"]), ({}, ["shop"]))
