@@ -184,13 +184,16 @@ static std::string interface_pattern(const std::string& name) {
 // 28 bytes of UDP, VXLAN and MAC addresses. In the WireGuard tunnel, RPCs such as image transfers count too,
 // so that the two nodes connect directly instead of through a relay. The PSH flag selects segments with data,
 // and excludes bare ACKs and TCP keepalives.
+//
+// A set that rules update has no `size`. The kernel then limits it to 65,535 elements by itself, whereas it
+// would allocate a megabyte for that size at once, and scan all of it every second.
 std::string peer_traffic_table(uint16_t data_port, const std::string& vpn_device) {
   // Each encrypted network has its own VXLAN port.
   const std::string encrypted_ports =
       fmt::format("{}-{}", kFirstEncryptedPort, kFirstEncryptedPort + kEncryptedPorts - 1);
   std::string body = fmt::format(
-      R"(  set sent4 {{ type ipv4_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
-  set sent6 {{ type ipv6_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
+      R"(  set sent4 {{ type ipv4_addr; flags dynamic,timeout; timeout 1m; }}
+  set sent6 {{ type ipv6_addr; flags dynamic,timeout; timeout 1m; }}
   chain sent {{
     type filter hook output priority 0; policy accept;
     udp dport {vxlan_port} @th,224,16 != 0x806 meta nfproto ipv4 update @sent4 {{ ip daddr }}
@@ -305,9 +308,7 @@ static std::string mesh_sandbox_body(const std::string& subnet, const std::strin
   }
   for (const char* family : {"4", "6"})
     out += fmt::format(
-        "  set refusing{} {{ typeof tcp dport . meta mark; flags dynamic,timeout; timeout 5s; size 65535; "
-        "}}\n",
-        family);
+        "  set refusing{} {{ typeof tcp dport . meta mark; flags dynamic,timeout; timeout 5s; }}\n", family);
   out += endpoint_chains;
   out += fmt::format(R"(  chain raw {{
     type filter hook prerouting priority -300; policy accept;
