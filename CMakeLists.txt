@@ -61,7 +61,7 @@ target_link_libraries(panal PRIVATE ${CLIENT_LIBRARIES} panal_cli panal_lab)  # 
 add_executable(panal-unpack src/unpack/main.cc)
 target_link_libraries(panal-unpack PRIVATE panal_unpack)
 foreach(program panald panal panal-unpack)
-  target_precompile_headers(${program} REUSE_FROM pch)
+  panal_precompile(${program})
 endforeach()
 
 # The client runs the scripts for `install`, `uninstall` and `node add` from this directory.

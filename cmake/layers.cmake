@@ -6,14 +6,36 @@ set(common_headers <fmt/core.h> <boost/json.hpp> <functional> <map> <memory> <st
 add_library(pch OBJECT src/base/pch.cc)
 target_precompile_headers(pch PRIVATE ${common_headers})
 
-# The unit tests and the simulator spend most of their time in these layers, so a sanitized Quick build optimizes them.
-if(PANAL_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Quick)
-  set(optimized_layers base raft store swarm)
-  add_library(pch_optimized OBJECT src/base/pch.cc)
-  target_precompile_headers(pch_optimized PRIVATE ${common_headers})
-  set(light_optimization -O1 "SHELL:-mllvm -inline-threshold=15")
-  target_compile_options(pch_optimized PRIVATE ${light_optimization})
+# An unoptimized unity build would spend a quarter of its time on the same headers and templates in each batch. It precompiles them
+# instead, and compiles their code once, with light optimization. That also speeds up the programs. So does optimizing the layers in
+# which the tests spend most of their time.
+if(CMAKE_BUILD_TYPE STREQUAL Quick AND PANAL_BATCHES AND NOT PANAL_COVERAGE)
+  set(has_common_code TRUE)
+  set(optimized_layers base)
+  if(PANAL_SANITIZE)
+    list(APPEND optimized_layers raft store swarm)
+  endif()
+  # clang would reject the precompiled header only because it lacks the macro __OPTIMIZE__.
+  set(light_optimization -O1 -mllvm=-inline-threshold=15 -Xclang=-fno-validate-pch)
+  set(CMAKE_PCH_PROLOGUE "")  # The default suppresses the warnings in the project's headers.
+  add_library(panal_common_code STATIC cmake/common_code.cc)
+  target_precompile_headers(panal_common_code PRIVATE ${common_headers} cmake/common_code.h)
+  target_compile_options(panal_common_code PRIVATE -Xclang=-fmodules-codegen)
+  set_source_files_properties(cmake/common_code.cc PROPERTIES COMPILE_OPTIONS "${light_optimization};-Xclang=-building-pch-with-obj")
 endif()
+
+# panal_precompile(TARGET [HEADER...]) gives a target a precompiled header. Without the common code, it also has the named headers.
+function(panal_precompile target)
+  if(has_common_code)
+    target_precompile_headers(${target} REUSE_FROM panal_common_code)
+    target_link_libraries(${target} PRIVATE panal_common_code)
+  elseif(ARGN)
+    list(TRANSFORM ARGN PREPEND ${CMAKE_SOURCE_DIR}/src/)
+    target_precompile_headers(${target} PRIVATE ${common_headers} ${ARGN})
+  else()
+    target_precompile_headers(${target} REUSE_FROM pch)
+  endif()
+endfunction()
 
 # Files of these layers spend half of their compile time in the same project headers, so each layer precompiles them too.
 set(api_headers api/api.h base/text.h node/swarm_node.h engine/containers/containers.h)
@@ -53,14 +75,9 @@ endfunction()
 # panal_library(NAME SOURCES LIBRARIES...) defines the static library panal_NAME.
 function(panal_library name sources)
   add_library(panal_${name} STATIC ${sources})
-  if(DEFINED ${name}_headers)
-    list(TRANSFORM ${name}_headers PREPEND ${CMAKE_SOURCE_DIR}/src/)
-    target_precompile_headers(panal_${name} PRIVATE ${common_headers} ${${name}_headers})
-  elseif(name IN_LIST optimized_layers)
+  panal_precompile(panal_${name} ${${name}_headers})
+  if(name IN_LIST optimized_layers)
     target_compile_options(panal_${name} PRIVATE ${light_optimization})
-    target_precompile_headers(panal_${name} REUSE_FROM pch_optimized)
-  else()
-    target_precompile_headers(panal_${name} REUSE_FROM pch)
   endif()
   panal_batches(panal_${name} "${sources}")
   target_link_libraries(panal_${name} PUBLIC ${ARGN})

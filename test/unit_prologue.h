@@ -4,4 +4,5 @@
 #include "base/check.h"
 
 #undef CHECK
+#define DOCTEST_CONFIG_SUPER_FAST_ASSERTS  // Each assertion is one call, which compiles much faster.
 #include <doctest/doctest.h>

@@ -74,7 +74,8 @@ Result<std::vector<LabOptions::Placement>> parse_placements(const Argv& values) 
 
 // A script gets no question, because it may rely on `up` to replace a lab.
 bool may_replace_stopped_lab(LabState& lab) {
-  if (::isatty(0) == 0 || ::isatty(1) == 0 || !lab.load() || std::ranges::any_of(lab.nodes(), is_running))
+  if (::isatty(0) == 0 || ::isatty(1) == 0 || !lab.load() ||
+      std::ranges::any_of(lab.nodes(), [](const auto& node) { return is_running(node); }))
     return true;
   return cli::confirm("Delete the stopped lab in " + lab.dir() + ", with its images and volumes?");
 }

@@ -10,7 +10,7 @@
 
 namespace panal {
 
-using Kind = AddressSource::Kind;
+using SourceKind = AddressSource::Kind;
 
 static constexpr size_t kMaxHostNameBytes = 253;
 
@@ -40,14 +40,14 @@ static bool is_host_name(const std::string& text) {
 // Returns how an address was chosen, which decides whether the node may replace it later. `option` is the
 // interface, IP address or host name from which `ip` was chosen, or empty if it was detected.
 static AddressSource source_of(const NetworkFacts& facts, const std::string& option, const std::string& ip) {
-  if (is_interface(facts, option)) return {Kind::kInterface, option};
-  if (!option.empty() && !is_ip(option)) return {Kind::kHostName, option};
+  if (is_interface(facts, option)) return {SourceKind::kInterface, option};
+  if (!option.empty() && !is_ip(option)) return {SourceKind::kHostName, option};
   const InterfaceAddress* local = find_address(facts.host, ip);
   // An address that the host does not have is a wildcard, or a router forwards it.
-  if (!local) return {Kind::kExternal};
-  if (!option.empty()) return {Kind::kLiteral, local->interface};
+  if (!local) return {SourceKind::kExternal};
+  if (!option.empty()) return {SourceKind::kLiteral, local->interface};
   // Traffic that ran through a VPN must not move to another network when the VPN goes down.
-  return {local->is_point_to_point ? Kind::kInterface : Kind::kDetected, local->interface};
+  return {local->is_point_to_point ? SourceKind::kInterface : SourceKind::kDetected, local->interface};
 }
 
 Task<Result<NetworkFacts>> gather_network_facts(HostNetwork& network, std::string advertise) {
@@ -111,7 +111,7 @@ Result<> check_address_options(const AddressOptions& options, const NetworkFacts
 static void replace_own_bridge_address(const AddressOptions& options, const NetworkFacts& facts,
                                        const std::string& observed, NodeAddresses& addresses) {
   const AddressSource& source = addresses.sources.advertise;
-  if (source.kind != Kind::kLiteral || !is_own_interface(source.name, options.bridges) ||
+  if (source.kind != SourceKind::kLiteral || !is_own_interface(source.name, options.bridges) ||
       host_of(addresses.listen) == addresses.address)
     return;
   const std::string only_address =

@@ -11,7 +11,7 @@
 
 namespace panal {
 
-using Kind = AddressSource::Kind;
+using SourceKind = AddressSource::Kind;
 using Host = std::vector<InterfaceAddress>;
 
 // Two addresses with this many equal leading bits are assumed to be on the same network.
@@ -107,7 +107,7 @@ std::string pick_resolved_address(const NetworkFacts& facts, const std::string& 
 // leaves both unchanged if the host has neither the address nor one on its network.
 static void adopt_unknown(const Host& host, std::string& address, AddressSource& source) {
   if (is_unspecified_ip(address)) {
-    source = {Kind::kExternal};
+    source = {SourceKind::kExternal};
     return;
   }
   const InterfaceAddress* found = find_address(host, address);
@@ -120,7 +120,7 @@ static void adopt_unknown(const Host& host, std::string& address, AddressSource&
     address = found->address;
   }
   const InterfaceAddress* only = address_on_only_interface(host, address);
-  source = {only && only->interface == found->interface ? Kind::kDetected : Kind::kInterface,
+  source = {only && only->interface == found->interface ? SourceKind::kDetected : SourceKind::kInterface,
             found->interface};
 }
 
@@ -129,21 +129,21 @@ static void follow(const NetworkFacts& facts, std::string& address, AddressSourc
   if (address.empty()) return;
   const InterfaceAddress* found = nullptr;
   switch (source.kind) {
-    case Kind::kUnknown:
+    case SourceKind::kUnknown:
       adopt_unknown(facts.host, address, source);
       break;
-    case Kind::kDetected:
+    case SourceKind::kDetected:
       found = detect_address(facts, source.name, address);
       break;
-    case Kind::kInterface:
+    case SourceKind::kInterface:
       found = address_on(facts.host, source.name, address);
       break;
-    case Kind::kHostName:
+    case SourceKind::kHostName:
       if (std::string ip = pick_resolved_address(facts, address); !ip.empty()) address = std::move(ip);
       break;
     // The user gave this exact address, or it never belonged to the host, so nothing can replace it.
-    case Kind::kLiteral:
-    case Kind::kExternal:
+    case SourceKind::kLiteral:
+    case SourceKind::kExternal:
       break;
   }
   if (found && parse_ip(found->address) != parse_ip(address)) address = found->address;
@@ -153,7 +153,7 @@ static void follow(const NetworkFacts& facts, std::string& address, AddressSourc
 // host without any is only offline.
 static std::string lost_address_error(const NetworkFacts& facts, const std::string& address,
                                       const AddressSource& source, std::string_view flag) {
-  if (source.kind != Kind::kLiteral || find_address(facts.host, address)) return "";
+  if (source.kind != SourceKind::kLiteral || find_address(facts.host, address)) return "";
   const InterfaceAddress* replacement = detect_address(facts, source.name, address);
   if (!replacement) return "";
   return fmt::format(
@@ -172,11 +172,12 @@ AddressPlan reconcile_addresses(const LocalAddresses& current, const NetworkFact
   if (current.listen == current.advertise && find_address(facts.host, next.advertise))
     next.listen = next.advertise;
 
-  const Kind kind = next.sources.advertise.kind;
-  const bool was_local = kind == Kind::kDetected || kind == Kind::kInterface || kind == Kind::kLiteral;
+  const SourceKind kind = next.sources.advertise.kind;
+  const bool was_local =
+      kind == SourceKind::kDetected || kind == SourceKind::kInterface || kind == SourceKind::kLiteral;
   plan.lacks_advertise_address = was_local && !find_address(facts.host, next.advertise);
   plan.lacks_listen_address =
-      next.sources.listen.kind != Kind::kExternal && !find_address(facts.host, next.listen);
+      next.sources.listen.kind != SourceKind::kExternal && !find_address(facts.host, next.listen);
 
   plan.error = lost_address_error(facts, next.advertise, next.sources.advertise, "--advertise-addr");
   if (plan.error.empty())

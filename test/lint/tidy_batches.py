@@ -28,7 +28,7 @@ class BuildDirectory:
             commands = {os.path.relpath(os.path.realpath(entry["file"]), ROOT): entry["command"] for entry in json.load(file)}
         self.flags_by_source = {source: compiler_flags(command) for source, command in commands.items()}
         self.flags_by_source[PLUGIN_SOURCE] = PLUGIN_FLAGS
-        self.common_flags = (*self.flags_by_source["src/daemon/main.cc"], "-I" + os.path.join(ROOT, "test"))
+        self.common_flags = (*self.flags_by_source["src/base/pch.cc"], "-I" + os.path.join(ROOT, "test"))
         self.includes_by_file: dict[str, list[str]] = {}
 
     def flags(self, source: str) -> tuple[str, ...]:

@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 TOOL_FILES = (".clang-tidy", "cmake/batches.py", "test/lint/tidy", "test/lint/tidy_batches.py", "test/lint/cpp_text.py", "test/lint/tidy_scope.cc")
 CLEAN_FILES = {
-    "src/daemon/main.cc": "int main() {}\n",
+    "src/base/pch.cc": "int main() {}\n",
     "src/base/a.h": "#pragma once\n",
     "src/base/a.cc": '#include "base/a.h"\n',
     "src/base/b.cc": "int b() { return 1; }\n",
@@ -29,7 +29,7 @@ class Tidy(unittest.TestCase):
             (cls.root / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / path, cls.root / path)
         cls.write({".gitignore": "/test/lint\n/build\n"})
-        main = f"{cls.root}/src/daemon/main.cc"
+        main = f"{cls.root}/src/base/pch.cc"
         cls.write({"build/compile_commands.json": json.dumps([{"file": main, "command": f"clang++ -std=c++23 -I{cls.root}/src -o main.o -c {main}"}])})
         subprocess.run(["git", "init", "-q", cls.root], check=True)
 

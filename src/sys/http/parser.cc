@@ -8,7 +8,7 @@
 namespace panal {
 namespace http = boost::beast::http;
 
-struct Sink {
+struct ParserSink {
   HttpHead head;
   const std::function<void(std::string_view)>* on_body = nullptr;
   void body(boost::beast::string_view data) {
@@ -19,7 +19,7 @@ struct Sink {
 template <bool kIsRequest>
 class BeastParser final : public http::basic_parser<kIsRequest> {
  public:
-  explicit BeastParser(Sink& sink) : sink_(sink) {
+  explicit BeastParser(ParserSink& sink) : sink_(sink) {
     this->header_limit(64 * 1024);
     this->body_limit(boost::none);
     this->eager(true);
@@ -59,11 +59,11 @@ class BeastParser final : public http::basic_parser<kIsRequest> {
   }
   void on_finish_impl(error_code&) override {}
 
-  Sink& sink_;
+  ParserSink& sink_;
 };
 
 struct HttpParser::State {
-  Sink sink;
+  ParserSink sink;
   std::unique_ptr<BeastParser<true>> request;
   std::unique_ptr<BeastParser<false>> response;
   bool needs_more = false;  // The last input ended in the middle of an element.

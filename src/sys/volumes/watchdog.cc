@@ -17,8 +17,6 @@
 
 namespace panal {
 
-using Kind = Deadlines::Kind;
-
 // How often the containers of an expired lease are frozen again, since one may have started. A file that
 // could not be read is retried equally often.
 static constexpr Duration kRefreezeInterval = 100ms;
@@ -28,8 +26,8 @@ static constexpr int kLockFd = 3;
 std::optional<BootTime> Watchdog::step(BootTime now) {
   std::optional<BootTime> next;
   const auto wake_at = [&next](BootTime time) { next = std::min(next.value_or(time), time); };
-  Deadlines::Listing leases = deadlines_.list(Kind::kLease);
-  const Deadlines::Listing pauses = deadlines_.list(Kind::kPause);
+  Deadlines::Listing leases = deadlines_.list(Deadlines::Kind::kLease);
+  const Deadlines::Listing pauses = deadlines_.list(Deadlines::Kind::kPause);
   if (!leases.is_complete || !pauses.is_complete) wake_at(now + kRefreezeInterval);
   // After an incomplete listing, the leases that could not be read keep their last state.
   if (leases.is_complete) leases_.clear();
@@ -58,7 +56,7 @@ std::optional<BootTime> Watchdog::step(BootTime now) {
   // An overdue snapshot pause is ended. If its containers cannot be thawed yet, a later step tries again.
   for (const auto& pause : pauses.entries) {
     if (pause.deadline <= now && deadlines_.thaw(pause.users, now))
-      deadlines_.erase(Kind::kPause, pause.key);
+      deadlines_.erase(Deadlines::Kind::kPause, pause.key);
     else
       wake_at(pause.deadline > now ? pause.deadline : now + kRefreezeInterval);
   }
@@ -67,10 +65,11 @@ std::optional<BootTime> Watchdog::step(BootTime now) {
 
 // Also returns true if a listing is incomplete, because an unreadable file may hold a deadline.
 static bool has_deadlines(const Deadlines& deadlines) {
-  return std::ranges::any_of(std::array{Kind::kLease, Kind::kPause}, [&deadlines](Kind kind) {
-    const Deadlines::Listing listing = deadlines.list(kind);
-    return !listing.is_complete || !listing.entries.empty();
-  });
+  return std::ranges::any_of(std::array{Deadlines::Kind::kLease, Deadlines::Kind::kPause},
+                             [&deadlines](Deadlines::Kind kind) {
+                               const Deadlines::Listing listing = deadlines.list(kind);
+                               return !listing.is_complete || !listing.entries.empty();
+                             });
 }
 
 Result<> ensure_watchdog(const Deadlines& deadlines) {
@@ -127,8 +126,8 @@ int watchdog_main(const std::string& dir) {
 }
 
 void ProcessLeaseWatchdog::recover() {
-  for (const auto& pause : deadlines_.list(Kind::kPause).entries)
-    if (deadlines_.thaw(pause.users, now())) deadlines_.erase(Kind::kPause, pause.key);
+  for (const auto& pause : deadlines_.list(Deadlines::Kind::kPause).entries)
+    if (deadlines_.thaw(pause.users, now())) deadlines_.erase(Deadlines::Kind::kPause, pause.key);
   if (!has_deadlines(deadlines_)) return;
   if (auto started = start_(deadlines_); !started)
     log::error("failed to start the volume watchdog", {{"error", started.error().message}});
@@ -137,7 +136,7 @@ void ProcessLeaseWatchdog::recover() {
 // Adds the key to expired_ if the stored lease has expired or cannot be read, so that its containers are
 // thawed later. Call it before the lease's file is replaced or erased.
 void ProcessLeaseWatchdog::note_expiry(const std::string& key) {
-  const auto stored = deadlines_.read(Kind::kLease, key);
+  const auto stored = deadlines_.read(Deadlines::Kind::kLease, key);
   const std::optional<Lease> lease = stored.value_or(std::nullopt);
   if (!stored || (lease && lease->deadline <= now())) expired_.insert(key);
 }
@@ -147,13 +146,13 @@ void ProcessLeaseWatchdog::note_expiry(const std::string& key) {
 void ProcessLeaseWatchdog::fence(Lease lease) {
   lease.deadline = now();
   expired_.insert(lease.key);
-  (void)deadlines_.write(Kind::kLease, lease);  // The caller already reports an error.
+  (void)deadlines_.write(Deadlines::Kind::kLease, lease);  // The caller already reports an error.
   for (const auto& user : lease.users) (void)deadlines_.freezer(user.cgroup).freeze();
 }
 
 Result<> ProcessLeaseWatchdog::arm(const Lease& lease) {
   note_expiry(lease.key);
-  TRYV(deadlines_.write(Kind::kLease, lease));
+  TRYV(deadlines_.write(Deadlines::Kind::kLease, lease));
   if (auto started = start_(deadlines_); !started) {
     fence(lease);
     return started;
@@ -165,14 +164,14 @@ Result<> ProcessLeaseWatchdog::arm(const Lease& lease) {
 
 void ProcessLeaseWatchdog::disarm(const std::string& key, const std::vector<VolumeUser>& users) {
   note_expiry(key);
-  deadlines_.erase(Kind::kLease, key);
+  deadlines_.erase(Deadlines::Kind::kLease, key);
   // After a failure, the watchdog still thaws the containers that it has frozen.
   if (expired_.erase(key) > 0) (void)deadlines_.thaw(users, now());
 }
 
 void ProcessLeaseWatchdog::kill(const std::string& key) {
   // If the lease cannot be read, its containers are unknown, so it remains for the watchdog to enforce.
-  const auto lease = deadlines_.read(Kind::kLease, key).value_or(std::nullopt);
+  const auto lease = deadlines_.read(Deadlines::Kind::kLease, key).value_or(std::nullopt);
   if (!lease) return;
   expired_.erase(key);
   for (const auto& user : lease->users) {
@@ -182,7 +181,7 @@ void ProcessLeaseWatchdog::kill(const std::string& key) {
   }
   // With cgroup v1, killed processes exit only when they are thawed. The lease is erased first, so that the
   // watchdog does not freeze them again.
-  deadlines_.erase(Kind::kLease, key);
+  deadlines_.erase(Deadlines::Kind::kLease, key);
   for (const auto& user : lease->users) deadlines_.freezer(user.cgroup).thaw();
 }
 

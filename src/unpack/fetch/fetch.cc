@@ -59,7 +59,7 @@ struct Curl {
 
 using Clock = std::chrono::steady_clock;
 
-struct HttpExchange {
+struct CurlExchange {
   FetchJob job;
   Curl curl;
   CURL* easy = nullptr;
@@ -106,7 +106,7 @@ struct HttpExchange {
 
 // Prepares save_file for the response body, and returns false if the transfer must be aborted. The file's
 // existing content is kept only if the response continues exactly at its end.
-bool HttpExchange::begin_body() {
+bool CurlExchange::begin_body() {
   body_started = true;
   if (!save || (status() != 200 && status() != 206)) return true;
   bool resumes = false;
@@ -127,7 +127,7 @@ bool HttpExchange::begin_body() {
 
 // Stores the next part of the response body in save_file, or in memory if there is no such file or the status
 // is neither 200 nor 206. Returns false if the transfer must be aborted.
-bool HttpExchange::on_body_data(std::string_view data) {
+bool CurlExchange::on_body_data(std::string_view data) {
   if (!body_started && !begin_body()) return false;
   const bool is_success = status() == 200 || status() == 206, to_file = save && is_success;
   if (!is_success) {
@@ -149,13 +149,13 @@ bool HttpExchange::on_body_data(std::string_view data) {
 }
 
 size_t on_body(char* data, size_t, size_t count, void* user) {
-  return static_cast<HttpExchange*>(user)->on_body_data({data, count}) ? count : CURL_WRITEFUNC_ERROR;
+  return static_cast<CurlExchange*>(user)->on_body_data({data, count}) ? count : CURL_WRITEFUNC_ERROR;
 }
 
 // libcurl calls this for each line of the response head. It stores the header under its lower-case name, and
 // joins repeated headers with commas. A result of 0 aborts the transfer.
 size_t on_header(char* data, size_t, size_t count, void* user) {
-  auto* exchange = static_cast<HttpExchange*>(user);
+  auto* exchange = static_cast<CurlExchange*>(user);
   const std::string_view line = trim({data, count});
   // A status line starts a new response, so the headers of an interim response are discarded.
   if (line.starts_with("HTTP/")) {
@@ -176,7 +176,7 @@ size_t on_header(char* data, size_t, size_t count, void* user) {
 
 // libcurl calls this for the next bytes of the file that is uploaded.
 size_t on_send(char* buffer, size_t, size_t capacity, void* user) {
-  auto* exchange = static_cast<HttpExchange*>(user);
+  auto* exchange = static_cast<CurlExchange*>(user);
   if (exchange->compressor) {
     const auto compressed = exchange->compressor->read(buffer, capacity);
     if (compressed) return *compressed;
@@ -189,21 +189,21 @@ size_t on_send(char* buffer, size_t, size_t capacity, void* user) {
 
 // libcurl calls this to send the body again. A compressed stream can restart only from its beginning.
 int on_seek(void* user, curl_off_t offset, int whence) {
-  auto* exchange = static_cast<HttpExchange*>(user);
+  auto* exchange = static_cast<CurlExchange*>(user);
   if (exchange->compressor)
     return offset == 0 && whence == SEEK_SET && exchange->compressor->open() ? CURL_SEEKFUNC_OK
                                                                              : CURL_SEEKFUNC_FAIL;
   return ::lseek(exchange->send.get(), offset, whence) < 0 ? CURL_SEEKFUNC_FAIL : CURL_SEEKFUNC_OK;
 }
 
-bool HttpExchange::all_sent(int64_t sent) const {
+bool CurlExchange::all_sent(int64_t sent) const {
   if (compressor) return compressor->at_end() && sent >= compressor->compressed_bytes();
   return sent >= (send ? send_size : static_cast<int64_t>(job.body.size()));
 }
 
 // Returns false if the transfer has stalled. After the request is complete, the server gets the job's own
 // timeout to start its response.
-bool HttpExchange::check_stall(int64_t received, int64_t sent) {
+bool CurlExchange::check_stall(int64_t received, int64_t sent) {
   const auto now = Clock::now();
   if (const int64_t bytes = received + sent + header_bytes; bytes != transferred_bytes) {
     transferred_bytes = bytes;
@@ -219,7 +219,7 @@ bool HttpExchange::check_stall(int64_t received, int64_t sent) {
 // libcurl calls this at least once a second, even when no data is transferred.
 // A nonzero result aborts the transfer.
 int on_progress(void* user, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
-  auto* exchange = static_cast<HttpExchange*>(user);
+  auto* exchange = static_cast<CurlExchange*>(user);
   if (!exchange->check_stall(received, sent)) return 1;
   // Only uploads report their progress here. on_body_data() reports that of downloads.
   if (!exchange->send || sent == 0) return 0;
@@ -232,7 +232,7 @@ struct Blob : curl_blob {
 };
 
 // Sets the TLS options for the server and the proxy. Certificates are passed in memory, as PEM text.
-void set_tls(const HttpExchange& exchange, const Certificates& certificates) {
+void set_tls(const CurlExchange& exchange, const Certificates& certificates) {
   const auto set = [&](CURLoption option, auto value) {
     exchange.curl.easy_setopt(exchange.easy, option, value);
   };
@@ -255,7 +255,7 @@ void set_tls(const HttpExchange& exchange, const Certificates& certificates) {
   set_pem(CURLOPT_SSLKEY_BLOB, certificates.client_key);
 }
 
-long curl_info(const HttpExchange& exchange, CURLINFO info) {
+long curl_info(const CurlExchange& exchange, CURLINFO info) {
   long value = 0;
   exchange.curl.easy_getinfo(exchange.easy, info, &value);
   return value;
@@ -274,7 +274,7 @@ std::string certificate_problem(const std::string& detail, long verify_result, c
 // Records a failed transfer with its kind and with the message of Go's HTTP client, which Docker's users
 // know. `peer` is the proxy if there is one, and otherwise the server. It records nothing if the connection
 // broke after the server had redirected or rejected an upload.
-void record_curl_error(HttpExchange& exchange, CURLcode code, const char* detail, const HostPort& peer) {
+void record_curl_error(CurlExchange& exchange, CURLcode code, const char* detail, const HostPort& peer) {
   const std::string text = *detail ? detail : exchange.curl.easy_strerror(code);
   const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";
   const long tunnel_status = curl_info(exchange, CURLINFO_HTTP_CONNECTCODE);
@@ -339,7 +339,7 @@ void record_curl_error(HttpExchange& exchange, CURLcode code, const char* detail
 }
 
 // Opens the files of the response and request bodies. A resumed download first hashes the part that it has.
-Result<> open_files(HttpExchange& exchange) {
+Result<> open_files(CurlExchange& exchange) {
   if (!exchange.job.save_file.empty()) {
     exchange.save = Fd(::open(exchange.job.save_file.c_str(),
                               O_RDWR | O_CREAT | O_CLOEXEC | (exchange.job.resume ? 0 : O_TRUNC), 0600));
@@ -367,7 +367,7 @@ Result<> open_files(HttpExchange& exchange) {
 }
 
 // Sets all libcurl options except those for TLS. `headers` receives a list that the caller must free.
-void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
+void set_request_options(CurlExchange& exchange, curl_slist*& headers) {
   const auto set = [&](CURLoption option, auto value) {
     exchange.curl.easy_setopt(exchange.easy, option, value);
   };
@@ -419,7 +419,7 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
 
 // libcurl calls this for the next bytes of a mail.
 size_t on_mail_data(char* buffer, size_t, size_t capacity, void* user) {
-  std::string& rest = static_cast<HttpExchange*>(user)->job.body;
+  std::string& rest = static_cast<CurlExchange*>(user)->job.body;
   const size_t count = rest.copy(buffer, capacity);
   rest.erase(0, count);
   return count;
@@ -427,7 +427,7 @@ size_t on_mail_data(char* buffer, size_t, size_t capacity, void* user) {
 
 // Turns the request into a mail. A password needs TLS with a valid certificate. Without one, the mail is
 // encrypted if the server offers that, as between mail servers. The caller must free `recipients`.
-void set_mail_options(HttpExchange& exchange, curl_slist*& recipients) {
+void set_mail_options(CurlExchange& exchange, curl_slist*& recipients) {
   const auto set = [&](CURLoption option, auto value) {
     exchange.curl.easy_setopt(exchange.easy, option, value);
   };
@@ -450,7 +450,7 @@ void set_mail_options(HttpExchange& exchange, curl_slist*& recipients) {
 // Reads a FetchJob from standard input and performs it. The last line on standard output is a FetchLine with
 // the response, or with the error of a failed transfer.
 Result<> fetch() {
-  HttpExchange exchange;
+  CurlExchange exchange;
   TRY(const std::string text, read_all(0, kMaxJobBytes));
   TRY(exchange.job, decode_json<FetchJob>(text));
   for (const auto& [name, value] : exchange.job.headers)
