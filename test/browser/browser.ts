@@ -13,7 +13,7 @@ const hookLimits = { timeout: 120_000 };
 let browser: Promise<Browser> | undefined;
 
 export function launch(): Promise<Browser> {
-  const executablePath = process.env['PANAL_CHROMIUM'] ?? execFileSync('sh', ['-c', 'command -v chromium || command -v google-chrome'], { encoding: 'utf8' }).trim();
+  const executablePath = process.env['PANAL_CHROMIUM'] ?? execFileSync('sh', ['-c', 'command -v chromium-headless-shell || command -v chromium || command -v google-chrome'], { encoding: 'utf8' }).trim();
   const args = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
   return chromium.launch({ executablePath, args });
 }
