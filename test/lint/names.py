@@ -31,6 +31,7 @@ REGISTRIES = [h.split() for h in (
     "sum golang org", "goproxy io", "goproxy cn", "rubygems org", "maven org", "repo maven apache org",
     "packagist org", "nuget org", "cpan org", "center conan io", "conan io",
 )]
+_TOP_LEVEL_DOMAINS = {labels[-1] for labels in REGISTRIES}
 
 # Files that may name one, each with its reason beside it.
 ALLOWED_FILES = set()
@@ -45,6 +46,8 @@ FREE_FOLDERS = ("docs/", "test/", "ui/")  # may hold any Unicode: the web UI has
 def registry_of(host):
     """The name on the list that `host` falls under, or None."""
     labels = host.lower().split(".")
+    if labels[-1] not in _TOP_LEVEL_DOMAINS:
+        return None
     for listed in REGISTRIES:
         tail = labels[-len(listed):]
         if len(tail) == len(listed) and all(want in ("*", have) for want, have in zip(listed, tail)):
