@@ -61,6 +61,10 @@ def prepare(setup):
     libc.sethostname(setup["hostname"].encode(), len(setup["hostname"]))
     with open("/proc/sys/net/ipv4/ip_forward", "w") as file:
         file.write("0")
+    # Every read of a container's /proc/net/tcp would otherwise scan the machine's whole table of connections.
+    if os.path.exists(child_table := "/proc/sys/net/ipv4/tcp_child_ehash_entries"):
+        with open(child_table, "w") as file:
+            file.write("16384")
     if not setup["wired"]:
         ip(("", "link set lo up\n"))
         return
