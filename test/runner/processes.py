@@ -15,6 +15,7 @@ from schedule import Schedule
 LOGS = ROOT / "build/log"
 STOP_SECONDS = 30
 IDLE_SAMPLE_SECONDS = 2
+SAMPLE_WEIGHT = 0.08  # The average of the run queue covers about three seconds.
 # The kernel shares the CPUs equally between the jobs and all their test hosts, which would starve a build that other jobs wait for.
 RAISE_PRIORITY = "[ ! -w /proc/self/autogroup ] || echo -5 > /proc/self/autogroup || true"
 
@@ -93,13 +94,25 @@ class IdleMeter:
         return (self.idle_seconds - idle_seconds) / (self.sampled - sampled)
 
 
+class RunQueueMeter:
+    """The kernel's own load average is too slow, and counts threads that wait for a disk."""
+
+    def __init__(self) -> None:
+        self.average = 0.0
+
+    def runnable_threads(self) -> float:
+        others = int(Path("/proc/loadavg").read_text(encoding="ascii").split()[3].partition("/")[0]) - 1
+        self.average += (others - self.average) * SAMPLE_WEIGHT
+        return self.average
+
+
 def execute(schedule: Schedule, limit_seconds: float, show_progress: Callable[[Schedule], None]) -> Generator[tuple[Job, Result], None, None]:
     """Yields every job once: when it has ended, or when a job that it needs has failed."""
     processes: list[Process] = []
-    meter = IdleMeter()
+    meter, run_queue = IdleMeter(), RunQueueMeter()
     try:
         while schedule.waiting or processes:
-            if job := schedule.start_next(meter.idle_cores()):
+            if job := schedule.start_next(meter.idle_cores(), run_queue.runnable_threads()):
                 processes.append(Process(job))
             show_progress(schedule)
             time.sleep(0.2)

@@ -41,6 +41,12 @@ class ScheduleTest(unittest.TestCase):
         self.assertEqual(started(schedule), ["build", "waits", "busy"])
         self.assertEqual(schedule.start_next(idle_cores=1), Job("t", "short", ""))
 
+    def test_a_long_run_queue_holds_back_all_but_builds(self) -> None:
+        jobs = [*(Job("t", f"waits-{number}", "") for number in range(6)), Job("t", "build", "", lock="build")]
+        schedule = Schedule(jobs, {job.name: Cost(1, 100) for job in jobs[:-1]}, cores=2)
+        self.assertEqual([job.part for job in iter(lambda: schedule.start_next(runnable_threads=7), None)][3:], ["waits-3", "build"])
+        self.assertEqual(started(schedule), ["waits-4", "waits-5"])
+
     def test_the_build_that_most_work_waits_for_runs_first_and_alone(self) -> None:
         first, second = Job("t", "first", "", lock="build"), Job("t", "second", "", lock="build")
         schedule = Schedule([second, Job("t", "a", "", (first,)), Job("t", "b", "", (first,))], {}, cores=2)
