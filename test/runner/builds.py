@@ -22,7 +22,8 @@ def download(name: str, command: str) -> Job:
 
 CLIENTS = download("clients", "test/clients; test/e2e/recovery/fetch; bench/peer")
 FIREWALLS = download("firewalls", "test/firewalls")
-ROOTS = download("roots", "test/roots busybox debian-11 debian-13 debian-unstable desktop docker openrc package")
+ROOTS = download("roots", "test/roots busybox debian-13 desktop docker package")
+RELEASE_ROOTS = download("release-roots", "test/roots debian-11 debian-unstable openrc")
 TRAEFIK = download("traefik", "test/traefik/fetch 3")
 
 

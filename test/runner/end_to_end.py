@@ -5,7 +5,7 @@ import shlex
 import subprocess
 import sys
 
-from builds import CLIENTS, FIREWALLS, ROOTS, SANITIZED_PROGRAMS, Builds, Level
+from builds import CLIENTS, FIREWALLS, RELEASE_ROOTS, ROOTS, SANITIZED_PROGRAMS, Builds, Level
 from jobs import ROOT, Job, Result
 from records import lines_of
 
@@ -72,6 +72,8 @@ class EndToEnd:
             runner = f'PANAL_BIN="$PWD/{SANITIZED_PROGRAMS}" test/e2e/run -v --strict --exact'
         if part.startswith(("install.", "migration.")):
             needs += [ROOTS, self.builds.archive()]
+            if self.builds.level is Level.RELEASE:
+                needs.append(RELEASE_ROOTS)
         if part.startswith("networking.test_firewall_programs"):
             needs.append(FIREWALLS)
         return Job(suite, part, f"{runner} {shlex.join(tests)}", tuple(needs), tests=len(tests), retry=functools.partial(retry_command, runner))

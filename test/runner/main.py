@@ -58,6 +58,7 @@ def parse_options() -> argparse.Namespace:
 
 def set_default_environment(level: Level) -> None:
     defaults = {"PANAL_E2E_SLOW": "2", "PANAL_E2E_CLIENTS": "fast", "PANAL_E2E_SCALE": "1" if level is Level.RELEASE else "0.06",
+                "PANAL_MIGRATION_HOSTS": "2" if level is Level.RELEASE else "1",
                 "SUITE_MINUTES": "240" if level is Level.RELEASE else "45",
                 "UBSAN_OPTIONS": "print_stacktrace=1", "ASAN_SYMBOLIZER_PATH": "/usr/bin/llvm-symbolizer-19"}
     for name, value in defaults.items():

@@ -74,8 +74,8 @@ class Suites:
         return self.simulators("sim", "build/bin/sim --keep-going", self.builds.plain("sim"), self.seed, *totals)
 
     def sanitized_sim(self) -> list[Job]:
-        seeds = 24 if self.level is Level.RELEASE else int(os.environ.get("SIM_SEEDS", 24))
-        return self.simulators("sanitized-sim", "build-asan/bin/sim", self.builds.sanitized("sim"), self.seed, seeds // 6, seeds // 2, seeds)
+        seeds = 24 if self.level is Level.RELEASE else int(os.environ.get("SIM_SEEDS", 12))
+        return self.simulators("sanitized-sim", "build-asan/bin/sim", self.builds.sanitized("sim"), self.seed, seeds // 4, seeds // 2, seeds)
 
     def fuzz(self) -> list[Job]:
         if self.level is Level.QUICK:

@@ -8,7 +8,12 @@ import time
 
 from recovery.base import RecoveryCase, sandboxed_pids
 
-STRIDE = 1 if float(os.environ.get("PANAL_E2E_SCALE", "1")) >= 1 else 8
+IS_FULL_SIZE = float(os.environ.get("PANAL_E2E_SCALE", "1")) >= 1
+
+
+def steps_for(offset):
+    """The short form kills each party during one run, which differs between the parties."""
+    return itertools.count() if IS_FULL_SIZE else [offset]
 
 
 class InterruptionTest(RecoveryCase):
@@ -73,7 +78,7 @@ class InterruptionTest(RecoveryCase):
     def test_a_backup_and_its_expiry(self):
         self.set_up_data()
         for offset, party in enumerate(("restic", "node", "leader")):
-            for step in itertools.count(offset % STRIDE, STRIDE):
+            for step in steps_for(offset):
                 self.write(f"{party}{step}")
                 request = self.cluster.host(1).api("POST", "/panal/backups/run").expect().json
                 was_interrupted = self.interrupt(step, party, lambda: self.is_idle(request))
@@ -95,7 +100,7 @@ class InterruptionTest(RecoveryCase):
         def is_restored():
             return all(entry["Step"] == "done" for entry in self.status(3)["Restore"]["Items"])
         for offset, party in enumerate(("restic", "node", "leader")):
-            for step in itertools.count(offset % STRIDE, STRIDE):
+            for step in steps_for(offset):
                 for node in (2, 3):
                     self.panal("swarm", "leave", "--force", node=node)
                     self.wait(lambda: not cluster.host(node).containers(), "the tasks are gone")
