@@ -93,7 +93,8 @@ void use_optional(std::optional<T>& a, const std::optional<T>& b) {
   use_value(a, a, a);
   if (a && b.has_value()) a = *b;
   a = b.value_or(T());
-  a = std::optional<T>(std::move(*a));
+  a = std::optional<T>(T());
+  *a = std::move(a.value());
   a = std::nullopt;
   a.reset();
 }

@@ -18,7 +18,6 @@ namespace {
 
 using raft::Entry;
 using raft::EntryType;
-using raft::Index;
 
 struct TempDirectory {
   std::string path;
@@ -37,25 +36,25 @@ struct TempDirectory {
 };
 
 using test::ManualLoop;
-struct Store {
+struct StoredFiles {
   TempDirectory& dir;
   ManualLoop loop;
   std::unique_ptr<raft::Disk> disk;
-  explicit Store(TempDirectory& f) : dir(f), disk(open_raft_files(loop, f.path)) {}
+  explicit StoredFiles(TempDirectory& f) : dir(f), disk(open_raft_files(loop, f.path)) {}
   raft::PersistentState load() {
     auto p = disk->load();
     REQUIRE_MESSAGE(p.has_value(), p.error().message);
     return *p;
   }
   size_t acknowledged = 0;
-  void append(Index from, std::vector<std::string> commands, raft::Term term = 1) {
+  void append(raft::Index from, std::vector<std::string> commands, raft::Term term = 1) {
     std::vector<Entry> entries;
     entries.reserve(commands.size());
     for (auto& w : commands) entries.push_back({term, EntryType::kCommand, w});
     disk->append(from, entries, raft::Disk::WriteMode::kAsync,
                  [this](Result<> r) { acknowledged += r.has_value(); });
   }
-  void write(Index from, std::vector<std::string> commands, raft::Term term = 1) {
+  void write(raft::Index from, std::vector<std::string> commands, raft::Term term = 1) {
     append(from, std::move(commands), term);
     loop.run();
   }
@@ -71,13 +70,15 @@ std::string state_of(const raft::Snapshot& snapshot) {
   for (size_t i = 0; i < snapshot.file->chunk_count(); ++i) out += snapshot.file->read(i).value_or("damaged");
   return out;
 }
-raft::Snapshot snapshot_at(Index index) { return {index, 1, {{1, "a", raft::Role::kVoter}}, 1, "state"}; }
+raft::Snapshot snapshot_at(raft::Index index) {
+  return {index, 1, {{1, "a", raft::Role::kVoter}}, 1, "state"};
+}
 
 }  // namespace
 
 TEST_CASE("an empty directory is an empty log") {
   TempDirectory f;
-  Store s(f);
+  StoredFiles s(f);
   const auto p = s.load();
   CHECK(p.term == 0);
   CHECK(p.vote == 0);
@@ -88,7 +89,7 @@ TEST_CASE("an empty directory is an empty log") {
 TEST_CASE("acknowledged writes survive reopening, and appending continues") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     REQUIRE(s.disk->save_vote(3, 2).has_value());
     s.write(1, {"a", "b"});
@@ -96,7 +97,7 @@ TEST_CASE("acknowledged writes survive reopening, and appending continues") {
     CHECK(s.acknowledged == 2);
   }
   {
-    Store s(f);
+    StoredFiles s(f);
     const auto p = s.load();
     CHECK(p.term == 3);
     CHECK(p.vote == 2);
@@ -104,7 +105,7 @@ TEST_CASE("acknowledged writes survive reopening, and appending continues") {
     CHECK(p.entries[2].term == 3);
     s.write(4, {"d"});
   }
-  Store s(f);
+  StoredFiles s(f);
   CHECK(text(s.load()) == "1: a b c d");
 }
 
@@ -113,12 +114,12 @@ TEST_CASE("entries of any content and type are read back") {
   std::string bytes(1000, '\0');
   for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * 7);
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.disk->append(1, {{1, EntryType::kChange, bytes}, {2, EntryType::kBarrier, ""}},
                    raft::Disk::WriteMode::kSync, [](Result<> r) { CHECK(r.has_value()); });
   }
-  Store s(f);
+  StoredFiles s(f);
   const auto p = s.load();
   REQUIRE(p.entries.size() == 2);
   CHECK(p.entries[0] == Entry{1, EntryType::kChange, bytes});
@@ -128,24 +129,24 @@ TEST_CASE("entries of any content and type are read back") {
 TEST_CASE("appending at a lower index truncates the log, also after reopening") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.write(1, {"a", "b", "c", "d"});
     s.write(3, {"x"}, 2);
     s.write(4, {"y"}, 2);
   }
   {
-    Store s(f);
+    StoredFiles s(f);
     CHECK(text(s.load()) == "1: a b x y");
     s.write(2, {"z"}, 3);
   }
-  Store s(f);
+  StoredFiles s(f);
   CHECK(text(s.load()) == "1: a z");
 }
 
 TEST_CASE("a write in flight is not acknowledged after the log is closed") {
   TempDirectory f;
-  Store s(f);
+  StoredFiles s(f);
   s.load();
   s.append(1, {"a"});
   s.disk.reset();
@@ -155,7 +156,7 @@ TEST_CASE("a write in flight is not acknowledged after the log is closed") {
 
 TEST_CASE("an append without entries is acknowledged after what came before it") {
   TempDirectory f;
-  Store s(f);
+  StoredFiles s(f);
   s.load();
   s.append(1, {"a"});
   s.append(2, {});
@@ -171,7 +172,7 @@ TEST_CASE("a tail torn at any byte is discarded, and the log continues") {
   TempDirectory intact;
   size_t first = 0;
   {
-    Store s(intact);
+    StoredFiles s(intact);
     s.load();
     s.write(1, {"first"});
     first = read_file(intact.segments()[0])->size();
@@ -182,12 +183,12 @@ TEST_CASE("a tail torn at any byte is discarded, and the log continues") {
     TempDirectory f;
     REQUIRE(write_file(f.path + "/log-0000000000000001", data.substr(0, cut)).has_value());
     {
-      Store s(f);
+      StoredFiles s(f);
       const auto p = s.load();
       CHECK(p.entries.size() == (cut >= first ? 1 : 0));
       s.write(p.log_start + p.entries.size(), {"next"});
     }
-    Store s(f);
+    StoredFiles s(f);
     const auto p = s.load();
     REQUIRE(!p.entries.empty());
     CHECK(p.entries.back().data == "next");
@@ -197,7 +198,7 @@ TEST_CASE("a tail torn at any byte is discarded, and the log continues") {
 TEST_CASE("a flipped byte in the tail of the last segment is a torn tail") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.write(1, {"a"});
     s.write(2, {"b"});
@@ -205,14 +206,14 @@ TEST_CASE("a flipped byte in the tail of the last segment is a torn tail") {
   std::string data = *read_file(f.segments()[0]);
   data.back() = static_cast<char>(data.back() ^ 1);
   REQUIRE(write_file(f.segments()[0], data).has_value());
-  Store s(f);
+  StoredFiles s(f);
   CHECK(text(s.load()) == "1: a");
 }
 
 TEST_CASE("corruption in the middle of the log is an error") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.write(1, {"a", "b", "c"});
     REQUIRE(s.disk->save_snapshot(snapshot_at(2), false).has_value());
@@ -222,28 +223,28 @@ TEST_CASE("corruption in the middle of the log is an error") {
   std::string data = *read_file(f.segments()[0]);
   data[data.size() / 2] = static_cast<char>(data[data.size() / 2] ^ 1);
   REQUIRE(write_file(f.segments()[0], data).has_value());
-  Store s(f);
+  StoredFiles s(f);
   CHECK(!s.disk->load().has_value());
 }
 
 TEST_CASE("corruption before valid records of the last segment is not treated as a torn tail") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
-    for (Index i = 1; i <= 20; ++i) s.write(i, {"acknowledged"});
+    for (raft::Index i = 1; i <= 20; ++i) s.write(i, {"acknowledged"});
   }
   std::string data = *read_file(f.segments()[0]);
   data[12] = static_cast<char>(data[12] ^ 1);
   REQUIRE(write_file(f.segments()[0], data).has_value());
-  Store s(f);
+  StoredFiles s(f);
   CHECK(!s.disk->load().has_value());
 }
 
 TEST_CASE("a new segment with each snapshot; dropping the prefix deletes whole segments only") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.write(1, {"a", "b", "c"});
     REQUIRE(s.disk->save_snapshot(snapshot_at(3), false).has_value());
@@ -257,7 +258,7 @@ TEST_CASE("a new segment with each snapshot; dropping the prefix deletes whole s
     s.loop.run();
     CHECK(f.segments().size() == 2);
   }
-  Store s(f);
+  StoredFiles s(f);
   const auto p = s.load();
   CHECK(text(p) == "4: d e f");
   REQUIRE(p.snapshot.has_value());
@@ -268,7 +269,7 @@ TEST_CASE("a new segment with each snapshot; dropping the prefix deletes whole s
 TEST_CASE("truncation into an older segment survives reopening and dropping") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.write(1, {"a", "b", "c", "d"});
     REQUIRE(s.disk->save_snapshot(snapshot_at(2), false).has_value());
@@ -278,12 +279,12 @@ TEST_CASE("truncation into an older segment survives reopening and dropping") {
     s.write(4, {"y"}, 2);
   }
   {
-    Store s(f);
+    StoredFiles s(f);
     CHECK(text(s.load()) == "1: a b x y");
     s.disk->drop_prefix(3);
     s.write(5, {"z"}, 2);
   }
-  Store s(f);
+  StoredFiles s(f);
   const auto p = s.load();
   REQUIRE(p.entries.size() >= 2);
   CHECK(p.log_start + p.entries.size() == 6);
@@ -294,7 +295,7 @@ TEST_CASE("truncation into an older segment survives reopening and dropping") {
 TEST_CASE("an install empties the log, even with a write in flight") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.write(1, {"a", "b"});
     s.append(3, {"late"});
@@ -304,7 +305,7 @@ TEST_CASE("an install empties the log, even with a write in flight") {
     s.loop.run();
     CHECK(s.acknowledged == 2);  // The first write and the one after the install.
   }
-  Store s(f);
+  StoredFiles s(f);
   const auto p = s.load();
   CHECK(text(p) == "51: new");
   CHECK(p.snapshot->index == 50);
@@ -313,23 +314,23 @@ TEST_CASE("an install empties the log, even with a write in flight") {
 TEST_CASE("an install without anything after it leaves a log that starts behind the snapshot") {
   TempDirectory f;
   {
-    Store s(f);
+    StoredFiles s(f);
     s.load();
     s.write(1, {"a"});
     REQUIRE(s.disk->save_snapshot(snapshot_at(9), true).has_value());
   }
-  Store s(f);
+  StoredFiles s(f);
   CHECK(text(s.load()) == "10:");
 }
 
 TEST_CASE("appends are acknowledged in order and none before it is written") {
   TempDirectory f;
-  Store s(f);
+  StoredFiles s(f);
   s.load();
   std::vector<int> order;
   for (int i = 0; i < 5; ++i)
-    s.disk->append(static_cast<Index>(i) + 1, {{1, EntryType::kCommand, "x"}}, raft::Disk::WriteMode::kAsync,
-                   [&order, i](Result<>) { order.push_back(i); });
+    s.disk->append(static_cast<raft::Index>(i) + 1, {{1, EntryType::kCommand, "x"}},
+                   raft::Disk::WriteMode::kAsync, [&order, i](Result<>) { order.push_back(i); });
   CHECK(order.empty());
   s.loop.run();
   CHECK(order == std::vector<int>{0, 1, 2, 3, 4});
@@ -339,18 +340,18 @@ TEST_CASE("a damaged vote or snapshot is an error") {
   {
     TempDirectory f;
     REQUIRE(write_file(f.path + "/vote", "garbage").has_value());
-    CHECK(!Store(f).disk->load().has_value());
+    CHECK(!StoredFiles(f).disk->load().has_value());
   }
   TempDirectory f;
   REQUIRE(write_file(f.path + "/snapshot", "garbage").has_value());
-  CHECK(!Store(f).disk->load().has_value());
+  CHECK(!StoredFiles(f).disk->load().has_value());
 }
 
 TEST_CASE("a single-record snapshot of 0.3.0 is read and can be replaced") {
   TempDirectory f;
   REQUIRE(write_file(f.path + "/snapshot", encode_record(raft::encode_snapshot(snapshot_at(7)))).has_value());
   {
-    Store s(f);
+    StoredFiles s(f);
     const auto p = s.load();
     REQUIRE(p.snapshot.has_value());
     CHECK(p.snapshot->index == 7);
@@ -360,13 +361,13 @@ TEST_CASE("a single-record snapshot of 0.3.0 is read and can be replaced") {
     REQUIRE(s.disk->save_snapshot(snapshot_at(8), false).has_value());
     CHECK(state_of(*p.snapshot) == "state");  // A download in progress can continue.
   }
-  Store s(f);
+  StoredFiles s(f);
   CHECK(s.load().snapshot->index == 8);
 }
 
 TEST_CASE("a snapshot written in chunks is saved atomically") {
   TempDirectory f;
-  Store s(f);
+  StoredFiles s(f);
   s.load();
   auto metadata = snapshot_at(5);
   {
@@ -379,20 +380,20 @@ TEST_CASE("a snapshot written in chunks is saved atomically") {
   CHECK(!std::filesystem::exists(f.path + "/snapshot"));
   REQUIRE(s.disk->save_snapshot(metadata, false).has_value());
   CHECK(std::distance(std::filesystem::directory_iterator(f.path), {}) == 1);
-  Store again(f);
+  StoredFiles again(f);
   const auto p = again.load();
   REQUIRE(p.snapshot.has_value());
   CHECK(p.snapshot->file->chunk_count() == 3);
   CHECK(state_of(*p.snapshot) == "ab");
   std::string data = *read_file(f.path + "/snapshot");
   REQUIRE(write_file(f.path + "/snapshot", data.substr(0, data.size() - 14)).has_value());
-  CHECK(!Store(f).disk->load().has_value());
+  CHECK(!StoredFiles(f).disk->load().has_value());
 }
 
 TEST_CASE("only the owner may read the directory") {
   TempDirectory f;
   f.path += "/deeper";
-  Store s(f);
+  StoredFiles s(f);
   s.load();
   REQUIRE(s.disk->save_vote(1, 1).has_value());
   s.write(1, {"secret"});
@@ -408,9 +409,9 @@ TEST_CASE("only the owner may read the directory") {
 TEST_CASE("segments rotate under continuous load without losing entries") {
   TempDirectory f;
   std::string last;
-  Index next = 1;
+  raft::Index next = 1;
   {
-    Store s(f);
+    StoredFiles s(f);
     (void)s.load();
     const auto add = [&] {
       last = std::to_string(next) + std::string(8 << 20, 'x');
@@ -425,7 +426,7 @@ TEST_CASE("segments rotate under continuous load without losing entries") {
     CHECK(s.acknowledged == next - 1);
   }
   CHECK(f.segments().size() > 1);
-  Store s(f);
+  StoredFiles s(f);
   const auto p = s.load();
   CHECK(p.log_start == 1);
   REQUIRE(p.entries.size() == next - 1);
