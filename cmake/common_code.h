@@ -91,7 +91,8 @@ void use_tree(Tree& a, const Tree& b, typename Tree::key_type key) {
 template <class T>
 void use_optional(std::optional<T>& a, const std::optional<T>& b) {
   use_value(a, a, a);
-  if (a && b.has_value()) a = *b;
+  const T value = a && b.has_value() ? *b : T();
+  a = value;
   a = b.value_or(T());
   a = std::optional<T>(T());
   *a = std::move(a.value());
