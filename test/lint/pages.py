@@ -18,7 +18,7 @@ _LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)")
 _EXTERNAL = re.compile(r"[a-z]+:")
 _HEADING = re.compile(r"#{1,6} +(.*)")
 _CODE = re.compile(r"`([^`\n]+)`")
-_PATH = re.compile(r"(?:src|test|docs|scripts|bench|packaging|examples|debian|ui)/[\w./+-]*\w")
+_PATH = re.compile(r"(?:src|test|docs|scripts|bench|cmake|packaging|examples|debian|ui)/[\w./+-]*\w")
 _SOURCE = re.compile(r"(?:\w+/)*\w+\.(?:cc|h|c|proto)")  # relative to a directory that the same line names
 _PLACEHOLDER = re.compile(r"[A-Z]{3}|\*")  # test/fuzz/corpus/NAME/
 
