@@ -55,10 +55,11 @@ class LabTest(_Case):
     def test_killed(self):
         child, folder, init, state = self.started()
         self.assertNotEqual(self.processes(), "")
-        child.kill()
-        child.wait()
-        until(lambda: not os.path.isdir(f"/proc/{init}"), "the kernel ends the host with its owner")
-        self.assertTrue(os.path.exists(folder))
+        with lab.base_lock():
+            child.kill()
+            child.wait()
+            until(lambda: not os.path.isdir(f"/proc/{init}"), "the kernel ends the host with its owner")
+            self.assertTrue(os.path.exists(folder))
         lab.sweep()
         self.assertNothingOf(folder, init, state)
 
