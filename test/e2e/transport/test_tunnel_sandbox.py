@@ -97,7 +97,7 @@ class TunnelRepairTest(SandboxCase):
         self.cluster.docker("service", "create", "--detach", "--name", "db", "--mode", "global", "--network", "secure", "hostname").check()
         self.addCleanup(self.cluster.docker, "service", "rm", "db")
         self.cluster.wait_tasks("db", 2)
-        tasks = {number: self.cluster.host(number).inspect(self.cluster.docker("ps", "-qf", "name=db", node=number).line) for number in (1, 2)}
+        tasks = {number: self.cluster.host(number).inspect(self.cluster.docker("ps", "-qf", "label=com.docker.swarm.service.name=db", node=number).line) for number in (1, 2)}
 
         def connects():
             with net.make_socket(self.worker, netns=f"/proc/{tasks[2]['State']['Pid']}/ns/net") as sock:
