@@ -8,7 +8,8 @@ namespace panal::acme {
 static constexpr int kMaxNonceAttempts = 20;
 static constexpr int64_t kMaxResponseBytes = 64 << 10;
 static constexpr std::chrono::seconds kResponseTimeout = 30s;
-static constexpr int kStatusOk = 200, kStatusConflict = 409, kStatusTooManyRequests = 429;
+static constexpr int kStatusOk = 200, kStatusNotFound = 404, kStatusConflict = 409,
+                     kStatusTooManyRequests = 429;
 static constexpr ErrorReason kConflictResponse{"ACME conflict"};
 
 // The members are sorted, as the thumbprint requires.
@@ -59,6 +60,7 @@ static std::unexpected<Error> error_of(const HttpResponse& response) {
     return fail(Code::kUnavailable, kTransient, std::move(message));
   if (problem.type == "accountDoesNotExist")
     return fail(Code::kNotFound, kUnknownAccount, std::move(message));
+  if (response.status == kStatusNotFound) return fail(Code::kForbidden, kUnknownResource, std::move(message));
   if (response.status == kStatusConflict)
     return fail(Code::kForbidden, kConflictResponse, std::move(message));
   return fail(Code::kForbidden, std::move(message));

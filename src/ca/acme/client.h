@@ -16,6 +16,8 @@ inline constexpr ErrorReason kTransient{"transient ACME error"};
 inline constexpr ErrorReason kRateLimited{"ACME rate limit"};
 // The CA does not know the account's URL, so the key must be registered again.
 inline constexpr ErrorReason kUnknownAccount{"unknown ACME account"};
+// The CA does not know the URL. A CA that reads from replicas may know a new one moments later.
+inline constexpr ErrorReason kUnknownResource{"unknown ACME resource"};
 
 // Returns the JWK thumbprint of an account key (RFC 7638), which is part of every challenge response.
 Result<std::string> account_thumbprint(WebCrypto& crypto, const std::string& key);

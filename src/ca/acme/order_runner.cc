@@ -13,6 +13,8 @@ static constexpr Duration kMinPollInterval = 1s, kMaxPollInterval = 10s;
 // An order that the CA keeps waiting for longer gives way to the other hosts, and resumes after the backoff.
 static constexpr Duration kMaxPollTime = 3min;
 static constexpr int kMaxTransientRetries = 2;
+// After this many, the CA has lost the order.
+static constexpr int kMaxUnknownResourceRetries = 15;
 static constexpr Duration kTransientRetryDelay = 2s;
 static constexpr Duration kProxyStartTimeout = 30s, kProxyAnswerTimeout = 1min;
 static constexpr Duration kProxySettleTime = 2s;  // A proxy reloads at most once a second.
@@ -80,14 +82,19 @@ Task<Result<>> OrderRunner::pause(Duration duration) {
 
 Task<Result<>> OrderRunner::run() {
   Duration waited{}, interval = kMinPollInterval;
-  for (int retries = 0;;) {
+  for (int retries = 0, unknown_retries = 0;;) {
     const auto progress = co_await step();
     if (progress == Progress::kDone) co_return Result<>{};
     if (progress == Progress::kAdvanced) continue;
     if (!progress) {
+      const Error& error = progress.error();
       // A Retry-After is left to the caller, which stores it.
-      if (!progress.error().is(kTransient) || client_.retry_after() || ++retries > kMaxTransientRetries)
-        co_return fail(progress.error());
+      const bool is_transient =
+          error.is(kTransient) && !client_.retry_after() && ++retries <= kMaxTransientRetries;
+      // Without a URL, each retry would create another order.
+      const bool may_lag = error.is(kUnknownResource) && !current_order().value_or(AcmeOrder{}).url.empty() &&
+                           ++unknown_retries <= kMaxUnknownResourceRetries;
+      if (!is_transient && !may_lag) co_return fail(error);
       CO_TRYV(co_await pause(kTransientRetryDelay));
       continue;
     }
@@ -258,9 +265,12 @@ Task<Result<>> OrderRunner::refund() {
 }
 
 Task<Result<>> OrderRunner::store_certificate(std::string url) {
-  CO_TRY(const std::string chain, co_await client_.download_certificate(std::move(url)));
+  const auto chain = co_await client_.download_certificate(std::move(url));
+  // The CA has just reported the certificate as issued, and another one would count against its limits.
+  if (!chain && chain.error().is(kUnknownResource)) co_return fail(with_reason(kTransient, chain.error()));
+  if (!chain) co_return fail(chain.error());
   CO_TRY(const AcmeOrder stored, current_order());
-  const auto certificate = deps_.crypto.parse_bundle(chain + "\n" + stored.key, host_);
+  const auto certificate = deps_.crypto.parse_bundle(*chain + "\n" + stored.key, host_);
   if (!certificate) co_return fail(wrap("the CA sent an unusable certificate", certificate.error()));
   CO_TRYV(co_await edit([&](HostCertificate& host, AcmeAccount&) {
     record_success(host.acme, *certificate, settings_.directory);

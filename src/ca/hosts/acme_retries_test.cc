@@ -32,6 +32,39 @@ TEST_CASE("an error that uses no validation is retried within seconds, however o
     }
 }
 
+TEST_CASE("an order survives a 404 from a CA whose replica lags") {
+  for (const std::string resource : {"/order", "/authorization", "/challenge", "/finalize", "/certificate"}) {
+    CAPTURE(resource);
+    TestNode node;
+    int left = 5;
+    node.ca.on_response = [&](const std::string& path, HttpResponse& response) {
+      if (path.starts_with(resource) && left-- > 0) response = FakeCa::problem(404, "malformed");
+    };
+    node.route_acme({kShop});
+    node.loop.run_for(1min);
+    CHECK(node.served(kShop) == kAcme);
+    CHECK(node.ca.orders.size() == 1);
+    CHECK(node.ca.certified.size() == 1);
+  }
+}
+
+TEST_CASE("a lasting 404 replaces an order, unless its certificate has been issued") {
+  for (const std::string lost : {"/new", "/order/0", "/certificate/0"}) {
+    CAPTURE(lost);
+    TestNode node;
+    node.ca.on_response = [&](const std::string& path, HttpResponse& response) {
+      if (path == lost) response = FakeCa::problem(404, "malformed");
+    };
+    node.route_acme({kShop});
+    node.loop.run_for(10min);
+    CHECK(node.ca.orders.size() == 1);
+    node.ca.on_response = nullptr;
+    node.loop.run_for(20min);
+    CHECK(node.served(kShop) == kAcme);
+    CHECK(node.ca.orders.size() == (lost == "/certificate/0" ? 1U : 2U));
+  }
+}
+
 TEST_CASE("an outage of the CA does not lengthen the backoff after a failed validation") {
   TestNode node;
   node.ca.is_down = true;
