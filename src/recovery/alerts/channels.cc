@@ -11,8 +11,9 @@
 namespace panal {
 
 static constexpr size_t kMaxAlertUrlBytes = 2048, kMaxRecipients = 10;
-// ntfy turns a longer message into an attachment.
-static constexpr size_t kMaxAlertTextBytes = 3500;
+// These leave room for a heading. Discord accepts 2,000 characters. The next limits are Slack's 4,000
+// characters for one message, and ntfy's 4,096 bytes.
+static constexpr size_t kMaxDiscordTextBytes = 1950, kMaxAlertTextBytes = 3500;
 
 // ---- Validation
 
@@ -115,20 +116,30 @@ static std::string format_alert_time(WallTime time, const char* format) {
   return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
 }
 
-static std::string plain_text(const AlertMessage& message) {
+std::string shorten_text(std::string_view text, size_t max_bytes) {
+  if (text.size() <= max_bytes) return std::string(text);
+  while (max_bytes > 0 && (static_cast<uint8_t>(text[max_bytes]) & 0xc0) == 0x80) --max_bytes;
+  return std::string(text.substr(0, max_bytes)) + " ...";
+}
+
+// The problems get about `budget_bytes`. A command is never cut, because it could then do something else.
+static std::string plain_text(const AlertMessage& message, size_t budget_bytes) {
   std::string text;
   uint64_t omitted = message.omitted_count;
   if (message.status != AlertMessage::Status::kFiring)
     text = fmt::format("{}: {}\n\n", status_label(message), message.title);
   for (const Problem& problem : message.problems) {
-    std::string part = problem.node.empty() ? problem.message : problem.node + ": " + problem.message;
-    part += "\nFix: " + problem.fix + "\n";
+    const std::string summary =
+        problem.node.empty() ? problem.message : problem.node + ": " + problem.message;
+    std::string part = summary + "\nFix: " + problem.fix + "\n";
     if (!problem.commands.empty() && !problem.run_on.empty()) part += "On " + problem.run_on + ":\n";
     for (const std::string& command : problem.commands) part += "  " + command + "\n";
-    if (!text.empty() && text.size() + part.size() > kMaxAlertTextBytes)
-      ++omitted;
-    else
+    if (text.size() + part.size() <= budget_bytes)
       text += part + "\n";
+    else if (text.empty())
+      text = shorten_text(summary, budget_bytes) + "\n\"panal doctor\" shows the fix.\n\n";
+    else
+      ++omitted;
   }
   if (omitted > 0) text += fmt::format("\"panal doctor\" lists {} more.\n", omitted);
   text +=
@@ -146,10 +157,20 @@ static std::string replace_characters(std::string_view text,
   return out;
 }
 
+// The limit applies after the replacements, which can multiply the size.
+static std::string fit_text(const AlertMessage& message, size_t max_bytes,
+                            const std::map<char, std::string_view>& replacements) {
+  for (size_t budget_bytes = max_bytes;; budget_bytes = budget_bytes * 9 / 10) {
+    std::string text = replace_characters(plain_text(message, budget_bytes), replacements);
+    if (text.size() <= max_bytes || budget_bytes == 0) return text;
+  }
+}
+
 // In a code block, no chat interprets mentions, links or markup.
-static std::string slack_body(const AlertMessage& message) {
-  const std::string text =
-      replace_characters(plain_text(message), {{'&', "&amp;"}, {'<', "&lt;"}, {'>', "&gt;"}, {'`', "'"}});
+static std::string slack_body(const AlertChannel& channel, const AlertMessage& message) {
+  const bool is_discord = redacted_url(channel.url).ends_with("/slack");
+  const std::string text = fit_text(message, is_discord ? kMaxDiscordTextBytes : kMaxAlertTextBytes,
+                                    {{'&', "&amp;"}, {'<', "&lt;"}, {'>', "&gt;"}, {'`', "'"}});
   return dump(JsonObject{{"text", fmt::format("*Panal: {}*\n```\n{}```", status_label(message), text)}});
 }
 
@@ -160,7 +181,7 @@ static std::string mail_body(const AlertChannel& channel, const AlertMessage& me
       "MIME-Version: 1.0\nContent-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n{}",
       channel.from, join(channel.to, ",\n "), subject_line(message),
       format_alert_time(message.time, "%a, %d %b %Y %T +0000"), message.id, name_of(message.status),
-      channel.from, plain_text(message));
+      channel.from, fit_text(message, kMaxAlertTextBytes, {}));
   return replace_characters(mail, {{'\n', "\r\n"}});
 }
 
@@ -178,10 +199,10 @@ HttpClientRequest make_alert_request(const AlertChannel& channel, const AlertMes
                        {"Title", subject_line(message)},
                        {"Priority", is_firing ? "high" : "default"},
                        {"Tags", is_firing ? "warning" : "white_check_mark"}};
-    request.body = plain_text(message);
+    request.body = fit_text(message, kMaxAlertTextBytes, {});
   } else {
     request.headers = {{"Content-Type", "application/json"}};
-    request.body = channel.format == "slack" ? slack_body(message) : encode_json(message);
+    request.body = channel.format == "slack" ? slack_body(channel, message) : encode_json(message);
   }
   return request;
 }

@@ -1,5 +1,6 @@
 #include "recovery/alerts/channels.h"
 
+#include "base/json.h"
 #include "recovery/alerts/redaction.h"
 
 namespace panal {
@@ -14,6 +15,24 @@ TEST_CASE("alert channels: the format follows from the URL") {
   CHECK(!parse_alert_channel({.url = "smtp://mail", .to = {"a@b>\r\nBcc: c"}}));
   CHECK(!parse_alert_channel({.url = "file:///etc/passwd"}));
   CHECK(public_part_of("https://ana:secret@host:8443/topic?token=secret") == "https://host:8443");
+}
+
+TEST_CASE("alert channels: a message fits its service") {
+  const AlertChannel discord{.url = "https://discord.com/api/webhooks/1/a/slack", .format = "slack"};
+  const AlertChannel ntfy{.url = "https://ntfy.sh/ops", .format = "ntfy"};
+  for (const char filler : {'a', '&', '\x1b'})
+    for (const size_t size : {300U, 800U}) {
+      const std::string filling(size, filler);
+      const Problem problem{.message = "The cause " + filling, .fix = filling, .commands = {filling}};
+      const AlertMessage message{.problems = std::vector<Problem>(10, problem)};
+      const std::string text = str(parse_json(make_alert_request(discord, message).body)->at("text"));
+      CHECK(text.size() <= 2000);
+      CHECK(text.contains("The cause"));
+      CHECK(text.contains("\"panal doctor\" lists"));
+      CHECK(make_alert_request(ntfy, message).body.size() < 4096);
+    }
+  CHECK(shorten_text("a\xc3\xbc", 2) == "a ...");
+  CHECK(shorten_text("a\xc3\xbc", 3) == "a\xc3\xbc");
 }
 
 TEST_CASE("alert channels: a message hides secrets, but not its subject") {
