@@ -9,7 +9,7 @@ namespace panal {
 struct AlertChannel {
   std::string id;
   std::string url;
-  std::string format;  // "webhook", "ntfy", "slack" or "mail"; in a request, empty means to detect it
+  std::string format;  // such as "webhook" or "mail"; in a request, empty means to detect it
   std::string from;
   std::vector<std::string> to;
   bool operator==(const AlertChannel&) const = default;

@@ -19,7 +19,7 @@ constexpr Flag kAlertChannelFlags[] = {
     {"from", 0, FlagType::kString, "Sender of the mail (default: the first recipient)"},
     {"to", 0, FlagType::kCommaList, "Recipient of the mail"},
     {"type", 0, FlagType::kString,
-     "Format of the messages: webhook, ntfy, slack or mail (default: from the URL)"},
+     "Format of the messages: webhook, ntfy, slack, discord, telegram or mail (default: from the URL)"},
 };
 constexpr Flag kAlertListFlags[] = {
     {"format", 0, FlagType::kString, "Format the output with \"table\", \"json\" or a Go template"},
@@ -115,7 +115,7 @@ CommandTable alert_commands() {
       {"alerts add",
        "",
        "URL",
-       "Send problems to a webhook, ntfy, a Slack-compatible chat or mail",
+       "Send problems to a webhook, ntfy, Slack, Discord, Telegram or mail",
        {kAlertChannelFlags},
        add_alert_channel},
       {"alerts heartbeat",

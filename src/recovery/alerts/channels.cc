@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
 
 #include "base/terminal_text.h"
@@ -12,8 +13,11 @@ namespace panal {
 
 static constexpr size_t kMaxAlertUrlBytes = 2048, kMaxRecipients = 10;
 // These leave room for a heading. Discord accepts 2,000 characters. The next limits are Slack's 4,000
-// characters for one message, and ntfy's 4,096 bytes.
+// characters for one message, and 4,096 for ntfy and Telegram.
 static constexpr size_t kMaxDiscordTextBytes = 1950, kMaxAlertTextBytes = 3500;
+
+static constexpr std::array<std::string_view, 5> kHttpAlertFormats = {"webhook", "ntfy", "slack", "discord",
+                                                                      "telegram"};
 
 // ---- Validation
 
@@ -50,6 +54,11 @@ static std::string detect_format(const std::string& url) {
   if (url.starts_with("smtp")) return "mail";
   const std::string host = endpoint_of(url)->host, address = redacted_url(url);
   if (host.contains("ntfy")) return "ntfy";
+  if (host == "api.telegram.org") return "telegram";
+  const std::string dotted_host = "." + host;
+  if ((dotted_host.ends_with(".discord.com") || dotted_host.ends_with(".discordapp.com")) &&
+      !address.ends_with("/slack"))
+    return "discord";
   // The others are the addresses of Mattermost and Rocket.Chat, and Discord's compatible one.
   return host == "hooks.slack.com" || address.contains("/hooks/") || address.ends_with("/slack") ? "slack"
                                                                                                  : "webhook";
@@ -77,6 +86,23 @@ static Result<> complete_mail_channel(AlertChannel& channel) {
   return {};
 }
 
+// Telegram prefers the parameters in the URL to those in the body, so the text of a copied example must go.
+static Result<> complete_telegram_channel(AlertChannel& channel) {
+  const size_t mark = channel.url.find('?');
+  std::vector<std::string> parameters;
+  if (mark != std::string::npos) parameters = split(channel.url.substr(mark + 1), '&');
+  std::erase_if(parameters, [](const std::string& parameter) {
+    return parameter.starts_with("text=") || parameter.starts_with("parse_mode=");
+  });
+  const auto is_chat = [](const std::string& parameter) { return parameter.starts_with("chat_id="); };
+  if (!lower(redacted_url(channel.url)).ends_with("/sendmessage") ||
+      std::ranges::none_of(parameters, is_chat))
+    return fail(Code::kInvalid,
+                "invalid URL: use https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT");
+  channel.url = channel.url.substr(0, mark + 1) + join(parameters, "&");
+  return {};
+}
+
 Result<AlertChannel> parse_alert_channel(AlertChannel request) {
   AlertChannel channel{
       .format = lower(request.format), .from = std::move(request.from), .to = std::move(request.to)};
@@ -86,10 +112,13 @@ Result<AlertChannel> parse_alert_channel(AlertChannel request) {
   if (channel.url.starts_with("smtp")) {
     if (channel.format != "mail") return fail(Code::kInvalid, "an smtp URL needs the format mail");
     TRYV(complete_mail_channel(channel));
-  } else if (channel.format != "webhook" && channel.format != "ntfy" && channel.format != "slack") {
-    return fail(Code::kInvalid, "the format of an HTTP URL must be webhook, ntfy or slack");
+  } else if (std::ranges::count(kHttpAlertFormats, std::string_view(channel.format)) == 0) {
+    return fail(Code::kInvalid,
+                "the format of an HTTP URL must be webhook, ntfy, slack, discord or telegram");
   } else if (!channel.to.empty() || !channel.from.empty()) {
     return fail(Code::kInvalid, "--to and --from apply only to an smtp URL");
+  } else if (channel.format == "telegram") {
+    TRYV(complete_telegram_channel(channel));
   }
   return channel;
 }
@@ -174,6 +203,31 @@ static std::string slack_body(const AlertChannel& channel, const AlertMessage& m
   return dump(JsonObject{{"text", fmt::format("*Panal: {}*\n```\n{}```", status_label(message), text)}});
 }
 
+static std::string discord_body(const AlertMessage& message) {
+  const std::string text = fit_text(message, kMaxDiscordTextBytes, {{'`', "'"}});
+  JsonObject no_mentions;
+  no_mentions["parse"] = JsonArray();
+  JsonObject body;
+  body["content"] = fmt::format("**Panal: {}**\n```\n{}```", status_label(message), text);
+  body["allowed_mentions"] = std::move(no_mentions);
+  return dump(body);
+}
+
+static std::string telegram_body(const AlertMessage& message) {
+  const std::string text =
+      fit_text(message, kMaxAlertTextBytes, {{'&', "&amp;"}, {'<', "&lt;"}, {'>', "&gt;"}});
+  JsonObject body;
+  body["text"] = fmt::format("<b>Panal: {}</b>\n<pre>{}</pre>", status_label(message), text);
+  body["parse_mode"] = "HTML";
+  return dump(body);
+}
+
+static std::string json_alert_body(const AlertChannel& channel, const AlertMessage& message) {
+  if (channel.format == "slack") return slack_body(channel, message);
+  if (channel.format == "discord") return discord_body(message);
+  return channel.format == "telegram" ? telegram_body(message) : encode_json(message);
+}
+
 static std::string mail_body(const AlertChannel& channel, const AlertMessage& message) {
   const std::string mail = fmt::format(
       "From: Panal <{}>\nTo: {}\nSubject: {}\nDate: {}\nMessage-ID: <{}.{}.{}>\nAuto-Submitted: "
@@ -202,8 +256,11 @@ HttpClientRequest make_alert_request(const AlertChannel& channel, const AlertMes
     request.body = fit_text(message, kMaxAlertTextBytes, {});
   } else {
     request.headers = {{"Content-Type", "application/json"}};
-    request.body = channel.format == "slack" ? slack_body(channel, message) : encode_json(message);
+    request.body = json_alert_body(channel, message);
   }
+  // Otherwise, Discord also reports success for a message that it has not saved.
+  if (channel.format == "discord" && !channel.url.contains("wait="))
+    request.url = add_query(channel.url, "wait", "true");
   return request;
 }
 

@@ -17,6 +17,31 @@ TEST_CASE("alert channels: the format follows from the URL") {
   CHECK(public_part_of("https://ana:secret@host:8443/topic?token=secret") == "https://host:8443");
 }
 
+TEST_CASE("alert channels: the URLs of Discord and Telegram work as copied") {
+  const AlertMessage message{
+      .problems = std::vector<Problem>(10, Problem{.message = "<b>`" + std::string(700, 'a')})};
+  const auto discord = parse_alert_channel({.url = "https://ptb.discord.com/api/webhooks/1/a?thread_id=2"});
+  REQUIRE(discord.has_value());
+  const HttpClientRequest request = make_alert_request(*discord, message);
+  CHECK(request.url == discord->url + "&wait=true");
+  CHECK(request.body.contains(R"("allowed_mentions":{"parse":[]})"));
+  const std::string content = str(parse_json(request.body)->at("content"));
+  CHECK(content.contains("<b>'a"));
+  CHECK(content.size() <= 2000);
+  CHECK(parse_alert_channel({.url = "https://notdiscord.com/api/webhooks/1/a"})->format == "webhook");
+
+  const std::string bot = "https://api.telegram.org/bot1:a";
+  const auto telegram =
+      parse_alert_channel({.url = bot + "/sendMessage?text=Hi&chat_id=-5&parse_mode=Markdown"});
+  REQUIRE(telegram.has_value());
+  CHECK(telegram->url == bot + "/sendMessage?chat_id=-5");
+  const std::string text = str(parse_json(make_alert_request(*telegram, message).body)->at("text"));
+  CHECK(text.contains("<pre>&lt;b&gt;`a"));
+  CHECK(text.size() <= 4096);
+  CHECK(!parse_alert_channel({.url = bot + "/sendMessage"}));
+  CHECK(!parse_alert_channel({.url = bot + "/getUpdates?chat_id=-5"}));
+}
+
 TEST_CASE("alert channels: a message fits its service") {
   const AlertChannel discord{.url = "https://discord.com/api/webhooks/1/a/slack", .format = "slack"};
   const AlertChannel ntfy{.url = "https://ntfy.sh/ops", .format = "ntfy"};

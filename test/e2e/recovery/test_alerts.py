@@ -38,6 +38,8 @@ class ChannelTest(AlertCase):
         self.add(url + "/hook")
         self.add("--type", "ntfy", url.replace("//", "//ana:p%40ss@") + "/topic")
         self.add(url + "/hooks/token")
+        self.add("--type", "discord", url + "/api/webhooks/1/token")
+        self.add("--type", "telegram", url + "/bot1:token/sendMessage?chat_id=5&text=Hello")
         self.add("smtp://mail.test", "--to", "ana@example.org,ben@example.org")
         self.panal("alerts", "heartbeat", url + "/ping").check()
         self.panal("alerts", "delay", "3s").check()
@@ -52,7 +54,9 @@ class ChannelTest(AlertCase):
         self.assertIn("<!channel>", problem["Message"])
         self.panal("service", "rm", "broken").check()
         self.assertEqual(self.wait_alerts("resolved", 1)["ID"], alert["ID"])
-        self.wait(lambda: len(mail.mails) == len(self.receiver.at("/topic")) == len(self.receiver.at("/hooks/token")) == 3, "the other channels have three messages")
+        discord, telegram = "/api/webhooks/1/token?wait=true", "/bot1:token/sendMessage?chat_id=5"
+        paths = ("/topic", "/hooks/token", discord, telegram)
+        self.wait(lambda: {len(mail.mails), *(len(self.receiver.at(path)) for path in paths)} == {3}, "the other channels have three messages")
 
         self.assertEqual([len(self.receiver.alerts(status)) for status in ("test", "firing", "resolved")], [1, 1, 1])
         self.assertNotIn("hunter2", str(self.receiver.deliveries) + "".join(map(str, mail.mails)))
@@ -60,6 +64,8 @@ class ChannelTest(AlertCase):
         self.assertEqual((ntfy.headers["Priority"], ntfy.headers["Authorization"]), ("high", "Basic YW5hOnBAc3M="))
         self.assertIn("Fix: ", ntfy.body)
         self.assertEqual((chat.count("`"), "&lt;!channel&gt;" in chat), (6, True))
+        self.assertEqual(json.loads(self.receiver.at(discord)[1].body)["content"].count("`"), 6)
+        self.assertIn("&lt;!channel&gt;", json.loads(self.receiver.at(telegram)[1].body)["text"])
         self.assertEqual((mail.recipients[1], mail.mails[1]["Bcc"]), (["ana@example.org", "ben@example.org"], None))
         self.assertIn("Sent by node1", mail.mails[1].get_content())
         self.assertIn("Resolved: The service broken", mail.mails[2]["Subject"])
