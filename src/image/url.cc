@@ -80,6 +80,12 @@ std::string add_query(std::string url, const std::string& name, const std::strin
 
 std::string authority_of(std::string_view url) { return std::string(split_url(url).authority); }
 
+std::string userinfo_of(std::string_view url) {
+  std::string userinfo(split_url(url).userinfo);
+  if (!userinfo.empty()) userinfo.pop_back();
+  return userinfo;
+}
+
 std::optional<HostPort> endpoint_of(std::string_view url) {
   const UrlParts parts = split_url(url);
   std::string_view authority = parts.authority;

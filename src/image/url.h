@@ -11,6 +11,8 @@ namespace panal {
 
 // HOST[:PORT] as the URL spells it, without credentials.
 std::string authority_of(std::string_view url);
+// USER[:PASSWORD] as the URL spells it, or an empty string.
+std::string userinfo_of(std::string_view url);
 // The lowercase host and the port, which defaults to that of the scheme.
 std::optional<HostPort> endpoint_of(std::string_view url);
 // The URL without credentials and query, for messages. The query of a signed URL grants access.

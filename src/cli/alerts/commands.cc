@@ -16,7 +16,8 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kAlertChannelFlags[] = {
-    {"from", 0, FlagType::kString, "Sender of the mail (default: the first recipient)"},
+    {"from", 0, FlagType::kString,
+     "Sender of the mail (default: the login if it is an address, or the first recipient)"},
     {"to", 0, FlagType::kCommaList, "Recipient of the mail"},
     {"type", 0, FlagType::kString,
      "Format of the messages: webhook, ntfy, slack, discord, telegram or mail (default: from the URL)"},

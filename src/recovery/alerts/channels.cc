@@ -19,13 +19,23 @@ static constexpr size_t kMaxDiscordTextBytes = 1950, kMaxAlertTextBytes = 3500;
 static constexpr std::array<std::string_view, 5> kHttpAlertFormats = {"webhook", "ntfy", "slack", "discord",
                                                                       "telegram"};
 
+static std::string replace_characters(std::string_view text,
+                                      const std::map<char, std::string_view>& replacements) {
+  std::string out;
+  for (const char& c : text) {
+    const auto replacement = replacements.find(c);
+    out += replacement == replacements.end() ? std::string_view(&c, 1) : replacement->second;
+  }
+  return out;
+}
+
 // ---- Validation
 
 static bool is_visible_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
 }
 
-// Returns the URL with its scheme in lower case.
+// Returns the URL with its scheme in lower case, and with each "@" in its credentials encoded for libcurl.
 static Result<std::string> parse_alert_url(std::string_view text,
                                            std::initializer_list<std::string_view> schemes,
                                            std::string_view example) {
@@ -39,7 +49,9 @@ static Result<std::string> parse_alert_url(std::string_view text,
                 fmt::format("invalid URL: expected one such as {}, with any special characters "
                             "in its password percent-encoded",
                             example));
-  return scheme + std::string(text.substr(scheme_end));
+  const std::string userinfo = userinfo_of(text);
+  return scheme + "://" + replace_characters(userinfo, {{'@', "%40"}}) +
+         std::string(text.substr(scheme_end + 3 + userinfo.size()));
 }
 
 Result<std::string> parse_heartbeat_url(std::string_view text) {
@@ -64,17 +76,20 @@ static std::string detect_format(const std::string& url) {
                                                                                                  : "webhook";
 }
 
+static bool is_mail_address(const std::string& address) {
+  return address.size() <= 254 && is_visible_ascii(address) &&
+         address.find_first_of("<>,;\"()\\") == address.npos && std::ranges::count(address, '@') == 1 &&
+         !address.starts_with('@') && !address.ends_with('@');
+}
+
 static Result<> complete_mail_channel(AlertChannel& channel) {
   if (channel.to.empty() || channel.to.size() > kMaxRecipients)
     return fail(Code::kInvalid, "mail needs --to with one to ten addresses");
-  if (channel.from.empty()) channel.from = channel.to.front();
-  std::vector<std::string> addresses = channel.to;
-  addresses.push_back(channel.from);
-  for (const std::string& address : addresses)
-    if (address.size() > 254 || !is_visible_ascii(address) ||
-        address.find_first_of("<>,;\"()\\") != address.npos || std::ranges::count(address, '@') != 1 ||
-        address.starts_with('@') || address.ends_with('@'))
-      return fail(Code::kInvalid, "invalid mail address: use NAME@DOMAIN, without a display name");
+  // Many servers accept only the login as the sender.
+  const std::string login = url_decode(split(userinfo_of(channel.url), ':').front());
+  if (channel.from.empty()) channel.from = is_mail_address(login) ? login : channel.to.front();
+  if (!is_mail_address(channel.from) || !std::ranges::all_of(channel.to, is_mail_address))
+    return fail(Code::kInvalid, "invalid mail address: use NAME@DOMAIN, without a display name");
 
   if (channel.url.ends_with('/')) channel.url.pop_back();
   if (channel.url.find_first_of("/?#", channel.url.find("://") + 3) != channel.url.npos)
@@ -174,16 +189,6 @@ static std::string plain_text(const AlertMessage& message, size_t budget_bytes) 
   text +=
       fmt::format("Since {}. Sent by {}.\n", format_alert_time(message.since, "%F %R UTC"), message.sender);
   return to_utf8(escape_control_characters(text));
-}
-
-static std::string replace_characters(std::string_view text,
-                                      const std::map<char, std::string_view>& replacements) {
-  std::string out;
-  for (const char& c : text) {
-    const auto replacement = replacements.find(c);
-    out += replacement == replacements.end() ? std::string_view(&c, 1) : replacement->second;
-  }
-  return out;
 }
 
 // The limit applies after the replacements, which can multiply the size.

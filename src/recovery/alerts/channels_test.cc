@@ -17,6 +17,16 @@ TEST_CASE("alert channels: the format follows from the URL") {
   CHECK(public_part_of("https://ana:secret@host:8443/topic?token=secret") == "https://host:8443");
 }
 
+TEST_CASE("alert channels: a login that is an address is the default sender") {
+  const auto channel = parse_alert_channel({.url = "smtp://me@example.org:p@ss@mail", .to = {"a@b"}});
+  REQUIRE(channel.has_value());
+  CHECK(channel->url == "smtp://me%40example.org:p%40ss@mail:587");
+  CHECK(channel->from == "me@example.org");
+  CHECK(parse_alert_channel({.url = channel->url, .from = "c@d", .to = {"a@b"}})->from == "c@d");
+  for (const char* url : {"smtp://mail", "smtp://me:p@ss@mail", "smtp://me%0a@example.org:pass@mail"})
+    CHECK(parse_alert_channel({.url = url, .to = {"a@b"}})->from == "a@b");
+}
+
 TEST_CASE("alert channels: the URLs of Discord and Telegram work as copied") {
   const AlertMessage message{
       .problems = std::vector<Problem>(10, Problem{.message = "<b>`" + std::string(700, 'a')})};

@@ -150,7 +150,7 @@ class Receiver(contextlib.ExitStack):
 
 
 class MailServer(contextlib.ExitStack):
-    """With `tls`, it requires STARTTLS and the user ana with the password "p@ss"."""
+    """With `tls`, it requires STARTTLS and the user ana or me@example.org with the password "p@ss"."""
 
     def __init__(self, switch: lab.Host, address: str, port: int, tls: ssl.SSLContext | None = None) -> None:
         super().__init__()
@@ -167,7 +167,7 @@ class MailServer(contextlib.ExitStack):
 
     @staticmethod
     def _authenticate(*arguments: Any) -> AuthResult:
-        return AuthResult(success=tuple(arguments[-1]) == (b"ana", b"p@ss"), handled=False)
+        return AuthResult(success=tuple(arguments[-1]) in ((b"ana", b"p@ss"), (b"me@example.org", b"p@ss")), handled=False)
 
     async def handle_DATA(self, _server: Any, _session: Any, envelope: Any) -> str:
         self.recipients.append(envelope.rcpt_tos)

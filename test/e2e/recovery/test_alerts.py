@@ -91,6 +91,8 @@ class DeliveryTest(AlertCase):
         self.assertFails(add("ana:wrong@mail.test"), "denied")
         add("ana:p%40ss@mail.test").check()
         self.assertEqual((len(plain.mails), len(secure.mails)), (0, 1))
+        add("me@example.org:p@ss@mail.test").check()
+        self.assertEqual([mail["From"] for mail in secure.mails], ["Panal <ana@example.org>", "Panal <me@example.org>"])
 
     def test_a_failed_delivery_is_a_problem_and_survives_a_restart(self):
         self.add(self.receiver.url + "/hook")
