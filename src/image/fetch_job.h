@@ -61,7 +61,7 @@ struct FetchLine {
   int64_t size = 0;
   std::string sent_digest;
   int64_t sent_size = 0;
-  std::string error, error_kind;  // `error_kind` is connect, verify, broken, large or local
+  std::string error, error_kind;  // `error_kind` is connect, verify, broken, large, refused or local
 };
 template <class A>
 void fields(A& a, FetchLine& l) {

@@ -13,6 +13,7 @@ static void check_alert(const std::string& url, const std::string& text) {
   const auto channel = parse_alert_channel(request);
   if (!channel) return;
   MUST(!public_part_of(channel->url).contains('@'));
+  MUST(quote_response(text, channel->url).find_first_of("\r\n\x1b") == std::string::npos);
   const AlertMessage message{.title = text, .problems = {redact_problem({.message = text}, {url})}};
   for (const auto& [name, value] : make_alert_request(*channel, message).headers)
     MUST(value.find_first_of("\r\n") == value.npos);

@@ -77,4 +77,14 @@ TEST_CASE("alert channels: a message hides secrets, but not its subject") {
         "The service postgres fails: bad ***, true");
 }
 
+TEST_CASE("alert channels: a quoted response is one line without the URL's secrets") {
+  const std::string url = "https://ana:p%40ss@host/bot1:first-token/send?chat_id=second%2Dtoken";
+  CHECK(quote_response("No /bot1:first-token/send\n", url) == "No ***");
+  CHECK(quote_response("first-token, chat_id second-token, p@ss, YW5hOnBAc3M=", url) ==
+        "***, chat_id ***, ***, ***");
+  CHECK(quote_response("a\nb\x1b[2J", "smtp://mail:25") == "a b\\x1b[2J");
+  CHECK(quote_response(std::string(245, 'x') + "first-token" + std::string(999, 'x'), url) ==
+        std::string(245, 'x') + "***xx ...");
+}
+
 }  // namespace panal

@@ -1,5 +1,5 @@
-// Prepares problems for a message that leaves the swarm. A problem can quote a task's error or a hook's
-// output, and those can have anything. It does no I/O.
+// Removes secrets from the problems that leave the swarm, and from the responses of the channels' servers. A
+// problem can quote a task's error or a hook's output, and those can have anything. It does no I/O.
 #pragma once
 #include "model/doctor_report.h"
 #include "store/store.h"
@@ -10,5 +10,7 @@ namespace panal {
 std::vector<std::string> find_confidential_values(const Store& store);
 // Hides the values, except for short ones and the problem's own names, and shortens long texts.
 Problem redact_problem(Problem problem, const std::vector<std::string>& values);
+// Returns the beginning of a server's response as one printable line, without the secrets of the valid `url`.
+std::string quote_response(std::string text, const std::string& url);
 
 }  // namespace panal

@@ -14,14 +14,6 @@ static constexpr Duration kAlertInterval = 5s, kHeartbeatUrlInterval = 1min;
 static constexpr Duration kFailedSaveDelay = 1min;
 static constexpr size_t kMaxProblemsInMessage = 10, kMaxQueuedMessages = 20, kMaxTitleBytes = 200;
 
-Task<Result<>> send_request(HttpClient& http, HttpClientRequest request) {
-  const bool is_mail = !request.mail_to.empty();
-  CO_TRY(const HttpResponse response, co_await http.round_trip(std::move(request)));
-  if (is_mail || response.status / 100 == 2) co_return Result<>{};
-  co_return fail(Code::kUnavailable,
-                 "the server has responded with status " + std::to_string(response.status));
-}
-
 static std::string state_text(const DocumentTexts& texts) {
   const auto text = texts.find(AlertState::kDocument);
   return text == texts.end() ? "" : text->second;

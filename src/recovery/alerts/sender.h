@@ -6,6 +6,7 @@
 #pragma once
 #include "base/backoff.h"
 #include "io/http_client.h"
+#include "recovery/alerts/delivery.h"
 #include "recovery/alerts/incidents.h"
 #include "recovery/state/documents.h"
 
@@ -22,9 +23,6 @@ struct AlertContext {
   std::function<Task<DoctorReport>()> list_problems;
   std::string hostname;
 };
-
-// Any status but a success is an error.
-Task<Result<>> send_request(HttpClient& http, HttpClientRequest request);
 
 class AlertSender {
  public:

@@ -21,6 +21,7 @@
 #include "unpack/commands.h"
 #include "unpack/fetch/certificates.h"
 #include "unpack/fetch/gzip.h"
+#include "unpack/fetch/mail_replies.h"
 #include "unpack/fetch/resolve.h"
 #include "unpack/sandbox.h"
 
@@ -70,13 +71,14 @@ struct CurlExchange {
   int64_t transferred_bytes = 0;               // in both directions, at the last check
   Clock::time_point last_activity = Clock::now();
   FetchLine response;
+  MailReplies mail_replies;
   std::string failure, failure_kind;
   bool body_started = false;
   Clock::time_point last_report;
 
   // Keeps the first failure. It always returns false, so that a callback can return the result to abort. The
-  // daemon maps `kind` to an error code: "connect", "verify" (a certificate), "broken" (a transfer), "large"
-  // or "local".
+  // daemon maps `kind` to an error code: "connect", "verify" (a certificate), "broken" (a transfer), "large",
+  // "refused" (a mail's content) or "local".
   bool record_failure(std::string kind, std::string reason) {
     if (failure.empty()) {
       failure = std::move(reason);
@@ -167,6 +169,7 @@ size_t on_header(char* data, size_t, size_t count, void* user) {
     exchange->record_failure("large", "the response headers are too large");
     return 0;
   }
+  if (!exchange->job.mail_to.empty()) exchange->mail_replies.add(line);
   if (const size_t colon = line.find(':'); colon != std::string_view::npos) {
     std::string& value = exchange->response.headers[lower(line.substr(0, colon))];
     value += (value.empty() ? "" : ", ") + std::string(trim(line.substr(colon + 1)));
@@ -275,6 +278,11 @@ std::string certificate_problem(const std::string& detail, long verify_result, c
 // know. `peer` is the proxy if there is one, and otherwise the server. It records nothing if the connection
 // broke after the server had redirected or rejected an upload.
 void record_curl_error(CurlExchange& exchange, CURLcode code, const char* detail, const HostPort& peer) {
+  if (const MailReplies& replies = exchange.mail_replies; !replies.rejection().empty())
+    return void(exchange.record_failure(
+        replies.is_content_refused() ? "refused" : "connect",
+        (code == CURLE_LOGIN_DENIED ? "login denied: " : "the server has responded: ") +
+            replies.rejection()));
   const std::string text = *detail ? detail : exchange.curl.easy_strerror(code);
   const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";
   const long tunnel_status = curl_info(exchange, CURLINFO_HTTP_CONNECTCODE);

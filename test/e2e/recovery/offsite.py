@@ -110,8 +110,10 @@ class _Recorder(http.server.BaseHTTPRequestHandler):
         if status == 200:
             self.server.receiver.deliveries.append(Delivery(self.path, dict(self.headers), body))
         self.send_response(status)
-        self.send_header("Content-Length", "0")
+        explanation = b"" if status == 200 else f"Cannot accept {self.path}\x1b[2J\n".encode()
+        self.send_header("Content-Length", str(len(explanation)))
         self.end_headers()
+        self.wfile.write(explanation)
 
     do_GET = do_POST
 
@@ -156,6 +158,7 @@ class MailServer(contextlib.ExitStack):
         super().__init__()
         self.mails: list[email.message.Message] = []
         self.recipients: list[list[str]] = []
+        self.rejection = ""  # the reply to the content of every mail
         logging.getLogger("mail.log").disabled = True  # It would print the handshakes that tests make fail.
         loop = asyncio.new_event_loop()
         security: dict[str, Any] = {"tls_context": tls, "require_starttls": True, "auth_required": True, "authenticator": self._authenticate} if tls else {}
@@ -170,6 +173,8 @@ class MailServer(contextlib.ExitStack):
         return AuthResult(success=tuple(arguments[-1]) in ((b"ana", b"p@ss"), (b"me@example.org", b"p@ss")), handled=False)
 
     async def handle_DATA(self, _server: Any, _session: Any, envelope: Any) -> str:
+        if self.rejection:
+            return self.rejection
         self.recipients.append(envelope.rcpt_tos)
         self.mails.append(email.message_from_bytes(envelope.content, policy=email.policy.default))
         return "250 OK"

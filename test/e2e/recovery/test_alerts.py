@@ -45,6 +45,9 @@ class ChannelTest(AlertCase):
         self.panal("alerts", "delay", "3s").check()
         self.assertNotRegex(self.panal("alerts", "ls").check().out, "token|topic|ana:|ping")
         self.assertFails(self.panal("alerts", "add", url[:-1] + "9/hook"), "nothing was added", "connection refused")
+        mail.rejection = "554-5.7.1 This looks\r\n554 like spam"
+        self.assertFails(self.panal("alerts", "add", "smtp://mail.test", "--to", "eva@example.org"), "554 5.7.1 This looks like spam")
+        mail.rejection = ""
 
         command = "<!channel>`\nBcc: x@example.org\n.\nhunter2-hunter2"
         self.panal("service", "create", "-d", "--name", "broken", "-e", "PASSWORD=hunter2-hunter2", "--restart-delay", "100ms", "alpine", command).check()
@@ -88,7 +91,7 @@ class DeliveryTest(AlertCase):
         self.assertFails(add("ana:p%40ss@mail.test"), "certificate")
         host.engine_environment["SSL_CERT_FILE"] = ca
         host.restart()
-        self.assertFails(add("ana:wrong@mail.test"), "denied")
+        self.assertFails(add("ana:wrong@mail.test"), "denied", "535 5.7.8 Authentication credentials invalid")
         add("ana:p%40ss@mail.test").check()
         self.assertEqual((len(plain.mails), len(secure.mails)), (0, 1))
         add("me@example.org:p@ss@mail.test").check()
@@ -100,6 +103,7 @@ class DeliveryTest(AlertCase):
         target = self.storage.directory()
         self.set_target(target)
         self.receiver.status = 503
+        self.assertFails(self.panal("alerts", "add", self.receiver.url + "/secret"), r"status 503: Cannot accept ***\x1b[2J")
         os.rename(target.url, target.url + ".away")
         self.panal("backup", "now").check(1)
         self.assertIn("503", self.wait(lambda: self.problems().get("alert-delivery"), "the delivery fails")["Message"])
