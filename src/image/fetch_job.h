@@ -6,7 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "base/result.h"
+
 namespace panal {
+
+// The reason for the kind "refused": a mail server has read the content, and rejected it permanently.
+inline constexpr ErrorReason kMailRefused{"mail refused"};
 
 // The serialized form of HttpClientRequest in io/http_client.h, which documents the shared fields.
 struct FetchJob {

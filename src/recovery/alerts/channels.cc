@@ -170,7 +170,7 @@ std::string shorten_text(std::string_view text, size_t max_bytes) {
 static std::string plain_text(const AlertMessage& message, size_t budget_bytes) {
   std::string text;
   uint64_t omitted = message.omitted_count;
-  if (message.status != AlertMessage::Status::kFiring)
+  if (message.status != AlertMessage::Status::kFiring || message.problems.empty())
     text = fmt::format("{}: {}\n\n", status_label(message), message.title);
   for (const Problem& problem : message.problems) {
     const std::string summary =

@@ -135,6 +135,7 @@ void AlertSender::enqueue(const AlertMessage& content, const Incident& incident)
     std::vector<AlertMessage>& queue = state_.outboxes[channel.id].messages;
     if (queue.size() == kMaxQueuedMessages) queue.erase(queue.begin());
     queue.push_back(message);
+    retries_[channel.id].at = {};  // The backoff of a refused message must not delay this one.
   }
 }
 
@@ -143,13 +144,14 @@ Task<void> AlertSender::deliver(AlertChannel channel) {
   Retry& retry = retries_[channel.id];
   while (!outbox.messages.empty() && context_.loop.now() >= retry.at && context_.documents.is_leader()) {
     const auto sent =
-        co_await send_request(context_.http, make_alert_request(channel, outbox.messages.front()));
+        co_await deliver_message(context_.http, channel, outbox.messages.front(), retry.backoff.failures());
     outbox.error = sent ? "" : to_utf8(sent.error().message.substr(0, 300));
-    if (sent) {
+    if (!sent) log::warn("failed to send an alert", {{"channel", channel.id}, {"error", outbox.error}});
+    // A refused message stays until another one waits, so that its retries show whether the channel works.
+    if (sent || (sent.error().is(kMessageRefused) && outbox.messages.size() > 1)) {
       outbox.messages.erase(outbox.messages.begin());
       retry.backoff.reset();
     } else {
-      log::warn("failed to send an alert", {{"channel", channel.id}, {"error", outbox.error}});
       retry.at = context_.loop.now() + retry.backoff.next_delay();
     }
   }

@@ -104,6 +104,7 @@ Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
   if (request.cancel && request.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
   if (!done) co_return std::unexpected(done.error());
   if (!last.last) co_return fail(Code::kInternal, "panal-unpack fetch exited without a result");
+  if (last.error_kind == "refused") co_return fail(Code::kInvalid, kMailRefused, last.error);
   if (!last.error.empty()) co_return fail(code_of(last.error_kind), last.error);
   co_return HttpResponse{
       last.status, std::move(last.headers),     std::move(last.body), std::move(last.digest),

@@ -14,6 +14,7 @@ import shutil
 import ssl
 import subprocess
 import threading
+from collections.abc import Callable
 from typing import Any
 
 import lab
@@ -106,7 +107,7 @@ class _Recorder(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
-        status = self.server.receiver.status
+        status = 400 if self.server.receiver.refuses(body) else self.server.receiver.status
         if status == 200:
             self.server.receiver.deliveries.append(Delivery(self.path, dict(self.headers), body))
         self.send_response(status)
@@ -135,6 +136,7 @@ class Receiver(contextlib.ExitStack):
     def __init__(self, switch: lab.Host, address: str, port: int = 8088) -> None:
         super().__init__()
         self.url, self.status = f"http://{address}:{port}", 200
+        self.refuses: Callable[[str], bool] = lambda _body: False
         self.deliveries: list[Delivery] = []
         server: Any = http.server.ThreadingHTTPServer((address, port), _Recorder, bind_and_activate=False)
         server.socket.close()

@@ -116,6 +116,20 @@ class DeliveryTest(AlertCase):
         self.wait_alerts("resolved", 1)
         self.assertEqual((self.titles("firing"), self.problems()), (self.titles("resolved"), {}))
 
+    def test_a_refused_message_does_not_block_its_channel(self):
+        self.add(self.receiver.url + "/hook")
+        self.panal("alerts", "delay", "1s").check()
+        target = self.storage.directory()
+        self.set_target(target)
+        self.receiver.refuses = lambda body: json.loads(body)["Status"] == "firing"
+        os.rename(target.url, target.url + ".away")
+        self.panal("backup", "now").check(1)
+        self.assertIn("400: Cannot accept", self.wait(lambda: self.problems().get("alert-delivery"), "the delivery fails")["Message"])
+        os.rename(target.url + ".away", target.url)
+        self.back_up()
+        self.assertIn("The last backup has failed", self.wait_alerts("resolved", 1)["Title"])
+        self.wait(lambda: not self.problems(), "the channel works again")
+
 
 class IncidentTest(AlertCase):
     long = True
