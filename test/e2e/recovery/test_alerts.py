@@ -125,6 +125,7 @@ class DeliveryTest(AlertCase):
         os.rename(target.url, target.url + ".away")
         self.panal("backup", "now").check(1)
         self.assertIn("400: Cannot accept", self.wait(lambda: self.problems().get("alert-delivery"), "the delivery fails")["Message"])
+        self.assertRegex(self.panal("alerts", "test").check(1).out, "still queued: .* 400")
         os.rename(target.url + ".away", target.url)
         self.back_up()
         self.assertIn("The last backup has failed", self.wait_alerts("resolved", 1)["Title"])
