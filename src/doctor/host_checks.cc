@@ -16,6 +16,9 @@ namespace {
 using Problems = std::vector<Problem>;
 
 constexpr const char* kRestart = "systemctl restart panal";
+// With less than this left, writes fail or are about to.
+constexpr int64_t kFullDiskBytes = int64_t{64} << 20;
+constexpr int64_t kFullDiskInodes = 100;
 
 // Completes a problem that needs more than its check to identify it, or that its commands fix as they stand.
 // `part` is the part of the host that it concerns; see attribute_to_node().
@@ -171,13 +174,15 @@ void check_settings(const HostFacts& facts, Problems& out) {
 void check_storage(const HostFacts& facts, Problems& out) {
   const StorageFacts& storage = facts.storage;
   const std::string& root = storage.data_root;
-  if (storage.read_only)
+  if (storage.read_only) {
     out.push_back(typed("disk-read-only", "", Remedy::kManual,
                         {"disk",
                          "The file system of the data root " + root + " is mounted read-only.",
                          "Look for disk errors in the kernel's log. If there are none, remount it.",
                          {"dmesg --level=err",
                           "mount -o remount,rw \"$(findmnt -n -o TARGET -T " + shell_quote(root) + ")\""}}));
+    out.back().extent = ProblemExtent::kTotal;
+  }
   if (std::set<std::string>{"overlayfs", "nfs", "cifs", "vfat", "exfat", "ecryptfs"}.contains(
           storage.file_system))
     out.push_back(
@@ -203,6 +208,9 @@ void check_storage(const HostFacts& facts, Problems& out) {
              message + " When it is full, pulls and container starts fail.",
              "See what uses the space, and remove what you no longer need. The second command asks first.",
              {"panal system df -v", "panal system prune -a"}}));
+  const bool is_full = space.available_bytes < kFullDiskBytes ||
+                       (space.used_inodes > 0 && space.available_inodes < kFullDiskInodes);
+  out.back().extent = is_full ? ProblemExtent::kTotal : ProblemExtent::kPartial;
 }
 
 // Reports a missing DNS server, and each server that does not respond and precedes the first one that does.

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <set>
 
 #include "base/shell_words.h"
@@ -20,7 +21,8 @@ static Problem missing_image(const ImageShortage& shortage) {
                                shell_quote(shortage.service))},
       .kind = "image-missing",
       .object = "image/" + shortage.image,
-      .since = shortage.since};
+      .since = shortage.since,
+      .subject = ProblemSubject::image(shortage.image)};
 }
 
 static Problem single_image_copy(const ImageShortage& shortage) {
@@ -37,7 +39,29 @@ static Problem single_image_copy(const ImageShortage& shortage) {
       .since = shortage.since};
 }
 
-void check_images(const std::vector<ImageShortage>& shortages, DoctorReport& report) {
+static bool has_run_image(const Store& store, const std::string& node_id, const std::string& image) {
+  return std::ranges::any_of(store.indexes.tasks_by_node(node_id), [&](const std::string& id) {
+    const ClusterTask& task = *store.task(id);
+    return task.spec.container.image == image && task.started_at != WallTime{} &&
+           task.status.state != TaskState::kRejected;
+  });
+}
+
+// Returns the nodes that are down and have the missing image, or what keeps a second copy from being made.
+static ProblemCauses find_shortage_causes(const Store& store, const ImageShortage& shortage) {
+  ProblemCauses causes;
+  if (shortage.targets)
+    for (const std::string& id : *shortage.targets) causes.insert(ProblemSubject::disk(id));
+  const bool is_missing = shortage.kind == ImageShortage::Kind::kMissing;
+  const bool lacks_target = shortage.targets && shortage.targets->empty();
+  for (const auto& [id, node] : store.nodes)
+    if (node.state == NodeState::kDown &&
+        (is_missing ? has_run_image(store, id, shortage.image) : lacks_target))
+      causes.insert(ProblemSubject::node(id));
+  return causes;
+}
+
+void check_images(const Store& store, const std::vector<ImageShortage>& shortages, DoctorReport& report) {
   std::set<std::string> reported;  // Several services may share an image.
   for (const ImageShortage& shortage : shortages) {
     const bool is_missing = shortage.kind == ImageShortage::Kind::kMissing;
@@ -47,6 +71,7 @@ void check_images(const std::vector<ImageShortage>& shortages, DoctorReport& rep
       continue;
     }
     Problem problem = is_missing ? missing_image(shortage) : single_image_copy(shortage);
+    problem.caused_by = find_shortage_causes(store, shortage);
     if (reported.insert(problem.object).second) report.problems.push_back(std::move(problem));
   }
 }

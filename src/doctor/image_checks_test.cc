@@ -7,7 +7,8 @@ namespace panal {
 TEST_CASE(
     "doctor: an image with too few copies is one problem, and one that only a rollback lacks is a note") {
   DoctorReport report;
-  check_images({{.service = "web", .image = "app:2"},
+  check_images(Store(),
+               {{.service = "web", .image = "app:2"},
                 {.service = "worker", .image = "app:2"},
                 {.service = "web", .image = "app:1", .is_previous = true},
                 {.kind = ImageShortage::Kind::kSingleCopy, .image = "db:1", .platform = "linux/arm64"}},

@@ -25,7 +25,8 @@ static Problem route_problem(const RouteReport& route, std::string_view error) {
                          route.service),
       .commands = {"panal ingress ls"},
       .kind = "route",
-      .object = "route/" + route.service + "/" + route.label};
+      .object = "route/" + route.service + "/" + route.label,
+      .caused_by = route.caused_by};
   // The route of a standalone container has no service whose tasks could be listed.
   if (!route.service_id.empty())
     problem.commands.insert(problem.commands.begin(), "panal service ps " + shell_quote(route.service));

@@ -26,7 +26,15 @@ static Problem problem_of_node(const Node& node, std::string check, std::string 
   return {.check = std::move(check),
           .node = display_name(node),
           .kind = std::move(kind),
-          .object = "node/" + node.meta.id};
+          .object = "node/" + node.meta.id,
+          .caused_by = {ProblemSubject::node(node.meta.id)}};
+}
+
+static Problem problem_of_down_node(const Node& node, std::string kind) {
+  Problem problem = problem_of_node(node, "node-down", std::move(kind));
+  problem.subject = ProblemSubject::node(node.meta.id);
+  problem.caused_by.clear();
+  return problem;
 }
 
 // The commands name the node by its ID, because hostnames can repeat.
@@ -55,7 +63,7 @@ static void advise_removal(const Store& store, const Node& node, Problem& proble
 
 // Describes the entry of a node that was reinstalled or restored, and has joined again as `successor`.
 static Problem replaced_node(const Store& store, const Node& node, const Node& successor) {
-  Problem problem = problem_of_node(node, "node-down", "node-replaced");
+  Problem problem = problem_of_down_node(node, "node-replaced");
   problem.message = fmt::format("The node {} ({}) is down, and a newer node has its name ({}).", problem.node,
                                 node.meta.id, successor.meta.id);
   problem.fix = "If the machine was reinstalled or restored, remove its old entry.";
@@ -67,7 +75,7 @@ static Problem replaced_node(const Store& store, const Node& node, const Node& s
 
 // A node that has left gets a new ID if it joins again, so starting it does not help.
 static Problem departed_node(const Store& store, const Node& node) {
-  Problem problem = problem_of_node(node, "node-down", "node-left");
+  Problem problem = problem_of_down_node(node, "node-left");
   problem.message = fmt::format("The node {} is down, because it has left the swarm.", problem.node);
   problem.fix = "Remove its entry.";
   advise_removal(store, node, problem);
@@ -76,7 +84,7 @@ static Problem departed_node(const Store& store, const Node& node) {
 
 // Its Raft log and its certificate are still valid, so the other nodes would accept it as a manager.
 static Problem former_manager(const Store& store, const Node& node) {
-  Problem problem = problem_of_node(node, "node-down", "node-down");
+  Problem problem = problem_of_down_node(node, "node-down");
   problem.message = fmt::format(
       "The node {} is down: it was a manager before the swarm was restored from a backup.", problem.node);
   problem.fix =
@@ -91,7 +99,7 @@ static Problem former_manager(const Store& store, const Node& node) {
 static Problem down_node(const Store& store, const Node& node) {
   if (has_left_swarm(node)) return departed_node(store, node);
   if (node.message == kFormerManagerMessage) return former_manager(store, node);
-  Problem problem = problem_of_node(node, "node-down", "node-down");
+  Problem problem = problem_of_down_node(node, "node-down");
   // The leader's message names the cause. With WireGuard, it also has the remedy for managers behind NAT.
   const std::string_view cause =
       std::string_view(node.message).substr(0, node.message.find_last_not_of('.') + 1);

@@ -15,6 +15,10 @@ void attribute_to_node(Problem& problem, const std::string& node_id, const std::
   problem.object = problem.object.empty() ? node : node + "/" + problem.object;
   problem.node = node_name;
   problem.run_on = node_name;
+  problem.caused_by.insert(ProblemSubject::node(node_id));
+  // A disk that is only almost full breaks nothing yet.
+  if (problem.check == "disk" && problem.extent == ProblemExtent::kTotal)
+    problem.subject = ProblemSubject::disk(node_id);
 }
 
 void ProblemHistory::record(DoctorReport& report, WallTime now) {

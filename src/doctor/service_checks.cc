@@ -6,6 +6,7 @@
 #include <ranges>
 
 #include "base/shell_words.h"
+#include "doctor/causes.h"
 #include "model/cluster_state.h"
 #include "store/references.h"
 #include "swarm/scheduler/pending_diagnosis.h"
@@ -55,10 +56,12 @@ WallTime last_task_change(const ClusterTask& task) {
 
 class ServiceCheck {
  public:
-  ServiceCheck(const Store& store, WallTime now, PendingDiagnoser& diagnoser, const Service& service)
+  ServiceCheck(const Store& store, WallTime now, PendingDiagnoser& diagnoser,
+               const std::set<std::string>& full_disks, const Service& service)
       : store_(store),
         now_(now),
         diagnoser_(diagnoser),
+        full_disks_(full_disks),
         service_(service),
         name_(shell_quote(service.spec.name)) {
     for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) add_task(*store.task(id));
@@ -67,12 +70,15 @@ class ServiceCheck {
   std::optional<Problem> check_tasks() {
     uint64_t running = 0;
     uint64_t desired = 0;
+    bool is_serving = false;
     SlotFault worst;
     for (const auto& [key, slot] : slots_) {
       if (!is_wanted(slot)) continue;
       ++desired;
       running += slot.running != nullptr;
-      if (const SlotFault fault = find_fault(slot); fault.reason > worst.reason) worst = fault;
+      const SlotFault fault = find_fault(slot);
+      is_serving |= slot.running && (fault.reason == SlotFault::Reason::kNone || !is_current(*slot.running));
+      if (fault.reason > worst.reason) worst = fault;
     }
     if (service_.spec.mode == ServiceMode::kReplicated) desired = desired_replicas(service_);
     if (worst.reason == SlotFault::Reason::kNone || desired == 0) return std::nullopt;
@@ -81,8 +87,10 @@ class ServiceCheck {
       return std::nullopt;
 
     Problem problem = describe_fault(
-        worst, fmt::format("The service {} runs {} of {} tasks", service_.spec.name, running, desired));
+        worst, find_causes_of_all_slots(),
+        fmt::format("The service {} runs {} of {} tasks", service_.spec.name, running, desired));
     problem.kind = "service-tasks";
+    problem.extent = is_serving ? ProblemExtent::kPartial : ProblemExtent::kTotal;
     // The fix of the update replaces the failing tasks.
     if (worst.reason == SlotFault::Reason::kFailing && is_rollout_paused(service_) && can_roll_back())
       problem.remedy = Remedy::kWait;
@@ -107,7 +115,8 @@ class ServiceCheck {
 
       const bool has_failed = fault.reason == SlotFault::Reason::kFailing;
       Problem problem = describe_fault(
-          fault, fmt::format("The job {} {}", service_.spec.name, has_failed ? "has failed" : "cannot run"));
+          fault, find_slot_causes(slot, fault),
+          fmt::format("The job {} {}", service_.spec.name, has_failed ? "has failed" : "cannot run"));
       problem.kind = "job";
       if (has_failed) {
         problem.fix = "Find the cause in its tasks and their output, and run the job again or remove it.";
@@ -159,6 +168,26 @@ class ServiceCheck {
     problem.remedy = Remedy::kManual;
     problem.commands.insert(problem.commands.begin(), "panal service ps --no-trunc " + name_);
     return problem;
+  }
+
+  // `of_tasks` is the result of check_tasks() or check_job().
+  ProblemCauses find_update_causes(const std::optional<Problem>& of_tasks) {
+    const TaskSpec& spec = service_.spec.task;
+    ProblemCauses causes = find_volume_causes(store_, spec);
+    causes.insert(ProblemSubject::image(spec.container.image));
+    const bool is_paused = is_rollout_paused(service_);
+    if (!is_paused && (find_blocked_replacement() || !has_eligible_node(store_, spec)))
+      causes.merge(find_absent_nodes(store_, spec));
+    // A paused rollout that has not reached every slot needs a person, whatever becomes of the tasks.
+    const auto is_outdated = [this](const SlotTasks& slot) {
+      return slot.running && !is_current(*slot.running);
+    };
+    if (!of_tasks || (is_paused && std::ranges::any_of(slots_ | std::views::values, is_outdated)))
+      return causes;
+    causes.insert(of_tasks->caused_by.begin(), of_tasks->caused_by.end());
+    // Otherwise, the tasks wait for the fix of another problem, which may be this one.
+    if (of_tasks->remedy != Remedy::kWait) causes.insert(of_tasks->subject);
+    return causes;
   }
 
  private:
@@ -246,15 +275,51 @@ class ServiceCheck {
     return nullptr;
   }
 
-  // `summary` is the start of the message.
-  Problem describe_fault(const SlotFault& fault, const std::string& summary) {
+  // Returns the nodes and disks that keep the slot from serving.
+  ProblemCauses find_slot_causes(const SlotTasks& slot, const SlotFault& fault) {
+    const ClusterTask& task = *fault.task;
+    if (fault.reason == SlotFault::Reason::kNodeDown && is_node_down(store_, task.node_id))
+      return {ProblemSubject::node(task.node_id)};
+    if (full_disks_.contains(task.node_id) && fault.reason != SlotFault::Reason::kPending)
+      return {ProblemSubject::disk(task.node_id)};
+    // A task of a global service is bound to its node, so no other node could take it.
+    if (fault.reason != SlotFault::Reason::kPending || !task.node_id.empty()) return {};
+    if (slot.previous && is_current(*slot.previous) && is_node_down(store_, slot.previous->node_id))
+      return {ProblemSubject::node(slot.previous->node_id)};
+
+    if (!pending_causes_) {
+      pending_causes_ = find_absent_data(store_, task);
+      const auto pending = diagnoser_.explain(task);
+      if ((pending && pending->code == PendingCode::kNoNode) || !has_eligible_node(store_, task.spec))
+        pending_causes_->merge(find_absent_nodes(store_, task.spec));
+    }
+    return *pending_causes_;
+  }
+
+  // Returns none if any slot fails for a reason of its own, which the others' causes must not hide.
+  ProblemCauses find_causes_of_all_slots() {
+    ProblemCauses all;
+    for (const auto& [key, slot] : slots_) {
+      const SlotFault fault = is_wanted(slot) ? find_fault(slot) : SlotFault{};
+      if (fault.reason == SlotFault::Reason::kNone) continue;
+      ProblemCauses causes = find_slot_causes(slot, fault);
+      if (causes.empty()) return {};
+      all.merge(causes);
+    }
+    return all;
+  }
+
+  // `causes` are those of the slots. `summary` is the start of the message.
+  Problem describe_fault(const SlotFault& fault, ProblemCauses causes, const std::string& summary) {
     const ClusterTask& task = *fault.task;
     Problem problem{
         .check = "service",
         .fix = "Find the cause in its tasks and their output, and update the service.",
         .commands = {"panal service ps --no-trunc " + name_, "panal service logs --tail 20 " + name_},
         .object = "service/" + service_.spec.name,
-        .since = task.status.time};
+        .since = task.status.time,
+        .subject = ProblemSubject::service(service_.meta.id),
+        .caused_by = std::move(causes)};
     std::string cause = task.status.error.empty() ? "a task has exited" : task.status.error;
     if (fault.reason == SlotFault::Reason::kPending) {
       add_scheduling_fix(task, problem);
@@ -269,6 +334,11 @@ class ServiceCheck {
       cause = "its tasks keep failing: " + cause;
     }
     problem.message = fmt::format("{}: {}.", summary, cause);
+
+    problem.caused_by.merge(find_volume_causes(store_, service_.spec.task));
+    // During an update, tasks with the earlier image could still serve, so their loss is news.
+    if (!has_unfinished_update(service_))
+      problem.caused_by.insert(ProblemSubject::image(service_.spec.task.container.image));
     return problem;
   }
 
@@ -279,6 +349,7 @@ class ServiceCheck {
     problem.remedy = Remedy::kStartNode;
   }
 
+  // `problem` must have only the causes of the slots.
   void add_scheduling_fix(const ClusterTask& task, Problem& problem) {
     const auto pending = diagnoser_.explain(task);
     if (!pending) return;
@@ -289,9 +360,8 @@ class ServiceCheck {
         return wait_for_node(node, problem);
     // If a node fits, the task waits for its predecessor or for its volumes, which a node that is down may
     // hold.
-    const auto is_down = [](const auto& entry) { return entry.second.state == NodeState::kDown; };
     if (pending->code != PendingCode::kNoNode &&
-        (pending->code != PendingCode::kOther || std::ranges::any_of(store_.nodes, is_down))) {
+        (pending->code != PendingCode::kOther || !problem.caused_by.empty())) {
       problem.fix =
           "Fix the other problems first. If the task still does not start, find the cause in its tasks.";
       problem.remedy = Remedy::kWait;
@@ -306,23 +376,28 @@ class ServiceCheck {
   const Store& store_;
   const WallTime now_;
   PendingDiagnoser& diagnoser_;
+  const std::set<std::string>& full_disks_;  // node IDs
   const Service& service_;
   const std::string name_;  // quoted for a shell
   // By number, or for a global service by node ID.
   std::map<std::pair<uint64_t, std::string_view>, SlotTasks> slots_;
-  WallTime last_change_;  // of any task
+  WallTime last_change_;                         // of any task
+  std::optional<ProblemCauses> pending_causes_;  // computed once for all pending tasks
 };
 
 }  // namespace
 
 void check_services(const Store& store, WallTime now, DoctorReport& report) {
   PendingDiagnoser diagnoser(store, now);
+  const std::set<std::string> full_disks = find_full_disks(report);
   for (const auto& [id, service] : store.services) {
     if (!service.update && store.indexes.tasks_by_service(id).empty()) continue;
-    ServiceCheck check(store, now, diagnoser, service);
-    if (auto problem = is_job(service.spec.mode) ? check.check_job() : check.check_tasks())
-      report.problems.push_back(std::move(*problem));
-    if (auto problem = check.check_update()) report.problems.push_back(std::move(*problem));
+    ServiceCheck check(store, now, diagnoser, full_disks, service);
+    std::optional<Problem> of_tasks = is_job(service.spec.mode) ? check.check_job() : check.check_tasks();
+    std::optional<Problem> of_update = check.check_update();
+    if (of_update) of_update->caused_by = check.find_update_causes(of_tasks);
+    if (of_tasks) report.problems.push_back(std::move(*of_tasks));
+    if (of_update) report.problems.push_back(std::move(*of_update));
   }
 }
 

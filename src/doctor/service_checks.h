@@ -7,7 +7,7 @@
 namespace panal {
 
 // Reports at most one problem of a service's tasks and one of its update. Tasks that are only starting or
-// being replaced are no problem.
+// being replaced are no problem. `report` must already have the problems of the nodes' disks.
 void check_services(const Store& store, WallTime now, DoctorReport& report);
 
 }  // namespace panal

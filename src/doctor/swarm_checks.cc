@@ -61,6 +61,8 @@ void check_ca_rotation(const Store& store, const SwarmFacts& facts, Problems& ou
       .object = "swarm",
       .remedy = Remedy::kWait,
       .since = rotation.started};
+  if (blocking == down)
+    for (const std::string& id : down) problem.caused_by.insert(ProblemSubject::node(id));
   if (const Node* node = store.node(*blocking.begin()); node && down.empty()) {
     problem.fix =
         "Check the clocks, the disks and any external CA. The log of each of those nodes gives the cause.";
@@ -239,7 +241,8 @@ void check_manager(const SwarmFacts& facts, const Node& node, Problems& out) {
                                 display_name(node), error->second),
          .fix = "Free disk space on that node.",
          .commands = {"panal system df -v"},
-         .kind = "manager-log"});
+         .kind = "manager-log",
+         .caused_by = {ProblemSubject::disk(node.meta.id)}});
   if (!node.reachable && node.state != NodeState::kDown && facts.has_leader && out.empty())
     out.push_back(
         {.check = "managers",

@@ -6,6 +6,7 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "doctor/causes.h"
 #include "model/cluster_state.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
@@ -50,6 +51,8 @@ static Problem describe_unavailable(const Store& store, const VolumeSummary& sum
   const ClusterVolume& volume = summary.volume;
   Problem problem = make_problem(summary, "unavailable",
                                  fmt::format("Volume {} is unavailable: {}.", volume.name, summary.message));
+  problem.subject = ProblemSubject::volume(volume.name);
+  problem.caused_by = causes_on_node(volume.primary);
   const bool is_stopped = summary.is_primary_down && store.node(volume.primary);
   if (!store.node(volume.primary)) problem.node.clear();
   if (is_stopped) problem.remedy = Remedy::kStartNode;
@@ -114,7 +117,8 @@ static std::string accept_replicas_command(const Store& store, const SharedVolum
                      shell_quote(display_name(node)));
 }
 
-// Advises the least intrusive step that gives the volume another replica.
+// Advises the least intrusive step that gives the volume another replica. The causes are the nodes that could
+// keep one.
 static void advise_on_missing_replica(const Store& store, const ClusterVolume& volume, Problem& problem) {
   const SharedVolumes shared = find_shared_volumes(store, volume);
   const Node *inactive = nullptr, *excluded = nullptr;
@@ -126,9 +130,10 @@ static void advise_on_missing_replica(const Store& store, const ClusterVolume& v
     };
     if (!accepts_replica(node, volume.name) && !std::ranges::all_of(shared.service_ids, can_run)) {
       if (is_schedulable(node)) excluded = &node;
-    } else if (!is_schedulable(node)) {
-      inactive = &node;
+      continue;
     }
+    if (!is_schedulable(node)) inactive = &node;
+    if (node.spec.availability == Availability::kActive) problem.caused_by.merge(causes_on_node(id));
   }
   if (inactive && inactive->spec.availability == Availability::kActive) {
     problem.node = display_name(*inactive);
@@ -193,6 +198,10 @@ static Problem describe_reported(const VolumeSummary& summary, const VolumeProbl
       make_problem(summary, reported.kind,
                    fmt::format("Volume {} reports a problem: {}.", summary.volume.name, reported.message));
   problem.since = reported.since;
+  static constexpr std::string_view kKindsThatNeedSpace[] = {
+      "backup", "scheduled-snapshot", "snapshot", "verification", "full", "size"};
+  if (std::ranges::count(kKindsThatNeedSpace, std::string_view(reported.kind)) > 0)
+    problem.caused_by = {ProblemSubject::disk(summary.volume.primary)};
   // The command comes from a node that may be a worker, so a program must not run it unseen.
   problem.fix = reported.fix.empty() ? advise_on_reported(summary, reported.kind) : "Run this command.";
   problem.commands = {reported.fix.empty() ? "panal volume status " + shell_quote(summary.volume.name)
@@ -225,14 +234,20 @@ static Problem describe_defect(const Store& store, const VolumeSummary& summary,
     case VolumeDefect::Kind::kTooFewReplicas:
       problem = make("too-few-replicas", risk, "");
       advise_on_missing_replica(store, volume, problem);
+      // No other node helps a primary that cannot take snapshots.
+      if (!defect.node_id.empty()) problem.caused_by.clear();
+      problem.caused_by.insert(ProblemSubject::disk(volume.primary));
       break;
     case VolumeDefect::Kind::kReplicaBehind:
       problem = make("replica-behind", risk, defect.node_id);
+      problem.caused_by = causes_on_node(defect.node_id);
+      problem.caused_by.insert(ProblemSubject::disk(volume.primary));
       advise_on_replica(*std::ranges::find(summary.replicas, defect.node_id, &ReplicaSummary::node_id),
                         problem);
       break;
     case VolumeDefect::Kind::kSplitGroup:
       problem = make("split-group", "cannot fail over", "");
+      problem.caused_by = {ProblemSubject::disk(defect.node_id)};
       advise_on_split_group(store, volume, store.node(defect.node_id), problem);
       break;
   }
@@ -268,6 +283,7 @@ static void check_diverged(const VolumeSummary& summary, DoctorReport& report) {
     problem.commands = {"panal volume rm " + shell_quote(copy.volume)};
     problem.node = copy.hostname;
     problem.run_on = copy.hostname;
+    problem.caused_by = {ProblemSubject::node(copy.node_id)};
     report.problems.push_back(std::move(problem));
   }
 }
@@ -331,7 +347,8 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
                                             shell_quote(is_ambiguous ? left.node_id : node)},
                                .node = node_name(store, left.current_node_id),
                                .kind = "volume-data-left",
-                               .object = object});
+                               .object = object,
+                               .caused_by = {ProblemSubject::node(left.node_id)}});
   }
   for (const auto& [id, task] : store.tasks) {
     const Node* node = store.node(task.node_id);

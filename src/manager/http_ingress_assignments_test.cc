@@ -236,6 +236,8 @@ TEST_CASE("http ingress: the report says what is wrong with each route") {
   REQUIRE(c.create("shop", {{"panal.ingress", "a.org port=80"}, {"panal.ingress.b", "b.org tls=off"}}) == "");
   const IngressStatusMap statuses = {{"a", {.is_serving = true}}, {"b", {.error = "port 80 is in use"}}};
   CHECK(report_service_routes(c.store, statuses, c.now).routes.at(0).error == "no task is ready");
+  const ProblemSubject shop = ProblemSubject::service(c.service_named("shop").meta.id);
+  CHECK(report_service_routes(c.store, statuses, c.now).routes.at(0).caused_by.contains(shop));
 
   c.settle();
   const IngressReport report = report_service_routes(c.store, statuses, c.now);

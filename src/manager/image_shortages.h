@@ -1,6 +1,8 @@
 // Holds the images of services that have too few copies, in the leader's memory. The leader's ImageKeeper
 // records them, and other managers fetch them from the leader.
 #pragma once
+#include <optional>
+
 #include "manager/leader_queries.h"
 
 namespace panal {
@@ -16,6 +18,8 @@ struct ImageShortage {
   std::string platform, node;  // for kSingleCopy; `node` is the hostname of the node that has it
   std::string cause;
   WallTime since;
+  // For kSingleCopy, the IDs of the nodes that may get a copy. Only the leader knows them.
+  std::optional<std::vector<std::string>> targets = {};
 };
 
 class ImageShortages {

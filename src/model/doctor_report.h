@@ -7,6 +7,7 @@
 
 #include "base/time.h"
 #include "model/enum_names.h"
+#include "model/problem_subject.h"
 
 namespace panal {
 
@@ -28,6 +29,19 @@ inline bool from_name(std::string_view name, Remedy& remedy) {
   return true;
 }
 
+// How much has failed, for the kinds of problems that can get worse. It is unknown for all others, and in
+// what a release before 0.12.0 has sent or stored.
+enum class ProblemExtent { kUnknown, kPartial, kTotal };
+
+inline constexpr std::array<std::string_view, 3> kProblemExtentNames = {"", "partial", "total"};
+inline std::string_view name_of(ProblemExtent extent) {
+  return kProblemExtentNames[static_cast<size_t>(extent)];
+}
+inline bool from_name(std::string_view name, ProblemExtent& extent) {
+  if (!find_enum(kProblemExtentNames, name, extent)) extent = ProblemExtent::kUnknown;
+  return true;
+}
+
 // `kind` and `object` identify a problem for as long as it lasts. All other fields may change meanwhile.
 struct Problem {
   std::string check;                  // a stable name of a group of kinds, such as "disk"
@@ -40,6 +54,10 @@ struct Problem {
   Remedy remedy = Remedy::kManual;
   std::string run_on = {};  // the name of the node on which to run the commands; empty: any manager
   WallTime since = {};      // a check leaves it unset if it does not know; see ProblemHistory
+  ProblemExtent extent = ProblemExtent::kUnknown;
+  // These two are not in the JSON. Each daemon derives them itself, so no node can hide another's problems.
+  ProblemSubject subject = {};  // what is out of order, if other problems can follow from that
+  ProblemCauses caused_by = {};
 };
 
 struct DoctorReport {
@@ -62,6 +80,7 @@ void fields(A& a, Problem& problem) {
   a("Remedy", problem.remedy);
   a("RunOn", problem.run_on);
   a("Commands", problem.commands);
+  a.opt("Extent", problem.extent);
 }
 template <class A>
 void fields(A& a, DoctorReport& report) {

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "model/problem_subject.h"
+
 namespace panal {
 
 // One host and path. A route with several of them has one entry for each.
@@ -29,7 +31,8 @@ struct RouteReport {
   // Only in a preview. For each scheme that it serves, a digest of each way in which it keeps requests from
   // the tasks. They are comparable only between previews of one daemon.
   std::map<std::string, std::vector<std::string>> guards = {};
-  bool is_rejected = false;  // IngressReport::rejected_routes has the error. Not in the JSON.
+  bool is_rejected = false;      // IngressReport::rejected_routes has the error. Not in the JSON.
+  ProblemCauses caused_by = {};  // of the error. Not in the JSON.
 };
 
 // A node whose proxy does not run or is outdated.

@@ -35,7 +35,7 @@ FLOORS = {
     "agent": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager"],
     "node": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent"],
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
-    "recovery": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
+    "recovery": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor"],
     "filesync": _LOW,
     "filetree": _LOW,
     "builder": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],

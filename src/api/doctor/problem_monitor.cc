@@ -191,7 +191,7 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
     check_volumes(manager->store(), reports.volumes, report);
   else if (!reports.volumes.empty())
     check_volumes(Store(), reports.volumes, report);
-  check_images(reports.images, report);
+  if (manager) check_images(manager->store(), reports.images, report);
   check_http_ingress(reports.ingress, report);
   for (const auto& check : more_checks) check(report);
   return report;

@@ -131,7 +131,8 @@ Task<void> ImageKeeper::reconcile(ManagerPtr manager, std::map<std::string, Spec
       report({.kind = ImageShortage::Kind::kSingleCopy,
               .platform = printable_message(variant.platform),
               .node = display_name(*holder),
-              .cause = restore(store, reference, image, variant, state)},
+              .cause = restore(store, reference, image, variant, state),
+              .targets = variant.targets},
              *state);
     }
   }

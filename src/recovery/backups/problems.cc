@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "doctor/causes.h"
 #include "swarm/spec/held_tasks.h"
 
 namespace panal {
@@ -31,12 +32,30 @@ static std::string describe_last_complete(const BackupState& state, WallTime now
   return fmt::format("The last complete backup is from {}.", describe_age(state.last_complete, now));
 }
 
+// Returns none if any gap has a reason of its own, which the others' causes must not hide.
+static ProblemCauses find_gap_causes(const std::vector<BackupGap>& gaps, const Store* store,
+                                     const DoctorReport& report) {
+  const std::set<std::string> full_disks = find_full_disks(report);
+  ProblemCauses causes;
+  for (const BackupGap& gap : gaps) {
+    if (gap.is_node_down || (store && is_node_down(*store, gap.node_id)))
+      causes.insert(ProblemSubject::node(gap.node_id));
+    else if (full_disks.contains(gap.node_id))
+      causes.insert(ProblemSubject::disk(gap.node_id));
+    else
+      return {};
+  }
+  return causes;
+}
+
 // A failed and a partial backup are one problem, because one cause can produce either.
-static Problem describe_incomplete(const BackupState& state, const Store* store, WallTime now) {
+static Problem describe_incomplete(const BackupState& state, const Store* store, WallTime now,
+                                   const DoctorReport& report) {
   const BackupAttempt& last = state.last;
   Problem problem =
       backup_problem("backup-failed", "", "Remove the cause, and back up again.", {"panal backup now"});
   problem.since = last.finished;
+  problem.extent = last.error.empty() ? ProblemExtent::kPartial : ProblemExtent::kTotal;
   if (!last.error.empty()) {
     problem.message =
         fmt::format("The last backup has failed: {}. {}", last.error, describe_last_complete(state, now));
@@ -49,12 +68,12 @@ static Problem describe_incomplete(const BackupState& state, const Store* store,
   const auto failed = std::ranges::find(last.gaps, false, &BackupGap::is_node_down);
   const BackupGap& gap = failed != last.gaps.end() ? *failed : last.gaps.front();
   problem.node = gap.node;
+  problem.caused_by = find_gap_causes(last.gaps, store, report);
   problem.message = fmt::format("The last backup is partial: {}{}. {}", gap.message,
                                 last.gaps.size() > 1 ? ", and `panal backup status` lists more" : "",
                                 describe_last_complete(state, now));
   if (!gap.is_node_down) return problem;
-  const Node* node = store ? store->node(gap.node_id) : nullptr;
-  const bool is_still_down = node && node->state == NodeState::kDown;
+  const bool is_still_down = store && is_node_down(*store, gap.node_id);
   problem.remedy = is_still_down ? Remedy::kStartNode : Remedy::kRun;
   problem.fix = is_still_down ? "Start that node, or remove it. Another backup then follows by itself."
                               : "Back up again, or wait a minute until that happens by itself.";
@@ -115,7 +134,7 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   if (state.last.finished == WallTime{})
     report.notes.push_back("The first backup to " + status.target + " has not finished yet.");
   else if (!state.last.is_complete())
-    problems.push_back(describe_incomplete(state, store, now));
+    problems.push_back(describe_incomplete(state, store, now, report));
   else if (now - status.next > kOverdueAge)
     problems.push_back(backup_problem(
         "backup-overdue", "A backup has been due for over a day. " + describe_last_complete(state, now),

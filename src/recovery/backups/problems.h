@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// `store` is null outside a swarm.
+// `store` is null outside a swarm. `report` must already have the problems of the nodes' disks.
 void check_backup_status(const BackupStatus& status, const Store* store, WallTime now, DoctorReport& report);
 
 }  // namespace panal

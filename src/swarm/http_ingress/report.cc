@@ -13,6 +13,7 @@
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/values.h"
+#include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
@@ -38,7 +39,10 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
   common.label = route.label;
   common.service = route.source_name;
   common.certificate = "off";
-  if (!route.error.empty()) common.error = route.error;
+  if (!route.error.empty()) {
+    common.error = route.error;
+    common.caused_by.clear();
+  }
   for (const std::string& warning : route.warnings)
     if (std::ranges::count(common.warnings, warning) == 0) common.warnings.push_back(warning);
   // A route without a service ID belongs to standalone containers.
@@ -51,7 +55,10 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
     RouteReport& entry = report.routes.emplace_back(common);
     entry.host = describe_host(match);
     entry.path = match.path;
-    if (!match.closed_by.empty()) entry.error = "the unsupported router " + match.closed_by + " outranks it";
+    if (!match.closed_by.empty()) {
+      entry.error = "the unsupported router " + match.closed_by + " outranks it";
+      entry.caused_by.clear();
+    }
     // A pattern shows its first certificate. An entry without one keeps "off".
     const bool is_pattern = match.host.empty() && !route.pattern_certificates.empty();
     const std::string name =
@@ -144,6 +151,19 @@ static void count_route_tasks(const Store& store, const HttpRoute& route, RouteR
   }
 }
 
+// Returns why a service may have no task that is ready.
+static ProblemCauses find_route_task_causes(const Store& store, const std::string& service_id) {
+  ProblemCauses causes = {ProblemSubject::service(service_id)};
+  const Service* service = store.service(service_id);
+  if (!service || service->spec.mode != ServiceMode::kGlobal) return causes;
+  // A global service wants no task on a node that is down, so it has no problem of its own.
+  for (const auto& [id, node] : store.nodes)
+    if (node.state == NodeState::kDown && node.spec.availability == Availability::kActive &&
+        satisfies_placement(service->spec.task, node))
+      causes.insert(ProblemSubject::node(id));
+  return causes;
+}
+
 namespace {
 
 // The nodes' statuses, summarized so that the cost of a report is not the product of nodes and routes.
@@ -157,6 +177,7 @@ struct ProxySummary {
   std::unordered_map<uint32_t, uint64_t> nodes_by_digest;
   uint64_t unreporting_nodes = 0;
   std::map<std::string, Failures> by_route;
+  ProblemCauses down_nodes;  // that would run the proxy
 };
 
 }  // namespace
@@ -166,6 +187,8 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
                                       IngressReport& report) {
   ProxySummary summary;
   for (const auto& [id, node] : store.nodes) {
+    if (node.state == NodeState::kDown && runs_http_ingress(node))
+      summary.down_nodes.insert(ProblemSubject::node(id));
     if (node.state != NodeState::kReady) continue;
     summary.older_nodes += is_older(node, kRelease8);
     summary.expected_nodes += runs_http_ingress(node);
@@ -218,13 +241,19 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
                        .serving_nodes = applied_nodes - std::min(applied_nodes, failures.node_count),
                        .expected_nodes = proxies.expected_nodes,
                        .error = failures.first_error};
-    if (proxies.expected_nodes == 0)
+    if (proxies.expected_nodes == 0) {
       common.error = "no node runs the proxy: check the node labels panal.ingress and panal.publish";
+      common.caused_by = proxies.down_nodes;
+    }
     count_route_tasks(store, route, common);
+    if (route.has_servers && common.tasks == 0 && common.error.empty())
+      common.caused_by = find_route_task_causes(store, route.source_id);
     for (const HttpRoute& auth : auth_backends(std::span(&route, 1))) {
       RouteReport counted;
       count_route_tasks(store, auth, counted);
-      if (counted.tasks == 0) common.error = kAuthServiceNotReady;
+      if (counted.tasks > 0) continue;
+      common.error = kAuthServiceNotReady;
+      common.caused_by = find_route_task_causes(store, auth.source_id);
     }
     add_route_reports(route, std::move(common), store.certificates, now, report);
   }

@@ -133,11 +133,12 @@ static void add_awaited_copy(const Store& store, const VolumeStatus& status, Vol
 
 static void add_replica_defects(const VolumeStatus& status, VolumeSummary& summary) {
   const ClusterVolume& volume = summary.volume;
-  const auto add_too_few = [&](std::string cause) {
-    summary.defects.push_back({VolumeDefect::Kind::kTooFewReplicas, std::move(cause)});
+  const auto add_too_few = [&](std::string cause, std::string node_id = {}) {
+    summary.defects.push_back({VolumeDefect::Kind::kTooFewReplicas, std::move(cause), std::move(node_id)});
   };
   if (volume.options.replicas > 0 && !status.snapshot_error.empty())
-    add_too_few(summary.primary_hostname + " cannot take snapshots: " + status.snapshot_error);
+    add_too_few(summary.primary_hostname + " cannot take snapshots: " + status.snapshot_error,
+                volume.primary);
   else if (!volume.replica_warning.empty())
     add_too_few(volume.replica_warning);
   else if (summary.replicas.size() < volume.options.replicas)

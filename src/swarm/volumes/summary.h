@@ -37,11 +37,11 @@ std::string_view name_of(VolumeState state);
 // A reason why a volume is degraded. doctor/volume_checks.h adds the advice.
 struct VolumeDefect {
   enum class Kind {
-    kReported,      // by the primary; `reported` has the details
-    kUnlistedCopy,  // The node has a newer copy than the swarm knows of.
-    kTooFewReplicas,
-    kReplicaBehind,  // The node's replica is not current.
-    kSplitGroup,     // No node has replicas of all volumes that must fail over together.
+    kReported,        // by the primary; `reported` has the details
+    kUnlistedCopy,    // The node has a newer copy than the swarm knows of.
+    kTooFewReplicas,  // If a node is set, it is the primary, and cannot take snapshots.
+    kReplicaBehind,   // The node's replica is not current.
+    kSplitGroup,      // No node has replicas of all volumes that must fail over together.
   };
   Kind kind = Kind::kTooFewReplicas;
   std::string cause;
