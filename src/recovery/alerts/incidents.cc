@@ -13,83 +13,73 @@ static std::pair<std::string, std::string> identity_of(const Problem& problem) {
   return {problem.kind, problem.object};
 }
 
-static bool is_one_of(std::string_view text, std::initializer_list<std::string_view> values) {
-  return std::ranges::count(values, text) > 0;
-}
-
-static bool mentions(std::string_view text, std::string_view name) {
-  const auto is_part_of_name = [&text](size_t at) {
-    return at < text.size() &&
-           (std::isalnum(static_cast<unsigned char>(text[at])) || text[at] == '-' || text[at] == '_');
-  };
-  for (size_t at = text.find(name); at != text.npos && !name.empty(); at = text.find(name, at + 1))
-    if (!is_part_of_name(at - 1) && !is_part_of_name(at + name.size())) return true;
-  return false;
-}
-
 // Returns "volume/db" for "volume/db/node2".
-static std::string subject_of(const Problem& problem) {
+static std::string whole_object_of(const Problem& problem) {
   return problem.object.substr(0, problem.object.find('/', problem.object.find('/') + 1));
 }
 
-// A lower rank explains a higher one. 0 means that the problem explains no other.
-static int cause_rank(const Problem& problem) {
-  if (problem.check == "node-down") return 1;
-  if (problem.check == "disk") return 2;
-  if (problem.kind == "volume-unavailable") return 3;
-  if (problem.check == "service") return 4;
-  return problem.check == "update" ? 5 : 0;
-}
-
-// `is_simultaneous` is true if both problems have appeared at about the same time.
-static bool explains(const Problem& cause, const Problem& other, bool is_simultaneous) {
-  if (cause_rank(other) != 0 && cause_rank(other) <= cause_rank(cause)) return false;
-  const std::string name = subject_of(cause).substr(cause.object.find('/') + 1);
-  if (is_one_of(cause.check, {"service", "update"}))
-    return subject_of(other) == subject_of(cause) ||
-           ((other.check == "ingress" || other.kind == "image-missing") && mentions(other.message, name));
-  if (cause.kind == "volume-unavailable")
-    return subject_of(other) == subject_of(cause) ||
-           (is_one_of(other.check, {"service", "update", "ingress", "backup"}) &&
-            (is_simultaneous || mentions(other.message, name)));
-  if (cause.check == "disk" && other.message.contains("no space left on device")) return true;
-  if (cause.check == "disk")
-    return other.node == cause.node ? is_one_of(other.check, {"volumes", "quorum", "managers", "backup"})
-                                    : is_one_of(other.check, {"service", "volumes"}) &&
-                                          (is_simultaneous || mentions(other.message, cause.node));
-  if (other.node == cause.node || (other.node.empty() && other.remedy == Remedy::kWait)) return true;
-  if (is_one_of(other.check, {"service", "update", "volumes", "images", "ingress", "managers"}) &&
-      is_simultaneous)
-    return true;
-  return is_one_of(other.check, {"volumes", "images", "ports", "mtu", "managers", "quorum", "certificate"}) &&
-         mentions(other.message, cause.node);
-}
-
-// The problems of one service or route go together, and so do those of the volumes on one node. Other
-// problems of a node need not be related.
+// Causes with the same key share a message, which lists them all. The problems of one service or route go
+// together, and so do those of the volumes on one node. Other problems of a node need not be related.
 static std::string group_key(const Problem& cause) {
   if (cause.check == "volumes" && !cause.node.empty()) return "volumes " + cause.node;
   const bool is_of_node = cause.object.starts_with("node/") || !cause.object.contains('/');
-  return is_of_node ? cause.check + " " + subject_of(cause) : subject_of(cause);
+  return is_of_node ? cause.check + " " + whole_object_of(cause) : whole_object_of(cause);
+}
+
+static bool is_roaming_absence(const Problem& problem, const IncidentTracker::Input& input) {
+  return problem.subject.type == ProblemSubject::Type::kNode && input.roaming_nodes.contains(problem.node);
+}
+
+// Returns `effect` itself if nothing explains it. A roaming node is the last choice, because nothing that its
+// absence explains is sent.
+const IncidentTracker::Sighting& IncidentTracker::find_root_cause(const Sighting& effect,
+                                                                  const Subjects& subjects,
+                                                                  const Input& input) {
+  const Sighting* root = &effect;
+  for (const ProblemSubject& subject : effect.problem.caused_by) {
+    const auto cause = subjects.find(subject);
+    if (cause == subjects.end() || subject.type >= effect.problem.subject.type) continue;
+    root = &find_root_cause(*cause->second, subjects, input);
+    if (!is_roaming_absence(root->problem, input)) break;
+  }
+  return *root;
+}
+
+// It runs before observe(), so a new incident gets the extents that were sent. One of an earlier release gets
+// the current ones. A lasting improvement is recorded too, so that the next total failure is sent.
+void IncidentTracker::record_extents(const Input& input, std::vector<Incident>& open) const {
+  for (Incident& incident : open)
+    for (Problem& problem : incident.problems) {
+      const auto found = sightings_.find(identity_of(problem));
+      if (found == sightings_.end()) continue;
+      const Sighting& sighting = found->second;
+      const bool has_improved = sighting.problem.extent == ProblemExtent::kPartial &&
+                                input.now - sighting.extent_since >= input.delay;
+      if (problem.extent == ProblemExtent::kUnknown || has_improved) problem.extent = sighting.problem.extent;
+    }
 }
 
 void IncidentTracker::observe(const Input& input, const std::vector<Incident>& open) {
+  const auto first_sighting = [&input](const Problem& problem) {
+    return Sighting{.problem = problem, .first = input.now, .last = input.now, .extent_since = input.now};
+  };
   std::set<std::string> down_nodes;
   for (const Problem& problem : input.problems) {
-    Sighting& sighting =
-        sightings_.try_emplace(identity_of(problem), Sighting{problem, input.now}).first->second;
+    Sighting& sighting = sightings_.try_emplace(identity_of(problem), first_sighting(problem)).first->second;
+    if (problem.extent != sighting.problem.extent) sighting.extent_since = input.now;
     sighting.problem = problem;
     sighting.last = input.now;
-    if (problem.check == "node-down") down_nodes.insert(problem.node);
+    if (problem.subject.type == ProblemSubject::Type::kNode) down_nodes.insert(problem.node);
   }
 
-  std::set<Identity> reported;
+  std::map<Identity, ProblemExtent> reported;
   for (const Incident& incident : open)
     for (const Problem& problem : incident.problems) {
-      reported.insert(identity_of(problem));
+      ProblemExtent& extent = reported[identity_of(problem)];
+      extent = std::max(extent, problem.extent);
       // A new leader has not seen the problems of its predecessor's incidents end.
       if (!reported_.contains(identity_of(problem)))
-        sightings_.try_emplace(identity_of(problem), Sighting{problem, input.now, input.now});
+        sightings_.try_emplace(identity_of(problem), first_sighting(problem));
       // A node that is down no longer reports its own problems, which does not resolve them.
       if (const auto sighting = sightings_.find(identity_of(problem)); sighting != sightings_.end() &&
                                                                        problem.object.starts_with("node/") &&
@@ -102,25 +92,35 @@ void IncidentTracker::observe(const Input& input, const std::vector<Incident>& o
   });
 }
 
-std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& input) {
-  std::vector<const Sighting*> causes;
-  for (const auto& [identity, sighting] : sightings_)
-    if (cause_rank(sighting.problem) != 0) causes.push_back(&sighting);
-  // A roaming node comes last, because nothing that its absence explains is sent.
-  std::ranges::stable_sort(causes, {}, [&input](const Sighting* cause) {
-    return std::pair(cause_rank(cause->problem), input.roaming_nodes.contains(cause->problem.node));
-  });
-  const auto find_cause = [&](const Sighting* effect) {
-    for (bool has_found = true; has_found;) {
-      const auto cause = std::ranges::find_if(causes, [&](const Sighting* other) {
-        return explains(other->problem, effect->problem,
-                        std::chrono::abs(other->first - effect->first) <= input.delay / 2);
-      });
-      has_found = cause != causes.end();
-      if (has_found) effect = *cause;
+std::vector<Incident> IncidentTracker::take_resolved(std::vector<Incident>& open) const {
+  std::vector<Incident> resolved;
+  std::vector<Incident> remaining;
+  std::set<Identity> seen;
+  for (Incident& incident : open) {
+    bool remains = false;
+    for (const Problem& problem : incident.problems) {
+      // A second incident of a problem is about its total failure, and ends with that.
+      const bool is_first = seen.insert(identity_of(problem)).second;
+      remains |= sightings_.contains(identity_of(problem)) &&
+                 (is_first || problem.extent != ProblemExtent::kPartial);
     }
-    return effect;
-  };
+    (remains ? remaining : resolved).push_back(std::move(incident));
+  }
+  open = std::move(remaining);
+  return resolved;
+}
+
+// Whether an open incident has the problem, and it has not become worse since.
+bool IncidentTracker::is_sent(const Problem& problem) const {
+  const auto found = reported_.find(identity_of(problem));
+  if (found == reported_.end()) return false;
+  return found->second != ProblemExtent::kPartial || problem.extent != ProblemExtent::kTotal;
+}
+
+std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& input) {
+  Subjects subjects;
+  for (const auto& [identity, sighting] : sightings_)
+    subjects.try_emplace(sighting.problem.subject, &sighting);
 
   struct Group {
     std::vector<Problem> problems;
@@ -128,19 +128,19 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
   };
   std::map<std::string, Group> groups;
   for (auto& [identity, sighting] : sightings_) {
-    if (sighting.last != input.now || reported_.contains(identity)) continue;
-    const Problem& cause = find_cause(&sighting)->problem;
-    if (reported_.contains(identity_of(cause))) {
+    if (sighting.last != input.now || is_sent(sighting.problem)) continue;
+    const Problem& cause = find_root_cause(sighting, subjects, input).problem;
+    if (is_sent(cause) || is_roaming_absence(cause, input)) {
       sighting.last_explained = input.now;
       continue;
     }
-    if (cause.check == "node-down" && input.roaming_nodes.contains(cause.node)) continue;
     Group& group = groups[group_key(cause)];
     const bool is_cause = &cause == &sighting.problem;
     group.problems.insert(is_cause ? group.problems.begin() : group.problems.end(), sighting.problem);
     const Duration delay =
         cause.remedy == Remedy::kWait ? kSelfResolvingDelayFactor * input.delay : input.delay;
-    group.is_due |= is_cause && input.now - std::max(sighting.first, sighting.last_explained) >= delay;
+    const MonoTime since = reported_.contains(identity) ? sighting.extent_since : sighting.first;
+    group.is_due |= is_cause && input.now - std::max(since, sighting.last_explained) >= delay;
   }
 
   std::vector<std::vector<Problem>> due;
@@ -153,14 +153,10 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
 }
 
 IncidentTracker::Changes IncidentTracker::step(const Input& input, std::vector<Incident>& open) {
+  record_extents(input, open);
   observe(input, open);
   Changes changes;
-  std::erase_if(open, [&](const Incident& incident) {
-    const auto remains = [this](const Problem& problem) { return sightings_.contains(identity_of(problem)); };
-    if (std::ranges::any_of(incident.problems, remains)) return false;
-    changes.resolved.push_back(incident);
-    return true;
-  });
+  changes.resolved = take_resolved(open);
   changes.opened = find_new_groups(input);
   return changes;
 }

@@ -1,9 +1,12 @@
 // Decides which problems become an alert, and when an alert is resolved. It does no I/O.
 //
 // A problem counts once it has lasted for the delay, and an incident ends once all its problems have been
-// gone for as long, so a crash loop is one incident. A cause, such as a node that is down, explains other
-// problems. They go into its message. One that appears later is sent only if it outlasts the incident.
+// gone for as long, so a crash loop is one incident. A problem whose `caused_by` names the subject of
+// another goes into that one's message, and nothing else makes one problem hide another. An effect that
+// appears later is sent only if it outlasts the incident. A partial failure that becomes total opens a second
+// incident.
 #pragma once
+#include <map>
 #include <set>
 
 #include "recovery/alerts/settings.h"
@@ -23,7 +26,8 @@ class IncidentTracker {
     std::vector<Incident> resolved;
   };
 
-  // Removes the resolved incidents from `open`. The caller adds one for each group that has opened.
+  // Removes the resolved incidents from `open`, and records the extents of the problems in the others. The
+  // caller adds one for each group that has opened.
   Changes step(const Input& input, std::vector<Incident>& open);
 
  private:
@@ -31,14 +35,23 @@ class IncidentTracker {
   struct Sighting {
     Problem problem;
     MonoTime first, last;
-    MonoTime last_explained;  // by the cause of an open incident
+    MonoTime last_explained;  // by the cause of an open incident, or by a roaming node
+    MonoTime extent_since;
   };
 
+  using Subjects = std::map<ProblemSubject, const Sighting*>;
+
+  static const Sighting& find_root_cause(const Sighting& effect, const Subjects& subjects,
+                                         const Input& input);
+  void record_extents(const Input& input, std::vector<Incident>& open) const;
   void observe(const Input& input, const std::vector<Incident>& open);
+  std::vector<Incident> take_resolved(std::vector<Incident>& open) const;
+  bool is_sent(const Problem& problem) const;
   std::vector<std::vector<Problem>> find_new_groups(const Input& input);
 
   std::map<Identity, Sighting> sightings_;
-  std::set<Identity> reported_;  // the problems of the open incidents, as of the last step
+  // The problems of the open incidents with their greatest extents, as of the last step.
+  std::map<Identity, ProblemExtent> reported_;
 };
 
 }  // namespace panal

@@ -1,10 +1,24 @@
 #include "recovery/alerts/incidents.h"
 
+#include "doctor/causes.h"
+#include "doctor/host_checks.h"
+#include "doctor/image_checks.h"
+#include "doctor/problem_list.h"
+#include "doctor/swarm_checks.h"
+#include "doctor/volume_checks.h"
+#include "recovery/backups/problems.h"
+#include "store/document_codec.h"
+#include "swarm/testing/volume_cluster_test.h"
+
 namespace panal {
 namespace {
 
 Problem node_down_problem(const std::string& name) {
-  return {.check = "node-down", .node = name, .kind = "node-down", .object = "node/" + name};
+  return {.check = "node-down",
+          .node = name,
+          .kind = "node-down",
+          .object = "node/" + name,
+          .subject = ProblemSubject::node(name)};
 }
 
 const Problem kCrashingService = {.check = "service", .kind = "service-tasks", .object = "service/web"};
@@ -12,7 +26,13 @@ const Problem kMissingReplica = {.check = "volumes",
                                  .message = "The replica on node2 is down.",
                                  .node = "node1",
                                  .kind = "volume-degraded",
-                                 .object = "volume/db"};
+                                 .object = "volume/db",
+                                 .caused_by = causes_on_node("node2")};
+const Problem kExhaustedDisk = {.check = "disk",
+                                .node = "node2",
+                                .kind = "disk",
+                                .object = "node/node2",
+                                .subject = ProblemSubject::disk("node2")};
 
 struct IncidentFixture {
   void pass(Duration duration, const std::vector<Problem>& problems) {
@@ -20,10 +40,22 @@ struct IncidentFixture {
       IncidentTracker::Changes changes = tracker.step({problems, roaming_nodes, now}, open);
       resolved_count += changes.resolved.size();
       for (const auto& group : changes.opened) {
-        open.push_back({.problems = group});
+        Incident& incident = open.emplace_back();
+        // The sender stores only these fields.
+        for (const Problem& problem : group)
+          incident.problems.push_back(
+              {.check = problem.check, .node = problem.node, .kind = problem.kind, .object = problem.object});
         sent.push_back(group);
       }
     }
+  }
+
+  // Only the stored state survives.
+  void restart() {
+    const auto stored = decode_document<AlertState>(encode_json(AlertState{.incidents = open}));
+    REQUIRE(stored.has_value());
+    open = stored->incidents;
+    tracker = {};
   }
 
   IncidentTracker tracker;
@@ -34,21 +66,74 @@ struct IncidentFixture {
   size_t resolved_count = 0;
 };
 
+// The real checks find the problems of a swarm with the nodes a, b and c.
+struct AlertedSwarm : IncidentFixture {
+  void watch(Duration duration) {
+    DoctorReport report = check_swarm(swarm.store, {.now = swarm.now, .self_id = "a", .nodes = surveys});
+    if (swarm.store.volume_by_name("data")) check_volumes(swarm.store, {swarm.summary()}, report);
+    check_images(swarm.store, shortages, report);
+    check_backup_status(backups, &swarm.store, swarm.now, report);
+    ProblemHistory().record(report, swarm.now);
+    problem_count = report.problems.size();
+    pass(duration, report.problems);
+  }
+
+  void run_web_on(const std::string& node) {
+    ServiceSpec spec = swarm.make_spec("web", 1);
+    spec.task.placement.constraints = {"node.hostname==" + node};
+    swarm.add_service(spec);
+    swarm.advance(1min);
+  }
+
+  void send_away(const std::string& node) {
+    roaming_nodes.insert(node);
+    swarm.set_state(node, NodeState::kDown);
+    swarm.advance(1min);
+  }
+
+  void record_partial_backup(const BackupGap& gap) {
+    backups.target = "/mnt/backups";
+    backups.state.last.finished = swarm.now;
+    backups.state.last.id = "1";
+    backups.state.last.gaps.push_back(gap);
+  }
+
+  // Returns the objects of each alert, with the cause first.
+  std::string sent_objects() const {
+    std::string text;
+    for (const auto& group : sent) {
+      for (const Problem& problem : group) text += problem.object + " ";
+      text.back() = ';';
+    }
+    return text;
+  }
+
+  test::VolumeCluster swarm;
+  std::map<std::string, NodeSurvey> surveys;
+  std::vector<ImageShortage> shortages;
+  BackupStatus backups;
+  size_t problem_count = 0;
+};
+
 }  // namespace
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: an update to a missing image is one alert") {
-  pass(10min, {{.check = "update", .kind = "update-paused", .object = "service/web"},
+  pass(10min, {{.check = "update",
+                .kind = "update-paused",
+                .object = "service/web",
+                .caused_by = {ProblemSubject::image("wbe")}},
                {.check = "images",
                 .message = "No available node has the image wbe of the service web: it does not exist.",
                 .kind = "image-missing",
-                .object = "image/wbe"}});
+                .object = "image/wbe",
+                .subject = ProblemSubject::image("wbe")}});
   REQUIRE(sent.size() == 1);
   CHECK(sent[0].size() == 2);
 }
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: a full disk explains a replica that had lagged before") {
   pass(100s, {kMissingReplica});
-  pass(10min, {kMissingReplica, {.check = "disk", .node = "node2", .kind = "disk", .object = "node/node2"}});
+  pass(10min, {kMissingReplica, kExhaustedDisk});
   REQUIRE(sent.size() == 1);
   CHECK(sent[0].at(0).check == "disk");
 }
@@ -61,11 +146,10 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: the volumes of one node share an 
 }
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: a late consequence is sent only if it outlasts its cause") {
-  const Problem disk = {.check = "disk", .node = "node2", .kind = "disk", .object = "node/node2"};
   Problem service = kCrashingService;
-  service.message = "mkdir: no space left on device";
-  pass(5min, {disk});
-  pass(5min, {disk, service});
+  service.caused_by = {kExhaustedDisk.subject};
+  pass(5min, {kExhaustedDisk});
+  pass(5min, {kExhaustedDisk, service});
   pass(3min, {service});
   CHECK(sent.size() == 1);
   pass(2min, {service});
@@ -94,7 +178,9 @@ TEST_CASE_FIXTURE(IncidentFixture,
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: a dead node explains its effects, but no later fault") {
   pass(15s, {kCrashingService});
-  pass(3min, {kCrashingService, node_down_problem("node2")});
+  Problem service = kCrashingService;
+  service.caused_by = {ProblemSubject::node("node2")};
+  pass(3min, {service, node_down_problem("node2")});
   REQUIRE(sent.size() == 1);
   CHECK((sent[0].size() == 2 && sent[0][0].kind == "node-down"));
   pass(1h, {node_down_problem("node2"), kMissingReplica});
@@ -123,7 +209,9 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: a roaming node raises nothing by 
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: a roaming node does not hide the effects of a dead one") {
   roaming_nodes = {"node1"};
-  pass(3min, {node_down_problem("node1"), node_down_problem("node2"), kCrashingService});
+  Problem service = kCrashingService;
+  service.caused_by = {ProblemSubject::node("node1"), ProblemSubject::node("node2")};
+  pass(3min, {node_down_problem("node1"), node_down_problem("node2"), service});
   REQUIRE(sent.size() == 1);
   CHECK(sent[0].back().object == "service/web");
 }
@@ -134,6 +222,118 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: many nodes that fail together are
   for (int i = 0; i < 200; ++i) problems.push_back(node_down_problem("node" + std::to_string(i)));
   pass(3min, problems);
   CHECK(sent.size() == 1);
+}
+
+TEST_CASE_FIXTURE(AlertedSwarm,
+                  "incidents: an absent laptop does not hide a service that fails on the server") {
+  send_away("b");
+  send_away("c");
+  swarm.should_fail = [](const ClusterTask&) { return true; };
+  run_web_on("a");
+  shortages.push_back(
+      {.kind = ImageShortage::Kind::kSingleCopy, .service = "web", .image = "image:1", .node = "a"});
+  shortages.back().targets = std::vector<std::string>();
+  watch(1h);
+  CHECK(problem_count == 4);
+  CHECK(sent_objects() == "service/web;");
+}
+
+TEST_CASE_FIXTURE(AlertedSwarm, "incidents: an absent laptop explains only what it would fix") {
+  run_web_on("b");
+  send_away("b");
+  shortages.push_back({.service = "web", .image = "image:1"});
+  record_partial_backup({.node_id = "b", .node = "b", .is_node_down = true});
+  watch(1h);
+  CHECK(problem_count == 4);
+  CHECK(sent.empty());
+
+  SUBCASE("a service that fits on no node") {
+    ServiceSpec spec = swarm.make_spec("huge", 1);
+    spec.task.container.image = "huge:1";
+    spec.task.reservations.memory_bytes = 1LL << 40;
+    swarm.add_service(spec);
+    swarm.advance(1min);
+    watch(3min);
+    CHECK(sent_objects() == "service/huge;");
+  }
+  SUBCASE("an image that it never had") {
+    shortages.push_back({.service = "shop", .image = "typo"});
+    watch(3min);
+    CHECK(sent_objects() == "image/typo;");
+  }
+  SUBCASE("a gap in the backup of another node") {
+    record_partial_backup({.node_id = "a", .node = "a"});
+    watch(3min);
+    CHECK(sent_objects() == "backups;");
+  }
+}
+
+TEST_CASE_FIXTURE(AlertedSwarm, "incidents: a dead node is one alert with its service and its volume") {
+  swarm.deploy();
+  swarm.lose("a");
+  swarm.pass(2min);
+  watch(3min);
+  restart();
+  watch(1h);
+  CHECK(sent_objects() == "node/a service/db volume/data;");
+}
+
+TEST_CASE_FIXTURE(AlertedSwarm, "incidents: a disk explains failing tasks only if it is known to be full") {
+  swarm.should_fail = [](const ClusterTask&) { return true; };
+  run_web_on("a");
+  HostFacts host{.storage = {.space = DiskSpace{9LL << 30, 0}}};
+  NodeSurvey& survey = surveys["a"];
+  survey.status = NodeSurvey::Status::kChecked;
+  survey.problems = check_host(host);
+
+  SUBCASE("it is full") {
+    watch(1h);
+    CHECK(sent_objects() == "node/a service/web;");
+  }
+  SUBCASE("it is almost full") {
+    host.storage.space = DiskSpace{9LL << 30, 1LL << 30};
+    survey.problems = check_host(host);
+    watch(1h);
+    CHECK(sent_objects() == "node/a;service/web;");
+  }
+  SUBCASE("an older node does not say") {
+    survey.problems.at(0).extent = ProblemExtent::kUnknown;
+    watch(1h);
+    CHECK(sent_objects() == "node/a;service/web;");
+  }
+}
+
+TEST_CASE_FIXTURE(AlertedSwarm, "incidents: each loss of the target is sent while a partial backup is open") {
+  record_partial_backup({.node_id = "a", .node = "a"});
+  watch(3min);
+  for (size_t losses = 1; losses <= 2; ++losses) {
+    restart();
+    backups.state.last.error = "connection refused";
+    watch(1min);
+    CHECK(sent.size() == losses);
+    watch(2min);
+    restart();
+    watch(1h);
+    REQUIRE(sent.size() == losses + 1);
+    CHECK(sent.back().at(0).message.starts_with("The last backup has failed"));
+
+    backups.state.last.error.clear();
+    watch(3min);
+    CHECK((resolved_count == losses && open.size() == 1));
+  }
+}
+
+TEST_CASE_FIXTURE(AlertedSwarm, "incidents: an open alert of an earlier release is not sent again") {
+  const auto stored = decode_document<AlertState>(
+      R"({"Incidents":[{"ID":"1","Title":"The last backup has failed","Since":1,"Problems":[)"
+      R"({"Check":"backup","Kind":"backup-failed","Object":"backups","Node":"","Since":"2027-01-01T00:00:00Z",)"
+      R"("Message":"","Fix":"","Remedy":"manual","RunOn":"","Commands":[]}]}],"Outboxes":{},"Author":"old"})");
+  REQUIRE(stored.has_value());
+  open = stored->incidents;
+  record_partial_backup({.node_id = "a", .node = "a"});
+  backups.state.last.error = "connection refused";
+  watch(1h);
+  CHECK((sent.empty() && resolved_count == 0));
 }
 
 }  // namespace panal
