@@ -55,7 +55,7 @@ std::string_view group_description(std::string_view group) {
       {"ingress", "Serve services by host name, over HTTP and HTTPS"},
       {"secret", "Manage secrets, such as passwords and keys, for services"},
       {"config", "Manage configuration files for services"},
-      {"backup", "Back up everything to another place, and restore it"},
+      {"backup", "Back up the swarm's state, volumes and images, and restore them"},
       {"user", "Give people and pipelines limited access"},
       {"alerts", "Send problems to a chat, a phone or a mailbox"},
       {"migrate", "Switch from Docker to Panal, and back"},

@@ -1,4 +1,4 @@
-// Implements `panal backup`: off-site backups of everything, and their restore.
+// Implements `panal backup`: off-site backups, and their restore.
 #include <fmt/core.h>
 #include <unistd.h>
 
@@ -300,7 +300,7 @@ CommandTable backup_commands() {
       {"backup target",
        "",
        "[TARGET]",
-       "Set up scheduled, encrypted backups of everything to S3, SFTP or a directory",
+       "Set up scheduled, encrypted backups to S3, SFTP or a directory",
        {kCredentialsFlags, kTargetFlags},
        set_backup_target},
       {"backup status",
@@ -331,7 +331,7 @@ CommandTable backup_commands() {
       {"backup restore",
        "",
        "[TARGET]",
-       "Restore everything on an empty machine, or one volume or file",
+       "Restore a whole backup on an empty machine, or one volume or file",
        {kCredentialsFlags, kRecoveryKeyFlags, kBackupTimeFlags, kBackupRestoreFlags},
        restore_backup},
       {"backup key", "", "", "Show the recovery key", {}, show_recovery_key},

@@ -46,7 +46,7 @@ constexpr Example kExamples[] = {
     {"context create", "Save an SSH connection to a server", "--docker host=ssh://admin@server production"},
     {"backup target", "Back up to S3 every night", "s3:https://s3.example.org/bucket --credentials s3-keys"},
     {"backup target", "Back up over SFTP", "sftp:backup@nas.example.org:panal --credentials id_ed25519"},
-    {"backup restore", "Restore everything on an empty machine",
+    {"backup restore", "Restore a whole backup on an empty machine",
      "s3:https://s3.example.org/bucket --credentials s3-keys"},
     {"backup restore", "Restore an earlier state of a volume as a new one",
      "--volume shop_db --at 48h --to shop_db_old"},
