@@ -56,7 +56,10 @@ Result<IpamPool> SubnetAllocator::choose_subnet(IpamPool pool, bool ipv6, bool n
       if (std::ranges::none_of(used, [&](const IpSubnet& other) { return other.overlaps(random); }))
         found = random;
     }
-    if (!found) return fail(Code::kInvalid, "all predefined address pools have been fully subnetted");
+    if (!found)
+      return fail(Code::kInvalid,
+                  "all predefined address pools have been fully subnetted: remove unused networks, or allow "
+                  "more with the daemon setting default-address-pools");
     pool.subnet = format_subnet(*found);
   }
   TRYV(validate_pool(pool));
