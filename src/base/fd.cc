@@ -20,6 +20,13 @@ Result<std::pair<Fd, Fd>> make_pipe() {
   return std::pair{Fd(fds[0]), Fd(fds[1])};
 }
 
+static std::string describe_size_limit(size_t bytes) {
+  constexpr size_t kKibibyte = 1 << 10, kMebibyte = 1 << 20;
+  if (bytes % kMebibyte == 0) return std::to_string(bytes / kMebibyte) + " MiB";
+  if (bytes % kKibibyte == 0) return std::to_string(bytes / kKibibyte) + " KiB";
+  return std::to_string(bytes) + " bytes";
+}
+
 Result<std::string> read_all(int fd, size_t limit_bytes) {
   std::string out;
   char buf[16384];
@@ -29,7 +36,8 @@ Result<std::string> read_all(int fd, size_t limit_bytes) {
     if (n < 0) return fail(sys_error(errno, "read"));
     if (n == 0) return out;
     if (out.size() + static_cast<size_t>(n) > limit_bytes)
-      return fail(Code::kTooLarge, "read: the data exceeds the size limit");
+      return fail(Code::kTooLarge,
+                  "read: the data exceeds the size limit of " + describe_size_limit(limit_bytes));
     out.append(buf, static_cast<size_t>(n));
   }
 }

@@ -34,6 +34,15 @@ TEST_CASE("Fd transfers ownership on move and closes on reset") {
   CHECK(read_all(read.get()).value() == "hello");
 }
 
+TEST_CASE("the error for an oversized file names the limit") {
+  const auto error_at = [](size_t limit_bytes) {
+    return read_file("/dev/zero", limit_bytes).error().message;
+  };
+  CHECK(error_at(100) == "/dev/zero: read: the data exceeds the size limit of 100 bytes");
+  CHECK(error_at(64 << 10).ends_with(" of 64 KiB"));
+  CHECK(error_at(1 << 20).ends_with(" of 1 MiB"));
+}
+
 TEST_CASE("an explicit mode applies regardless of the umask") {
   TempDirectory dir;
   const auto mode = [](const std::string& path) {

@@ -3,6 +3,7 @@
 #include <zlib.h>
 
 #include <array>
+#include <filesystem>
 
 #include "base/fd.h"
 #include "base/text.h"
@@ -34,6 +35,11 @@ static Result<std::string> describe_package(const std::string& path) {
 }
 
 static Result<ReleaseFile> read_release_file(const std::string& path) {
+  std::error_code error;  // read_file() reports it.
+  if (const auto size = std::filesystem::file_size(path, error); !error && size > kMaxReleaseFileBytes)
+    return fail(Code::kTooLarge, path + " exceeds the size limit of " +
+                                     std::to_string(kMaxReleaseFileBytes >> 20) +
+                                     " MiB for an archive or a Debian package of Panal");
   TRY(const std::string content, read_file(path, kMaxReleaseFileBytes));
   const bool is_package = content.starts_with("!<arch>\n");
   TRY(const std::string name, is_package ? describe_package(path) : first_tar_path(path));
