@@ -165,7 +165,8 @@ std::string generate_recovery_key(Entropy& entropy) {
 Result<std::string> parse_recovery_key(std::string_view text) {
   TRY(std::string digits, decode_text_file(text.substr(0, kMaxCredentialsBytes)));
   digits = upper(digits);
-  std::erase_if(digits, [](unsigned char c) { return c <= ' ' || c == '-'; });
+  // A notes program may use other dashes and spaces, which are not ASCII.
+  std::erase_if(digits, [](unsigned char c) { return c <= ' ' || c == '-' || c >= 0x80; });
   if (digits.starts_with(kKeyPrefix)) digits.erase(0, kKeyPrefix.size());
   for (char& c : digits) c = c == 'O' ? '0' : c == 'I' || c == 'L' ? '1' : c;
   if (digits.size() != kKeyLength || digits.find_first_not_of(kKeyDigits) != digits.npos)

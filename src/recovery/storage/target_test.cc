@@ -1,5 +1,6 @@
 #include "recovery/storage/target.h"
 
+#include "base/text.h"
 #include "swarm/testing/seeded_entropy_test.h"
 
 namespace panal {
@@ -42,6 +43,14 @@ TEST_CASE("backup target: a recovery key can be typed from paper") {
     CHECK(parse_recovery_key(typed + "\r\n") == key);
     CHECK(!parse_recovery_key(key.substr(0, key.size() - 1)));
   }
+}
+
+TEST_CASE("backup target: a recovery key can be copied from a notes program") {
+  const std::string key = "PANAL-0123-4567-89AB-CDEF-GHJK-MNPQ-RSTV-WXYZ";
+  // An en dash, a non-breaking hyphen, a no-break space and a zero-width space.
+  for (const std::string_view separator : {"\xe2\x80\x93", "\xe2\x80\x91", "\xc2\xa0", "\xe2\x80\x8b"})
+    CHECK(parse_recovery_key(join(split(key + "-", '-'), separator)) == key);
+  CHECK(!parse_recovery_key(key.substr(0, key.size() - 1) + "\xc5\xbd"));  // Z with a caron
 }
 
 }  // namespace panal
