@@ -82,11 +82,26 @@ std::string repository_url(const BackupTarget& target, const std::string& reposi
 static constexpr std::string_view kS3Variables[] = {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY",
                                                     "AWS_SESSION_TOKEN", "AWS_DEFAULT_REGION"};
 static constexpr std::string_view kRestVariables[] = {"RESTIC_REST_USERNAME", "RESTIC_REST_PASSWORD"};
+// Files that are shared with other programs have these. The target is always given by its address.
+static constexpr std::string_view kIgnoredCredentials[] = {"OUTPUT", "CLI_PAGER", "AWS_DEFAULT_OUTPUT",
+                                                           "AWS_PAGER", "RESTIC_REPOSITORY"};
 
 static std::string_view unquote(std::string_view value) {
   const bool is_quoted =
       value.size() >= 2 && (value[0] == '"' || value[0] == '\'') && value.back() == value[0];
   return is_quoted ? value.substr(1, value.size() - 2) : value;
+}
+
+// Removes the quotes, and a comment that follows a space. A password without quotes has no comment, because
+// it may contain any text.
+static std::string_view parse_credential_value(std::string_view name, std::string_view text) {
+  for (size_t at = text.find('#', 1); at != text.npos; at = text.find('#', at + 1)) {
+    if (text[at - 1] != ' ' && text[at - 1] != '\t') continue;
+    const std::string_view value = trim(text.substr(0, at));
+    const bool has_quote = text[0] == '"' || text[0] == '\'';
+    if (has_quote ? unquote(value) != value : name != "RESTIC_REST_PASSWORD") return unquote(value);
+  }
+  return unquote(text);
 }
 
 // Reads an environment file, or one profile of an AWS credentials file.
@@ -102,10 +117,16 @@ static Result<std::map<std::string, std::string>> parse_variables(const std::str
     const size_t equals = line.find('=');
     std::string name = upper(trim(line.substr(0, equals)));
     if (name == "REGION" || name == "AWS_REGION") name = "AWS_DEFAULT_REGION";
+    if (std::ranges::count(kIgnoredCredentials, name) > 0) continue;
+    if (name.starts_with("RESTIC_PASSWORD"))
+      return fail(Code::kInvalid,
+                  fmt::format("line {} of the credentials sets a password for restic: remove it, "
+                              "because Panal encrypts backups with their recovery key",
+                              number));
     if (equals == line.npos || std::ranges::count(known, name) == 0)
       return fail(Code::kInvalid, fmt::format("line {} of the credentials: expected {}=VALUE or {}=VALUE",
                                               number, known[0], known[1]));
-    const std::string_view value = unquote(trim(line.substr(equals + 1)));
+    const std::string_view value = parse_credential_value(name, trim(line.substr(equals + 1)));
     if (!is_plain_text(value))
       return fail(Code::kInvalid, fmt::format("line {} of the credentials has a control character", number));
     if (!value.empty() && !variables.emplace(name, value).second)

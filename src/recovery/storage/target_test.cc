@@ -34,6 +34,27 @@ TEST_CASE("backup target: credentials may be saved in any usual way") {
   CHECK(!error_of("secret").contains("secret"));
 }
 
+TEST_CASE("backup target: credentials may have comments and the settings of other programs") {
+  const auto secret_of = [](const std::string& value) {
+    const std::string others = "output = json\nexport RESTIC_REPOSITORY=s3:other/c\nAWS_ACCESS_KEY_ID=a\n";
+    return parse_target("s3:host/b", others + "AWS_SECRET_ACCESS_KEY=" + value)
+        .value()
+        .env.at("AWS_SECRET_ACCESS_KEY");
+  };
+  CHECK(secret_of("b  # the key") == "b");
+  CHECK(secret_of("#b#c") == "#b#c");
+  CHECK(secret_of("'b #c'") == "b #c");
+  CHECK(secret_of("'b #c'\t# the 'key'") == "b #c");
+
+  const auto password_of = [](const std::string& value) {
+    const std::string text = "RESTIC_REST_USERNAME=a\nRESTIC_REST_PASSWORD=" + value;
+    return parse_target("rest:https://host/b", text).value().env.at("RESTIC_REST_PASSWORD");
+  };
+  CHECK(password_of("number #1") == "number #1");
+  CHECK(password_of("\"b\" # the password") == "b");
+  CHECK(parse_target("s3:host/b", "RESTIC_PASSWORD=b").error().message.contains("recovery key"));
+}
+
 TEST_CASE("backup target: a recovery key can be typed from paper") {
   test::SeededEntropy random(1);
   for (int i = 0; i < 100; ++i) {
