@@ -50,14 +50,6 @@ std::string MountUsers::label_of(const Container& container, const char* key) co
   return service == service_labels_.end() ? "" : label_value(service->second, key);
 }
 
-static BackupMode parse_backup_mode(std::string_view text) {
-  const std::string value = lower(trim(text));
-  if (value.empty() || value == "live") return BackupMode::kLive;
-  if (value == "skip") return BackupMode::kSkip;
-  if (value == "pause") return BackupMode::kPause;
-  return value == "stop" ? BackupMode::kStop : BackupMode::kInvalid;
-}
-
 BackupMode MountUsers::mode_of(const BackupItem& item) const {
   const std::vector<LivePtr>& users = of(item);
   if (const std::string own = label_value(item.labels, kBackupLabel); !own.empty() || users.empty())

@@ -5,9 +5,6 @@
 
 namespace panal {
 
-// What happens to the containers of an item while it is read. A later one overrides an earlier one.
-enum class BackupMode { kSkip, kLive, kInvalid, kPause, kStop };
-
 // The containers of this node at one moment, by the volumes and directories that they mount.
 class MountUsers {
  public:

@@ -3,17 +3,16 @@
 #pragma once
 #include "model/backups_json.h"
 #include "recovery/storage/repository.h"
+#include "swarm/spec/backup_label.h"
 
 namespace panal {
 
-// On a volume, a container or a service. The value is "live", "pause", "stop" or "skip".
-inline constexpr const char* kBackupLabel = "panal.backup";
 // On a container or a service. The value lists the bind mounts to back up, by source or target.
 inline constexpr const char* kBackupBindsLabel = "panal.backup.binds";
 // On a container or a service. The value is the longest time for which a backup may suspend it.
 inline constexpr const char* kBackupMaxPauseLabel = "panal.backup.max-pause";
 
-// The labels above, for the services that have any, by name.
+// kBackupLabel and the labels above, for the services that have any, by name.
 using ServiceLabels = std::map<std::string, std::map<std::string, std::string>>;
 
 // What one node has. An item has no repository or copy yet.

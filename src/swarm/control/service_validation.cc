@@ -15,6 +15,7 @@
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/pending_message.h"
+#include "swarm/spec/backup_label.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/task_template.h"
@@ -356,6 +357,8 @@ std::vector<std::string> ignored_options(const ServiceSpec& spec) {
             "published port {} has no effect on the \"host\" network: clients must connect to port {}",
             port.published, port.target));
   }
+  if (std::string warning = backup_label_warning(spec); !warning.empty())
+    warnings.push_back(std::move(warning));
   return warnings;
 }
 
