@@ -28,6 +28,8 @@ namespace panal::cli {
 
 namespace {
 
+void print_stack_warning(const std::string& text) { print_error("WARNING: " + text); }
+
 // `stack deploy` and `stack config` load Compose files by the rules of `docker stack deploy`.
 compose::LoadOptions stack_load_options(const Args& args) {
   compose::LoadOptions options = compose::default_load_options();
@@ -42,7 +44,8 @@ Result<compose::DeployOptions> stack_deploy_options(const Args& args) {
   compose::DeployOptions options{
       .prune = args.get_bool("prune"),
       .images = {.force_build = args.get_bool("build"), .quiet_build = args.get_bool("quiet")},
-      .send_credentials = args.get_bool("with-registry-auth")};
+      .send_credentials = args.get_bool("with-registry-auth"),
+      .warn = print_stack_warning};
   const bool detaches = args.has("detach") && args.get_bool("detach") && !args.get_bool("wait");
   if (args.get_bool("atomic"))
     options.atomic = detaches ? compose::Atomic::kDetached : compose::Atomic::kAwaited;
@@ -86,7 +89,7 @@ Result<int> deploy_stack(Session& session) {
   TRY(compose::DeployOptions options, stack_deploy_options(session.args));
   compose::LoadOptions load_options = stack_load_options(session.args);
   load_options.name = stack;
-  TRY(const compose::Project project, compose::load_local_project(load_options));
+  TRY(const compose::Project project, compose::load_local_project(load_options, print_stack_warning));
 
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   const Args& args = session.args;
@@ -121,7 +124,7 @@ Result<int> show_stack_config(Session& session) {
   options.skip_normalization = true;
   options.keep_unused_resources = true;
   options.skip_consistency_check = skip_interpolation;
-  TRY(const compose::Project project, compose::load_local_project(options));
+  TRY(const compose::Project project, compose::load_local_project(options, print_stack_warning));
   const auto interpolation =
       skip_interpolation ? compose::Interpolation::kSkipped : compose::Interpolation::kApplied;
   const std::string text = compose::to_yaml(compose::to_stack_file(

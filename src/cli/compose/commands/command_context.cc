@@ -40,7 +40,7 @@ Result<Project> load_command_project(const CommandContext& ctx, std::vector<std:
     options.keep_unused_resources = true;
     options.skip_consistency_check = true;
   }
-  TRY(Project project, load_local_project(options));
+  TRY(Project project, load_local_project(options, warn));
   // Every container gets the proxy variables of config.json, unless its service sets them.
   project.default_environment = client::proxy_variables(ctx.config, ctx.client.address().host);
   return project;

@@ -6,7 +6,6 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "cli/compose/output/log_printer.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {
@@ -48,10 +47,10 @@ Result<std::string> read_project_file(const std::string& path) {
   }
 }
 
-Result<Project> load_local_project(const LoadOptions& options) {
+Result<Project> load_local_project(const LoadOptions& options, void (*print_warning)(const std::string&)) {
   TRY(Project project, options.dialect == Dialect::kStack ? load_stack(options, read_project_file)
                                                           : load_project(options, read_project_file));
-  for (const std::string& warning : project.warnings) warn(warning);
+  for (const std::string& warning : project.warnings) print_warning(warning);
   return project;
 }
 

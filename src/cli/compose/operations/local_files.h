@@ -9,7 +9,7 @@ LoadOptions default_load_options();
 // Reads a local file, or standard input for "-". A directory fails with kConflict, which lets the loader
 // ignore a directory named .env.
 Result<std::string> read_project_file(const std::string& path);
-// Loads a project by the rules of `options.dialect`, and prints its warnings.
-Result<Project> load_local_project(const LoadOptions& options);
+// Loads a project by the rules of `options.dialect`, and passes its warnings to `print_warning`.
+Result<Project> load_local_project(const LoadOptions& options, void (*print_warning)(const std::string&));
 
 }  // namespace panal::compose
