@@ -245,8 +245,12 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
   }
   TRY(const JsonObject body, make_container_request(project_, service, params, container_refs_));
   const std::string initial_name = replaced ? replaced->id.substr(0, 12) + "_" + params.name : params.name;
-  TRY(const client::WriteResult created,
-      ctx_.client.containers().create(body, initial_name, service.text_of("platform")));
+  auto result = ctx_.client.containers().create(body, initial_name, service.text_of("platform"));
+  if (!result && result.error().code == Code::kConflict && replica_count(name) > 1 &&
+      !service.text_of("container_name").empty())
+    result.error().message +=
+        "\nTo scale the service " + name + ", remove its container_name from the Compose file.";
+  TRY(const client::WriteResult created, std::move(result));
   if (replaced) {
     TRYV(stop_container(ctx_, project_, *replaced, options_.stop));
     TRYV(ignore_not_found(ctx_.client.containers().remove(replaced->id, {.force = true})));

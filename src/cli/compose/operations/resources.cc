@@ -6,6 +6,7 @@
 #include "client/volumes.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
+#include "model/stack.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
@@ -23,9 +24,14 @@ bool is_swarm_worker(const Context& ctx) {
 Result<bool> is_network_outdated(const Project& project, const YamlEntry& network,
                                  const client::NetworkSummary& existing) {
   const std::string name = network.value.text_of("name");
-  if (const std::string key = label_value(existing.labels, label::kNetwork); key != network.key)
-    return fail(Code::kConflict, "network " + name + " was found but has incorrect label " + label::kNetwork +
-                                     " set to \"" + key + "\" (expected: \"" + network.key + "\")");
+  if (const std::string key = label_value(existing.labels, label::kNetwork); key != network.key) {
+    std::string message = "network " + name + " was found but has incorrect label " + label::kNetwork +
+                          " set to \"" + key + "\" (expected: \"" + network.key + "\")";
+    if (label_value(existing.labels, kStackLabel) == project.name)
+      message += "\n" + project.name +
+                 " is deployed as a swarm stack. To update it, run 'panal compose up' with --swarm.";
+    return fail(Code::kConflict, std::move(message));
+  }
   if (label_value(existing.labels, label::kProject) != project.name)
     warn("a network with name " + name + " exists but was not created for project \"" + project.name +
          "\".\nSet `external: true` to use an existing network");

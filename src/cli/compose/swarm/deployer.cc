@@ -4,6 +4,7 @@
 #include <random>
 
 #include "base/text.h"
+#include "cli/compose/operations/containers.h"
 #include "cli/compose/swarm/atomic.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/service_images.h"
@@ -11,6 +12,7 @@
 #include "client/networks.h"
 #include "client/swarm.h"
 #include "compose/plan/convert.h"
+#include "compose/plan/labels.h"
 #include "compose/plan/requests.h"
 #include "compose/stack/devices.h"
 #include "compose/stack/diff.h"
@@ -267,9 +269,20 @@ class StackDeployer {
       return fail(Code::kNotFound,
                   "network \"" + name + "\" is declared as external, but could not be found");
     TRY(const JsonObject request, make_stack_network_request(project_, project_.name, network.key));
-    TRYV(ctx_.client.networks().create(request));
+    if (auto created = ctx_.client.networks().create(request); !created) {
+      created.error().message += local_project_hint(name);
+      return fail(created.error());
+    }
     options_.report("Creating network " + name);
     return {};
+  }
+
+  // Returns a line for the error if a Compose project on this node has a network of that name.
+  std::string local_project_hint(const std::string& network) const {
+    const auto local = ctx_.client.networks().inspect(network);
+    if (!local || label_value(local->labels, label::kProject) != project_.name) return "";
+    return "\n" + project_.name + " is a Compose project on this node. First run 'panal compose -p " +
+           project_.name + " down', which keeps its volumes.";
   }
 
   RecreatePolicy recreate_policy(const std::string& service) const {
