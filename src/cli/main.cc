@@ -12,8 +12,10 @@
 
 #include "base/suggest.h"
 #include "cli/command/help.h"
+#include "cli/command/hints.h"
 #include "cli/command/parse.h"
 #include "cli/command/session.h"
+#include "cli/command/suggestions.h"
 #include "cli/command/unsupported.h"
 #include "cli/completion.h"
 #include "cli/compose/compose.h"
@@ -66,10 +68,12 @@ static int exec_daemon(std::vector<std::string> daemon_args, const std::string& 
   return 1;
 }
 
-// Returns a "Did you mean" line for an unknown command, or an empty string. A subcommand of the same name
-// wins over a similar spelling, so "scale" suggests "service scale".
+// Returns a "Did you mean" line for an unknown command, or an empty string. A known equivalent comes first.
+// A subcommand of the same name wins over a similar spelling, so "scale" suggests "service scale".
 static std::string suggest_command(const std::vector<std::string>& args, const std::string& program) {
   const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
+  const std::string typed = in_group ? args[0] + " " + args[1] : args[0];
+  if (std::string line = suggest_equivalent_command(typed, program); !line.empty()) return line;
   std::vector<std::string> candidates;
   if (!in_group) candidates = {"compose", "daemon", "lab"};  // These are not in the command tables.
   const std::string& unknown = args[in_group ? 1 : 0];
@@ -143,7 +147,9 @@ static Result<int> execute(const Invocation& invocation, const Command& command,
                   .config = std::move(config),
                   .connection = connection,
                   .client = std::move(client)};
-  return command.run(session);
+  Result<int> result = command.run(session);
+  if (!result) result.error().message += failed_command_hint(session, result.error());
+  return result;
 }
 
 // Parses and validates a command's arguments, runs the command, and returns the exit code. As in the Docker

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/fd.h"
+#include "cli/command/hints.h"
 #include "cli/files/user_files.h"
 #include "cli/format/json_progress.h"
 #include "cli/format/values.h"
@@ -28,8 +29,11 @@ Result<> pull_image(const client::Client& client, const client::Config& config, 
   if (!all_tags) options.tag = reference.digest.empty() ? reference.tag : reference.digest;
   if (!all_tags && options.tag.empty()) options.tag = "latest";
   JsonProgressPrinter progress(out, quiet);
-  TRYV(client.images().pull(options, progress.sink()));
-  return progress.result();
+  Result<> pulled = client.images().pull(options, progress.sink());
+  if (!pulled && !client::is_daemon_response(pulled.error())) return pulled;
+  if (pulled) pulled = progress.result();
+  if (!pulled) pulled.error().message += missing_image_hint(client, image);
+  return pulled;
 }
 
 Result<> push_image(const client::Client& client, const client::Config& config, const std::string& image,

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "cli/command/hints.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
@@ -168,7 +169,8 @@ Result<int> list_service_tasks(Session& session) {
     const auto service = session.client.services().inspect(name);
     if (!service) {
       const bool is_missing = service.error().code == Code::kNotFound;
-      errors.push_back(is_missing ? "no such service: " + name : service.error().message);
+      errors.push_back(is_missing ? "no such service: " + name + missing_service_hint(session.client, name)
+                                  : service.error().message);
       continue;
     }
     TRY(const auto service_tasks,

@@ -1,5 +1,6 @@
 #include "cli/service/spec_from_flags.h"
 
+#include "cli/command/hints.h"
 #include "cli/command/parse.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
@@ -182,11 +183,15 @@ void set_image(const ImageResolveOptions& options, const std::string& reference,
   client::Headers auth;
   if (options.send_credentials) auth = client::auth_header_for_image(options.config, name.repository);
   const auto distribution = options.client.images().inspect_in_registry(image, auth);
-  if (!distribution)
+  if (!distribution) {
+    std::string lab_hint = missing_image_hint(options.client, image);
+    if (!lab_hint.empty() && options.client.images().inspect_raw(image).has_value()) lab_hint.clear();
     return warn(
         "image " + image +
         " could not be accessed on a registry to record\nits digest. Each node will access " + image +
-        " independently,\npossibly leading to different nodes running different\nversions of the image.\n");
+        " independently,\npossibly leading to different nodes running different\nversions of the image.\n" +
+        lab_hint);
+  }
   task.container.image += "@" + distribution->digest;
   if (!distribution->platforms.empty()) task.placement.platforms.clear();
   for (const client::ImagePlatform& platform : distribution->platforms)

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/go_number.h"
+#include "cli/command/hints.h"
 #include "cli/options/key_values.h"
 #include "cli/options/mount.h"
 #include "cli/options/network.h"
@@ -311,7 +312,10 @@ Result<> update_networks(const Session& session, std::vector<NetworkAttachment>&
   }
   for (const auto& text : values_to_add(session.args, "network")) {
     TRY(const NetworkAttachmentOptions options, parse_network(text));
-    TRY(const auto network, api.inspect(options.name, {.swarm_scope_only = true}));
+    auto found = api.inspect(options.name, {.swarm_scope_only = true});
+    if (!found && found.error().code == Code::kNotFound)
+      found.error().message += missing_network_hint(session.client, options.name);
+    TRY(const auto network, std::move(found));
     replace_by_key(networks, &NetworkAttachment::target,
                    {network.id, options.aliases, string_map_at(options.driver_options, {})});
   }

@@ -145,6 +145,10 @@ class LabImagesTest(EngineCase):
     def test_what_nobody_has_is_said(self) -> None:
         self.assertFails(self.panal_lab("load", "alpine", f"{self.registry.name}/nobody:1"), f"Unable to find image '{self.registry.name}/nobody:1' locally", "not found")
 
+    def test_a_failed_pull_on_a_node_suggests_lab_load(self) -> None:
+        image = "localhost:1/absent:1"
+        self.assertFails(self.panal_lab("exec", "node1", PANAL, "pull", image), f"run 'panal lab --name {self.name} load {image}'")
+
     def test_an_archive(self) -> None:
         file = os.path.join(self.host.scratch, "own.tar")
         self.docker("tag", "alpine", "own:1").check()
