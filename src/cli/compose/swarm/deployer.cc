@@ -282,7 +282,8 @@ class StackDeployer {
     const auto local = ctx_.client.networks().inspect(network);
     if (!local || label_value(local->labels, label::kProject) != project_.name) return "";
     return "\n" + project_.name + " is a Compose project on this node. First run 'panal compose -p " +
-           project_.name + " down', which keeps its volumes.";
+           project_.name +
+           " down'. Its volumes stay on this node, so constrain the services that use them to it.";
   }
 
   RecreatePolicy recreate_policy(const std::string& service) const {
