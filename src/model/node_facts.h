@@ -1,0 +1,121 @@
+// What a node observes about its workloads. Its agent sends the facts to the leader when they change, and
+// they are never stored. They hold no judgment and no output of a container, and the leader needs no clock to
+// interpret them. The JSON keys are part of the protocol between nodes.
+#pragma once
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "model/enum_names.h"
+
+namespace panal {
+
+// The limits of one node's facts. The leader truncates what exceeds them.
+constexpr size_t kMaxContainerFacts = 512, kMaxTaskFacts = 2048, kMaxVolumeFacts = 4096, kMaxPortFacts = 64;
+
+// For how long a container had been running, and healthy if it has a health check, when the node last looked.
+enum class Uptime { kShort, kSettled, kLong };
+constexpr Duration kSettledUptime = std::chrono::seconds(30), kLongUptime = std::chrono::minutes(5);
+
+inline constexpr std::array<std::string_view, 3> kUptimeNames = {"short", "settled", "long"};
+inline std::string_view name_of(Uptime uptime) { return kUptimeNames[static_cast<size_t>(uptime)]; }
+inline bool from_name(std::string_view name, Uptime& uptime) {
+  if (!find_enum(kUptimeNames, name, uptime)) uptime = Uptime::kShort;
+  return true;
+}
+
+// The TCP ports that listen in a container's network namespace, in ascending order. The embedded DNS server
+// is left out.
+struct PortFacts {
+  std::vector<uint16_t> reachable;  // on an address that others can connect to
+  std::vector<uint16_t> loopback;   // only on a loopback address
+  Uptime uptime = Uptime::kShort;
+  bool operator==(const PortFacts&) const = default;
+};
+
+enum class ContainerStatus {
+  kUnknown,    // A later release has sent it.
+  kStarting,   // Its health check has not passed yet.
+  kRunning,    // It is also healthy, if it has a health check.
+  kUnhealthy,  // It runs.
+  kPaused,
+  kRestarting,  // It has exited, and its restart policy will start it again.
+  kExited,      // Its process has ended by itself, and nothing will start it again.
+  kNotStarted,  // The last attempt to start it has failed.
+  kStopped,     // A person, or the shutdown of the host or the daemon, has stopped it.
+};
+
+inline constexpr std::array<std::string_view, 9> kContainerStatusNames = {
+    "unknown",    "starting", "running",     "unhealthy", "paused",
+    "restarting", "exited",   "not-started", "stopped"};
+inline std::string_view name_of(ContainerStatus status) {
+  return kContainerStatusNames[static_cast<size_t>(status)];
+}
+inline bool from_name(std::string_view name, ContainerStatus& status) {
+  if (!find_enum(kContainerStatusNames, name, status)) status = ContainerStatus::kUnknown;
+  return true;
+}
+
+// A container that is no task of a service.
+struct ContainerFacts {
+  std::string id, name, image;
+  std::string project, service;  // of Compose; empty for other containers, and for those of `compose run`
+  ContainerStatus status = ContainerStatus::kUnknown;
+  bool has_restart_policy = false;
+  // The consecutive runs that have ended early by themselves. It returns to 0 once a run has lasted.
+  uint32_t failures = 0;
+  int exit_code = 0;  // of the last run that has ended
+  bool is_out_of_memory = false;
+  std::string start_error;  // with kNotStarted
+  // The TCP ports inside the container that are published, and those that a route of the HTTP ingress uses.
+  std::vector<uint16_t> published_ports, routed_ports;
+  bool publishes_other_protocols = false;  // UDP or SCTP
+  std::optional<PortFacts> listeners;      // unset if they are unknown or not observed
+  bool operator==(const ContainerFacts&) const = default;
+};
+
+struct NodeFacts {
+  std::map<std::string, PortFacts> tasks;  // by task ID; only running tasks with a published or routed port
+  std::vector<ContainerFacts> containers;  // by name; those that do not run well are omitted last
+  uint32_t omitted_containers = 0;
+  std::vector<std::string> volumes;  // the names of the `local` volumes that have data, sorted
+  bool operator==(const NodeFacts&) const = default;
+};
+
+template <class A>
+void fields(A& a, PortFacts& ports) {
+  a.opt("Reachable", ports.reachable);
+  a.opt("Loopback", ports.loopback);
+  a("Uptime", ports.uptime);
+}
+template <class A>
+void fields(A& a, ContainerFacts& container) {
+  a("ID", container.id);
+  a("Name", container.name);
+  a("Image", container.image);
+  a.opt("Project", container.project);
+  a.opt("Service", container.service);
+  a("Status", container.status);
+  a.opt("Restarts", container.has_restart_policy);
+  a.opt("Failures", container.failures);
+  a.opt("ExitCode", container.exit_code);
+  a.opt("OOMKilled", container.is_out_of_memory);
+  a.opt("StartError", container.start_error);
+  a.opt("Published", container.published_ports);
+  a.opt("Routed", container.routed_ports);
+  a.opt("OtherProtocols", container.publishes_other_protocols);
+  a.opt("Listeners", container.listeners);
+}
+template <class A>
+void fields(A& a, NodeFacts& facts) {
+  a.opt("Tasks", facts.tasks);
+  a.opt("Containers", facts.containers);
+  a.opt("Omitted", facts.omitted_containers);
+  a.opt("Volumes", facts.volumes);
+}
+
+}  // namespace panal
