@@ -1,8 +1,8 @@
 // Connects off-site backups and alerts to the daemon.
 #pragma once
+#include "alerts/alerts.h"
 #include "api/api.h"
 #include "daemon/config/options.h"
-#include "recovery/alerts/alerts.h"
 #include "recovery/backups.h"
 #include "sys/backup/linux_backup_host.h"
 

@@ -2,9 +2,9 @@
 
 #include <fmt/core.h>
 
+#include "alerts/settings.h"
 #include "base/log.h"
 #include "model/users.h"
-#include "recovery/alerts/settings.h"
 #include "recovery/backups/settings.h"
 
 namespace panal {

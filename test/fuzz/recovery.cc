@@ -1,7 +1,7 @@
 // What users type for backups and alerts, and what restic prints.
+#include "alerts/channels.h"
+#include "alerts/redaction.h"
 #include "fuzz.h"
-#include "recovery/alerts/channels.h"
-#include "recovery/alerts/redaction.h"
 #include "recovery/backups/settings.h"
 #include "recovery/storage/restic_output.h"
 

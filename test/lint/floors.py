@@ -35,13 +35,14 @@ FLOORS = {
     "agent": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager"],
     "node": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent"],
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
-    "recovery": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor"],
+    "alerts": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor"],
+    "recovery": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor", "alerts"],
     "filesync": _LOW,
     "filetree": _LOW,
     "builder": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats, network for addresses
     "sys": _LOW + ["raft", "image", "network", "filetree"],
-    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "recovery", "builder"],
+    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "alerts", "recovery", "builder"],
     "compose": ["base", "model"],
     "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone

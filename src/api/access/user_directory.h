@@ -4,7 +4,7 @@
 #include <list>
 
 #include "api/api.h"
-#include "recovery/state/documents.h"
+#include "node/documents.h"
 
 namespace panal {
 

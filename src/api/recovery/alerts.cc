@@ -1,5 +1,5 @@
 // The routes of alerts. No response has more of a URL than its host.
-#include "recovery/alerts/alerts.h"
+#include "alerts/alerts.h"
 
 #include <algorithm>
 

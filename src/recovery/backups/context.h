@@ -1,8 +1,8 @@
 // What the leader's side of backups and restores works with. All of it lives as long as the daemon.
 #pragma once
+#include "node/documents.h"
 #include "recovery/backups/settings.h"
 #include "recovery/node/backup_nodes.h"
-#include "recovery/state/documents.h"
 #include "recovery/storage/archive.h"
 
 namespace panal {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "recovery/alerts/settings.h"
+#include "alerts/settings.h"
 
 namespace panal {
 

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "alerts/settings.h"
 #include "base/path.h"
 #include "model/cluster_state.h"
-#include "recovery/alerts/settings.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/plan.h"
 #include "recovery/restore/restorer.h"

@@ -1,7 +1,7 @@
-#include "recovery/alerts/channels.h"
+#include "alerts/channels.h"
 
+#include "alerts/redaction.h"
 #include "base/json.h"
-#include "recovery/alerts/redaction.h"
 
 namespace panal {
 

@@ -1,11 +1,11 @@
-#include "recovery/alerts/delivery.h"
+#include "alerts/delivery.h"
 
 #include <utility>
 
+#include "alerts/channels.h"
+#include "alerts/redaction.h"
 #include "base/log.h"
 #include "image/fetch_job.h"
-#include "recovery/alerts/channels.h"
-#include "recovery/alerts/redaction.h"
 
 namespace panal {
 

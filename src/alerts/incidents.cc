@@ -1,4 +1,4 @@
-#include "recovery/alerts/incidents.h"
+#include "alerts/incidents.h"
 
 #include <algorithm>
 

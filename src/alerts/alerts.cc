@@ -1,10 +1,10 @@
-#include "recovery/alerts/alerts.h"
+#include "alerts/alerts.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 
-#include "recovery/alerts/channels.h"
+#include "alerts/channels.h"
 
 namespace panal {
 

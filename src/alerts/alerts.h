@@ -1,7 +1,7 @@
 // Alerts on one node, for the daemon's whole life: the user's commands, and the sender. The commands work on
 // any manager, and outside a swarm.
 #pragma once
-#include "recovery/alerts/sender.h"
+#include "alerts/sender.h"
 
 namespace panal {
 

@@ -1,4 +1,4 @@
-#include "recovery/alerts/incidents.h"
+#include "alerts/incidents.h"
 
 #include "doctor/causes.h"
 #include "doctor/host_checks.h"

@@ -1,4 +1,4 @@
-#include "recovery/alerts/delivery.h"
+#include "alerts/delivery.h"
 
 #include <doctest/doctest.h>
 

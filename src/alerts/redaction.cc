@@ -1,11 +1,11 @@
-#include "recovery/alerts/redaction.h"
+#include "alerts/redaction.h"
 
 #include <algorithm>
 
+#include "alerts/channels.h"
 #include "base/terminal_text.h"
 #include "base/text.h"
 #include "image/url.h"
-#include "recovery/alerts/channels.h"
 
 namespace panal {
 

@@ -1,4 +1,4 @@
-#include "recovery/alerts/channels.h"
+#include "alerts/channels.h"
 
 #include <fmt/core.h>
 

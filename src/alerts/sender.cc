@@ -1,11 +1,11 @@
-#include "recovery/alerts/sender.h"
+#include "alerts/sender.h"
 
 #include <algorithm>
 
+#include "alerts/channels.h"
+#include "alerts/redaction.h"
 #include "base/log.h"
 #include "model/cluster_state.h"
-#include "recovery/alerts/channels.h"
-#include "recovery/alerts/redaction.h"
 
 namespace panal {
 

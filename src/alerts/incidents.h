@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "recovery/alerts/settings.h"
+#include "alerts/settings.h"
 
 namespace panal {
 

@@ -1,4 +1,4 @@
-#include "recovery/state/documents.h"
+#include "node/documents.h"
 
 #include "base/log.h"
 #include "store/rules.h"

@@ -4,11 +4,11 @@
 // A message is stored before it is sent, and removed afterwards, so a change of the leader loses none, and
 // repeats one only if it comes between the two. If the store fails, as on a full disk, it is sent anyway.
 #pragma once
+#include "alerts/delivery.h"
+#include "alerts/incidents.h"
 #include "base/backoff.h"
 #include "io/http_client.h"
-#include "recovery/alerts/delivery.h"
-#include "recovery/alerts/incidents.h"
-#include "recovery/state/documents.h"
+#include "node/documents.h"
 
 namespace panal {
 
