@@ -10,6 +10,9 @@ namespace panal {
 
 static constexpr size_t kMaxAlertChannels = 10;
 static constexpr Duration kMinAlertDelay = 1s, kMaxAlertDelay = 24h;
+// This is twice the interval of the leader's deliveries.
+static constexpr Duration kQueuedAlertsTimeout = 10s;
+static constexpr Duration kQueuedAlertsPollInterval = 500ms;
 
 static AlertChannel without_secrets(AlertChannel channel) {
   channel.url = public_part_of(channel.url);
@@ -77,6 +80,25 @@ Task<Result<>> Alerts::remove(std::string id) {
   });
 }
 
+// A server can accept the test message and refuse real ones. A test makes the leader retry those, so a
+// channel passes only once its queue is empty.
+Task<Result<>> Alerts::wait_for_queued_alerts(AlertStatus& tested) {
+  const MonoTime deadline = context_.loop.now() + kQueuedAlertsTimeout;
+  for (AlertChannelStatus& result : tested.channels)
+    while (result.error.empty() && result.queued > 0) {
+      co_await context_.loop.sleep(kQueuedAlertsPollInterval);
+      CO_TRY(const AlertStatus current, co_await status());
+      const auto stored = std::ranges::find_if(current.channels, [&result](const AlertChannelStatus& other) {
+        return other.channel.id == result.channel.id;
+      });
+      result.queued = stored == current.channels.end() ? 0 : stored->queued;
+      if (result.queued == 0 || context_.loop.now() < deadline) continue;
+      result.error = "the test message has arrived, but alerts are still queued";
+      if (!stored->error.empty()) result.error += ": " + stored->error;
+    }
+  co_return Result<>{};
+}
+
 Task<Result<AlertStatus>> Alerts::test() {
   CO_TRY(AlertStatus result, co_await status());
   CO_TRY(const auto settings, context_.documents.get<AlertSettings>());
@@ -95,6 +117,7 @@ Task<Result<AlertStatus>> Alerts::test() {
     ++stored.test_count;
     return {};
   }));
+  CO_TRYV(co_await wait_for_queued_alerts(result));
   co_return result;
 }
 

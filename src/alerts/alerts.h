@@ -15,7 +15,8 @@ class Alerts {
   // Adds the channel only if a test message reaches it, and returns it without its secrets.
   Task<Result<AlertChannel>> add(AlertChannel request);
   Task<Result<>> remove(std::string id);
-  // Sends a test message to each channel, and returns the status with the outcomes as the errors.
+  // Sends a test message to each channel, waits for its queued alerts, and returns the status with the
+  // outcomes as the errors.
   Task<Result<AlertStatus>> test();
   // An empty URL ends the heartbeat. Another one must respond.
   Task<Result<>> set_heartbeat(std::string url);
@@ -27,6 +28,7 @@ class Alerts {
  private:
   Result<AlertStatus> read_status() const;
   Task<Result<>> send_test(AlertChannel channel);
+  Task<Result<>> wait_for_queued_alerts(AlertStatus& tested);
 
   const AlertContext context_;
   AlertSender sender_;
