@@ -153,19 +153,17 @@ void Alerts::add_problems(DoctorReport& report) const {
   for (const auto& [channel, error, queued] : status.channels)
     if (!error.empty())
       report.problems.push_back(
-          {.check = "alerts",
+          {.kind = ProblemKind::kAlertDelivery,
            .message = fmt::format("Alerts do not reach {} (channel {}): {}.", channel.url, channel.id, error),
            .fix = "Make that server work again, and test it. Otherwise, replace the channel.",
            .commands = {"panal alerts test"},
-           .kind = "alert-delivery",
            .object = "alert/" + channel.id});
   if (!status.heartbeat_error.empty())
-    report.problems.push_back({.check = "alerts",
+    report.problems.push_back({.kind = ProblemKind::kAlertHeartbeat,
                                .message = fmt::format("The heartbeat does not reach {}: {}.",
                                                       status.heartbeat, status.heartbeat_error),
                                .fix = "Make that server work again, and test it. Otherwise, set another URL.",
                                .commands = {"panal alerts test"},
-                               .kind = "alert-heartbeat",
                                .object = "alert/heartbeat"});
 }
 

@@ -10,7 +10,7 @@ static constexpr size_t kMaxSeparateAlerts = 3;
 static constexpr int kSelfResolvingDelayFactor = 15;
 
 static std::pair<std::string, std::string> identity_of(const Problem& problem) {
-  return {problem.kind, problem.object};
+  return {problem.kind.name(), problem.object};
 }
 
 // Returns "volume/db" for "volume/db/node2".
@@ -21,9 +21,10 @@ static std::string whole_object_of(const Problem& problem) {
 // Causes with the same key share a message, which lists them all. The problems of one service or route go
 // together, and so do those of the volumes on one node. Other problems of a node need not be related.
 static std::string group_key(const Problem& cause) {
-  if (cause.check == "volumes" && !cause.node.empty()) return "volumes " + cause.node;
+  if (cause.kind.has_check_of(ProblemKind::kVolumeUnavailable) && !cause.node.empty())
+    return "volumes " + cause.node;
   const bool is_of_node = cause.object.starts_with("node/") || !cause.object.contains('/');
-  return is_of_node ? cause.check + " " + whole_object_of(cause) : whole_object_of(cause);
+  return is_of_node ? cause.kind.check() + " " + whole_object_of(cause) : whole_object_of(cause);
 }
 
 static bool is_roaming_absence(const Problem& problem, const IncidentTracker::Input& input) {

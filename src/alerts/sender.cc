@@ -102,8 +102,7 @@ void AlertSender::open_incident(std::vector<Problem> problems) {
   Incident incident{.id = context_.entropy.swarm_id(), .since = problems.front().since};
   AlertMessage message;
   for (const Problem& problem : problems) {
-    incident.problems.push_back(
-        {.check = problem.check, .node = problem.node, .kind = problem.kind, .object = problem.object});
+    incident.problems.push_back({.kind = problem.kind, .node = problem.node, .object = problem.object});
     if (message.problems.size() < kMaxProblemsInMessage)
       message.problems.push_back(redact_problem(problem, confidential));
   }

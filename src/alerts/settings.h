@@ -23,7 +23,7 @@ struct AlertSettings {
 struct Incident {
   std::string id, title;
   WallTime since;
-  std::vector<Problem> problems;  // with only their identities, checks, nodes and extents
+  std::vector<Problem> problems;  // with only their identities, nodes and extents
 };
 
 struct AlertMessage {

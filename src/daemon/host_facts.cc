@@ -159,12 +159,11 @@ bool starts_at_boot() {
 }
 
 Problem vanished_data_root_problem(const std::string& data_root) {
-  return {.check = "disk",
+  return {.kind = ProblemKind::kDiskMissing,
           .message = "The daemon does not start, because its data root " + data_root + " has vanished.",
           .fix = fmt::format("Mount its file system. To start without its data instead, remove {}.",
                              kLastDataRootFile),
-          .commands = {"mount -a", "systemctl restart panal"},
-          .kind = "disk-missing"};
+          .commands = {"mount -a", "systemctl restart panal"}};
 }
 
 Task<void> report_and_stop(AsioLoop& loop, DaemonOptions options, std::string config_error,

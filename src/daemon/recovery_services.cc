@@ -62,11 +62,10 @@ void RecoveryServices::add_problems(DoctorReport& report) const {
   const auto dormant = read_document<BackupSettings>(documents_.dormant_texts());
   if (status && status->target.empty() && (!dormant || !dormant->target.url.empty()))
     report.hints.push_back(
-        {.check = "backup",
+        {.kind = ProblemKind::kBackupDormant,
          .message = "This machine's own backups and alerts have stopped since it joined a swarm.",
          .fix = "Make sure that the swarm has its own, which cover all nodes.",
          .commands = {"panal backup status"},
-         .kind = "backup-dormant",
          .object = "host"});
 }
 

@@ -103,12 +103,11 @@ void UserListener::add_problems(DoctorReport& report) const {
   const std::string& node = deps_.system_info.node_name;
   if (!error_.empty())
     report.problems.push_back(
-        {.check = "users",
+        {.kind = ProblemKind::kUserPortUnavailable,
          .message = fmt::format("On {}, {}.", node, error_),
          .fix = "Free the port, or set users-addr to another one in the daemon's settings and restart it.",
          .commands = {fmt::format("ss -ltnp sport = :{}", address_.port)},
          .node = node,
-         .kind = "user-port-unavailable",
          .object = "node/" + node,
          .run_on = node});
 
@@ -119,13 +118,12 @@ void UserListener::add_problems(DoctorReport& report) const {
         user.expires - user.created < 2 * kExpiryWarning)
       continue;
     report.problems.push_back(
-        {.check = "users",
+        {.kind = ProblemKind::kUserCertificateExpiring,
          .message =
              fmt::format("The certificate of the user {} {} on {}.", name,
                          user.expires < now ? "has expired" : "expires", rfc3339(user.expires).substr(0, 10)),
          .fix = "Renew it and import the new context where it is used, or remove the user.",
          .commands = {fmt::format("panal user renew {0} -o {0}.dockercontext", name)},
-         .kind = "user-certificate-expiring",
          .object = "user/" + name});
   }
 }

@@ -20,10 +20,9 @@ constexpr const char* kRestart = "systemctl restart panal";
 constexpr int64_t kFullDiskBytes = int64_t{64} << 20;
 constexpr int64_t kFullDiskInodes = 100;
 
-// Completes a problem that needs more than its check to identify it, or that its commands fix as they stand.
+// Completes a problem that needs more than its kind to identify it, or that its commands fix as they stand.
 // `part` is the part of the host that it concerns; see attribute_to_node().
-Problem typed(std::string kind, std::string part, Remedy remedy, Problem problem) {
-  problem.kind = std::move(kind);
+Problem with_remedy(std::string part, Remedy remedy, Problem problem) {
   problem.object = std::move(part);
   problem.remedy = remedy;
   return problem;
@@ -35,7 +34,7 @@ void check_kernel_modules(const HostFacts& facts, Problems& out) {
     // Only a node in a swarm needs VXLAN.
     if (module == "vxlan" && facts.swarm.node_id.empty()) continue;
     Problem problem{
-        "kernel",
+        ProblemKind::kKernel,
         fmt::format("The kernel {} cannot load the module {}, which {}.", kernel.release, module,
                     module == "vxlan" ? "overlay networks and the routing mesh need" : "containers need"),
         "Load it. If that fails, remove it from the blacklists in /etc/modprobe.d, or install a "
@@ -53,9 +52,10 @@ void check_kernel_modules(const HostFacts& facts, Problems& out) {
 // Describes an unavailable cgroup controller. The fix depends on whether the kernel command line disables it,
 // and on the cgroup version.
 Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
-  Problem problem{"cgroup", fmt::format("The cgroup controller {} is not available, so the container limits "
-                                        "and statistics that need it do not work.",
-                                        name)};
+  Problem problem{ProblemKind::kCgroup,
+                  fmt::format("The cgroup controller {} is not available, so the container limits "
+                              "and statistics that need it do not work.",
+                              name)};
   problem.object = name;
   if (kernel.disabled_controllers.contains(name) && kernel.is_raspberry_pi) {
     problem.fix = "Enable it on the kernel command line, and reboot.";
@@ -83,22 +83,22 @@ void check_kernel(const HostFacts& facts, Problems& out) {
   for (const auto& name : kernel.missing_controllers) out.push_back(missing_controller(kernel, name));
   // The table is reported once it is 90% full. A maximum of 0 means that it could not be read.
   if (kernel.conntrack_max > 0 && kernel.conntrack_count >= kernel.conntrack_max / 10 * 9)
-    out.push_back(
-        typed("conntrack", "", Remedy::kRun,
-              {"conntrack",
-               fmt::format("The connection tracking table holds {} of at most {} entries. When it is full, "
-                           "the kernel drops new connections.",
-                           kernel.conntrack_count, kernel.conntrack_max),
-               "Raise the limit, and add it to /etc/sysctl.d to keep it.",
-               {fmt::format("sysctl -w net.netfilter.nf_conntrack_max={}", kernel.conntrack_max * 4)}}));
+    out.push_back(with_remedy(
+        "", Remedy::kRun,
+        {ProblemKind::kConntrack,
+         fmt::format("The connection tracking table holds {} of at most {} entries. When it is full, "
+                     "the kernel drops new connections.",
+                     kernel.conntrack_count, kernel.conntrack_max),
+         "Raise the limit, and add it to /etc/sysctl.d to keep it.",
+         {fmt::format("sysctl -w net.netfilter.nf_conntrack_max={}", kernel.conntrack_max * 4)}}));
 }
 
 void check_installation(const HostFacts& facts, Problems& out) {
   for (const auto& program : facts.missing_programs) {
     const bool is_panal_program = program.starts_with("panal");
-    out.push_back(typed(
-        "programs", program, Remedy::kManual,
-        {"programs",
+    out.push_back(with_remedy(
+        program, Remedy::kManual,
+        {ProblemKind::kPrograms,
          fmt::format("The program {} is missing or not executable, so {}.", program,
                      is_panal_program ? "images cannot be pulled or unpacked" : "containers cannot start"),
          is_panal_program ? "Install Panal's package file again." : "Install its package.",
@@ -107,30 +107,31 @@ void check_installation(const HostFacts& facts, Problems& out) {
   }
   for (const auto& [program, message] : facts.outdated_programs)
     out.push_back(
-        typed("program-version", program, Remedy::kManual,
-              {"programs",
-               "The installed " + message + ".",
-               program == "nft" ? "Upgrade nftables."
-                                : "Upgrade it, or install Panal from the archive, which has its own.",
-               {"command -v " + program}}));
+        with_remedy(program, Remedy::kManual,
+                    {ProblemKind::kProgramVersion,
+                     "The installed " + message + ".",
+                     program == "nft" ? "Upgrade nftables."
+                                      : "Upgrade it, or install Panal from the archive, which has its own.",
+                     {"command -v " + program}}));
   if (facts.daemon.lacks_apparmor_parser)
     out.push_back(
-        {"apparmor",
+        {ProblemKind::kApparmor,
          "AppArmor is enabled, but apparmor_parser is missing, so containers run without a profile.",
          "Install it, and restart the daemon.",
          {"apt-get install apparmor", kRestart}});
   if (facts.daemon.executable_replaced)
-    out.push_back(typed("upgrade", "", Remedy::kRun,
-                        {"upgrade",
-                         "The daemon's executable was replaced, but the old version is still running.",
-                         "Restart the daemon.",
-                         {kRestart}}));
+    out.push_back(with_remedy("", Remedy::kRun,
+                              {ProblemKind::kUpgrade,
+                               "The daemon's executable was replaced, but the old version is still running.",
+                               "Restart the daemon.",
+                               {kRestart}}));
   if (!facts.daemon.starts_at_boot)
-    out.push_back(typed("boot", "", Remedy::kRun,
-                        {"boot",
-                         "The daemon will not start after a reboot, because panal.service is not enabled.",
-                         "Enable it.",
-                         {"systemctl enable panal"}}));
+    out.push_back(
+        with_remedy("", Remedy::kRun,
+                    {ProblemKind::kBoot,
+                     "The daemon will not start after a reboot, because panal.service is not enabled.",
+                     "Enable it.",
+                     {"systemctl enable panal"}}));
 }
 
 void check_settings(const HostFacts& facts, Problems& out) {
@@ -138,34 +139,35 @@ void check_settings(const HostFacts& facts, Problems& out) {
   const std::string file = shell_quote(facts.config_file);
   if (!facts.config_error.empty())
     out.push_back(
-        typed("config-invalid", "", Remedy::kManual,
-              {"config",
-               "The daemon cannot start with its current configuration: " + facts.config_error + ".",
-               "Correct the file, and validate it.",
-               {"editor " + file, "panal daemon --validate --config-file " + file}}));
+        with_remedy("", Remedy::kManual,
+                    {ProblemKind::kConfigInvalid,
+                     "The daemon cannot start with its current configuration: " + facts.config_error + ".",
+                     "Correct the file, and validate it.",
+                     {"editor " + file, "panal daemon --validate --config-file " + file}}));
   if (daemon.docker_config_ignored)
-    out.push_back(
-        typed("config-ignored", "", Remedy::kManual,
-              {"config",
-               "/etc/docker/daemon.json contains settings, but Panal does not read that file.",
-               "Merge its settings into " + facts.config_file + " and remove it.",
-               {"editor " + file + " /etc/docker/daemon.json", "rm /etc/docker/daemon.json", kRestart}}));
+    out.push_back(with_remedy(
+        "", Remedy::kManual,
+        {ProblemKind::kConfigIgnored,
+         "/etc/docker/daemon.json contains settings, but Panal does not read that file.",
+         "Merge its settings into " + facts.config_file + " and remove it.",
+         {"editor " + file + " /etc/docker/daemon.json", "rm /etc/docker/daemon.json", kRestart}}));
   for (const auto& host : daemon.unauthenticated_hosts)
-    out.push_back(
-        typed("api-open", host, Remedy::kManual,
-              {"api",
-               "The API at " + host + " does not verify clients, so anyone who reaches it has root access.",
-               "Set tlsverify, or remove the address from hosts and connect with ssh:// instead.",
-               {"editor " + file, kRestart}}));
+    out.push_back(with_remedy(
+        host, Remedy::kManual,
+        {ProblemKind::kApiOpen,
+         "The API at " + host + " does not verify clients, so anyone who reaches it has root access.",
+         "Set tlsverify, or remove the address from hosts and connect with ssh:// instead.",
+         {"editor " + file, kRestart}}));
   if (daemon.api_certificate && daemon.api_certificate->expires - facts.now < 14 * 24h)
-    out.push_back(typed("api-certificate", "", Remedy::kManual,
-                        {"api",
-                         fmt::format("The API's TLS certificate {} is valid only until {}.",
-                                     daemon.api_certificate_path, rfc3339(daemon.api_certificate->expires)),
-                         "Replace the file with a new certificate from your CA, and restart the daemon.",
-                         {kRestart}}));
+    out.push_back(
+        with_remedy("", Remedy::kManual,
+                    {ProblemKind::kApiCertificate,
+                     fmt::format("The API's TLS certificate {} is valid only until {}.",
+                                 daemon.api_certificate_path, rfc3339(daemon.api_certificate->expires)),
+                     "Replace the file with a new certificate from your CA, and restart the daemon.",
+                     {kRestart}}));
   if (!daemon.metrics_error.empty())
-    out.push_back({"metrics",
+    out.push_back({ProblemKind::kMetrics,
                    "The daemon does not serve metrics: " + daemon.metrics_error + ".",
                    "Stop the program that uses the port, or set metrics-addr to another IP:PORT.",
                    {"editor " + file, kRestart}});
@@ -175,24 +177,24 @@ void check_storage(const HostFacts& facts, Problems& out) {
   const StorageFacts& storage = facts.storage;
   const std::string& root = storage.data_root;
   if (storage.read_only) {
-    out.push_back(typed("disk-read-only", "", Remedy::kManual,
-                        {"disk",
-                         "The file system of the data root " + root + " is mounted read-only.",
-                         "Look for disk errors in the kernel's log. If there are none, remount it.",
-                         {"dmesg --level=err",
-                          "mount -o remount,rw \"$(findmnt -n -o TARGET -T " + shell_quote(root) + ")\""}}));
+    out.push_back(with_remedy("", Remedy::kManual,
+                              {ProblemKind::kDiskReadOnly,
+                               "The file system of the data root " + root + " is mounted read-only.",
+                               "Look for disk errors in the kernel's log. If there are none, remount it.",
+                               {"dmesg --level=err", "mount -o remount,rw \"$(findmnt -n -o TARGET -T " +
+                                                         shell_quote(root) + ")\""}}));
     out.back().extent = ProblemExtent::kTotal;
   }
   if (std::set<std::string>{"overlayfs", "nfs", "cifs", "vfat", "exfat", "ecryptfs"}.contains(
           storage.file_system))
-    out.push_back(
-        typed("disk-file-system", "", Remedy::kManual,
-              {"disk",
-               fmt::format("The data root {} is on {}, where overlayfs cannot write, so containers cannot "
-                           "start.",
-                           root, storage.file_system),
-               "Set data-root to a directory on ext4, XFS or Btrfs.",
-               {"editor " + shell_quote(facts.config_file), kRestart}}));
+    out.push_back(with_remedy(
+        "", Remedy::kManual,
+        {ProblemKind::kDiskFileSystem,
+         fmt::format("The data root {} is on {}, where overlayfs cannot write, so containers cannot "
+                     "start.",
+                     root, storage.file_system),
+         "Set data-root to a directory on ext4, XFS or Btrfs.",
+         {"editor " + shell_quote(facts.config_file), kRestart}}));
   if (!storage.space || !is_almost_full(*storage.space)) return;
 
   const DiskSpace& space = *storage.space;
@@ -202,12 +204,12 @@ void check_storage(const HostFacts& facts, Problems& out) {
                                 space.bytes_percent(), human_size(static_cast<double>(space.available_bytes)))
                   : fmt::format("The disk of the data root {} has used {}% of its inodes.", root,
                                 space.inodes_percent());
-  out.push_back(
-      typed("disk-full", "", Remedy::kManual,
-            {"disk",
-             message + " When it is full, pulls and container starts fail.",
-             "See what uses the space, and remove what you no longer need. The second command asks first.",
-             {"panal system df -v", "panal system prune -a"}}));
+  out.push_back(with_remedy(
+      "", Remedy::kManual,
+      {ProblemKind::kDiskFull,
+       message + " When it is full, pulls and container starts fail.",
+       "See what uses the space, and remove what you no longer need. The second command asks first.",
+       {"panal system df -v", "panal system prune -a"}}));
   const bool is_full = space.available_bytes < kFullDiskBytes ||
                        (space.used_inodes > 0 && space.available_inodes < kFullDiskInodes);
   out.back().extent = is_full ? ProblemExtent::kTotal : ProblemExtent::kPartial;
@@ -222,17 +224,18 @@ void check_dns(const HostFacts& facts, Problems& out) {
   std::vector<std::string> commands = {"editor " + shell_quote(file)};
   if (dns.from_settings) commands.emplace_back(kRestart);
   if (dns.servers.empty())
-    out.push_back({"dns", file + " names no DNS server, so the host cannot resolve the names of registries.",
+    out.push_back({ProblemKind::kDns,
+                   file + " names no DNS server, so the host cannot resolve the names of registries.",
                    "Add a nameserver line.", commands});
 
   const bool has_fallback = std::ranges::any_of(dns.servers, &DnsServerFacts::responds);
   for (const auto& server : dns.servers) {
     if (server.responds) break;  // resolvers do not query the servers after it
-    out.push_back(typed("dns", server.address, Remedy::kManual,
-                        {"dns",
-                         fmt::format("The DNS server {} from {} does not respond, so name lookups {}.",
-                                     server.address, file, has_fallback ? "are slow" : "fail"),
-                         "Allow port 53 to that server, or replace it.", commands}));
+    out.push_back(with_remedy(server.address, Remedy::kManual,
+                              {ProblemKind::kDns,
+                               fmt::format("The DNS server {} from {} does not respond, so name lookups {}.",
+                                           server.address, file, has_fallback ? "are slow" : "fail"),
+                               "Allow port 53 to that server, or replace it.", commands}));
   }
 }
 
@@ -244,7 +247,7 @@ bool hides_hosts(const IpSubnet& subnet, const IpSubnet& route) {
 }
 
 Problem overlap_problem(const HostFacts& facts, const NetworkSubnet& network, const HostRoute& route) {
-  Problem problem{"subnets",
+  Problem problem{ProblemKind::kSubnets,
                   fmt::format("The subnet {} of the network {} overlaps the host's route to {} on {}, "
                               "so containers cannot reach hosts with those addresses.",
                               network.subnet, network.network, route.subnet, route.interface)};
@@ -267,20 +270,21 @@ Problem overlap_problem(const HostFacts& facts, const NetworkSubnet& network, co
 void check_network(const HostFacts& facts, Problems& out) {
   const DaemonFacts& daemon = facts.daemon;
   if (!daemon.ip_forward && !daemon.subnets.empty())
-    out.push_back(
-        typed("forwarding", "", Remedy::kRun,
-              {"forwarding",
-               "IP forwarding is disabled, so containers cannot reach other hosts and published ports do not "
-               "work.",
-               "Enable it, and remove any line in /etc/sysctl.conf or /etc/sysctl.d that disables it.",
-               {"sysctl -w net.ipv4.ip_forward=1"}}));
+    out.push_back(with_remedy(
+        "", Remedy::kRun,
+        {ProblemKind::kForwarding,
+         "IP forwarding is disabled, so containers cannot reach other hosts and published ports do not "
+         "work.",
+         "Enable it, and remove any line in /etc/sysctl.conf or /etc/sysctl.d that disables it.",
+         {"sysctl -w net.ipv4.ip_forward=1"}}));
   for (const auto& [description, commands] : daemon.firewall_problems)
-    out.push_back(typed("firewall", "", commands.empty() ? Remedy::kManual : Remedy::kRun,
-                        {"firewall", "The firewall blocks container traffic: " + description + ".",
-                         "Allow the traffic, and add the rules to the firewall's configuration to keep them.",
-                         commands.empty() ? std::vector<std::string>() : split(commands, '\n')}));
+    out.push_back(
+        with_remedy("", commands.empty() ? Remedy::kManual : Remedy::kRun,
+                    {ProblemKind::kFirewall, "The firewall blocks container traffic: " + description + ".",
+                     "Allow the traffic, and add the rules to the firewall's configuration to keep them.",
+                     commands.empty() ? std::vector<std::string>() : split(commands, '\n')}));
   for (const auto& conflict : daemon.port_conflicts)
-    out.push_back({"published-ports",
+    out.push_back({ProblemKind::kPublishedPorts,
                    "A service's " + conflict + ".",
                    "Find what uses the port and stop it, or publish the service on another port.",
                    {"ss -lntup", "panal ps"}});
@@ -298,7 +302,7 @@ void check_clock(const HostFacts& facts, Problems& out) {
   // The executable's modification time is a lower bound for the current time, with a day of tolerance.
   if (facts.now < facts.installed - 24h)
     out.push_back(
-        {"clock",
+        {ProblemKind::kClock,
          fmt::format("The clock shows {}, which is before this version of Panal was built. Registries "
                      "and other nodes will appear to have invalid certificates.",
                      rfc3339(std::chrono::floor<std::chrono::seconds>(facts.now))),
@@ -307,7 +311,7 @@ void check_clock(const HostFacts& facts, Problems& out) {
 }
 
 Problem changed_address(const MembershipFacts& swarm) {
-  Problem problem{"address",
+  Problem problem{ProblemKind::kAddress,
                   fmt::format("This node advertises the address {}, which none of its interfaces has, "
                               "so overlay networks do not reach it.",
                               swarm.address)};
@@ -319,37 +323,38 @@ Problem changed_address(const MembershipFacts& swarm) {
 Problem address_on_own_interface(const HostFacts& facts) {
   const auto& routes = facts.daemon.routes;
   const auto default_route = std::ranges::find(routes, "0.0.0.0/0", &HostRoute::subnet);
-  return {.check = "address",
-          .message = fmt::format("This node advertises the address {} of Panal's own interface {}, so other "
-                                 "hosts cannot join it or reach it.",
-                                 facts.swarm.address, facts.swarm.own_interface),
-          .fix = fmt::format("Advertise the interface that leads to the other nodes. If they are all "
-                             "containers on this host, advertise {} by its name instead.",
-                             facts.swarm.own_interface),
-          .commands = {"panal swarm update --advertise-addr " +
-                       (default_route == routes.end() ? "INTERFACE" : shell_quote(default_route->interface))},
-          .kind = "address-on-bridge"};
+  return {
+      .kind = ProblemKind::kAddressOnBridge,
+      .message = fmt::format("This node advertises the address {} of Panal's own interface {}, so other "
+                             "hosts cannot join it or reach it.",
+                             facts.swarm.address, facts.swarm.own_interface),
+      .fix = fmt::format("Advertise the interface that leads to the other nodes. If they are all "
+                         "containers on this host, advertise {} by its name instead.",
+                         facts.swarm.own_interface),
+      .commands = {"panal swarm update --advertise-addr " +
+                   (default_route == routes.end() ? "INTERFACE" : shell_quote(default_route->interface))}};
 }
 
 void check_membership(const HostFacts& facts, Problems& out) {
   const MembershipFacts& swarm = facts.swarm;
   if (!swarm.join_error.empty())
-    out.push_back({"join",
+    out.push_back({ProblemKind::kJoin,
                    "This node failed to join a swarm: " + swarm.join_error + ".",
                    "Check that it reaches the manager on port 2377/tcp. Then reset it, and join again.",
                    {"panal swarm leave --force"}});
   if (swarm.node_id.empty()) return;
   if (swarm.is_locked) {
-    out.push_back(typed("locked", "", Remedy::kUnlock,
-                        {"locked",
-                         "This manager is locked, so it takes no part in the swarm.",
-                         "Unlock it with the key that `panal swarm unlock-key` prints on another manager.",
-                         {"panal swarm unlock"}}));
+    out.push_back(
+        with_remedy("", Remedy::kUnlock,
+                    {ProblemKind::kLocked,
+                     "This manager is locked, so it takes no part in the swarm.",
+                     "Unlock it with the key that `panal swarm unlock-key` prints on another manager.",
+                     {"panal swarm unlock"}}));
     return;
   }
   // On a manager, the checks of the whole swarm report a missing leader.
   if (!swarm.is_connected && !swarm.is_manager)
-    out.push_back({"connection",
+    out.push_back({ProblemKind::kConnection,
                    fmt::format("This node has no connection to the leader and receives no tasks{}.",
                                swarm.connection_error.empty() ? "" : ": " + swarm.connection_error),
                    "Fix that cause and the other problems. If none is known, run this on a manager.",
@@ -361,7 +366,7 @@ void check_membership(const HostFacts& facts, Problems& out) {
   // Nodes renew their certificate before four fifths of its lifetime have passed, so with less than a tenth
   // of it left, the renewal is overdue.
   if (certificate && certificate->expires - facts.now < (certificate->expires - certificate->issued) / 10)
-    out.push_back({"certificate",
+    out.push_back({ProblemKind::kCertificate,
                    fmt::format("This node has not renewed its swarm certificate, which is valid until {}.",
                                rfc3339(certificate->expires)),
                    "Check the clock and any external CA. The daemon's log gives the cause.",

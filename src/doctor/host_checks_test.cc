@@ -12,7 +12,7 @@ using Strings = std::vector<std::string>;
 
 std::string failed_checks(const HostFacts& facts) {
   Strings names;
-  for (const Problem& problem : check_host(facts)) names.push_back(problem.check);
+  for (const Problem& problem : check_host(facts)) names.push_back(problem.kind.check());
   return join(names, " ");
 }
 

@@ -12,14 +12,13 @@ namespace panal {
 static Problem missing_image(const ImageShortage& shortage) {
   const std::string name = shortage.image.substr(0, shortage.image.find('@'));
   return {
-      .check = "images",
+      .kind = ProblemKind::kImageMissing,
       .message = fmt::format("No available node has the image {} of the service {}: {}.", shortage.image,
                              shortage.service, shortage.cause),
       .fix =
           "Start a node that has it. Otherwise, build or load it on a manager, and update the service there.",
       .commands = {fmt::format("panal service update --image {} {}", shell_quote(name),
                                shell_quote(shortage.service))},
-      .kind = "image-missing",
       .object = "image/" + shortage.image,
       .since = shortage.since,
       .subject = ProblemSubject::image(shortage.image)};
@@ -27,14 +26,13 @@ static Problem missing_image(const ImageShortage& shortage) {
 
 static Problem single_image_copy(const ImageShortage& shortage) {
   return {
-      .check = "images",
+      .kind = ProblemKind::kImageSingleCopy,
       .message = fmt::format("Only the node {} has the image {} ({}) of the service {}: {}.", shortage.node,
                              shortage.image, shortage.platform, shortage.service, shortage.cause),
       .fix =
           "Start another node or free disk space on one, and the swarm copies the image there. You can also "
           "push it to a registry.",
       .node = shortage.node,
-      .kind = "image-single-copy",
       .object = "image/" + shortage.image + "/" + shortage.platform,
       .since = shortage.since};
 }

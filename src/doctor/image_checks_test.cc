@@ -15,7 +15,7 @@ TEST_CASE(
                report);
   REQUIRE(report.problems.size() == 2);
   CHECK(report.problems[0].object == "image/app:2");
-  CHECK(report.problems[1].kind == "image-single-copy");
+  CHECK(report.problems[1].kind == ProblemKind::kImageSingleCopy);
   CHECK(report.notes.size() == 1);
 }
 

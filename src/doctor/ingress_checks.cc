@@ -8,7 +8,6 @@
 
 namespace panal {
 
-static constexpr const char* kIngressCheck = "ingress";
 // With more routes than this, the notes would hide the problems.
 static constexpr size_t kMaxRouteNotes = 10;
 
@@ -19,12 +18,11 @@ static std::string route_name(const RouteReport& route) {
 
 static Problem route_problem(const RouteReport& route, std::string_view error) {
   Problem problem{
-      .check = kIngressCheck,
+      .kind = ProblemKind::kRoute,
       .message = fmt::format("The route {} of {} fails: {}.", route_name(route), route.service, error),
       .fix = fmt::format("Check the label {} and the state of {}, and then the result.", route.label,
                          route.service),
       .commands = {"panal ingress ls"},
-      .kind = "route",
       .object = "route/" + route.service + "/" + route.label,
       .caused_by = route.caused_by};
   // The route of a standalone container has no service whose tasks could be listed.
@@ -35,10 +33,9 @@ static Problem route_problem(const RouteReport& route, std::string_view error) {
 
 static Problem certificate_problem(const RouteReport& route) {
   Problem problem{
-      .check = kIngressCheck,
+      .kind = ProblemKind::kRouteCertificate,
       .message = fmt::format("The host {} has no certificate yet, so HTTPS requests fail.", route.host),
       .fix = "Wait a few seconds. The routes of services get certificates only while the swarm has a leader.",
-      .kind = "route-certificate",
       .object = "certificate/" + route.host,
       .remedy = Remedy::kWait};
   if (route.certificate_error.empty()) return problem;
@@ -64,23 +61,21 @@ static Problem certificate_problem(const RouteReport& route) {
 static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
   for (const ProxyReport& proxy : ingress.proxy_errors)
     report.problems.push_back(
-        {.check = kIngressCheck,
+        {.kind = ProblemKind::kProxy,
          .message = fmt::format("HTTP ingress on node {}: {}.", proxy.node, proxy.error),
          .fix = "Remove the cause on that node. If it should serve no routes of services, "
                 "label it on a manager.",
          .commands = {"panal node update --label-add panal.ingress=no " + shell_quote(proxy.node)},
          .node = proxy.node,
-         .kind = "proxy",
          .object = "proxy/" + proxy.node});
   for (const RejectedRoute& rejected : ingress.rejected_routes)
     report.problems.push_back(
-        {.check = kIngressCheck,
+        {.kind = ProblemKind::kRouteRejected,
          .message = fmt::format("HTTP ingress on node {}: route {}: {}.", rejected.node, rejected.route,
                                 rejected.error),
          .fix = "Remove the cause on that node, or change the route's label, and check the result.",
          .commands = {"panal ingress ls"},
          .node = rejected.node,
-         .kind = "route-rejected",
          .object = "proxy/" + rejected.node + "/" + rejected.route,
          .run_on = rejected.node});
 }
@@ -88,7 +83,7 @@ static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
 void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
   std::set<std::string> failing_services;
   for (const Problem& problem : report.problems)
-    if (problem.check == "service") failing_services.insert(problem.object);
+    if (problem.kind.has_check_of(ProblemKind::kServiceTasks)) failing_services.insert(problem.object);
   check_proxies(ingress, report);
 
   // A label or a certificate may apply to many entries, but is reported once.

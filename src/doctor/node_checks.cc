@@ -22,16 +22,15 @@ bool has_left_swarm(const Node& node) {
   return node.state == NodeState::kDown && node.message == kLeftSwarmMessage;
 }
 
-static Problem problem_of_node(const Node& node, std::string check, std::string kind) {
-  return {.check = std::move(check),
+static Problem problem_of_node(const Node& node, ProblemKind kind) {
+  return {.kind = kind,
           .node = display_name(node),
-          .kind = std::move(kind),
           .object = "node/" + node.meta.id,
           .caused_by = {ProblemSubject::node(node.meta.id)}};
 }
 
-static Problem problem_of_down_node(const Node& node, std::string kind) {
-  Problem problem = problem_of_node(node, "node-down", std::move(kind));
+static Problem problem_of_down_node(const Node& node, ProblemKind kind) {
+  Problem problem = problem_of_node(node, kind);
   problem.subject = ProblemSubject::node(node.meta.id);
   problem.caused_by.clear();
   return problem;
@@ -63,7 +62,7 @@ static void advise_removal(const Store& store, const Node& node, Problem& proble
 
 // Describes the entry of a node that was reinstalled or restored, and has joined again as `successor`.
 static Problem replaced_node(const Store& store, const Node& node, const Node& successor) {
-  Problem problem = problem_of_down_node(node, "node-replaced");
+  Problem problem = problem_of_down_node(node, ProblemKind::kNodeReplaced);
   problem.message = fmt::format("The node {} ({}) is down, and a newer node has its name ({}).", problem.node,
                                 node.meta.id, successor.meta.id);
   problem.fix = "If the machine was reinstalled or restored, remove its old entry.";
@@ -75,7 +74,7 @@ static Problem replaced_node(const Store& store, const Node& node, const Node& s
 
 // A node that has left gets a new ID if it joins again, so starting it does not help.
 static Problem departed_node(const Store& store, const Node& node) {
-  Problem problem = problem_of_down_node(node, "node-left");
+  Problem problem = problem_of_down_node(node, ProblemKind::kNodeLeft);
   problem.message = fmt::format("The node {} is down, because it has left the swarm.", problem.node);
   problem.fix = "Remove its entry.";
   advise_removal(store, node, problem);
@@ -84,7 +83,7 @@ static Problem departed_node(const Store& store, const Node& node) {
 
 // Its Raft log and its certificate are still valid, so the other nodes would accept it as a manager.
 static Problem former_manager(const Store& store, const Node& node) {
-  Problem problem = problem_of_down_node(node, "node-down");
+  Problem problem = problem_of_down_node(node, ProblemKind::kNodeDown);
   problem.message = fmt::format(
       "The node {} is down: it was a manager before the swarm was restored from a backup.", problem.node);
   problem.fix =
@@ -99,7 +98,7 @@ static Problem former_manager(const Store& store, const Node& node) {
 static Problem down_node(const Store& store, const Node& node) {
   if (has_left_swarm(node)) return departed_node(store, node);
   if (node.message == kFormerManagerMessage) return former_manager(store, node);
-  Problem problem = problem_of_down_node(node, "node-down");
+  Problem problem = problem_of_down_node(node, ProblemKind::kNodeDown);
   // The leader's message names the cause. With WireGuard, it also has the remedy for managers behind NAT.
   const std::string_view cause =
       std::string_view(node.message).substr(0, node.message.find_last_not_of('.') + 1);
@@ -117,7 +116,7 @@ static Problem down_node(const Store& store, const Node& node) {
 }
 
 static Problem node_without_tunnel(const Node& node) {
-  Problem problem = problem_of_node(node, "connection", "node-transport");
+  Problem problem = problem_of_node(node, ProblemKind::kNodeTransport);
   problem.message = fmt::format("The node {} cannot use WireGuard: {}.", problem.node, node.transport.error);
   problem.fix = "Remove the cause on that node, and restart its daemon.";
   problem.commands = {"systemctl restart panal"};
@@ -134,7 +133,7 @@ static bool has_mesh_ports_or_routes(const Store& store) {
 
 // A node with a battery is probably a laptop. The tunnel carries the swarm's ports to wherever it is.
 static Problem exposed_laptop(const Node& node) {
-  Problem hint = problem_of_node(node, "published-ports", "roaming-ports");
+  Problem hint = problem_of_node(node, ProblemKind::kRoamingPorts);
   hint.message = fmt::format(
       "The node {} has a battery, so it may roam, and it offers the swarm's published ports and routes to "
       "every "
@@ -147,7 +146,7 @@ static Problem exposed_laptop(const Node& node) {
 }
 
 static Problem ignored_publish_label(const Node& node, const Error& error) {
-  Problem problem = problem_of_node(node, "published-ports", "ports-not-closed");
+  Problem problem = problem_of_node(node, ProblemKind::kPortsNotClosed);
   problem.message = fmt::format("The node {} offers the swarm's published ports despite its label: {}.",
                                 problem.node, error.message);
   problem.fix = "Upgrade Panal on the node that the message names.";

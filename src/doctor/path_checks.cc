@@ -26,21 +26,19 @@ void check_paths(const SwarmPaths& paths, const std::map<std::string, NodeSurvey
     if (!is_covered(problem, surveys)) by_receiver[problem.receiver_id].push_back(&problem);
   for (const auto& [id, blocked] : by_receiver)
     report.problems.push_back(
-        {.check = "ports",
+        {.kind = ProblemKind::kPathBlocked,
          .message = describe_problems(blocked) + ", so they send each other no connections.",
          .fix = fmt::format(
              "Open {}/udp on that node and in any firewall between the nodes, and check the result.",
              blocked.front()->port),
          .commands = {"panal node paths"},
          .node = blocked.front()->receiver,
-         .kind = "path-blocked",
          .object = "node/" + id});
   for (const std::string& warning : paths.warnings)
-    report.hints.push_back({.check = "transport",
+    report.hints.push_back({.kind = ProblemKind::kPlainTransport,
                             .message = warning,
                             .fix = "Switch to the WireGuard transport.",
                             .commands = {"panal swarm update --transport wireguard"},
-                            .kind = "plain-transport",
                             .object = "swarm",
                             .remedy = Remedy::kRun});
 }

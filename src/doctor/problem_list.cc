@@ -17,7 +17,7 @@ void attribute_to_node(Problem& problem, const std::string& node_id, const std::
   problem.run_on = node_name;
   problem.caused_by.insert(ProblemSubject::node(node_id));
   // A disk that is only almost full breaks nothing yet.
-  if (problem.check == "disk" && problem.extent == ProblemExtent::kTotal)
+  if (problem.kind.has_check_of(ProblemKind::kDiskFull) && problem.extent == ProblemExtent::kTotal)
     problem.subject = ProblemSubject::disk(node_id);
 }
 
@@ -26,13 +26,11 @@ void ProblemHistory::record(DoctorReport& report, WallTime now) {
   std::map<Identity, size_t> counts;
   for (std::vector<Problem>* list : {&report.problems, &report.hints}) {
     for (Problem& problem : *list) {
-      // Nodes before release 0.9.0 send no kind.
-      if (problem.kind.empty()) problem.kind = problem.check;
       if (problem.object.empty()) problem.object = "swarm";
-      if (const size_t count = ++counts[{problem.kind, problem.object}]; count > 1)
+      if (const size_t count = ++counts[{problem.kind.name(), problem.object}]; count > 1)
         problem.object += fmt::format("#{}", count);
 
-      const Identity identity{problem.kind, problem.object};
+      const Identity identity{problem.kind.name(), problem.object};
       if (const auto known = since_.find(identity); known != since_.end())
         problem.since = known->second;
       else if (problem.since == WallTime{} || problem.since > now)
@@ -53,7 +51,8 @@ static std::string warning_line(const Problem& problem) {
 
 // Swarm.Warnings has these, and GET /info repeats that field in its Warnings, as Docker does.
 static bool is_swarm_warning(const Problem& problem) {
-  return problem.kind == "managers-even" || problem.kind == "manager-log" || problem.kind == "node-transport";
+  return problem.kind == ProblemKind::kManagersEven || problem.kind == ProblemKind::kManagerLog ||
+         problem.kind == ProblemKind::kNodeTransport;
 }
 
 std::vector<std::string> problem_warnings(const DoctorReport& report) {

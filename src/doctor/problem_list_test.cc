@@ -10,7 +10,7 @@ TEST_CASE("problems: the start time stays while a problem lasts, and is new when
   ProblemHistory history;
   const auto since = [&history](std::string message, WallTime own, WallTime now) {
     DoctorReport report{
-        {{.message = std::move(message), .kind = "job", .object = "service/a", .since = own}}};
+        {{.kind = ProblemKind::kJob, .message = std::move(message), .object = "service/a", .since = own}}};
     history.record(report, now);
     return report.problems[0].since;
   };
@@ -27,7 +27,7 @@ TEST_CASE("problems: those of an older node get a kind and unique identities, an
   REQUIRE(report.has_value());
   for (Problem& problem : report->problems) attribute_to_node(problem, "id", "node2");
   ProblemHistory().record(*report, WallTime(100s));
-  CHECK(report->problems[0].kind == "dns");
+  CHECK(report->problems[0].kind == ProblemKind::kDns);
   CHECK(report->problems[0].object == "node/id");
   CHECK(report->problems[1].object == "node/id#2");
   for (const Problem& problem : report->problems) CHECK(problem.remedy == Remedy::kManual);

@@ -89,7 +89,7 @@ class ServiceCheck {
     Problem problem = describe_fault(
         worst, find_causes_of_all_slots(),
         fmt::format("The service {} runs {} of {} tasks", service_.spec.name, running, desired));
-    problem.kind = "service-tasks";
+    problem.kind = ProblemKind::kServiceTasks;
     problem.extent = is_serving ? ProblemExtent::kPartial : ProblemExtent::kTotal;
     // The fix of the update replaces the failing tasks.
     if (worst.reason == SlotFault::Reason::kFailing && is_rollout_paused(service_) && can_roll_back())
@@ -117,7 +117,7 @@ class ServiceCheck {
       Problem problem = describe_fault(
           fault, find_slot_causes(slot, fault),
           fmt::format("The job {} {}", service_.spec.name, has_failed ? "has failed" : "cannot run"));
-      problem.kind = "job";
+      problem.kind = ProblemKind::kJob;
       if (has_failed) {
         problem.fix = "Find the cause in its tasks and their output, and run the job again or remove it.";
         problem.commands.push_back("panal service update --detach --force " + name_);
@@ -130,7 +130,8 @@ class ServiceCheck {
   std::optional<Problem> check_update() {
     const bool is_paused = is_rollout_paused(service_);
     if (!is_paused && !is_rollout_active(service_)) return std::nullopt;
-    Problem problem{.check = "update", .object = "service/" + service_.spec.name};
+    Problem problem{.kind = is_paused ? ProblemKind::kUpdatePaused : ProblemKind::kUpdateStuck,
+                    .object = "service/" + service_.spec.name};
     const bool is_rollback = is_rolling_back(service_);
     const std::string subject =
         fmt::format("The {} of the service {}", is_rollback ? "rollback" : "update", service_.spec.name);
@@ -140,13 +141,11 @@ class ServiceCheck {
     problem.remedy = can_roll_back() ? Remedy::kRun : Remedy::kManual;
     if (is_paused) {
       if (has_converged()) return std::nullopt;
-      problem.kind = "update-paused";
       problem.message = fmt::format("{} is paused: {}.", subject, service_.update->message);
       problem.since = service_.meta.updated;
       return problem;
     }
 
-    problem.kind = "update-stuck";
     problem.since = std::max(service_.update->started, last_change_);
     // With the order stop-first, the leader creates no task that it cannot place, and says so in the message.
     constexpr std::string_view kWaiting = "; waiting: ";
@@ -313,7 +312,6 @@ class ServiceCheck {
   Problem describe_fault(const SlotFault& fault, ProblemCauses causes, const std::string& summary) {
     const ClusterTask& task = *fault.task;
     Problem problem{
-        .check = "service",
         .fix = "Find the cause in its tasks and their output, and update the service.",
         .commands = {"panal service ps --no-trunc " + name_, "panal service logs --tail 20 " + name_},
         .object = "service/" + service_.spec.name,

@@ -23,7 +23,7 @@ struct CheckedCluster : test::Cluster {
   Problem only(const std::string& kind) const {
     const std::vector<Problem> found = problems();
     REQUIRE(found.size() == 1);
-    CHECK(found[0].kind == kind);
+    CHECK(found[0].kind.name() == kind);
     return found[0];
   }
 
@@ -131,7 +131,7 @@ TEST_CASE("doctor: an update that pauses, finds no node or makes no progress is 
     c.update(id, spec);
     c.advance(1min);
     const Problem problem = c.problems().at(c.problems().size() - 1);
-    CHECK(problem.kind == "update-paused");
+    CHECK(problem.kind == ProblemKind::kUpdatePaused);
     CHECK(problem.remedy == Remedy::kRun);
   }
   SUBCASE("a task fails once after all were replaced") {
@@ -150,7 +150,7 @@ TEST_CASE("doctor: an update that pauses, finds no node or makes no progress is 
     c.update(id, spec);
     c.advance(1min);
     REQUIRE(c.problems().size() == 1);
-    CHECK(c.problems()[0].check == "update");
+    CHECK(c.problems()[0].kind.check() == "update");
     CHECK(c.problems()[0].commands == std::vector<std::string>{"panal service rollback web"});
   }
   SUBCASE("its task never starts") {

@@ -28,7 +28,7 @@ constexpr Duration kSlowCaRotationAge = 1min;
 
 Problem lost_quorum(const Store& store, const SwarmFacts& facts) {
   const Node* self = store.node(facts.self_id);
-  return {.check = "quorum",
+  return {.kind = ProblemKind::kQuorum,
           .message = fmt::format(
               "The swarm has no leader, so it cannot change services or replace failed tasks{}{}.",
               facts.transport_error.empty() ? "" : ": ", facts.transport_error),
@@ -37,7 +37,6 @@ Problem lost_quorum(const Store& store, const SwarmFacts& facts) {
               "this on one manager that is left.",
               store.cluster.unlock_key.empty() ? "" : ", and unlock them"),
           .commands = {"panal swarm init --force-new-cluster"},
-          .kind = "quorum",
           .object = "swarm",
           .remedy = Remedy::kStartNode,
           .run_on = self ? display_name(*self) : ""};
@@ -53,11 +52,10 @@ void check_ca_rotation(const Store& store, const SwarmFacts& facts, Problems& ou
 
   const std::set<std::string>& blocking = is_slow ? rotation.blocking_nodes : down;
   Problem problem{
-      .check = "certificate",
+      .kind = ProblemKind::kCaRotation,
       .message = "The rotation of the swarm's CA is unfinished, so the old CA stays trusted. It waits for " +
                  list_node_names(store, blocking) + ".",
       .fix = "Start the nodes that are down, or remove them. The rotation then continues by itself.",
-      .kind = "ca-rotation",
       .object = "swarm",
       .remedy = Remedy::kWait,
       .since = rotation.started};
@@ -78,21 +76,19 @@ void check_swarm_ca(const Store& store, const SwarmFacts& facts, Problems& out) 
   if (facts.ca_rotation) return check_ca_rotation(store, facts, out);
   if (facts.ca_expiry && *facts.ca_expiry - facts.now < kCaExpiryWarning)
     out.push_back(
-        {.check = "certificate",
+        {.kind = ProblemKind::kCaExpiry,
          .message = fmt::format("The swarm's root CA is valid only until {}.", rfc3339(*facts.ca_expiry)),
          .fix = "Rotate it. If you use your own CA, add --ca-cert and --ca-key or --external-ca.",
          .commands = {"panal swarm ca --rotate"},
-         .kind = "ca-expiry",
          .object = "swarm",
          .since = *facts.ca_expiry - kCaExpiryWarning});
   if (facts.has_outdated_backup)
-    out.push_back({.check = "backup",
+    out.push_back({.kind = ProblemKind::kSwarmBackup,
                    .message =
                        "The latest swarm backup is from before the CA was rotated, so the other nodes would "
                        "reject a manager that is restored from it.",
                    .fix = "Take a new backup, and keep it away from the managers.",
                    .commands = {"panal swarm backup FILE"},
-                   .kind = "swarm-backup",
                    .object = "swarm"});
 }
 
@@ -116,14 +112,13 @@ void check_manager_count(const Store& store, const SwarmFacts& facts, Problems& 
   if (managers == 0 || managers % 2 == 1) return;
   const Node& node = to_promote ? *to_promote : *to_demote;
   out.push_back(
-      {.check = "managers",
+      {.kind = ProblemKind::kManagersEven,
        .message =
            fmt::format("The swarm has an even number of managers. {} managers tolerate no more failures "
                        "than {}.",
                        managers, managers - 1),
        .fix = fmt::format("{} a node, such as {}.", to_promote ? "Promote" : "Demote", display_name(node)),
        .commands = {fmt::format("panal node {} {}", to_promote ? "promote" : "demote", node.meta.id)},
-       .kind = "managers-even",
        .object = "swarm",
        .remedy = Remedy::kRun});
 }
@@ -131,9 +126,8 @@ void check_manager_count(const Store& store, const SwarmFacts& facts, Problems& 
 // Returns the problem of a blocked port, with the commands that open it. They are for the node's own filters,
 // or for a default nftables setup if the node was not checked.
 Problem closed_port(const NodeSurvey& survey, const PortRule& rule, std::string message) {
-  Problem problem{.check = "ports",
+  Problem problem{.kind = ProblemKind::kNodePortClosed,
                   .message = std::move(message),
-                  .kind = "port-closed",
                   .object = fmt::format("{}-{}", rule.port, rule.protocol)};
   const std::string elsewhere = "any firewall between the nodes, such as a cloud security group";
   if (survey.status == Status::kChecked) {
@@ -176,7 +170,7 @@ void check_ports(const Store& store, const SwarmFacts& facts, const Node& node, 
   }
   if (!survey.lost_large_datagrams.empty())
     out.push_back(
-        {"mtu",
+        {ProblemKind::kMtu,
          fmt::format(
              "Small packets from {} arrive, but packets of their interface's full size do not. "
              "Panal fits overlay traffic to the path, but other large transfers between the nodes may hang.",
@@ -208,26 +202,24 @@ Problems check_surveyed_node(const Store& store, const SwarmFacts& facts, const 
   if (node.state == NodeState::kDown && survey.status == Status::kUnreachable) return out;
   // If the peer port is closed, check_ports() reports that as the cause instead.
   if (survey.status == Status::kUnreachable && !survey.closed_to.contains(kPeerPort))
-    out.push_back({.check = "connection",
+    out.push_back({.kind = ProblemKind::kNodeUnreachable,
                    // The error of a request through the tunnel has an address that no user knows.
                    .message = "The node does not respond to this manager" +
                               (store.cluster.transport.uses_tunnel() ? " through the WireGuard tunnel."
                                                                      : ": " + survey.error + "."),
                    .fix = "Run this on that node, and compare the clocks.",
-                   .commands = {"panal doctor"},
-                   .kind = "node-unreachable"});
+                   .commands = {"panal doctor"}});
   out.insert(out.end(), survey.problems.begin(), survey.problems.end());
   check_ports(store, facts, node, survey, out);
   if (survey.status == Status::kChecked && std::chrono::abs(skew) > kMaxClockSkew)
-    out.push_back({.check = "clock",
+    out.push_back({.kind = ProblemKind::kClockSkew,
                    .message = fmt::format(
                        "The clock is {} {} the other nodes. Logs are out of order, schedules are off, and "
                        "certificates may be rejected.",
                        format_go_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(skew))),
                        skew > 0s ? "ahead of" : "behind"),
                    .fix = "Synchronize the clocks of all nodes.",
-                   .commands = {"timedatectl set-ntp true"},
-                   .kind = "clock-skew"});
+                   .commands = {"timedatectl set-ntp true"}});
   return out;
 }
 
@@ -236,21 +228,19 @@ Problems check_surveyed_node(const Store& store, const SwarmFacts& facts, const 
 void check_manager(const SwarmFacts& facts, const Node& node, Problems& out) {
   if (const auto error = facts.log_errors.find(node.meta.id); error != facts.log_errors.end())
     out.push_back(
-        {.check = "managers",
+        {.kind = ProblemKind::kManagerLog,
          .message = fmt::format("The manager {} cannot vote, because it cannot write its Raft log: {}.",
                                 display_name(node), error->second),
          .fix = "Free disk space on that node.",
          .commands = {"panal system df -v"},
-         .kind = "manager-log",
          .caused_by = {ProblemSubject::disk(node.meta.id)}});
   if (!node.reachable && node.state != NodeState::kDown && facts.has_leader && out.empty())
     out.push_back(
-        {.check = "managers",
+        {.kind = ProblemKind::kManagerUnreachable,
          .message = fmt::format("The manager {} is unreachable and does not count towards the quorum.",
                                 display_name(node)),
          .fix = "Read its log, and restart its daemon.",
-         .commands = {"journalctl -u panal -n 50", "systemctl restart panal"},
-         .kind = "manager-unreachable"});
+         .commands = {"journalctl -u panal -n 50", "systemctl restart panal"}});
 }
 
 // Returns an empty string if there is no free subnet of the same size.
@@ -307,7 +297,8 @@ void add_ingress_subnet_fix(const Store& store, std::vector<Problem>& problems) 
   if (!ingress) return;
   std::optional<std::vector<std::string>> commands;
   for (Problem& problem : problems) {
-    if (problem.check != "subnets" || !problem.object.ends_with("/" + ingress->network.name)) continue;
+    if (problem.kind != ProblemKind::kSubnets || !problem.object.ends_with("/" + ingress->network.name))
+      continue;
     if (!commands) commands = commands_to_move_ingress(store, ingress->network);
     if (commands->empty()) return;
     problem.fix =

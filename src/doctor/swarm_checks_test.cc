@@ -31,7 +31,7 @@ struct SurveyedSwarm {
   std::string summary() const {
     std::vector<std::string> items;
     for (const Problem& problem : check_swarm(store, facts).problems)
-      items.push_back(problem.check + "@" + problem.node);
+      items.push_back(problem.kind.check() + "@" + problem.node);
     return join(items, " ");
   }
 
@@ -77,7 +77,8 @@ TEST_CASE("doctor: a node with an older release is a note, not a problem") {
 TEST_CASE("doctor: a node cannot make its problem that of another object, or have commands run elsewhere") {
   SurveyedSwarm swarm;
   swarm.add("a", NodeRole::kManager);
-  swarm.add("b", NodeRole::kWorker).problems = {{.check = "disk", .object = "swarm", .run_on = "a"}};
+  swarm.add("b", NodeRole::kWorker).problems = {
+      {.kind = ProblemKind::kDiskFull, .object = "swarm", .run_on = "a"}};
   const Problem problem = check_swarm(swarm.store, swarm.facts).problems.at(0);
   CHECK(problem.object == "node/b/swarm");
   CHECK(problem.run_on == "b");
@@ -105,7 +106,7 @@ TEST_CASE(
   node.meta.id = "new";
   node.state = NodeState::kReady;
   swarm.put(Kind::kNode, node);
-  CHECK(problem().kind == "node-replaced");
+  CHECK(problem().kind == ProblemKind::kNodeReplaced);
   CHECK(problem().remedy == Remedy::kRun);
   CHECK(swarm.last_command() == "panal node rm old");
 

@@ -15,7 +15,6 @@
 
 namespace panal {
 
-static constexpr const char* kCheck = "volumes";
 // With more volumes than this, the notes would hide the problems.
 static constexpr size_t kMaxVolumeNotes = 10;
 
@@ -24,14 +23,13 @@ static std::string format_lag(const ReplicaSummary& replica) {
 }
 
 // Returns a problem without advice. `part` distinguishes the problems of one kind.
-static Problem make_problem(const VolumeSummary& summary, const std::string& kind, std::string message,
+static Problem make_problem(const VolumeSummary& summary, OpenProblemKind kind, std::string message,
                             const std::string& part = "") {
-  return {.check = kCheck,
+  return {.kind = std::move(kind),
           .message = std::move(message),
           .fix = {},
           .commands = {},
           .node = summary.primary_hostname,
-          .kind = "volume-" + kind,
           .object = "volume/" + summary.volume.name + (part.empty() ? "" : "/" + part)};
 }
 
@@ -49,7 +47,7 @@ static std::string describe_failover(const Store& store, const VolumeSummary& su
 // It suggests a failover only if a replica could take over.
 static Problem describe_unavailable(const Store& store, const VolumeSummary& summary) {
   const ClusterVolume& volume = summary.volume;
-  Problem problem = make_problem(summary, "unavailable",
+  Problem problem = make_problem(summary, ProblemKind::kVolumeUnavailable,
                                  fmt::format("Volume {} is unavailable: {}.", volume.name, summary.message));
   problem.subject = ProblemSubject::volume(volume.name);
   problem.caused_by = causes_on_node(volume.primary);
@@ -183,27 +181,34 @@ static void advise_on_split_group(const Store& store, const ClusterVolume& volum
                                          : "Replicate all volumes of the service to that node.";
 }
 
-static std::string advise_on_reported(const VolumeSummary& summary, const std::string& kind) {
+// A newer node may report a kind that this release does not know.
+static OpenProblemKind kind_of_reported(const VolumeProblem& reported) {
+  return OpenProblemKind::parse("volume-" + reported.kind, check_of(ProblemKind::kVolumeBackup));
+}
+
+static std::string advise_on_reported(const VolumeSummary& summary, const OpenProblemKind& kind) {
   const std::string& directory = summary.volume.options.backup_directory;
   std::string advice = "Remove the cause";
-  if (kind == "backup")
+  if (kind == ProblemKind::kVolumeBackup)
     advice = "Make sure that " + directory + " exists on the volume's primary and has room";
-  else if (kind == "hook")
+  else if (kind == ProblemKind::kVolumeHook)
     advice = "Correct or remove the service's label panal.snapshot.pre or panal.snapshot.post";
   return advice + ", and check the result after the next attempt.";
 }
 
 static Problem describe_reported(const VolumeSummary& summary, const VolumeProblem& reported) {
   Problem problem =
-      make_problem(summary, reported.kind,
+      make_problem(summary, kind_of_reported(reported),
                    fmt::format("Volume {} reports a problem: {}.", summary.volume.name, reported.message));
   problem.since = reported.since;
-  static constexpr std::string_view kKindsThatNeedSpace[] = {
-      "backup", "scheduled-snapshot", "snapshot", "verification", "full", "size"};
-  if (std::ranges::count(kKindsThatNeedSpace, std::string_view(reported.kind)) > 0)
+  static constexpr ProblemKind kKindsThatNeedSpace[] = {
+      ProblemKind::kVolumeBackup,   ProblemKind::kVolumeScheduledSnapshot,
+      ProblemKind::kVolumeSnapshot, ProblemKind::kVolumeVerification,
+      ProblemKind::kVolumeFull,     ProblemKind::kVolumeSize};
+  if (std::ranges::any_of(kKindsThatNeedSpace, [&problem](ProblemKind kind) { return problem.kind == kind; }))
     problem.caused_by = {ProblemSubject::disk(summary.volume.primary)};
   // The command comes from a node that may be a worker, so a program must not run it unseen.
-  problem.fix = reported.fix.empty() ? advise_on_reported(summary, reported.kind) : "Run this command.";
+  problem.fix = reported.fix.empty() ? advise_on_reported(summary, problem.kind) : "Run this command.";
   problem.commands = {reported.fix.empty() ? "panal volume status " + shell_quote(summary.volume.name)
                                            : reported.fix};
   return problem;
@@ -216,7 +221,7 @@ static Problem describe_defect(const Store& store, const VolumeSummary& summary,
   const std::string risk = has_current_replica
                                ? "has too few current replicas"
                                : "would lose more than one interval of writes if its node failed";
-  const auto make = [&](const std::string& kind, const std::string& effect, const std::string& part) {
+  const auto make = [&](ProblemKind kind, const std::string& effect, const std::string& part) {
     return make_problem(summary, kind, fmt::format("Volume {} {}: {}.", volume.name, effect, defect.cause),
                         part);
   };
@@ -225,28 +230,28 @@ static Problem describe_defect(const Store& store, const VolumeSummary& summary,
     case VolumeDefect::Kind::kReported:
       return describe_reported(summary, defect.reported);
     case VolumeDefect::Kind::kUnlistedCopy:
-      problem = make("unlisted-copy", "may be outdated", defect.node_id);
+      problem = make(ProblemKind::kVolumeUnlistedCopy, "may be outdated", defect.node_id);
       problem.node = node_name(store, defect.node_id);
       problem.fix = "If the swarm was restored from a backup, promote that copy.";
       problem.commands = {"panal volume failover " + shell_quote(volume.name) + " " +
                           shell_quote(problem.node)};
       break;
     case VolumeDefect::Kind::kTooFewReplicas:
-      problem = make("too-few-replicas", risk, "");
+      problem = make(ProblemKind::kVolumeTooFewReplicas, risk, "");
       advise_on_missing_replica(store, volume, problem);
       // No other node helps a primary that cannot take snapshots.
       if (!defect.node_id.empty()) problem.caused_by.clear();
       problem.caused_by.insert(ProblemSubject::disk(volume.primary));
       break;
     case VolumeDefect::Kind::kReplicaBehind:
-      problem = make("replica-behind", risk, defect.node_id);
+      problem = make(ProblemKind::kVolumeReplicaBehind, risk, defect.node_id);
       problem.caused_by = causes_on_node(defect.node_id);
       problem.caused_by.insert(ProblemSubject::disk(volume.primary));
       advise_on_replica(*std::ranges::find(summary.replicas, defect.node_id, &ReplicaSummary::node_id),
                         problem);
       break;
     case VolumeDefect::Kind::kSplitGroup:
-      problem = make("split-group", "cannot fail over", "");
+      problem = make(ProblemKind::kVolumeSplitGroup, "cannot fail over", "");
       problem.caused_by = {ProblemSubject::disk(defect.node_id)};
       advise_on_split_group(store, volume, store.node(defect.node_id), problem);
       break;
@@ -259,14 +264,15 @@ static void check_state(const Store& store, const VolumeSummary& summary, Doctor
   if (is_unavailable) report.problems.push_back(describe_unavailable(store, summary));
   std::map<std::string, int> counts;  // of the kinds that the primary has reported
   for (const VolumeDefect& defect : summary.defects) {
+    const bool is_stale = kind_of_reported(defect.reported) == ProblemKind::kVolumeStale;
     // These two are the cause of the problem above.
-    if (is_unavailable && (defect.reported.kind == "stale" || !summary.volume.has_data)) continue;
+    if (is_unavailable && (is_stale || !summary.volume.has_data)) continue;
     Problem& problem = report.problems.emplace_back(describe_defect(store, summary, defect));
-    if (defect.kind == VolumeDefect::Kind::kReported && ++counts[problem.kind] > 1)
-      problem.object += "/" + std::to_string(counts[problem.kind]);
+    if (defect.kind == VolumeDefect::Kind::kReported && ++counts[problem.kind.name()] > 1)
+      problem.object += "/" + std::to_string(counts[problem.kind.name()]);
   }
   for (size_t i = 0; i < summary.hints.size(); ++i)
-    report.hints.push_back(make_problem(summary, "hint",
+    report.hints.push_back(make_problem(summary, ProblemKind::kVolumeHint,
                                         fmt::format("Volume {}: {}.", summary.volume.name, summary.hints[i]),
                                         std::to_string(i + 1)));
 }
@@ -275,7 +281,7 @@ static void check_state(const Store& store, const VolumeSummary& summary, Doctor
 static void check_diverged(const VolumeSummary& summary, DoctorReport& report) {
   for (const auto& copy : summary.diverged) {
     Problem problem =
-        make_problem(summary, "diverged",
+        make_problem(summary, ProblemKind::kVolumeDiverged,
                      fmt::format("The local volume {} has writes to volume {} that a failover left behind.",
                                  copy.volume, summary.volume.name),
                      copy.node_id + "/" + copy.volume);
@@ -340,13 +346,12 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     const std::string object = "volume/" + left.volume + "/" + left.node_id;
     if (!objects.insert(object).second) continue;
     const bool is_ambiguous = node == node_name(store, left.current_node_id);
-    report.problems.push_back({.check = kCheck,
+    report.problems.push_back({.kind = ProblemKind::kVolumeDataLeft,
                                .message = describe(left.service, describe_left_data(node, left.volume)),
                                .fix = advise_on_left_data(store, left),
                                .commands = {"panal volume dismiss " + shell_quote(left.volume) + " " +
                                             shell_quote(is_ambiguous ? left.node_id : node)},
                                .node = node_name(store, left.current_node_id),
-                               .kind = "volume-data-left",
                                .object = object,
                                .caused_by = {ProblemSubject::node(left.node_id)}});
   }
@@ -356,14 +361,13 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
         !reported.insert(task.service_name).second)
       continue;
     report.problems.push_back(
-        {.check = kCheck,
+        {.kind = ProblemKind::kVolumeDataLeft,
          .message = describe(task.service_name, task.volume_warning),
          .fix =
              "If the data is on another node, move the service back with a placement constraint. Otherwise, "
              "restart the service to clear this problem.",
          .commands = {"panal service update --force " + shell_quote(task.service_name)},
          .node = node->description.hostname,
-         .kind = "volume-data-left",
          .object = "service/" + task.service_name});
   }
 }

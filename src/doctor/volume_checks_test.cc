@@ -53,7 +53,7 @@ TEST_CASE("doctor: missing replicas, warnings and diverged data are separate pro
   for (const char* node : {"a", "c"}) c.send(node);
   const DoctorReport report = c.check();
   REQUIRE(report.problems.size() == 3);
-  CHECK(report.problems[0].kind == "volume-backup");
+  CHECK(report.problems[0].kind == ProblemKind::kVolumeBackup);
   CHECK(report.problems[0].message.contains("the last backup failed"));
   CHECK(report.problems[1].message.contains("too few current replicas: volume data has 2 of 3 replicas"));
   CHECK(report.problems[1].commands.at(0) ==

@@ -7,6 +7,7 @@
 
 #include "base/time.h"
 #include "model/enum_names.h"
+#include "model/problem_kind.h"
 #include "model/problem_subject.h"
 
 namespace panal {
@@ -44,12 +45,11 @@ inline bool from_name(std::string_view name, ProblemExtent& extent) {
 
 // `kind` and `object` identify a problem for as long as it lasts. All other fields may change meanwhile.
 struct Problem {
-  std::string check;                  // a stable name of a group of kinds, such as "disk"
+  OpenProblemKind kind;
   std::string message;                // what is wrong, why, and what it breaks, in complete sentences
   std::string fix;                    // what to do and where, in complete sentences
   std::vector<std::string> commands;  // shell commands that carry out the fix
   std::string node = {};              // the affected node's name; empty: the whole swarm, or the client
-  std::string kind = {};              // a stable name, such as "disk-full"
   std::string object = {};            // "swarm", or "TYPE/NAME" with an optional "/PART", as in "volume/db"
   Remedy remedy = Remedy::kManual;
   std::string run_on = {};  // the name of the node on which to run the commands; empty: any manager
@@ -68,8 +68,10 @@ struct DoctorReport {
 
 template <class A>
 void fields(A& a, Problem& problem) {
-  a("Check", problem.check);
-  a("Kind", problem.kind);
+  std::string check = problem.kind.check(), kind = problem.kind.name();
+  a("Check", check);
+  a("Kind", kind);
+  if (A::kReading) problem.kind = OpenProblemKind::parse(kind, check);
   a("Object", problem.object);
   a("Node", problem.node);
   std::string since = rfc3339(problem.since);

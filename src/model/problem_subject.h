@@ -9,7 +9,7 @@ namespace panal {
 
 struct ProblemSubject {
   // A subject depends only on those of an earlier type, so causes form no cycle.
-  enum class Type { kNode, kDisk, kVolume, kImage, kService, kNone };
+  enum class Type { kNode, kDisk, kVolume, kImage, kService, kContainer, kNone };
   Type type = Type::kNone;
   std::string id = {};
 
@@ -23,6 +23,10 @@ struct ProblemSubject {
   static ProblemSubject image(std::string reference) { return {Type::kImage, std::move(reference)}; }
   // The service lacks tasks.
   static ProblemSubject service(std::string service_id) { return {Type::kService, std::move(service_id)}; }
+  // The standalone container does not work.
+  static ProblemSubject container(std::string container_id) {
+    return {Type::kContainer, std::move(container_id)};
+  }
 
   std::strong_ordering operator<=>(const ProblemSubject&) const = default;
 };

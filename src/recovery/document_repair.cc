@@ -13,7 +13,7 @@ namespace {
 struct DocumentKind {
   std::string_view name;
   Result<> (*validate)(std::string_view text);
-  const char* check;
+  ProblemKind problem_kind;
   const char* consequence;
 };
 
@@ -25,12 +25,14 @@ Result<> validate_document(std::string_view text) {
 
 // The leader recreates the states of backups and alerts, so they need no repair.
 constexpr DocumentKind kDocumentKinds[] = {
-    {BackupSettings::kDocument, validate_document<BackupSettings>, "backup",
+    {BackupSettings::kDocument, validate_document<BackupSettings>, ProblemKind::kBackupDocumentUnreadable,
      "no backups are taken. It has the recovery key"},
-    {RestoreState::kDocument, validate_document<RestoreState>, "backup", "the restore has stopped"},
-    {AlertSettings::kDocument, validate_document<AlertSettings>, "alerts",
+    {RestoreState::kDocument, validate_document<RestoreState>, ProblemKind::kBackupDocumentUnreadable,
+     "the restore has stopped"},
+    {AlertSettings::kDocument, validate_document<AlertSettings>, ProblemKind::kAlertDocumentUnreadable,
      "no alerts or heartbeats are sent"},
-    {UserDocument::kDocument, validate_document<UserDocument>, "users", "no user has access"},
+    {UserDocument::kDocument, validate_document<UserDocument>, ProblemKind::kUserDocumentUnreadable,
+     "no user has access"},
 };
 
 Result<const DocumentKind*> find_unreadable(const DocumentTexts& texts, const std::string& name) {
@@ -71,7 +73,7 @@ std::vector<Problem> check_documents(const DocumentTexts& texts, const std::stri
     if (!kind) continue;
     const std::string curl = "curl --unix-socket " + socket + " http://localhost/panal/documents/" + name;
     problems.push_back(
-        {.check = (*kind)->check,
+        {.kind = (*kind)->problem_kind,
          .message = fmt::format("The stored document {} cannot be read, so {}.", name, (*kind)->consequence),
          .fix = "If a newer release has written it, upgrade this node. Otherwise, export it, correct the "
                 "file, which has secrets, and store it again. To start without it instead, use -X DELETE in "
@@ -79,7 +81,6 @@ std::vector<Problem> check_documents(const DocumentTexts& texts, const std::stri
          .commands = {fmt::format("(umask 077; {}/export -X POST -o {}.json)", curl, name),
                       fmt::format("{} -X PUT -H Content-Type:application/json --data-binary @{}.json", curl,
                                   name)},
-         .kind = "document-unreadable",
          .object = "document/" + name});
   }
   return problems;

@@ -14,23 +14,20 @@ namespace panal {
 namespace {
 
 Problem node_down_problem(const std::string& name) {
-  return {.check = "node-down",
+  return {.kind = ProblemKind::kNodeDown,
           .node = name,
-          .kind = "node-down",
           .object = "node/" + name,
           .subject = ProblemSubject::node(name)};
 }
 
-const Problem kCrashingService = {.check = "service", .kind = "service-tasks", .object = "service/web"};
-const Problem kMissingReplica = {.check = "volumes",
+const Problem kCrashingService = {.kind = ProblemKind::kServiceTasks, .object = "service/web"};
+const Problem kMissingReplica = {.kind = ProblemKind::kVolumeReplicaBehind,
                                  .message = "The replica on node2 is down.",
                                  .node = "node1",
-                                 .kind = "volume-degraded",
                                  .object = "volume/db",
                                  .caused_by = causes_on_node("node2")};
-const Problem kExhaustedDisk = {.check = "disk",
+const Problem kExhaustedDisk = {.kind = ProblemKind::kDiskFull,
                                 .node = "node2",
-                                .kind = "disk",
                                 .object = "node/node2",
                                 .subject = ProblemSubject::disk("node2")};
 
@@ -43,8 +40,7 @@ struct IncidentFixture {
         Incident& incident = open.emplace_back();
         // The sender stores only these fields.
         for (const Problem& problem : group)
-          incident.problems.push_back(
-              {.check = problem.check, .node = problem.node, .kind = problem.kind, .object = problem.object});
+          incident.problems.push_back({.kind = problem.kind, .node = problem.node, .object = problem.object});
         sent.push_back(group);
       }
     }
@@ -118,13 +114,11 @@ struct AlertedSwarm : IncidentFixture {
 }  // namespace
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: an update to a missing image is one alert") {
-  pass(10min, {{.check = "update",
-                .kind = "update-paused",
+  pass(10min, {{.kind = ProblemKind::kUpdatePaused,
                 .object = "service/web",
                 .caused_by = {ProblemSubject::image("wbe")}},
-               {.check = "images",
+               {.kind = ProblemKind::kImageMissing,
                 .message = "No available node has the image wbe of the service web: it does not exist.",
-                .kind = "image-missing",
                 .object = "image/wbe",
                 .subject = ProblemSubject::image("wbe")}});
   REQUIRE(sent.size() == 1);
@@ -135,7 +129,7 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: a full disk explains a replica th
   pass(100s, {kMissingReplica});
   pass(10min, {kMissingReplica, kExhaustedDisk});
   REQUIRE(sent.size() == 1);
-  CHECK(sent[0].at(0).check == "disk");
+  CHECK(sent[0].at(0).kind.check() == "disk");
 }
 
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: the volumes of one node share an alert") {
@@ -182,12 +176,11 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: a dead node explains its effects,
   service.caused_by = {ProblemSubject::node("node2")};
   pass(3min, {service, node_down_problem("node2")});
   REQUIRE(sent.size() == 1);
-  CHECK((sent[0].size() == 2 && sent[0][0].kind == "node-down"));
+  CHECK((sent[0].size() == 2 && sent[0][0].kind == ProblemKind::kNodeDown));
   pass(1h, {node_down_problem("node2"), kMissingReplica});
   CHECK(sent.size() == 1);
 
-  pass(3min, {node_down_problem("node2"),
-              {.check = "service", .kind = "service-tasks", .object = "service/other"}});
+  pass(3min, {node_down_problem("node2"), {.kind = ProblemKind::kServiceTasks, .object = "service/other"}});
   CHECK(sent.size() == 2);
 }
 
@@ -202,7 +195,7 @@ TEST_CASE_FIXTURE(IncidentFixture, "incidents: a roaming node raises nothing by 
   roaming_nodes = {"node2"};
   pass(1h, {node_down_problem("node2"), kMissingReplica});
   CHECK(sent.empty());
-  pass(3min, {{.check = "disk", .node = "node2", .kind = "disk-full", .object = "node/node2"}});
+  pass(3min, {{.kind = ProblemKind::kDiskFull, .node = "node2", .object = "node/node2"}});
   pass(1h, {node_down_problem("node2")});
   CHECK((sent.size() == 1 && resolved_count == 0));
 }

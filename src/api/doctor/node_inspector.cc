@@ -151,11 +151,10 @@ Task<std::vector<Problem>> NodeInspector::check_this_node() {
   const std::vector<std::string> closed = co_await probe_tcp(std::move(managers));
   for (const auto& address : closed)
     problems.push_back(
-        {.check = "ports",
+        {.kind = ProblemKind::kManagerPort,
          .message = "The manager at " + address + " is not reachable from this node.",
          .fix = "Start its daemon, or open the port. On that manager, this prints the command.",
          .commands = {"panal doctor"},
-         .kind = "manager-port",
          .object = address});
   for (Problem& problem : problems) attribute_to_node(problem, swarm.node_id(), deps_.system_info.node_name);
   co_return problems;

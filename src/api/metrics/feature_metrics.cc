@@ -150,8 +150,10 @@ void write_backup_metrics(Exposition& out, const BackupStatus& status) {
 
 // The message is no label, because each change of it would start a new series and reset an alert.
 static MetricLabels problem_labels(const Problem& problem) {
-  return {
-      {"kind", problem.kind}, {"object", problem.object}, {"check", problem.check}, {"node", problem.node}};
+  return {{"kind", problem.kind.name()},
+          {"object", problem.object},
+          {"check", problem.kind.check()},
+          {"node", problem.node}};
 }
 
 void write_problem_metrics(Exposition& out, const DoctorReport& report) {

@@ -18,9 +18,9 @@ static constexpr Duration kFeedPollInterval = 3s;
 static constexpr size_t kMaxFeedProblemsPerKind = 20;
 
 static JsonObject problem_row(const Problem& problem) {
-  JsonObject row{{"check", problem.check},     {"kind", problem.kind},
-                 {"object", problem.object},   {"since", problem.since.time_since_epoch() / 1s},
-                 {"message", problem.message}, {"fix", problem.fix}};
+  JsonObject row{{"check", problem.kind.check()}, {"kind", problem.kind.name()},
+                 {"object", problem.object},      {"since", problem.since.time_since_epoch() / 1s},
+                 {"message", problem.message},    {"fix", problem.fix}};
   if (!problem.node.empty()) row["node"] = problem.node;
   if (!problem.run_on.empty()) row["run_on"] = problem.run_on;
   if (!problem.commands.empty()) row["commands"] = to_json(problem.commands);
@@ -34,11 +34,11 @@ static Task<std::string> fetch_problems_json(ApiDeps& deps) {
   deps.problems->probe_if_due();
   const DoctorReport report = co_await deps.problems->list();
   JsonArray rows;
-  std::map<std::string_view, size_t> counts;
+  std::map<std::string, size_t> counts;
   for (const Problem& problem : report.problems)
-    if (++counts[problem.kind] <= kMaxFeedProblemsPerKind) rows.push_back(problem_row(problem));
+    if (++counts[problem.kind.name()] <= kMaxFeedProblemsPerKind) rows.push_back(problem_row(problem));
   for (const Problem& hint : report.hints) {
-    if (++counts[hint.kind] > kMaxFeedProblemsPerKind) continue;
+    if (++counts[hint.kind.name()] > kMaxFeedProblemsPerKind) continue;
     JsonObject row = problem_row(hint);
     row["hint"] = true;
     rows.push_back(std::move(row));

@@ -41,9 +41,9 @@ void print_ingress_problems(const Session& session, const IngressReport& report)
   }
   size_t count = 0;
   for (const Problem& problem : list->problems) {
-    if (problem.check != "ingress" || ++count > kMaxProblems) continue;
+    if (!problem.kind.has_check_of(ProblemKind::kRoute) || ++count > kMaxProblems) continue;
     // The table has the errors of the routes, but not those of the proxies.
-    print_error(problem_line((problem.kind == "proxy" ? "WARNING: " : "") + problem.message));
+    print_error(problem_line((problem.kind == ProblemKind::kProxy ? "WARNING: " : "") + problem.message));
     print_error(format_fix(problem));
   }
   if (count > kMaxProblems)

@@ -47,24 +47,24 @@ std::string command_to_select_default(const Session& session) {
 Problem connection_problem(const Session& session, const Error& error) {
   const std::string& host = session.client.address().host;
   if (error.code == Code::kForbidden)
-    return {"permission",
+    return {ProblemKind::kPermission,
             "This user may not use the daemon's socket " + host + ".",
             "Use sudo, or join the docker group and log in again. Its members have root access.",
             {"sudo usermod -aG docker \"$USER\""}};
   if (!is_local(session))
-    return {"daemon",
+    return {ProblemKind::kDaemon,
             "The request to the daemon at " + host + " failed: " + error.message,
             "Check the address and the network, and run this on that host.",
             {"panal doctor"}};
   // The suffix matches the default socket under both /run and /var/run.
   if (!host.ends_with("/run/panal.sock") && exists(std::string(kDefaultSocket)))
-    return {"daemon",
+    return {ProblemKind::kDaemon,
             "The daemon at " + host + " is not running, but there is a socket at " +
                 std::string(kDefaultSocket) + ".",
             "Select the local daemon.",
             {command_to_select_default(session)}};
   return {
-      "daemon",
+      ProblemKind::kDaemon,
       "The daemon at " + host + (error.code == Code::kTimeout ? " does not respond." : " is not running."),
       "Fix the other problems, and start it. If it fails again, its log gives the cause.",
       {"systemctl restart panal", "journalctl -u panal -n 20"}};
@@ -75,11 +75,11 @@ Problem foreign_daemon_problem(Session& session) {
   const std::string& host = session.client.address().host;
   const auto version = session.client.system().version();
   if (version && string_at(*version, {"Platform", "Name"}).starts_with("Panal"))
-    return {"upgrade",
+    return {ProblemKind::kUpgrade,
             "The daemon at " + host + " runs an older release of Panal, which has no checks.",
             "Upgrade the package on that host, and restart the daemon.",
             {"systemctl restart panal"}};
-  return {"daemon",
+  return {ProblemKind::kDaemon,
           "The daemon at " + host + " is not Panal.",
           "Start Panal's daemon and select it.",
           {command_to_select_default(session)}};
@@ -126,7 +126,6 @@ void complete_problems(DoctorReport& report) {
   for (Problem& problem : report.problems) {
     if (problem.since != WallTime{}) continue;
     problem.since = std::chrono::floor<std::chrono::seconds>(wall_time_now());
-    if (problem.kind.empty()) problem.kind = problem.check;
     problem.object = problem.object.empty() ? "host" : "host/" + problem.object;
   }
 }
@@ -138,7 +137,7 @@ void print_problem(const Problem& problem, const std::string& tag) {
 }
 
 void print_report(const DoctorReport& report) {
-  for (const Problem& problem : report.problems) print_problem(problem, problem.check);
+  for (const Problem& problem : report.problems) print_problem(problem, problem.kind.check());
   for (const Problem& hint : report.hints) print_problem(hint, "hint");
   std::fflush(stdout);
   for (const auto& note : report.notes) std::fprintf(stderr, "%s\n", problem_line(note).c_str());

@@ -122,7 +122,7 @@ void add_problems(const client::Client& daemon, TopView& view) {
   if (const auto report = client::fetch_problems(daemon, client::Probing::kKeepCurrent)) {
     for (const Problem& problem : report->problems)
       section.rows.push_back(
-          {problem_line(problem.check),
+          {problem_line(problem.kind.check()),
            {problem_line(problem.node), format_time_since(problem.since), problem_line(problem.message)}});
   } else if (const auto paths = client::PathApi(daemon).summary()) {
     for (const PathProblem& problem : paths->problems)

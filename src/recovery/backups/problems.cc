@@ -13,13 +13,12 @@ namespace panal {
 // A backup that is this late hangs, or its leader cannot record it.
 static constexpr Duration kOverdueAge = std::chrono::days(1);
 
-static Problem backup_problem(std::string kind, std::string message, std::string fix,
+static Problem backup_problem(ProblemKind kind, std::string message, std::string fix,
                               std::vector<std::string> commands) {
-  return {.check = "backup",
+  return {.kind = kind,
           .message = std::move(message),
           .fix = std::move(fix),
           .commands = std::move(commands),
-          .kind = std::move(kind),
           .object = "backups"};
 }
 
@@ -52,8 +51,8 @@ static ProblemCauses find_gap_causes(const std::vector<BackupGap>& gaps, const S
 static Problem describe_incomplete(const BackupState& state, const Store* store, WallTime now,
                                    const DoctorReport& report) {
   const BackupAttempt& last = state.last;
-  Problem problem =
-      backup_problem("backup-failed", "", "Remove the cause, and back up again.", {"panal backup now"});
+  Problem problem = backup_problem(ProblemKind::kBackupFailed, "", "Remove the cause, and back up again.",
+                                   {"panal backup now"});
   problem.since = last.finished;
   problem.extent = last.error.empty() ? ProblemExtent::kPartial : ProblemExtent::kTotal;
   if (!last.error.empty()) {
@@ -91,7 +90,7 @@ static void check_restore(const RestoreState& restore, const Store* store, Docto
     for (const auto& [id, task] : store->tasks)
       if (!find_restore_hold(*store, task).empty()) held.insert("service/" + task.service_name);
   Problem problem =
-      backup_problem("restore",
+      backup_problem(ProblemKind::kRestore,
                      fmt::format("The restore has done {} of {} items{}.", ended, restore.items.size(),
                                  held.empty() ? "" : ", and services wait for the others"),
                      "Wait until it has finished.", {"panal backup status"});
@@ -108,7 +107,8 @@ static void check_restore(const RestoreState& restore, const Store* store, Docto
 
   // The restore is the cause of these services' problems.
   std::erase_if(report.problems, [&](const Problem& other) {
-    return other.kind == "service-tasks" ? held.contains(other.object) : other.kind == "image-missing";
+    return other.kind == ProblemKind::kServiceTasks ? held.contains(other.object)
+                                                    : other.kind == ProblemKind::kImageMissing;
   });
 }
 
@@ -117,18 +117,19 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   const BackupState& state = status.state;
   std::vector<Problem>& problems = report.problems;
   // An off-site backup needs none of the old nodes, and one follows each rotation anyway.
-  std::erase_if(problems, [](const Problem& problem) { return problem.kind == "swarm-backup"; });
+  std::erase_if(problems, [](const Problem& problem) { return problem.kind == ProblemKind::kSwarmBackup; });
   for (Problem& problem : problems)
-    if (problem.kind == "volume-data-left")
+    if (problem.kind == ProblemKind::kVolumeDataLeft)
       problem.fix += " `panal backup restore --volume NAME --at TIME` restores the data of an earlier time.";
   if (!std::ranges::all_of(status.restore.items, &RestoreItem::has_ended))
     return check_restore(status.restore, store, report);
   if (status.is_paused) {
     const bool is_restored = !status.restore.backup_id.empty();
-    return problems.push_back(backup_problem(
-        "backup-paused", is_restored ? "Backups have been paused since the restore." : "Backups are paused.",
-        is_restored ? "Resume them, unless you are only testing the restore." : "Resume them.",
-        {"panal backup resume"}));
+    return problems.push_back(
+        backup_problem(ProblemKind::kBackupPaused,
+                       is_restored ? "Backups have been paused since the restore." : "Backups are paused.",
+                       is_restored ? "Resume them, unless you are only testing the restore." : "Resume them.",
+                       {"panal backup resume"}));
   }
 
   if (state.last.finished == WallTime{})
@@ -136,10 +137,11 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   else if (!state.last.is_complete())
     problems.push_back(describe_incomplete(state, store, now, report));
   else if (now - status.next > kOverdueAge)
-    problems.push_back(backup_problem(
-        "backup-overdue", "A backup has been due for over a day. " + describe_last_complete(state, now),
-        "If it makes no progress, check the target, and start it again.",
-        {"panal backup status", "panal backup pause", "panal backup resume"}));
+    problems.push_back(
+        backup_problem(ProblemKind::kBackupOverdue,
+                       "A backup has been due for over a day. " + describe_last_complete(state, now),
+                       "If it makes no progress, check the target, and start it again.",
+                       {"panal backup status", "panal backup pause", "panal backup resume"}));
   else
     report.notes.push_back(fmt::format(
         "The last backup to {} is from {}, and is complete{}.", status.target,
@@ -148,19 +150,19 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
 
   if (!state.check_error.empty())
     problems.push_back(backup_problem(
-        "backup-check",
+        ProblemKind::kBackupCheck,
         fmt::format("The check of the backups has failed: {}. Nothing expires meanwhile.", state.check_error),
         "The next backup writes the data of a damaged repository to a new one, but older backups may lack "
         "that data. Back up and check again. If the repository `index` is damaged, set up another target.",
         {"panal backup now", "panal backup check"}));
   if (!state.expiry_error.empty())
     problems.push_back(backup_problem(
-        "backup-expiry", fmt::format("Old backups could not be deleted: {}.", state.expiry_error),
+        ProblemKind::kBackupExpiry, fmt::format("Old backups could not be deleted: {}.", state.expiry_error),
         "Remove the cause, and back up again. An append-only target needs `panal backup target --keep all`.",
         {"panal backup now"}));
   if (!state.last.warnings.empty())
     report.hints.push_back(backup_problem(
-        "backup-live",
+        ProblemKind::kBackupLive,
         fmt::format("The last backup has a doubtful copy of the {}.", state.last.warnings.front()),
         "Give its service or container the label panal.backup=pause, or use a cluster volume.",
         {"panal backup status"}));
