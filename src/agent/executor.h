@@ -18,20 +18,12 @@ struct PathReport;
 class Tunnel;
 class TunnelPaths;
 
-// Managers learn why a task has failed from these texts. A status has no typed cause, and nodes of all
-// releases send them, so they are part of the wire format.
-//
-// TaskStatus::message while the container starts. It remains if the start fails.
-inline constexpr const char* kTaskStartingMessage = "starting";
-// The endings of TaskStatus::error.
-inline constexpr const char* kTaskOutOfMemorySuffix = "out of memory";
-inline constexpr const char* kTaskUnhealthySuffix = "unhealthy container";
-
 class Executor {
  public:
   struct Exit {
     int code = 0;
-    std::string error;  // Replaces the default message for a non-zero exit code.
+    std::string error;                         // Replaces the default message for a non-zero exit code.
+    FailureCause cause = FailureCause::kNone;  // Set together with `error`.
   };
   enum class Stage { kNotStarted, kRunning, kExited };
   // kPending means that the attachment has been requested, but that no running container is connected through

@@ -276,22 +276,21 @@ Task<Result<>> TaskExecutor::start(std::string container_id) {
 static std::string describe_exit_code(int code) { return "non-zero exit (" + std::to_string(code) + ")"; }
 
 // Returns the container's exit code, with an error text if a manual restart or the OOM killer caused the
-// exit.
+// exit. The texts are part of the wire format; see model/status_texts.h.
 static Executor::Exit exit_of(const Container& container) {
   const int code = container.state.exit_code;
   // After `docker restart`, the leader starts a new task instead.
   if (container.desired_state == DesiredState::kRestart)
-    return {code, "task: the container was restarted manually"};
+    return {code, "task: the container was restarted manually", FailureCause::kRestarted};
   if (container.state.oom_killed && code != 0)
-    return {code, "task: " + describe_exit_code(code) + ": " + kTaskOutOfMemorySuffix};
+    return {code, "task: " + describe_exit_code(code) + ": out of memory", FailureCause::kOutOfMemory};
   return {code, ""};
 }
 
-// Returns the exit of a container that was stopped because it was unhealthy. Managers recognize the end of
-// the text; see executor.h.
+// Returns the exit of a container that was stopped because it was unhealthy.
 static Executor::Exit unhealthy_exit(int code) {
   const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
-  return {code, "task: " + prefix + "dockerexec: " + kTaskUnhealthySuffix};
+  return {code, "task: " + prefix + "dockerexec: unhealthy container", FailureCause::kUnhealthy};
 }
 
 // This also stops the container if it becomes unhealthy, and then returns that as the cause of the exit.

@@ -158,18 +158,18 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
   }
   co_await wait_for_volumes(local);  // A lease may have expired while the image was pulled.
   if (is_cancelled()) co_return;
-  set_status(*local, TaskState::kStarting, kTaskStartingMessage);
+  set_status(*local, TaskState::kStarting, "starting");
   const auto started = co_await executor_.start(local->container_id);
   // kNotModified means that the container is already running.
   if (!started && started.error().code != Code::kNotModified)
-    set_status(*local, TaskState::kFailed, kTaskStartingMessage,
-               "starting container failed: " + started.error().message);
+    set_failed(*local, FailureCause::kStartFailed, "starting container failed: " + started.error().message);
 }
 
 // Waits while another task's container holds an exclusive device that this task needs.
 // NodeDevices::is_waiting() explains why the leader cannot rule that out.
 Task<void> Worker::wait_for_devices(TaskPtr local) {
-  set_status(*local, TaskState::kReady, "waiting for another task to release a device");
+  set_status(*local, TaskState::kReady, "waiting for another task to release a device", /*error=*/{},
+             WaitReason::kDevice);
   while (local->should_run && !stop_.is_cancelled() && executor_.is_waiting_for_devices(local->container_id))
     (void)co_await local->changed.wait(loop_, kDevicePollInterval, &stop_);
 }
@@ -196,7 +196,9 @@ Task<void> Worker::wait_for_volumes(TaskPtr local) {
     const std::string reason = volumes_ ? volumes_->wait_reason(local->task, is_stopping_task)
                                         : "this node does not support cluster volumes";
     const bool is_shown = loop_.now() >= notice_time;
-    if (is_shown && reason != status.error) set_status(*local, status.state, status.message, reason);
+    if (is_shown && reason != status.error)
+      set_status(*local, status.state, status.message, reason,
+                 reason.empty() ? WaitReason::kNone : WaitReason::kVolume);
     if (reason.empty()) break;
     const auto timeout = is_shown ? std::nullopt : std::optional(notice_time - loop_.now());
     (void)co_await local->changed.wait(loop_, timeout, &stop_);
@@ -243,12 +245,11 @@ void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
   if (!local.should_run || !stop_reason.empty())
     set_status(local, TaskState::kShutdown, stop_reason.empty() ? "shutdown" : stop_reason);
   else if (!exit)
-    set_status(local, TaskState::kFailed, "started", exit.error().message);
+    set_failed(local, FailureCause::kOther, exit.error().message);
   else if (!exit->error.empty())
-    set_status(local, TaskState::kFailed, "started", exit->error);
+    set_failed(local, exit->cause, exit->error);
   else if (exit->code != 0)
-    set_status(local, TaskState::kFailed, "started",
-               "task: non-zero exit (" + std::to_string(exit->code) + ")");
+    set_failed(local, FailureCause::kNone, "task: non-zero exit (" + std::to_string(exit->code) + ")");
   else
     set_status(local, TaskState::kComplete, "finished");
 }
@@ -288,17 +289,26 @@ Executor::Stage Worker::stage_of(const LocalTask& local) const {
   return local.container_id.empty() ? Executor::Stage::kNotStarted : executor_.stage(local.container_id);
 }
 
-void Worker::set_status(LocalTask& local, TaskState state, std::string message, std::string error) {
+void Worker::set_status(LocalTask& local, TaskState state, std::string message, std::string error,
+                        WaitReason wait_reason) {
   TaskStatus& status = local.status;
   status.state = state;
   status.message = std::move(message);
   status.error = std::move(error);
+  status.wait_reason = wait_reason;
   status.container_id = local.container_id;
   log::debug("reporting task status", {{"task", local.task.meta.id},
                                        {"state", name_of(state)},
                                        {"container", status.container_id},
                                        {"error", status.error}});
   on_status_(local.task.meta.id, status);
+}
+
+void Worker::set_failed(LocalTask& local, FailureCause cause, std::string error) {
+  local.status.failure_cause = cause;
+  // As in SwarmKit, the message names the last step.
+  set_status(local, TaskState::kFailed, cause == FailureCause::kStartFailed ? "starting" : "started",
+             std::move(error));
 }
 
 // ---- Attachments of standalone containers

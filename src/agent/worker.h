@@ -65,7 +65,9 @@ class Worker {
   Task<void> stop_container(std::string task_id, std::string container_id);
   Task<void> remove_container(std::string task_id, std::string container_id);
   Executor::Stage stage_of(const LocalTask& local) const;
-  void set_status(LocalTask& local, TaskState state, std::string message, std::string error = {});
+  void set_status(LocalTask& local, TaskState state, std::string message, std::string error = {},
+                  WaitReason wait_reason = WaitReason::kNone);
+  void set_failed(LocalTask& local, FailureCause cause, std::string error);
 
   void assign_attachments(const std::vector<ClusterTask>& tasks);
 

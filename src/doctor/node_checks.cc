@@ -13,13 +13,8 @@
 
 namespace panal {
 
-// The Status.Message with which the leader marks a node that has announced its departure.
-static constexpr std::string_view kLeftSwarmMessage = "left the swarm";
-// The one with which a restore marks the managers of the backup.
-static constexpr std::string_view kFormerManagerMessage = "restored from a backup";
-
 bool has_left_swarm(const Node& node) {
-  return node.state == NodeState::kDown && node.message == kLeftSwarmMessage;
+  return node.state == NodeState::kDown && node.down_cause == DownCause::kLeftSwarm;
 }
 
 static Problem problem_of_node(const Node& node, ProblemKind kind) {
@@ -97,7 +92,7 @@ static Problem former_manager(const Store& store, const Node& node) {
 
 static Problem down_node(const Store& store, const Node& node) {
   if (has_left_swarm(node)) return departed_node(store, node);
-  if (node.message == kFormerManagerMessage) return former_manager(store, node);
+  if (node.down_cause == DownCause::kFormerManager) return former_manager(store, node);
   Problem problem = problem_of_down_node(node, ProblemKind::kNodeDown);
   // The leader's message names the cause. With WireGuard, it also has the remedy for managers behind NAT.
   const std::string_view cause =

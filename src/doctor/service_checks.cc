@@ -47,7 +47,8 @@ bool has_task_failed(const ClusterTask* task) {
 }
 
 bool is_task_blocked(const ClusterTask& task) {
-  return task.status.state <= TaskState::kPending && should_run(task) && !task.status.error.empty();
+  return task.status.state <= TaskState::kPending && should_run(task) &&
+         task.status.wait_reason != WaitReason::kNone;
 }
 
 WallTime last_task_change(const ClusterTask& task) {
@@ -147,11 +148,9 @@ class ServiceCheck {
     }
 
     problem.since = std::max(service_.update->started, last_change_);
-    // With the order stop-first, the leader creates no task that it cannot place, and says so in the message.
-    constexpr std::string_view kWaiting = "; waiting: ";
-    if (const size_t at = service_.update->message.find(kWaiting); at != std::string::npos) {
-      problem.message = fmt::format("{} cannot continue: {}.", subject,
-                                    service_.update->message.substr(at + kWaiting.size()));
+    // With the order stop-first, the leader creates no task that it cannot place.
+    if (const Wait& wait = service_.update->wait) {
+      problem.message = fmt::format("{} cannot continue: {}.", subject, wait.message);
       return problem;
     }
     if (const ClusterTask* task = find_blocked_replacement()) {

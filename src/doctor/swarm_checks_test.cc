@@ -98,7 +98,7 @@ TEST_CASE(
   CHECK(problem().remedy == Remedy::kStartNode);
 
   Node departed = node;
-  departed.message = "left the swarm";
+  departed.down_cause = DownCause::kLeftSwarm;
   swarm.put(Kind::kNode, departed);
   CHECK(problem().remedy == Remedy::kRun);
   swarm.put(Kind::kNode, node);
@@ -121,7 +121,7 @@ TEST_CASE("doctor: a manager that has left is not counted") {
   swarm.add("b", NodeRole::kManager, NodeState::kDown);
   CHECK(swarm.summary() == "node-down@b managers@");
   Node departed = *swarm.store.node("b");
-  departed.message = "left the swarm";
+  departed.down_cause = DownCause::kLeftSwarm;
   swarm.put(Kind::kNode, departed);
   CHECK(swarm.summary() == "node-down@b");
 }
@@ -131,7 +131,7 @@ TEST_CASE("doctor: a manager of the swarm before a restore must not be started")
   swarm.add("a", NodeRole::kManager);
   swarm.add("b", NodeRole::kWorker, NodeState::kDown);
   Node former = *swarm.store.node("b");
-  former.message = "restored from a backup";
+  former.down_cause = DownCause::kFormerManager;
   swarm.put(Kind::kNode, former);
   const Problem problem = check_swarm(swarm.store, swarm.facts).problems.at(0);
   CHECK(problem.remedy == Remedy::kManual);

@@ -156,6 +156,7 @@ void NodeMonitor::update_connected(Node& node) {
   // A node without its address has a session, but other nodes cannot reach its tasks.
   node.message = connections_.at(id).address_error;
   node.state = node.message.empty() ? NodeState::kReady : NodeState::kDown;
+  node.down_cause = DownCause::kNone;
   if (!restarting_.contains(id)) node.restart_grace_until = {};
 
   const auto entry = pending_.hellos.extract(id);
@@ -185,6 +186,7 @@ void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_no
   if (node.state != NodeState::kDown && departed_.contains(id)) {
     node.state = NodeState::kDown;
     node.message = "left the swarm";
+    node.down_cause = DownCause::kLeftSwarm;
   }
 
   // A restarting node that stays away too long loses its single-replica tasks like any other node.
@@ -209,9 +211,10 @@ void NodeMonitor::update_boot_grace(Node& node, MonoTime now) {
 
 // Compares the fields that the monitor maintains.
 static bool has_same_status(const Node& a, const Node& b) {
-  return a.state == b.state && a.message == b.message && a.reachable == b.reachable &&
-         a.restart_grace_until == b.restart_grace_until && a.is_in_boot_grace == b.is_in_boot_grace &&
-         a.description == b.description && a.address == b.address && a.data_address == b.data_address &&
+  return a.state == b.state && a.message == b.message && a.down_cause == b.down_cause &&
+         a.reachable == b.reachable && a.restart_grace_until == b.restart_grace_until &&
+         a.is_in_boot_grace == b.is_in_boot_grace && a.description == b.description &&
+         a.address == b.address && a.data_address == b.data_address &&
          a.manager_address == b.manager_address && a.raft_id == b.raft_id;
 }
 

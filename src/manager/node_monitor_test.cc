@@ -71,7 +71,9 @@ TEST_CASE("node monitor: a node that has left is down at once") {
   f.monitor.on_connected("a", {}, f.now);
   f.monitor.on_left("a");
   CHECK((f.after(0s).state == NodeState::kDown));
-  CHECK(f.after(0s).message == "left the swarm");
+  const Node departed = f.after(0s);
+  CHECK(departed.message == "left the swarm");
+  CHECK((departed.down_cause == DownCause::kLeftSwarm));
 }
 
 TEST_CASE("node monitor: the restart grace of a daemon ends when it reconnects") {

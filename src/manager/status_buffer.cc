@@ -36,6 +36,8 @@ void TaskStatusBuffer::drain_into(Command& command, const Store& store, WallTime
           !status.error.empty()) {
         status.state = TaskState::kFailed;
         status.error = "the container is gone; " + status.error;
+        status.wait_reason = WaitReason::kNone;
+        status.failure_cause = FailureCause::kOther;
       }
       if (is_terminal(task->status.state) || status.state < task->status.state) continue;
       status.time = task->status.time;  // A different time alone is not a change.

@@ -4,6 +4,7 @@
 // Docker Engine API v1.51, and the task lifecycle follows SwarmKit's task model.
 #pragma once
 #include "model/container.h"
+#include "model/failure_cause.h"
 #include "model/image.h"
 #include "model/ingress_settings.h"
 #include "model/local_volume_use.h"
@@ -13,6 +14,7 @@
 #include "model/swarm_transport.h"
 #include "model/task_devices.h"
 #include "model/task_options.h"
+#include "model/wait_reason.h"
 
 namespace panal {
 
@@ -90,6 +92,7 @@ struct Node {
   // Set for a few minutes if the node is still down after an outage from which other nodes have returned.
   // Meanwhile, the tasks that need its local volumes wait for it.
   bool is_in_boot_grace = false;
+  DownCause down_cause = DownCause::kNone;  // `message` is its text
 };
 inline const std::string& data_address(const Node& node) {
   return node.data_address.empty() ? node.address : node.data_address;
@@ -280,6 +283,9 @@ struct UpdateStatus {
   uint64_t target_version = 0;
   uint64_t slot_count = 0;  // slots to update; 0: not counted yet
   uint64_t failures = 0;    // slots whose new task has failed
+  // The obstacle of an active rollout's first blocked slot. Change it with set_update_wait().
+  Wait wait = {};
+  bool is_obstacle_rollback = false;  // `message` names the obstacle that has caused this active rollback
 };
 
 struct VirtualIp {
@@ -355,6 +361,10 @@ struct TaskStatus {
   bool ipv6 = false;              // its published ports are served on IPv6, too
   // The image's only exposed TCP port, or 0 if it has none or several. HTTP routes without a port use it.
   uint16_t exposed_port = 0;
+  // Only a task that has neither run nor ended waits. The text is in `error`, or if an agent waits for a
+  // device, in `message`.
+  WaitReason wait_reason = WaitReason::kNone;
+  FailureCause failure_cause = FailureCause::kNone;  // `error` is its text
   bool operator==(const TaskStatus&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include "model/image_json.h"
 #include "model/ingress_settings_json.h"
 #include "model/network_json.h"
+#include "model/status_texts.h"
 #include "model/task_devices_json.h"
 #include "model/task_options_json.h"
 
@@ -20,6 +21,14 @@ void enum_field(A& a, std::string_view key, OpenEnum<E>& value) {
   std::string name = value.name();
   a(key, name);
   if constexpr (A::kReading) value = OpenEnum<E>::parse(name);
+}
+
+// A member that older releases omit, and that then has the value `derived`; see status_texts.h. It must
+// follow the members that it is derived from. A default value is omitted only if decoding restores it.
+template <class A, class T>
+void derived_field(A& a, std::string_view key, T& value, const T& derived) {
+  if constexpr (A::kReading) value = derived;
+  if (A::kReading || value != T{} || derived != T{}) a(key, value);
 }
 
 template <class A>
@@ -346,6 +355,10 @@ void fields(A& a, UpdateStatus& u) {
   a.opt("Target", u.target_version);
   a.opt("Slots", u.slot_count);
   a.opt("Failures", u.failures);
+  const Wait derived = derive_wait(u);
+  derived_field(a, "WaitReason", u.wait.reason, derived.reason);
+  derived_field(a, "WaitMessage", u.wait.message, derived.message);
+  derived_field(a, "ObstacleRollback", u.is_obstacle_rollback, derive_is_obstacle_rollback(u));
 }
 template <class A>
 void fields(A& a, VirtualIp& v) {
@@ -422,6 +435,7 @@ void fields(A& a, Node& n) {
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
   a.opt("LocalVolumes", n.local_volumes);
   a.opt("Expected", n.is_in_boot_grace);
+  derived_field(a, "DownCause", n.down_cause, derive_down_cause(n));
 }
 template <class A>
 void fields(A& a, RebalanceStatus& s) {
@@ -461,6 +475,8 @@ void fields(A& a, TaskStatus& s) {
   a.opt("Ports", s.ports);
   a.opt("IPv6", s.ipv6);
   a.opt("ExposedPort", s.exposed_port);
+  derived_field(a, "WaitReason", s.wait_reason, derive_wait_reason(s));
+  derived_field(a, "FailureCause", s.failure_cause, derive_failure_cause(s));
 }
 template <class A>
 void fields(A& a, TaskNetwork& n) {

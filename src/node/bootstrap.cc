@@ -178,6 +178,7 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
     Node former_manager = as_worker(node);
     former_manager.state = NodeState::kDown;
     former_manager.message = "restored from a backup";
+    former_manager.down_cause = DownCause::kFormerManager;
     command.put(Kind::kNode, std::move(former_manager));
   }
   command.put(Kind::kNode, std::move(self));

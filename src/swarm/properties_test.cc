@@ -282,7 +282,7 @@ class Trial {
         fail_with("a task waits without a reason in state " + std::string(name_of(t.status.state)));
     }
     // An update may be blocked by a pending task, or by one that it knows would stay pending.
-    waiting += service.update && service.update->message.contains("; waiting: no suitable node");
+    waiting += service.update && service.update->wait.reason == WaitReason::kNoNode;
     if (old > 0 && waiting == 0 && !paused) fail_with("an old task is left");
     for (const auto& [slot, n] : running)
       if (n > 1 && waiting == 0) fail_with("a slot has two running tasks at rest");

@@ -117,7 +117,7 @@ static std::string check_service(const Store& store, const Service& s) {
     for (const auto& [id, t] : store.tasks)
       if (t.service_id == s.meta.id && t.desired_state <= TaskState::kRunning &&
           t.spec_version == s.spec_version &&
-          (t.status.state > TaskState::kPending || t.status.error.empty()))
+          (t.status.state > TaskState::kPending || t.status.wait_reason == WaitReason::kNone))
         return "task " + id + " of " + s.spec.name + " is " + std::string(name_of(t.status.state)) +
                " where no node may run it";
     return {};

@@ -2,17 +2,14 @@
 
 #include <algorithm>
 
-#include "agent/executor.h"
-
 namespace panal {
 namespace {
 
-// Decodes the cause of a failure from the texts that the agent has reported.
 FailureReason reason_of(const TaskStatus& status) {
   if (status.state == TaskState::kRejected) return FailureReason::kRejected;
-  if (status.message == kTaskStartingMessage) return FailureReason::kStartFailed;
-  if (status.error.ends_with(kTaskOutOfMemorySuffix)) return FailureReason::kOomKilled;
-  if (status.error.ends_with(kTaskUnhealthySuffix)) return FailureReason::kUnhealthy;
+  if (status.failure_cause == FailureCause::kStartFailed) return FailureReason::kStartFailed;
+  if (status.failure_cause == FailureCause::kOutOfMemory) return FailureReason::kOomKilled;
+  if (status.failure_cause == FailureCause::kUnhealthy) return FailureReason::kUnhealthy;
   return FailureReason::kExited;
 }
 

@@ -56,17 +56,17 @@ struct CountedStore {
 
 TEST_CASE("metrics: each failure counts once, under its reason") {
   CountedStore counted;
-  const auto fail_with = [&counted](TaskState state, const char* message, const char* error) {
-    return counted.end_task(counted.start_task(), {.state = state, .message = message, .error = error});
+  const auto fail_with = [&counted](TaskState state, FailureCause cause) {
+    return counted.end_task(counted.start_task(), {.state = state, .failure_cause = cause});
   };
-  ClusterTask failed = fail_with(TaskState::kFailed, "started", "task: non-zero exit (1)");
+  ClusterTask failed = fail_with(TaskState::kFailed, FailureCause::kNone);
   failed.desired_state = TaskState::kShutdown;
   counted.put(Kind::kTask, failed);
-  fail_with(TaskState::kFailed, "started", "task: non-zero exit (137): out of memory");
-  fail_with(TaskState::kFailed, "started", "task: non-zero exit (143): dockerexec: unhealthy container");
-  fail_with(TaskState::kFailed, "starting", "starting container failed: out of memory");
-  fail_with(TaskState::kRejected, "preparing", "No such image: x");
-  fail_with(TaskState::kComplete, "finished", "");
+  fail_with(TaskState::kFailed, FailureCause::kOutOfMemory);
+  fail_with(TaskState::kFailed, FailureCause::kUnhealthy);
+  fail_with(TaskState::kFailed, FailureCause::kStartFailed);
+  fail_with(TaskState::kRejected, FailureCause::kNone);
+  fail_with(TaskState::kComplete, FailureCause::kNone);
   CHECK(counted.counters.failures("web") == FailureCounts{1, 1, 1, 1, 1, 0});
 
   ClusterTask lost = counted.start_task();

@@ -266,12 +266,13 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
     networks.push_back({id, *address, aliases});
     return true;
   };
-  const auto keep_waiting = [&](const std::string& reason) {
+  const auto keep_waiting = [&](WaitReason reason, const std::string& message) {
     leases.roll_back();
     draft.wait_condition(task.service_id).needs_allocation = true;
     // Writing the same reason again would trigger another pass, without end.
-    if (task.status.error == reason) return;
-    task.status.error = reason;
+    if (task.status.error == message) return;
+    task.status.error = message;
+    task.status.wait_reason = reason;
     task.status.time = draft.now;
     draft.put(task);
   };
@@ -279,23 +280,24 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
       std::ranges::any_of(service->ports,
                           [](const PortConfig& port) { return port.mode == PublishMode::kIngress; }) &&
       !attach(ingress->meta.id, {}))
-    return keep_waiting("no free address on the ingress network");
+    return keep_waiting(WaitReason::kAddress, "no free address on the ingress network");
   std::vector<NetworkAttachment> attachments = task.spec.networks;
   if (task.spec.joins_http_network) attachments.push_back({kHttpIngressNetwork, {}});
   for (const auto& attachment : attachments) {
     if (is_predefined_network(attachment.target)) continue;
     const auto* network = find_network(draft.base, attachment.target);
-    if (!network) return keep_waiting("network " + attachment.target + " not found");
+    if (!network) return keep_waiting(WaitReason::kNetwork, "network " + attachment.target + " not found");
     if (!spans_nodes(*network))
       networks.push_back({network->meta.id, "", attachment.aliases});  // the node assigns the address
     else if (!attach(network->meta.id, attachment.aliases))
-      return keep_waiting("no free address on network " + network->network.name);
+      return keep_waiting(WaitReason::kAddress, "no free address on network " + network->network.name);
   }
   task.networks = std::move(networks);
   task.ports = service->ports;
   task.status.state = TaskState::kPending;
   task.status.message = "pending task scheduling";
   task.status.error.clear();
+  task.status.wait_reason = WaitReason::kNone;
   task.status.time = draft.now;
   draft.put(std::move(task));
   leases.commit();

@@ -12,7 +12,7 @@ struct GateDecision {
   std::vector<const Replacement*> to_stop;
   std::vector<std::pair<const Replacement*, std::string>> next_nodes;  // to record, so that they prefetch
   uint64_t blocked_count = 0;
-  std::string obstacle;       // of the first blocked slot
+  Wait obstacle;              // of the first blocked slot
   bool has_examined = false;  // the budget has allowed a look at some replacement
   bool is_waiting = false;    // for an image, or for tasks that are about to end
 };
@@ -42,8 +42,8 @@ bool reserve_earlier_steps(const ServiceSlots& slots, PlacementTrial& trial) {
 }
 
 // Adds the replacement to the decision, and returns its obstacle if it has one.
-std::string examine(ServiceSlots& slots, PlacementTrial& trial, const Replacement& replacement,
-                    GateDecision& decision) {
+Wait examine(ServiceSlots& slots, PlacementTrial& trial, const Replacement& replacement,
+             GateDecision& decision) {
   const ClusterTask& task = *slots.draft.task(replacement.task_id);
   const bool stops = replacement.kind != Replacement::Kind::kStartFirst;
   const auto [node_id, obstacle] = trial.try_replace(
@@ -52,7 +52,7 @@ std::string examine(ServiceSlots& slots, PlacementTrial& trial, const Replacemen
     decision.to_stop.push_back(&replacement);
     return {};
   }
-  if (!obstacle.empty() || !stops) return obstacle;
+  if (obstacle || !stops) return obstacle;
 
   bool is_ready = !node_id.empty();
   if (is_ready && slots.needs_prefetch(task)) {
@@ -61,7 +61,7 @@ std::string examine(ServiceSlots& slots, PlacementTrial& trial, const Replacemen
       is_ready = false;
     } else {
       const Result<bool> is_prefetched = slots.poll_prefetch(task);
-      if (!is_prefetched) return is_prefetched.error().message;
+      if (!is_prefetched) return {WaitReason::kImage, is_prefetched.error().message};
       is_ready = *is_prefetched;
     }
   }
@@ -79,9 +79,9 @@ GateDecision decide(ServiceSlots& slots, UpdateBudget& budget, const std::vector
     if (begins_step && !(budget.has_room() && tolerates_blocked_slots(slots, decision.blocked_count)))
       continue;
     if (!trial) has_stopping_task = reserve_earlier_steps(slots, trial.emplace(slots.draft));
-    const std::string obstacle = examine(slots, *trial, replacement, decision);
-    if (obstacle.empty() && begins_step) (void)budget.try_acquire();  // has_room() was true
-    if (!obstacle.empty() && decision.blocked_count++ == 0) decision.obstacle = obstacle;
+    const Wait obstacle = examine(slots, *trial, replacement, decision);
+    if (!obstacle && begins_step) (void)budget.try_acquire();  // has_room() was true
+    if (obstacle && decision.blocked_count++ == 0) decision.obstacle = obstacle;
   }
   decision.has_examined = trial.has_value();
   // An obstacle counts only once the other steps have settled, because they may free what it lacks.

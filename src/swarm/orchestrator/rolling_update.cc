@@ -1,5 +1,6 @@
 #include "swarm/orchestrator/rolling_update.h"
 
+#include "model/status_texts.h"
 #include "store/references.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/restart_policy.h"
@@ -72,6 +73,14 @@ static void set_update(ServiceSlots& slots, UpdateStatus update) {
   slots.draft.put(slots.service);
 }
 
+// The new message replaces the obstacles that the previous one has named.
+static void set_update_state(UpdateStatus& status, UpdateState state, std::string message) {
+  status.state = state;
+  status.message = std::move(message);
+  status.wait = {};
+  status.is_obstacle_rollback = false;
+}
+
 // Always false with the failure action "continue".
 static bool exceeds_failure_ratio(const ServiceSlots& slots, const UpdateStatus& status) {
   return slots.config.failure_action != FailureAction::kContinue &&
@@ -91,14 +100,17 @@ static void roll_back_volume_options(Draft& draft, const Service& service) {
 }
 
 // Pauses the rollout, unless it is configured to roll back and can do so. A failed rollback always pauses.
-// Returns false after a rollback.
-static bool fail_rollout(ServiceSlots& slots, UpdateStatus next, const std::string& cause) {
+// Returns false after a rollback. Without a failed task, the cause is the obstacle in `next`.
+static bool fail_rollout(ServiceSlots& slots, UpdateStatus next, const std::string& failed_task_id) {
+  const std::string cause = failed_task_id.empty()
+                                ? ": " + next.wait.message
+                                : " due to failure or early termination of task " + failed_task_id;
   const bool is_rollback = is_rolling_back(slots.service);
   const bool wants_rollback =
       !is_rollback && slots.config.failure_action == FailureAction::kRollback && slots.service.previous;
   if (!wants_rollback || is_rollback_broken(slots.draft.base, slots.service)) {
-    next.state = is_rollback ? UpdateState::kRollbackPaused : UpdateState::kPaused;
-    next.message = (is_rollback ? "rollback paused" : "update paused") + cause;
+    set_update_state(next, is_rollback ? UpdateState::kRollbackPaused : UpdateState::kPaused,
+                     (is_rollback ? "rollback paused" : "update paused") + cause);
     if (wants_rollback)
       next.message +=
           "; cannot roll back: a secret, config or network that the previous version needs was removed";
@@ -107,6 +119,7 @@ static bool fail_rollout(ServiceSlots& slots, UpdateStatus next, const std::stri
   }
   roll_back_volume_options(slots.draft, slots.service);
   roll_back_service(slots.service, "update rolled back" + cause, slots.draft.now);
+  slots.service.update->is_obstacle_rollback = failed_task_id.empty();
   slots.draft.put(slots.service);
   return false;
 }
@@ -139,14 +152,10 @@ bool evaluate_rollout(ServiceSlots& slots) {
       set_update(slots, std::move(next));
     return true;
   }
-  return fail_rollout(slots, std::move(next),
-                      " due to failure or early termination of task " + failed_task_id);
+  return fail_rollout(slots, std::move(next), failed_task_id);
 }
 
 // ---- Blocked slots
-
-// Clients find the obstacle in the status message after this text.
-static constexpr const char* kWaitingMarker = "; waiting: ";
 
 bool tolerates_blocked_slots(const ServiceSlots& slots, uint64_t count) {
   if (!has_unfinished_update(slots.service)) return true;
@@ -161,11 +170,10 @@ bool is_paused_by_obstacle(const ServiceSlots& slots) {
          tolerates_blocked_slots(slots, 0);
 }
 
-bool report_blocked_slots(ServiceSlots& slots, uint64_t count, const std::string& obstacle) {
+bool report_blocked_slots(ServiceSlots& slots, uint64_t count, const Wait& obstacle) {
   if (!is_rollout_active(slots.service)) return true;
   UpdateStatus next = *slots.service.update;
-  next.message.resize(std::min(next.message.size(), next.message.find(kWaitingMarker)));
-  if (count > 0) next.message += kWaitingMarker + obstacle;
+  set_update_wait(next, count > 0 ? obstacle : Wait{});
   if (next.message != slots.service.update->message) {
     set_update(slots, std::move(next));
     return true;
@@ -175,14 +183,14 @@ bool report_blocked_slots(ServiceSlots& slots, uint64_t count, const std::string
       !slots.draft.has_elapsed(slots.service.meta.id, slots.service.meta.updated,
                                clamped_duration(slots.config.monitor)))
     return true;
-  return fail_rollout(slots, std::move(next), ": " + obstacle);
+  return fail_rollout(slots, std::move(next), /*failed_task_id=*/"");
 }
 
 void resume_rollout(ServiceSlots& slots) {
   UpdateStatus next = *slots.service.update;
   const bool is_rollback = is_rolling_back(slots.service);
-  next.state = is_rollback ? UpdateState::kRollbackStarted : UpdateState::kUpdating;
-  next.message = is_rollback ? "rollback in progress" : "update in progress";
+  set_update_state(next, is_rollback ? UpdateState::kRollbackStarted : UpdateState::kUpdating,
+                   is_rollback ? "rollback in progress" : "update in progress");
   set_update(slots, std::move(next));
 }
 
@@ -204,10 +212,10 @@ void complete_rollout(ServiceSlots& slots) {
   }
   UpdateStatus status = *slots.service.update;
   const bool is_rollback = is_rolling_back(slots.service);
-  status.state = is_rollback ? UpdateState::kRollbackCompleted : UpdateState::kCompleted;
   // An obstacle leaves no failed task that could show the cause of the rollback, so the message keeps it.
-  const std::string cause = status.message.starts_with("update rolled back: ") ? "; " + status.message : "";
-  status.message = is_rollback ? "rollback completed" + cause : "update completed";
+  const std::string cause = status.is_obstacle_rollback ? "; " + status.message : "";
+  set_update_state(status, is_rollback ? UpdateState::kRollbackCompleted : UpdateState::kCompleted,
+                   is_rollback ? "rollback completed" + cause : "update completed");
   status.completed = slots.draft.now;
   set_update(slots, std::move(status));
 }

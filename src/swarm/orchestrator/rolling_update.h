@@ -36,7 +36,7 @@ bool tolerates_blocked_slots(const ServiceSlots& slots, uint64_t count);
 bool is_paused_by_obstacle(const ServiceSlots& slots);
 // Shows the obstacle of `count` blocked slots in the status of an active rollout, or clears it if there are
 // none, and applies the failure action when it is due. Returns false after a rollback.
-bool report_blocked_slots(ServiceSlots& slots, uint64_t count, const std::string& obstacle);
+bool report_blocked_slots(ServiceSlots& slots, uint64_t count, const Wait& obstacle);
 void resume_rollout(ServiceSlots& slots);
 
 // Marks the rollout as completed once every desired slot has a current task with a verdict.

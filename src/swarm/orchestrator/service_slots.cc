@@ -39,6 +39,7 @@ void ServiceSlots::normalize_task(const ClusterTask& original) {
     task.status.time = draft.now;
     task.status.message = "orphaned";
     task.status.error = "its node was removed from the swarm";
+    task.status.wait_reason = WaitReason::kNone;
     return draft.put(std::move(task));
   }
   // Only an outdated task that still runs can adopt the new version, and the task of a job never does.
@@ -188,6 +189,7 @@ void ServiceSlots::stop_task(Slot& slot, const ClusterTask& original, TaskState 
   if (task.status.state < TaskState::kAssigned) {
     task.status.state = TaskState::kShutdown;
     task.status.message = "shutdown";
+    task.status.wait_reason = WaitReason::kNone;
     task.status.time = draft.now;
   }
   update_task(slot, std::move(task));

@@ -175,7 +175,8 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live,
                          std::vector<Replacement>& replacements) {
   const ClusterTask& current = *slots.keep_serving(slot, live.current);
   const ClusterTask* survivor = nullptr;
-  const bool is_unschedulable = current.status.state <= TaskState::kPending && !current.status.error.empty();
+  const bool is_unschedulable =
+      current.status.state <= TaskState::kPending && current.status.wait_reason != WaitReason::kNone;
   // An old task can stay only while the current one is not healthy, and in a singleton only while it has no
   // node.
   if (!is_running_healthy(current) && (is_unschedulable || !is_singleton(slots.service))) {

@@ -141,7 +141,10 @@ void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime
     service.update.reset();  // There is nothing to roll out.
   } else if (!replaces_tasks && is_rolling_back(service)) {
     // An active rollback continues, and a paused one resumes.
-    start_rollout(service, UpdateState::kRollbackStarted, service.update->message, now);
+    const UpdateStatus earlier = *service.update;
+    start_rollout(service, UpdateState::kRollbackStarted, earlier.message, now);
+    service.update->wait = earlier.wait;
+    service.update->is_obstacle_rollback = earlier.is_obstacle_rollback;
   } else {
     start_rollout(service, UpdateState::kUpdating, "update in progress", now);
   }

@@ -35,8 +35,7 @@ std::optional<PendingDiagnosis> PendingDiagnoser::explain(const ClusterTask& tas
     return std::nullopt;
   if (task.not_before > now_)
     return PendingDiagnosis{.code = PendingCode::kRestartDelay, .until = task.not_before};
-  // The scheduler stores an error in each task that it has failed to place.
-  if (task.status.error.empty()) return std::nullopt;
+  if (task.status.wait_reason == WaitReason::kNone) return std::nullopt;
   // Only the leader knows what a cluster volume is waiting for.
   if (!cluster_volume_names(store_, task.spec).empty())
     return PendingDiagnosis{.code = PendingCode::kOther, .text = task.status.error};

@@ -66,6 +66,11 @@ std::string PendingMessageBuilder::message(const std::string& advice) const {
          join(docker_messages, "; ") + ")";
 }
 
+WaitReason PendingMessageBuilder::reason() const {
+  const bool lacks_devices = counts_.at(static_cast<size_t>(SchedulingFilter::kDevicesInUse)) > 0;
+  return lacks_devices ? WaitReason::kDevice : WaitReason::kNoNode;
+}
+
 static std::string explain_availability(const Node& node) {
   if (node.state == NodeState::kDown) return "are down";
   if (node.state != NodeState::kReady) return "are not ready yet";

@@ -33,6 +33,8 @@ class PendingMessageBuilder {
   void add(SchedulingFilter filter, const std::string& detail);
   // Lists the most frequent reasons first. `advice` says what would help, and may be empty.
   std::string message(const std::string& advice = "") const;
+  // Returns kDevice if a node was rejected because its devices are in use, and otherwise kNoNode.
+  WaitReason reason() const;
 
  private:
   std::array<int, kFilterCount> counts_{};

@@ -17,21 +17,21 @@ PlacementTrial::Outcome PlacementTrial::try_replace(const ClusterTask& task, Old
     const size_t start = changes_.size();
     const auto alone = replace(task, OldTask::kStops);
     undo_to(start);
-    return {.obstacle = (alone ? node_id : alone).error().message};
+    return {.obstacle = (alone ? node_id : alone).error()};
   }
   if (!leaving.outdated.empty() && !fits_after(leaving.outdated, task, old))
     if (const auto swapped = swap_with_outdated(task)) return {.node_id = *swapped};
-  return {.obstacle = node_id.error().message};
+  return {.obstacle = node_id.error()};
 }
 
 // Returns the node of the task's successor. After a failure, the inventory is unchanged.
-Result<std::string> PlacementTrial::replace(const ClusterTask& task, OldTask old) {
+PlacementTrial::NodeOrWait PlacementTrial::replace(const ClusterTask& task, OldTask old) {
   const size_t start = changes_.size();
   if (old == OldTask::kStops) release(task);
   auto successor = place_(task);
   if (!successor) {
     undo_to(start);
-    return fail(successor.error());
+    return std::unexpected(std::move(successor.error()));
   }
   draft_.inventory.hold(*successor);
   changes_.push_back({std::move(*successor)});
@@ -52,7 +52,7 @@ bool PlacementTrial::fits_after(const Tasks& replaced, const ClusterTask& task, 
 
 // Updates may need each other's ports or devices, so one task has to stop first. Returns the node of its
 // successor if all successors fit once all old tasks have stopped.
-Result<std::string> PlacementTrial::swap_with_outdated(const ClusterTask& task) {
+PlacementTrial::NodeOrWait PlacementTrial::swap_with_outdated(const ClusterTask& task) {
   const size_t start = changes_.size();
   for (const ClusterTask* other : leaving_->outdated) release(*other);
   auto node_id = replace(task, OldTask::kStops);

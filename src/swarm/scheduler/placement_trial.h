@@ -18,10 +18,10 @@ class PlacementTrial {
   PlacementTrial(const PlacementTrial&) = delete;
   PlacementTrial& operator=(const PlacementTrial&) = delete;
 
-  // If both fields are empty, the successor fits once other tasks have ended, which they are about to.
+  // If neither field is set, the successor fits once other tasks have ended, which they are about to.
   struct Outcome {
     std::string node_id;
-    std::string obstacle;  // why no node fits
+    Wait obstacle;  // why no node fits
   };
   enum class OldTask { kStops, kKeepsRunning };
   Outcome try_replace(const ClusterTask& task, OldTask old);
@@ -29,6 +29,7 @@ class PlacementTrial {
   void reserve(const ClusterTask& task) { (void)replace(task, OldTask::kStops); }  // it need not fit
 
  private:
+  using NodeOrWait = std::expected<std::string, Wait>;  // a node ID, or why no node fits
   using Tasks = std::vector<const ClusterTask*>;
   // The tasks whose reservations may soon be free.
   struct LeavingTasks {
@@ -41,9 +42,9 @@ class PlacementTrial {
     bool is_release = false;
   };
 
-  Result<std::string> replace(const ClusterTask& task, OldTask old);
+  NodeOrWait replace(const ClusterTask& task, OldTask old);
   bool fits_after(const Tasks& replaced, const ClusterTask& task, OldTask old);
-  Result<std::string> swap_with_outdated(const ClusterTask& task);
+  NodeOrWait swap_with_outdated(const ClusterTask& task);
   const LeavingTasks& leaving_tasks(const std::string& service_id);
   void release(const ClusterTask& task);
   void undo_to(size_t count);

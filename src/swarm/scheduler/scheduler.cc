@@ -78,18 +78,19 @@ class Scheduler {
   void schedule_task(ClusterTask task) {
     if (const ClusterTask* other = find_blocking_task(task)) {
       const Node* node = draft_.node(other->node_id);
-      return keep_pending(std::move(task), "waiting for the previous task to stop on " + display_name(*node));
+      return keep_pending(
+          std::move(task),
+          {WaitReason::kPreviousTask, "waiting for the previous task to stop on " + display_name(*node)});
     }
     cache_requirements(task);
     // A task that mounts cluster volumes can run only on their primary node.
     if (auto placement = find_volume_placement(draft_, task.spec))
       return schedule_on_primary(std::move(task), std::move(*placement));
-    if (const std::string reason = explain_local_volume_wait(task); !reason.empty())
-      return wait_for_node(std::move(task), reason);
+    if (const Wait wait = explain_local_volume_wait(task)) return wait_for_node(std::move(task), wait);
     const Node* node = is_known_unschedulable(task) ? nullptr : choose_node(task);
     if (!node) {
-      const std::string reason = explain_no_node(task);
-      return wait_for_node(std::move(task), reason);
+      const Wait wait = explain_no_node(task);
+      return wait_for_node(std::move(task), wait);
     }
     assign(std::move(task), *node);
   }
@@ -149,7 +150,7 @@ class Scheduler {
     return task;
   }
 
-  Result<ClusterTask> place_successor(const ClusterTask& task) {
+  std::expected<ClusterTask, Wait> place_successor(const ClusterTask& task) {
     const Service& service = *draft_.service(task.service_id);
     ClusterTask next = make_next_task(service, task.slot);
     next.ports = service.spec.ports;  // The allocator may not have seen the new spec yet.
@@ -162,7 +163,7 @@ class Scheduler {
     if (is_counted) task_counts.remove(task.node_id, task.slot);
     spread_trees_.erase(task.service_id);
     cache_requirements(next);
-    requirements_->no_node_message.clear();
+    requirements_->no_node = {};
     const Node* node = choose_node(next);
     // The wait for a node that is only preferred ends by itself.
     const bool requires_volumes = volume_affinity(draft_.base, service.spec) == VolumeAffinity::kRequired;
@@ -172,10 +173,10 @@ class Scheduler {
       claim_node(next, *node);
       return next;
     }
-    std::string reason = requires_volumes ? explain_local_volume_wait(next) : "";
-    if (reason.empty()) reason = explain_no_node(next);
+    Wait wait = requires_volumes ? explain_local_volume_wait(next) : Wait{};
+    if (!wait) wait = explain_no_node(next);
     if (is_counted) task_counts.add(task.node_id, task.slot);
-    return fail(Code::kUnavailable, std::move(reason));
+    return std::unexpected(std::move(wait));
   }
 
  private:
@@ -183,10 +184,11 @@ class Scheduler {
   // filter, the volumes cannot move either, so the task gets the usual explanation.
   void schedule_on_primary(ClusterTask task, VolumePlacement placement) {
     const Node* primary = draft_.node(placement.node_id);
-    if (!placement.wait_reason.empty()) return wait_for_node(std::move(task), placement.wait_reason);
+    if (!placement.wait_reason.empty())
+      return wait_for_node(std::move(task), {WaitReason::kVolume, placement.wait_reason});
     if (!primary || failed_filter(task, *primary)) {
-      const std::string reason = explain_no_node(task);
-      return wait_for_node(std::move(task), reason);
+      const Wait wait = explain_no_node(task);
+      return wait_for_node(std::move(task), wait);
     }
     task.volumes = std::move(placement.volumes);
     assign(std::move(task), *primary);
@@ -253,7 +255,7 @@ class Scheduler {
     if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
       tree->second.add(task.node_id);
     // The reservation changes what is free, so the cached explanation is outdated.
-    if (reserves_resources(task)) requirements_->no_node_message.clear();
+    if (reserves_resources(task)) requirements_->no_node = {};
     draft_.put(std::move(task));
   }
 
@@ -325,31 +327,28 @@ class Scheduler {
     return {draft_, task, [this, &task](const Node& node) { return failed_filter(task, node); }};
   }
 
-  // Returns an empty string unless the task has to wait for the node that has its local volumes.
-  std::string explain_local_volume_wait(const ClusterTask& task) {
+  // Returns no wait unless the task has to wait for the node that has its local volumes.
+  Wait explain_local_volume_wait(const ClusterTask& task) {
     const LocalVolumePlacement volumes = local_volumes_of(task);
     const VolumeLocation* location = volumes.awaited_location();
-    if (!location) return {};
-    const Node* node = location->node;
-    const auto filter = node ? failed_filter(task, *node) : std::nullopt;
-    return volumes.explain_wait(*location,
-                                filter ? singular(describe_failure(draft_, *filter, task, *node)) : "");
+    return location ? volumes.explain_wait(*location) : Wait{};
   }
 
   // Keeps the task pending, and has the planner try again when a node changes or, if the task reserves
   // resources, when reservations change.
-  void wait_for_node(ClusterTask task, const std::string& reason) {
+  void wait_for_node(ClusterTask task, const Wait& wait) {
     WaitCondition& condition = draft_.wait_condition(task.service_id);
     condition.needs_node = true;
     condition.needs_resources |= reserves_resources(task);
-    keep_pending(std::move(task), reason);
+    keep_pending(std::move(task), wait);
   }
 
-  void keep_pending(ClusterTask task, const std::string& reason) {
+  void keep_pending(ClusterTask task, const Wait& wait) {
     // Writing the same reason again would trigger another pass, without end.
-    if (task.status.error == reason && task.status.state == TaskState::kPending) return;
+    if (task.status.error == wait.message && task.status.state == TaskState::kPending) return;
     task.status.state = TaskState::kPending;
-    task.status.error = reason;
+    task.status.error = wait.message;
+    task.status.wait_reason = wait.reason;
     task.status.message = "pending task scheduling";
     task.status.time = draft_.now;
     draft_.put(std::move(task));
@@ -494,13 +493,12 @@ class Scheduler {
   // The result for a task with a fixed node or a replica limit depends on its node or slot, and is not
   // reused.
   bool is_known_unschedulable(const ClusterTask& task) const {
-    return !requirements_->no_node_message.empty() && task.node_id.empty() &&
-           task.spec.placement.max_replicas == 0;
+    return requirements_->no_node && task.node_id.empty() && task.spec.placement.max_replicas == 0;
   }
 
   // Returns the "no suitable node" error of the task, and caches it for identical tasks.
-  std::string explain_no_node(const ClusterTask& task) {
-    if (is_known_unschedulable(task)) return requirements_->no_node_message;
+  Wait explain_no_node(const ClusterTask& task) {
+    if (is_known_unschedulable(task)) return requirements_->no_node;
     PendingMessageBuilder failures;
     std::vector<const NodeDescription*> without_variant;  // the nodes that a build would make eligible
     const auto check_node = [&](const Node& node) {
@@ -515,9 +513,9 @@ class Scheduler {
       for (const auto& [id, node] : draft_.base.nodes) check_node(node);
     else if (const Node* node = draft_.node(task.node_id))
       check_node(*node);
-    const std::string reason = failures.message(build_advice(task.spec, without_variant));
-    if (task.node_id.empty()) requirements_->no_node_message = reason;
-    return reason;
+    Wait wait{failures.reason(), failures.message(build_advice(task.spec, without_variant))};
+    if (task.node_id.empty()) requirements_->no_node = wait;
+    return wait;
   }
 
   // Caches results for the most recent task, because consecutive tasks usually have the same requirements.
@@ -526,7 +524,7 @@ class Scheduler {
     std::vector<PortConfig> ports;
     Result<std::vector<Constraint>> constraints;
     std::unordered_set<std::string> ineligible;  // nodes that fail a filter regardless of their load
-    std::string no_node_message;                 // why no node fits; empty if one may
+    Wait no_node;                                // why no node fits; unset if one may
   };
 
   Draft& draft_;

@@ -27,7 +27,7 @@ std::optional<ClusterTask> try_place(Draft& draft, const Service& service, const
 // Returns the successor that `task` would get from the service's current spec, with its node and the
 // resources that it would claim, or fails with the reason why no node fits. Calls share their task counts,
 // and leave the draft and its inventory unchanged.
-using DryRunScheduler = std::function<Result<ClusterTask>(const ClusterTask& task)>;
+using DryRunScheduler = std::function<std::expected<ClusterTask, Wait>(const ClusterTask& task)>;
 DryRunScheduler make_dry_run_scheduler(Draft& draft);
 
 // Whether a start-first update has to stop `old` first, because `next` would otherwise wait forever for the

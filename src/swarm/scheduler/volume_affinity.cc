@@ -111,20 +111,25 @@ bool LocalVolumePlacement::waits_for(const ClusterTask& old) const {
   return is_about_to_have_room(*location->node);
 }
 
-std::string LocalVolumePlacement::explain_wait(const VolumeLocation& location,
-                                               const std::string& obstacle) const {
-  std::string reason = obstacle;
-  if (!location.node)
-    reason = "was removed from the swarm";
-  else if (location.has_rejoined && affinity_ == VolumeAffinity::kRequired)
-    reason = "joined the swarm again as a new node: if it kept its volumes, set the affinity to preferred";
-  else if (is_eligible(location))
+Wait LocalVolumePlacement::explain_wait(const VolumeLocation& location) const {
+  Wait wait{WaitReason::kVolume};
+  std::string obstacle;
+  if (!location.node) {
+    obstacle = "was removed from the swarm";
+  } else if (location.has_rejoined && affinity_ == VolumeAffinity::kRequired) {
+    obstacle = "joined the swarm again as a new node: if it kept its volumes, set the affinity to preferred";
+  } else if (const auto filter = failed_filter_(*location.node)) {
+    obstacle = singular(describe_failure(draft_, *filter, task_, *location.node));
+    if (*filter == SchedulingFilter::kDevicesInUse) wait.reason = WaitReason::kDevice;
+  } else {
     // An eligible location is awaited only if the task's first volume is on another node.
-    reason = "does not have volume " + locations_.front().volume;
-  std::string text =
-      fmt::format("waiting for {}, which has volume {} but {}", location.hostname, location.volume, reason);
-  if (affinity_ == VolumeAffinity::kRequired) text += fmt::format(" ({}=required)", kVolumeAffinityLabel);
-  return text;
+    obstacle = "does not have volume " + locations_.front().volume;
+  }
+  wait.message =
+      fmt::format("waiting for {}, which has volume {} but {}", location.hostname, location.volume, obstacle);
+  if (affinity_ == VolumeAffinity::kRequired)
+    wait.message += fmt::format(" ({}=required)", kVolumeAffinityLabel);
+  return wait;
 }
 
 std::string LocalVolumePlacement::warning_on(const Node& node) const {

@@ -27,8 +27,8 @@ class LocalVolumePlacement {
   const VolumeLocation* awaited_location() const;
   // Whether the task waits for `old`, an earlier task of its service, to release the volume's node.
   bool waits_for(const ClusterTask& old) const;
-  // Returns the error of the pending task. `obstacle` says why the node is rejected, as in "is drained".
-  std::string explain_wait(const VolumeLocation& location, const std::string& obstacle) const;
+  // `location` is the result of awaited_location().
+  Wait explain_wait(const VolumeLocation& location) const;
   // Returns the task's warning if it runs on `node`, or an empty string if its data is known to be there.
   std::string warning_on(const Node& node) const;
 

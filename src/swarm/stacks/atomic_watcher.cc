@@ -27,7 +27,9 @@ struct TaskTally {
 };
 
 bool is_unschedulable(const ClusterTask& task, WallTime since, WallTime now) {
-  return task.status.state == TaskState::kPending && task.status.error.starts_with("no suitable node") &&
+  const WaitReason reason = task.status.wait_reason;
+  return task.status.state == TaskState::kPending &&
+         (reason == WaitReason::kNoNode || reason == WaitReason::kDevice) &&
          has_elapsed(now, std::max(since, task.meta.created), kUnschedulableTimeout);
 }
 

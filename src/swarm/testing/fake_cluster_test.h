@@ -11,6 +11,7 @@
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/testing/fake_agent_test.h"
 #include "swarm/testing/seeded_entropy_test.h"
+#include "swarm/testing/status_texts_test.h"
 
 namespace panal::test {
 
@@ -54,6 +55,7 @@ class Cluster {
                                       << encode(from_scratch.command));
     if (plan.deadline != from_scratch.deadline)
       FAIL("the incremental and the full plan have different deadlines");
+    check_status_texts(plan.command);
     return plan;
   }
   Command plan() { return make_plan().command; }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "model/status_texts.h"
 #include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/mounts.h"
 #include "swarm/volumes/options.h"
@@ -100,10 +101,8 @@ static void add_reported(const Store& store, const VolumeStatus& status, VolumeS
   for (const VolumeProblem& problem : summary.primary_report.problems) add(problem);
   for (const std::string& warning : summary.primary_report.warnings) {
     if (std::ranges::count(summary.warnings, warning) > 0) continue;
-    // Releases before 0.9.0 report a problem only as a text: "the last backup failed: ...".
-    if (const auto words = split(warning, ' ');
-        warning.starts_with("the last ") && words.size() > 3 && words[3] == "failed:")
-      add({.kind = words[2], .message = warning});
+    if (const auto kind = derive_volume_problem_kind(warning))
+      add({.kind = *kind, .message = warning});
     else
       summary.hints.push_back(warning);
   }

@@ -61,14 +61,13 @@ static bool has_unschedulable_task(const Store& store, const Service& service) {
   return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), [&](const std::string& id) {
     const ClusterTask& task = *store.task(id);
     return task.desired_state == TaskState::kRunning && task.status.state == TaskState::kPending &&
-           !task.status.error.empty() && task.replaces.empty();
+           task.status.wait_reason != WaitReason::kNone && task.replaces.empty();
   });
 }
 
 // A rebalance also waits for an update, which may itself wait for a device or a node.
 static bool has_blocked_update(const Service& service) {
-  return service.update && service.update->completed == WallTime{} &&
-         service.update->message.contains("; waiting: ");
+  return service.update && service.update->completed == WallTime{} && service.update->wait;
 }
 
 static std::string explain_unmet_service_policies(const SimWorld& world, const Store& store,

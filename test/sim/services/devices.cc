@@ -65,7 +65,7 @@ bool is_starved_of_devices(const Store& store, const Service& service) {
   return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), [&](const std::string& id) {
     const ClusterTask& task = *store.task(id);
     if (task.spec.devices.empty() || !should_run(task) || task.status.state != TaskState::kPending ||
-        task.status.error.empty())
+        task.status.wait_reason == WaitReason::kNone)
       return false;
     return std::ranges::none_of(store.nodes, [&](const auto& entry) {
       const auto& [node_id, node] = entry;

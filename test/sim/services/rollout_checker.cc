@@ -21,9 +21,7 @@ static bool has_exited(const ClusterTask& task) {
 }
 
 static bool waits_for_devices(const ClusterTask& task) {
-  const std::string& error = task.status.error;
-  return error.contains("device already in use") ||
-         (error.starts_with("waiting for") && error.contains("in use (stop the other task"));
+  return task.status.state == TaskState::kPending && task.status.wait_reason == WaitReason::kDevice;
 }
 
 static bool is_rollback(const Service& service) {
@@ -42,9 +40,7 @@ bool accepts_tasks(const Node* node, const TaskSpec& spec) {
          satisfies_placement(spec, *node);
 }
 
-bool is_waiting_for_node(const Service& service) {
-  return is_in_progress(service) && service.update->message.contains("; waiting: ");
-}
+bool is_waiting_for_node(const Service& service) { return is_in_progress(service) && service.update->wait; }
 
 // ---- Before a write
 
