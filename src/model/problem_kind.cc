@@ -66,7 +66,7 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kCaExpiry, "ca-expiry", "certificate"},
     {ProblemKind::kServiceTasks, "service-tasks", "service"},
     {ProblemKind::kJob, "job", "service"},
-    {ProblemKind::kServicePortClosed, "port-closed", "service"},
+    {ProblemKind::kServicePortClosed, "service-port-closed", "service"},
     {ProblemKind::kServiceUnknown, "service-unknown", "service"},
     {ProblemKind::kUpdatePaused, "update-paused", "update"},
     {ProblemKind::kUpdateStuck, "update-stuck", "update"},
