@@ -14,8 +14,14 @@
 
 namespace panal {
 
-// The limits of one node's facts. The leader truncates what exceeds them.
+// The limits of one node's facts, which both the node and the leader enforce. If a list of ports exceeds its
+// limit, the listeners are unknown, because an omitted port would appear to be closed.
 constexpr size_t kMaxContainerFacts = 512, kMaxTaskFacts = 2048, kMaxVolumeFacts = 4096, kMaxPortFacts = 64;
+constexpr size_t kMaxFactNameBytes = 256, kMaxFactErrorBytes = 512;
+
+// See ContainerFacts::failures.
+constexpr uint32_t kMaxFailureCount = 5;
+constexpr Duration kLastingRunTime = std::chrono::minutes(1);
 
 // For how long a container had been running, and healthy if it has a health check, when the node last looked.
 enum class Uptime { kShort, kSettled, kLong };
@@ -29,7 +35,7 @@ inline bool from_name(std::string_view name, Uptime& uptime) {
 }
 
 // The TCP ports that listen in a container's network namespace, in ascending order. The embedded DNS server
-// is left out.
+// is left out. A port leaves `reachable` only after two looks have found it closed.
 struct PortFacts {
   std::vector<uint16_t> reachable;  // on an address that others can connect to
   std::vector<uint16_t> loopback;   // only on a loopback address
@@ -39,11 +45,13 @@ struct PortFacts {
 
 enum class ContainerStatus {
   kUnknown,    // A later release has sent it.
-  kStarting,   // Its health check has not passed yet.
+  kStarting,   // It is being started, or its health check has not passed yet.
   kRunning,    // It is also healthy, if it has a health check.
-  kUnhealthy,  // It runs.
+  kUnhealthy,  // A restart does not change this until the health check passes.
   kPaused,
-  kRestarting,  // It has exited, and its restart policy will start it again.
+  // It has exited, and its restart policy will start it again. With kMaxFailureCount failures, this also
+  // covers the runs in between, so that a crash loop has steady facts.
+  kRestarting,
   kExited,      // Its process has ended by itself, and nothing will start it again.
   kNotStarted,  // The last attempt to start it has failed.
   kStopped,     // A person, or the shutdown of the host or the daemon, has stopped it.
@@ -66,12 +74,15 @@ struct ContainerFacts {
   std::string project, service;  // of Compose; empty for other containers, and for those of `compose run`
   ContainerStatus status = ContainerStatus::kUnknown;
   bool has_restart_policy = false;
-  // The consecutive runs that have ended early by themselves. It returns to 0 once a run has lasted.
+  // The consecutive runs that have failed within kLastingRunTime, up to kMaxFailureCount. It returns to 0
+  // once a run has lasted that long or has succeeded, and when a person stops or starts the container. A
+  // restart of the daemon begins a new count.
   uint32_t failures = 0;
   int exit_code = 0;  // of the last run that has ended
   bool is_out_of_memory = false;
   std::string start_error;  // with kNotStarted
   // The TCP ports inside the container that are published, and those that a route of the HTTP ingress uses.
+  // These are set only while it runs.
   std::vector<uint16_t> published_ports, routed_ports;
   bool publishes_other_protocols = false;  // UDP or SCTP
   std::optional<PortFacts> listeners;      // unset if they are unknown or not observed
@@ -83,6 +94,7 @@ struct NodeFacts {
   std::vector<ContainerFacts> containers;  // by name; those that do not run well are omitted last
   uint32_t omitted_containers = 0;
   std::vector<std::string> volumes;  // the names of the `local` volumes that have data, sorted
+  uint32_t omitted_volumes = 0;
   bool operator==(const NodeFacts&) const = default;
 };
 
@@ -116,6 +128,7 @@ void fields(A& a, NodeFacts& facts) {
   a.opt("Containers", facts.containers);
   a.opt("Omitted", facts.omitted_containers);
   a.opt("Volumes", facts.volumes);
+  a.opt("OmittedVolumes", facts.omitted_volumes);
 }
 
 }  // namespace panal
