@@ -58,6 +58,7 @@ void fields(A& a, AgentMessage& m) {
   a.opt("Volumes", m.volumes);
   a.opt("Ingress", m.ingress);
   a.opt("DrainHold", m.drain_hold_ms);
+  a.opt("Facts", m.facts);
 }
 std::string encode(const AgentMessage& message) { return encode_json(message); }
 Result<AgentMessage> decode_agent_message(const std::string& bytes) {

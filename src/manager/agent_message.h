@@ -9,6 +9,7 @@
 #include "io/loop.h"
 #include "model/cluster.h"
 #include "model/ingress_status.h"
+#include "model/node_facts.h"
 #include "model/path_report.h"
 #include "swarm/policy/autoscaler.h"
 #include "swarm/volumes/report.h"
@@ -56,6 +57,7 @@ struct AgentMessage {
   // For how long the node's ingress proxy may still send requests to tasks that have left the tables.
   uint32_t drain_hold_ms = 0;
   std::optional<NodeVolumeReport> volumes = {};  // Set when the report has changed.
+  std::optional<NodeFacts> facts = {};           // Set once in each session, and when they have changed.
 };
 std::string encode(const AgentMessage& message);
 Result<AgentMessage> decode_agent_message(const std::string& bytes);

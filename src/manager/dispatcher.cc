@@ -8,6 +8,7 @@
 #include "manager/leader_errors.h"
 #include "manager/path_collector.h"
 #include "network/tunnel_address.h"
+#include "swarm/verdict/reported_facts.h"
 #include "swarm/volumes/observations.h"
 #include "wire.pb.h"
 
@@ -69,6 +70,7 @@ void Dispatcher::begin_term() {
 
 void Dispatcher::end_term() {
   in_term_ = false;
+  deps_.facts.clear();
   // The agents then reconnect and are redirected to the new leader.
   for (const auto& [id, session] : sessions_) session->stream->cancel();
 }
@@ -145,6 +147,7 @@ Dispatcher::SessionPtr Dispatcher::open_session(const std::string& node_id, RpcS
   deps_.ingress.forget(node_id);  // The new session reports only a status that is not the default.
   acks().mark_stale(node_id, store().index);
   deps_.volumes.on_disconnected(node_id);  // The reports of the previous session may be outdated.
+  deps_.facts.mark_stale(node_id);
   deps_.nodes.on_connected(node_id, std::move(hello), deps_.loop.now());
   deps_.wake_leader.notify(deps_.loop);
   return session;
@@ -172,6 +175,7 @@ void Dispatcher::close_session(const SessionPtr& session) {
   deps_.paths.forget(node_id);
   deps_.ingress.forget(node_id);
   deps_.volumes.on_disconnected(node_id);
+  deps_.facts.mark_stale(node_id);
   deps_.nodes.on_disconnected(node_id);
   deps_.wake_leader.notify(deps_.loop);
 }
@@ -203,6 +207,9 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
   if (message.drain_hold_ms > 0) deps_.drains.hold(std::chrono::milliseconds(message.drain_hold_ms), now);
   if (message.volumes && in_term_ && deps_.volumes.record_report(node_id, std::move(*message.volumes), now))
     deps_.wake_leader.notify(deps_.loop);
+  // The session of a removed node stays open for a few seconds.
+  if (message.facts && in_term_ && store().node(node_id))
+    deps_.facts.record(node_id, std::move(*message.facts));
   if (message.ack) {
     session.acked_index = std::max(session.acked_index, message.ack);
     record_ack(session);
@@ -238,6 +245,7 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
     for (const auto& id : nodes->second) {
       deps_.nodes.on_node_written(id);
       deps_.volumes.on_node_written(id);
+      if (!store().node(id)) deps_.facts.forget(id);
       // The write may have marked the node down or removed it, which ends the wait for its acknowledgement.
       if (!sessions_.contains(id)) track_disconnected(id);
     }

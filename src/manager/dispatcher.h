@@ -14,6 +14,7 @@ namespace panal {
 
 class IngressStatuses;
 class PathCollector;
+class ReportedFacts;
 class VolumeObservations;
 
 class Dispatcher {
@@ -29,6 +30,7 @@ class Dispatcher {
     PathCollector& paths;
     IngressStatuses& ingress;
     VolumeObservations& volumes;
+    ReportedFacts& facts;
     Event& wake_leader;  // Notified when the leader loop has new input.
   };
   explicit Dispatcher(Deps deps) : deps_(deps) {}

@@ -205,7 +205,7 @@ Command LeaderLoop::next_command(WallTime now) {
   const AgentProgress agents{
       [this](const ClusterTask& task) { return deps_.drains.is_drained(task, deps_.loop.now()); },
       [this](const ClusterTask& task) { return prefetcher_.poll(task); }, &deps_.volumes,
-      [this](const ClusterTask& task) { return prefetcher_.error(task); }};
+      [this](const ClusterTask& task) { return prefetcher_.error(task); }, &deps_.facts};
   deps_.volumes.set_time(deps_.loop.now());
   planner_->on_volumes_observed(deps_.volumes.take_changes());
   Plan plan = planner_->plan(now, deps_.entropy, agents);

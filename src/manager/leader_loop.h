@@ -41,6 +41,7 @@ class LeaderLoop {
     DrainTracker& drains;
     PolicyState& policies;
     VolumeObservations& volumes;
+    const ReportedFacts& facts;
     Event& wake;  // Starts the next iteration.
     std::string node_id;
     DigestResolver resolve_digest;  // Null if this node cannot resolve tags.

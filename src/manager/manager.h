@@ -11,6 +11,7 @@
 #include "manager/path_collector.h"
 #include "manager/volume_lease_server.h"
 #include "manager/volume_server.h"
+#include "swarm/verdict/reported_facts.h"
 #include "swarm/volumes/observations.h"
 
 namespace panal {
@@ -44,7 +45,6 @@ class Manager {
   // no leader.
   Task<Result<>> catch_up() { return proposer_.catch_up(); }
 
-  raft::Replica& replica() { return raft_.replica(); }
   const raft::Replica& replica() const { return raft_.replica(); }
   bool is_leader() const { return raft_.is_leader(); }
   std::string leader_address() const { return raft_.leader_address(); }
@@ -76,6 +76,8 @@ class Manager {
   NodeMonitor& node_monitor() { return nodes_; }
   // The nodes' reports about their network paths to each other.
   PathCollector& paths() { return paths_; }
+  // What the nodes observe about their workloads. It is empty unless this manager is the leader.
+  const ReportedFacts& facts() const { return facts_; }
   IngressStatuses& ingress_statuses() { return ingress_statuses_; }
   ImageShortages& image_shortages() { return image_shortages_; }
   VolumeServer& volumes() { return volume_server_; }
@@ -101,6 +103,7 @@ class Manager {
   IngressStatuses ingress_statuses_;
   ImageShortages image_shortages_;
   VolumeObservations volume_observations_;
+  ReportedFacts facts_;
   Event wake_leader_;
 
   Dispatcher dispatcher_;

@@ -13,6 +13,7 @@
 
 namespace panal {
 
+class ReportedFacts;
 class VolumeObservations;
 
 // What the leader knows about its agents that is not in the store.
@@ -27,6 +28,8 @@ struct AgentProgress {
   const VolumeObservations* volumes = nullptr;
   // Why that `next_node` cannot get the image, or an empty string. It may be unset.
   std::function<std::string(const ClusterTask&)> prefetch_error = nullptr;
+  // What the nodes observe about their workloads. If this is null, all facts are unknown.
+  const ReportedFacts* facts = nullptr;
 };
 
 // The longest time that a task waits for its successor's image.
