@@ -5,9 +5,13 @@
 #include <set>
 #include <string_view>
 
+#include "base/result.h"
+#include "io/tcp_listeners.h"
+
 namespace panal {
 
-enum class ListenScope { kAnyAddress, kNotLoopback };
+// kLoopback leaves out the embedded DNS server.
+enum class ListenScope { kAnyAddress, kNotLoopback, kLoopback };
 enum class SocketState { kListening, kUnconnected };  // For TCP and UDP, respectively.
 // Returns the local ports of the matching sockets in the text of /proc/PID/net/tcp, tcp6, udp or udp6.
 std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope = ListenScope::kAnyAddress,
@@ -21,5 +25,8 @@ bool is_listening_on_all(int pid, const std::set<uint16_t>& ports);
 // port. This is the readiness check of a task on an overlay network that has neither published TCP ports nor
 // a health check.
 bool is_listening_externally(int pid, const std::set<uint16_t>& ports);
+// Returns the listeners in the network namespace of the process. It takes milliseconds, because the kernel
+// walks the connection table of the whole host.
+Result<TcpListeners> read_tcp_listeners(int pid);
 
 }  // namespace panal

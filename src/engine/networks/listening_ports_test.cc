@@ -22,6 +22,7 @@ TEST_CASE("listening ports are parsed from the socket tables in /proc") {
       "   4: 0000000000000000FFFF00000100007F:0BBA 00000000000000000000000000000000:0000 0A\n";
   CHECK(listening_ports(with_loopback) == std::set<uint16_t>{53, 3000, 3001, 3002, 80});
   CHECK(listening_ports(with_loopback, ListenScope::kNotLoopback) == std::set<uint16_t>{80});
+  CHECK(listening_ports(with_loopback, ListenScope::kLoopback) == std::set<uint16_t>{3000, 3001, 3002});
   CHECK(listening_ports("0:\n1: x 0A\n2: :zz 0:0 0A\n3: 0:FFFFF 0:0 0A\n: : : :\n").empty());
 }
 
