@@ -39,6 +39,8 @@ class HostFiles {
   virtual Result<FileInfo> stat(const std::string& path, Symlink symlink = Symlink::kFollow) = 0;
   // Returns the sorted names in a directory, or nothing if it cannot be read.
   virtual std::vector<std::string> list_dir(const std::string& path) = 0;
+  // Reads no further than the first entry.
+  virtual Result<bool> is_empty_dir(const std::string& path) = 0;
   virtual Result<std::string> read_file(const std::string& path, size_t limit_bytes = kDefaultReadLimit) = 0;
   // Returns the path with all symlinks resolved.
   virtual Result<std::string> real_path(const std::string& path) = 0;

@@ -31,6 +31,10 @@ class MemoryFiles final : public HostFiles {
       if (it->first.rfind('/') == path.size()) names.push_back(it->first.substr(path.size() + 1));
     return names;
   }
+  Result<bool> is_empty_dir(const std::string& path) override {
+    TRYV(find("open", path));
+    return list_dir(path).empty();
+  }
   Result<std::string> read_file(const std::string& path, size_t = kDefaultReadLimit) override {
     TRY(const Entry* entry, find("open", path));
     return entry->data;

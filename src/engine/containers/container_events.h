@@ -18,6 +18,7 @@ class ContainerEvents {
   void emit(const Container& c, std::string action, std::map<std::string, std::string> attributes = {}) {
     constexpr size_t kMaxActionLength = 4096;  // an exec command can be long, and many events are buffered
     if (c.is_ingress_proxy) return;            // Clients do not see this container in lists either.
+    emitted.emit(c, action);
     attributes.insert({{"name", c.name}, {"image", c.image_ref}});
     attributes.insert(c.config.labels.begin(), c.config.labels.end());
     if (action.size() > kMaxActionLength) action.resize(kMaxActionLength);
@@ -28,6 +29,9 @@ class ContainerEvents {
     live.changed.notify(loop_);
     changed_.emit(live.record);
   }
+
+  // Has the action of each event. Unlike an Events::Reader, a subscriber does not count as a listener.
+  Signal<const Container&, const std::string&> emitted;
 
  private:
   Loop& loop_;

@@ -137,7 +137,10 @@ Task<void> Volumes::remove_orphans() {
     half_removed.push_back(it->first);
     volumes_.erase(it);
   }
-  for (const auto& name : half_removed) (void)db_.erase("volume", name);
+  for (const auto& name : half_removed) {
+    (void)db_.erase("volume", name);
+    changed.emit(name);
+  }
   for (const auto& path : being_removed) {
     auto work = [this, path] { return files_.remove_tree(path); };
     (void)co_await blocking(loop_, work, Lane::kLong);
@@ -244,6 +247,7 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   CO_TRYV(db_.put("volume", name, encode_json(volume)));
   created = true;
   volumes_[name] = volume;
+  changed.emit(name);
   events_.publish("volume", "create", name, {{"driver", volume.driver}});
   co_return &volumes_[name];
 }
@@ -255,6 +259,7 @@ Task<Result<>> Volumes::import(Volume volume) {
   volume.mountpoint = found->mountpoint;
   CO_TRYV(db_.put("volume", volume.name, encode_json(volume)));
   volumes_[volume.name] = volume;
+  changed.emit(volume.name);
   co_return Result<>{};
 }
 
@@ -307,6 +312,7 @@ Task<Result<std::string>> Volumes::mount(std::string name, std::string container
 }
 
 Task<Result<>> Volumes::release(std::string name, std::string container_id) {
+  changed.emit(name);
   const auto it = volumes_.find(name);
   // Only a plugin mounts a volume once for each container. The other drivers wait for unmount().
   if (!plugins || it == volumes_.end() || !is_plugin(it->second.driver)) co_return Result<>{};
@@ -374,6 +380,7 @@ Task<Result<>> Volumes::remove(std::string name, bool force) {
     co_return erased;
   }
   if (volumes_.erase(name) == 0) co_return Result<>{};  // a concurrent removal was faster
+  changed.emit(name);
   auto work = [this, dir] { return files_.remove_tree(dir); };
   auto removed = co_await blocking(loop_, work, Lane::kLong);
   events_.publish("volume", "destroy", name, {{"driver", "local"}});

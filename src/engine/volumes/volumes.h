@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "base/signal.h"
 #include "engine/events.h"
 #include "engine/volumes/driver.h"
 #include "io/async_mutex.h"
@@ -77,9 +78,16 @@ class Volumes {
   // A locked volume cannot be mounted or removed, because its data is being copied. The lock affects only
   // volumes of the "local" driver.
   void lock(const std::string& name) { locked_.insert(name); }
-  void unlock(const std::string& name) { locked_.erase(name); }
+  void unlock(const std::string& name) {
+    locked_.erase(name);
+    changed.emit(name);
+  }
   // Records that a running container was found with this volume mounted.
   void adopt_mount(const std::string& name) { mounted_.insert(name); }
+
+  // Has the name of a volume of the "local" driver that was created or removed, or whose data may have
+  // changed. It may also name other volumes. Code that writes to a volume without a lock must emit it.
+  Signal<const std::string&> changed;
 
  private:
   Result<std::shared_ptr<VolumeDriver>> find_driver(const std::string& name) const;

@@ -36,6 +36,13 @@ Result<FileInfo> LinuxHostFiles::stat(const std::string& path, Symlink symlink) 
 
 std::vector<std::string> LinuxHostFiles::list_dir(const std::string& path) { return panal::list_dir(path); }
 
+Result<bool> LinuxHostFiles::is_empty_dir(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::directory_iterator first(path, error);
+  if (error) return fail(sys_error(error.value(), "open", path));
+  return first == std::filesystem::directory_iterator();
+}
+
 Result<std::string> LinuxHostFiles::read_file(const std::string& path, size_t limit_bytes) {
   return panal::read_file(path, limit_bytes);
 }

@@ -8,6 +8,7 @@ class LinuxHostFiles final : public HostFiles {
  public:
   Result<FileInfo> stat(const std::string& path, Symlink symlink) override;
   std::vector<std::string> list_dir(const std::string& path) override;
+  Result<bool> is_empty_dir(const std::string& path) override;
   Result<std::string> read_file(const std::string& path, size_t limit_bytes) override;
   Result<std::string> real_path(const std::string& path) override;
   std::string read_link_in_root(const std::string& root, const std::string& path) override;
