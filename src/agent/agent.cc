@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/fact_sender.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "agent/path_reporter.h"
 #include "agent/volumes/node_volumes.h"
@@ -19,6 +20,7 @@ static constexpr Duration kFinalMessageTimeout = 200ms;  // The daemon exits soo
 struct Agent::Session {
   RpcStream& stream;
   AssignmentView view;
+  FactSender& facts;
   MonoTime opened;
   MonoTime last_received = opened;
   bool is_held_back = false;  // The StaleLeaderGuard has not accepted the assignments in `view` yet.
@@ -195,7 +197,8 @@ Task<Result<>> Agent::run_session(std::string address) {
   stream_ = stream.get();
   if (version != description_version_) stream->cancel();  // The description changed during the write.
 
-  Session session{*stream, AssignmentView(deps_.node_id), deps_.loop.now()};
+  FactSender facts(deps_.loop, stop_, deps_.executor.facts, wake_);
+  Session session{*stream, AssignmentView(deps_.node_id), facts, deps_.loop.now()};
   Scope receiver;
   receiver.spawn(receive_loop(session));
   co_await send_loop(session);
@@ -260,6 +263,8 @@ void Agent::handle_assignments(Session& session) {
   worker_.assign(assignments.tasks);
   tables_.submit(assignments);
   if (deps_.volumes) on_volumes_changed();
+  if (FactSource* facts = deps_.executor.facts) facts->assign(assignments);
+  session.facts.enable(session.view.heartbeat_factor());
 }
 
 // Sends whatever is pending, or else heartbeats, until the stream ends, the agent stops or the manager has
@@ -270,6 +275,7 @@ Task<void> Agent::send_loop(Session& session) {
     AgentMessage message = next_message();  // An empty message is a heartbeat.
     message.paths =
         session.path_reports.take(deps_.executor.path_report(), session.view.heartbeat_factor(), loop.now());
+    message.facts = session.facts.take();
     if (has_ingress_report(deps_.executor, session.ingress_version))
       add_ingress_report(*deps_.executor.ingress, session.ingress_version, message);
     if (!co_await session.stream.write(encode(message))) {
@@ -278,7 +284,7 @@ Task<void> Agent::send_loop(Session& session) {
     }
 
     // If nothing is left to send, the loop sleeps until the next heartbeat or until there is something new.
-    if (pending_statuses_.empty() && !changed_volume_report() &&
+    if (pending_statuses_.empty() && !changed_volume_report() && !session.facts.is_due() &&
         ackable_index(deps_.executor, applied_index_) <= acked_index_ &&
         !has_ingress_report(deps_.executor, session.ingress_version)) {
       const Duration heartbeat = time_to_next_heartbeat(session.view.heartbeat_factor());

@@ -1,6 +1,6 @@
 // The agent runs on every node. It finds the leader and keeps a session with it, passes the assignments on to
-// the Worker and the TableApplier, and sends back statuses, acknowledgements and heartbeats. It makes no
-// scheduling decisions: while no manager responds, tasks keep running and the last tables stay in effect.
+// the Worker and the TableApplier, and sends back statuses, acknowledgements, facts and heartbeats. It makes
+// no scheduling decisions: while no manager responds, tasks keep running and the last tables stay in effect.
 //
 // Call start() once, then shutdown() and join().
 #pragma once

@@ -2,10 +2,12 @@
 #pragma once
 #include "agent/engine_volumes.h"
 #include "agent/executor.h"
+#include "agent/facts/fact_observer.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "agent/task_secrets.h"
 #include "agent/volumes/node_volumes.h"
 #include "daemon/config/options.h"
+#include "engine/networks/listening_ports.h"
 #include "engine/volumes/plugins.h"
 #include "engine/volumes/volumes.h"
 #include "sys/crun/crun_runtime.h"
@@ -13,6 +15,7 @@
 #include "sys/disk/inotify.h"
 #include "sys/disk/posix_files.h"
 #include "sys/http/plugin_socket.h"
+#include "sys/netlink/socket_diag.h"
 #include "sys/network/linux_proxy_host.h"
 #include "sys/volumes/confined_streams.h"
 #include "sys/volumes/linux_volume_pool.h"
@@ -87,6 +90,22 @@ struct HttpIngressServices {
   LinuxProxyHost host;
   LocalCertificateStore certificates;
   NodeIngress node;
+};
+
+// The observer of the node's facts, which the agent and the API find through the executor.
+struct FactServices {
+  FactServices(AsioLoop& loop, Containers& containers, NodeIngress& ingress, Executor& executor)
+      : observer({loop, containers, ingress.routed_ports(), find_listeners}) {
+    executor.facts = &observer;
+  }
+
+  // The tables in /proc are much slower to read, but not every kernel has socket diagnostics.
+  static Result<TcpListeners> find_listeners(int pid) {
+    if (auto listeners = query_tcp_listeners(pid)) return listeners;
+    return read_tcp_listeners(pid);
+  }
+
+  FactObserver observer;
 };
 
 }  // namespace panal

@@ -4,6 +4,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "agent/facts/fact_observer.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -92,6 +93,7 @@ Task<Result<>> Daemon::start_services() {
   scope_.spawn(deps_.builder.remove_stale_dirs());
   CO_TRYV(deps_.swarm.driver().resume());
   CO_TRYV(deps_.swarm.executor().ingress->start());
+  deps_.facts.start();
   monitoring_.start();
   CO_TRYV(deps_.recovery.start());
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
@@ -154,6 +156,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
     co_await deps_.containers.lifecycle().stop_for_shutdown(deps_.options.shutdown_timeout_seconds);
   else
     co_await deps_.swarm.prepare_restart();
+  deps_.facts.stop();
   deps_.containers.shutdown();
   deps_.swarm.shutdown();
   if (!stops_containers) deps_.dns_servers.hand_over();

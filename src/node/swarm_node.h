@@ -58,6 +58,8 @@ class SwarmNode {
   const CaServer& ca() const { return ca_; }
   ImagePeers& images() { return *deps_.images; }
   Executor& executor() { return deps_.executor; }
+  // What this node observes about its own workloads, also outside a swarm. It is null only in the simulator.
+  FactSource* facts() { return deps_.executor.facts; }
   Transport& transport() { return deps_.transport; }
   TransportKind default_transport() const { return deps_.default_transport; }
 

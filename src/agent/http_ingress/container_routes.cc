@@ -119,7 +119,7 @@ ContainerRoutes collect_container_routes(Containers& containers, const Networks&
     const Container& container = live->record;
     if (!has_container_routes(container, settings)) continue;
     const std::string source_id = source_id_of(container);
-    routes.container_ids.insert(id);
+    routes.container_sources[id] = source_id;
     // The newest container of a source provides its labels, and every ready one becomes an endpoint.
     if (const Container*& other = newest[source_id]; !other || other->created < container.created)
       other = &container;

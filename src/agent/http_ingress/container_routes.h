@@ -12,7 +12,8 @@ struct ContainerRoutes {
   std::vector<RouteSource> sources;
   RouteEndpoints endpoints;
   std::set<std::string> running_sources;  // The IDs of the sources that have a running container.
-  std::set<std::string> container_ids;    // A change of one of these containers makes the routes stale.
+  // The IDs of the sources, by container ID. A change of one of these containers makes the routes stale.
+  std::map<std::string, std::string> container_sources;
 };
 
 // Returns whether the container is a standalone one with routing labels.

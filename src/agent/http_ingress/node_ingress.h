@@ -56,6 +56,7 @@ class NodeIngress {
   // Changes whenever status() has changed or a drain_hold() has begun.
   uint64_t report_version() const { return report_version_; }
   Signal<> changed;  // Emitted when report_version() or ack_limit() has changed.
+  RoutedPorts& routed_ports() { return routes_.ports(); }
 
   // ---- For the API
 

@@ -44,7 +44,7 @@ IngressSettings NodeRoutes::label_settings() const {
 void NodeRoutes::update() {
   if (!std::exchange(is_stale_, false)) return;
   ContainerRoutes local = collect_container_routes(containers_, networks_, local_store_.settings());
-  routed_containers_ = local.container_ids;
+  routed_containers_ = std::move(local.container_sources);
   running_source_ids_ = local.running_sources;
   local_source_ids_.clear();
   for (const RouteSource& source : local.sources) local_source_ids_.insert(source.id);
@@ -70,6 +70,7 @@ void NodeRoutes::update() {
   std::ranges::move(local.endpoints.up_to_date_networks, std::back_inserter(endpoints_.up_to_date_networks));
   update_networks();
   update_certificates();
+  ports_.update(backends_, routed_containers_);
 }
 
 void NodeRoutes::update_digests() {

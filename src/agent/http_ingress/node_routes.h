@@ -3,6 +3,7 @@
 // as stale, so its results change only in update().
 #pragma once
 #include "agent/http_ingress/container_routes.h"
+#include "agent/http_ingress/routed_ports.h"
 #include "agent/http_ingress/saved_routes.h"
 #include "ca/http_ingress/local_store.h"
 
@@ -35,6 +36,7 @@ class NodeRoutes {
   // The route_digests() of the services' routes, sorted.
   const std::vector<uint32_t>& digests() const { return digests_; }
   const RouteEndpoints& endpoints() const { return endpoints_; }
+  RoutedPorts& ports() { return ports_; }
   const std::vector<ServedCertificate>& certificates() const { return certificates_; }
   // The names of the networks that the proxy must be on, by ID.
   const std::map<std::string, std::string>& networks() const { return route_networks_; }
@@ -62,7 +64,7 @@ class NodeRoutes {
   bool is_stale_ = true;
 
   SwarmRoutes swarm_;
-  std::set<std::string> routed_containers_;  // Their IDs, as of the last update().
+  std::map<std::string, std::string> routed_containers_;  // See ContainerRoutes; as of the last update().
   bool reads_secret_files_ = false;
 
   // `backends_` is derived from these two.
@@ -73,6 +75,7 @@ class NodeRoutes {
   std::vector<uint32_t> digests_;
   std::set<std::string> local_source_ids_, running_source_ids_;  // Of standalone containers.
   RouteEndpoints endpoints_;
+  RoutedPorts ports_;
   std::vector<ServedCertificate> certificates_;
   std::map<std::string, std::string> route_networks_;
 };

@@ -1,0 +1,33 @@
+#include "agent/http_ingress/routed_ports.h"
+
+namespace panal {
+
+// The backend of an authentication service has no matches.
+static bool forwards_to_servers(const HttpRoute& route) {
+  const bool is_taken = !route.matches.empty() && std::ranges::all_of(route.matches, &RouteMatch::is_taken);
+  return route.error.empty() && !route.network_id.empty() && (!is_taken || !route.balanced_by.empty());
+}
+
+void RoutedPorts::update(std::span<const HttpRoute> backends,
+                         const std::map<std::string, std::string>& container_sources) {
+  std::map<std::string, std::set<uint16_t>> ports;
+  for (const HttpRoute& route : backends)
+    if (forwards_to_servers(route)) ports[route.source_id].insert(route.port);
+  for (const auto& [container_id, source_id] : container_sources)
+    if (const auto source = ports.find(source_id); source != ports.end())
+      ports[container_id] = source->second;
+  if (ports == ports_) return;
+  ports_ = std::move(ports);
+  changed.emit();
+}
+
+std::set<uint16_t> RoutedPorts::of(const std::string& id, const ContainerConfig& config) const {
+  const auto found = ports_.find(id);
+  if (found == ports_.end()) return {};
+  std::set<uint16_t> ports = found->second;
+  if (ports.erase(0) == 0) return ports;
+  if (const uint16_t exposed = only_exposed_port(config); exposed != 0) ports.insert(exposed);
+  return ports;
+}
+
+}  // namespace panal

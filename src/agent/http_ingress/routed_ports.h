@@ -1,0 +1,26 @@
+// The TCP ports inside tasks and standalone containers to which this node's routes send requests. This code
+// does no I/O.
+#pragma once
+#include <set>
+#include <span>
+
+#include "base/signal.h"
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+class RoutedPorts {
+ public:
+  // `container_sources` has the source of each standalone container with routes, by the container's ID.
+  void update(std::span<const HttpRoute> backends,
+              const std::map<std::string, std::string>& container_sources);
+  // `id` is that of a task's service, or of a standalone container.
+  std::set<uint16_t> of(const std::string& id, const ContainerConfig& config) const;
+
+  Signal<> changed;
+
+ private:
+  std::map<std::string, std::set<uint16_t>> ports_;  // As in HttpRoute::port, 0 is the only exposed one.
+};
+
+}  // namespace panal
