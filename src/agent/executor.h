@@ -12,6 +12,7 @@
 
 namespace panal {
 
+class FactSource;
 class NodeIngress;
 struct PathQuery;
 struct PathReport;
@@ -101,6 +102,7 @@ class Executor {
   Signal<> attachments_changed;    // An attachment_state() may have changed.
   Signal<> description_changed;    // The result of describe() has changed.
   NodeIngress* ingress = nullptr;  // The HTTP ingress proxy; null if the executor cannot run one.
+  FactSource* facts = nullptr;     // Null if the node reports no facts.
 };
 
 }  // namespace panal

@@ -12,6 +12,7 @@
 namespace panal {
 
 class DnsServers;
+class FactObserver;
 class RecoveryServices;
 
 struct DaemonDeps {
@@ -22,6 +23,7 @@ struct DaemonDeps {
   Networks& networks;
   DnsServers& dns_servers;
   Containers& containers;
+  FactObserver& facts;
   Builder& builder;
   SwarmNode& swarm;
   Api& api;

@@ -410,6 +410,7 @@ Result<> run(DaemonOptions options) {
                                  program_dir + "/panal-unpack", ids);
   HttpIngressServices ingress(loop, *db, kernel.container_rules(), containers, networks, executor,
                               secrets_dir);
+  FactServices facts(loop, containers, ingress.node, executor);
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop,
@@ -467,7 +468,7 @@ Result<> run(DaemonOptions options) {
     cluster_volumes.set_options(new_options);
   };
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
-                 build_services.builder, swarm, api, server, recovery, on_reload});
+                 facts.observer, build_services.builder, swarm, api, server, recovery, on_reload});
   run_and_exit(daemon, kernel);
 }
 

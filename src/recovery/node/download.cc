@@ -36,6 +36,7 @@ static Task<Result<std::string>> set_data_aside(const BackupEngine& engine, Volu
   const std::string dir = created->mountpoint;
   CO_TRYV(co_await engine.volumes.sync());
   CO_TRYV(engine.restic.files.rename(volume.mountpoint, dir));
+  engine.volumes.changed.emit(name);
   co_return name;
 }
 
