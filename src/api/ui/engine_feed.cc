@@ -66,7 +66,7 @@ static TaskState state_of(const Container& container) {
     case Phase::kCreated:
       return container.state.error.empty() ? TaskState::kReady : TaskState::kRejected;
     case Phase::kRestarting:
-      return TaskState::kStarting;
+      return container.state.exit_code == 0 ? TaskState::kStarting : TaskState::kFailed;
     default:
       return container.state.exit_code == 0 ? TaskState::kComplete : TaskState::kFailed;
   }
@@ -78,7 +78,7 @@ static bool is_desired_running(const Container& container) {
 }
 
 static Json container_row(const ApiDeps& deps, const Container& container) {
-  const bool is_active = is_running(container.state.phase),
+  const bool is_active = is_up(container.state.phase),
              never_started = container.state.phase == Phase::kCreated;
   // A container that a user has stopped has not failed, whatever its exit code.
   const TaskState state = !is_active && !never_started && !is_desired_running(container)
