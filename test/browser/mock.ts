@@ -6,10 +6,13 @@ import { code, serve } from '../../ui/mock/server';
 import type { World } from '../../ui/mock/world';
 import { type PageOptions, pageTest } from './browser';
 
+export const statusChecked = (page: Page): Promise<void> => page.locator('.health-summary h1', { hasText: /^(Checking|Comprobando)/ }).waitFor({ state: 'detached' });
+
 export async function signIn(page: Page): Promise<void> {
   await page.getByRole('textbox').fill(code);
   await page.keyboard.press('Enter');
   await page.locator('.health-summary, .resources, .stacks').first().waitFor();
+  await statusChecked(page);
 }
 
 /** Registers a test of the read-only view that `panal ui --show` serves. */

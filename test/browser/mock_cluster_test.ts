@@ -24,8 +24,8 @@ clusterTest('the health summary lists each problem with its reason', { world: ()
   assert.equal(await headline(page).textContent(), '2 problems');
   const notices = await page.locator('.health-summary .notice').allInnerTexts();
   assert.match(notices[0] ?? '', /pi-cocina is down\n+Down for \d+ (s|min)\. 3 tasks were rescheduled\./);
-  assert.match(notices[1] ?? '', /informes\.2 is pending\n+No node has disk=ssd and 2 GB of free memory\./);
-  assert.match(notices[2] ?? '', /tienda is updating to 1\.8\.0/);
+  assert.match(notices[1] ?? '', /informes is waiting\n+No node can run the task\./);
+  assert.match(notices[2] ?? '', /tienda is updating to tienda:1\.8\.0/);
   assert.match(await node(page, 'pi-cocina').innerText(), /down, \d+ (s|min)/);
 });
 
@@ -72,7 +72,7 @@ clusterTest('the language, theme and selection survive a reload', {}, async (pag
   await page.getByRole('button', { name: /^Tema/ }).click();
   await page.locator('.services').getByText('redis').click();
   await page.reload();
-  assert.equal(await headline(page).innerText(), 'Todo en orden');
+  await headline(page).getByText('Todo en orden').waitFor();
   assert.equal(await page.locator('html').getAttribute('data-theme'), 'light');
   assert.equal(await page.locator('.detail h2').innerText(), 'redis');
   await page.goBack();

@@ -51,7 +51,7 @@ clusterTest('a service is created with ports, a volume, a secret, limits and con
   await field(page, 'placement').fill('node.labels.disk==ssd\nnode.role!=manager');
 
   assert.equal((await command(page)).replace(/\s+/g, ' '), [
-    'docker service create --name fotos --publish 8088:80 --publish published=5353,target=5353,protocol=udp,mode=host',
+    'panal service create --name fotos --publish 8088:80 --publish published=5353,target=5353,protocol=udp,mode=host',
     "--mount 'type=volume,source=fotos,target=/srv/mis fotos,readonly' --network interna --secret source=db-password,target=clave",
     "--limit-cpu 0.5 --limit-memory 512M --constraint node.labels.disk==ssd --constraint 'node.role!=manager' registro.casa:5000/fotos:1",
   ].join(' '));
@@ -77,7 +77,7 @@ clusterTest('an edit previews task replacement and preserves other settings', {}
   await openGroup(page, 'Labels');
   await field(page, 'labels').fill('equipo=tienda y pagos');
   await dialog(page).getByText('These changes apply without replacing tasks: Labels. No tasks will move.').waitFor();
-  assert.equal(await command(page), "docker service update --label-add 'equipo=tienda y pagos' api");
+  assert.equal(await command(page), "panal service update --label-add 'equipo=tienda y pagos' api");
   assert.equal(await page.locator('.card.affected').count(), 0);
   await page.getByRole('button', { name: 'Save api' }).click();
   await dialog(page).waitFor({ state: 'detached' });
@@ -137,7 +137,7 @@ clusterTest('a concurrent change is reported and preserved', {}, async (page, wo
   world.change(serviceIn(world, 'api'), theirs);
   await dialog(page).getByText('while you were editing: Environment.').waitFor();
   assert.equal(await field(page, 'labels').inputValue(), 'equipo=api');
-  assert.equal(await command(page), 'docker service update --label-add equipo=api api');
+  assert.equal(await command(page), 'panal service update --label-add equipo=api api');
   await page.getByRole('button', { name: 'Save api' }).click();
   await dialog(page).waitFor({ state: 'detached' });
   const { Labels, TaskTemplate } = specIn(world, 'api');
@@ -165,7 +165,7 @@ clusterTest('a service is restarted and removed', {}, async (page, world) => {
   await open(page, 'api');
   await act(page, 'Restart');
   await dialog(page).getByText('The 4 tasks will be replaced one at a time').waitFor();
-  assert.equal(await command(page), 'docker service update --force api');
+  assert.equal(await command(page), 'panal service update --force api');
   assert.equal(await page.locator('.card.affected').count(), 4);
   await dialog(page).getByRole('button', { name: 'Restart' }).click();
   await waitUntil('all four are new', () => Promise.resolve(tasksOf(world, 'api')), (now) => now.length === 4 && !now.some((id) => before.includes(id)));
@@ -173,7 +173,7 @@ clusterTest('a service is restarted and removed', {}, async (page, world) => {
   await act(page, 'Remove');
   await dialog(page).getByText('The service will be removed and its 4 tasks will stop. Volumes are kept.').waitFor();
   await dialog(page).getByText('api will be unavailable.').waitFor();
-  assert.equal(await command(page), 'docker service rm api');
+  assert.equal(await command(page), 'panal service rm api');
   await dialog(page).getByRole('button', { name: 'Remove service' }).click();
   await page.locator('.services').getByText('api', { exact: true }).waitFor({ state: 'detached' });
   assert.equal([...world.services.values()].some((service) => service.name === 'api'), false);
@@ -188,7 +188,7 @@ clusterTest('a service is created in global mode and as a job', {}, async (page,
   await runsAs('global (one per node)');
   assert.equal(await page.getByLabel('Replicas').count(), 0);
   await dialog(page).getByText('One task will run on every node, including nodes that join later.').waitFor();
-  assert.equal(await command(page), 'docker service create --name espejo --mode global espejo:1');
+  assert.equal(await command(page), 'panal service create --name espejo --mode global espejo:1');
   await page.getByRole('button', { name: 'Create espejo' }).click();
   await waitUntil('one on each', () => Promise.resolve(tasksOf(world, 'espejo').length), (n) => n === world.nodes.size);
   await dialog(page).waitFor({ state: 'detached' }); // The UI opens the new service once it is created.
@@ -205,7 +205,7 @@ clusterTest('a service is created in global mode and as a job', {}, async (page,
   assert.equal(await page.getByLabel('Max concurrent').inputValue(), '4');
   await page.getByLabel('Max concurrent').fill('2');
   await dialog(page).getByText('Tasks will run, 2 at a time, until 4 have completed successfully.').waitFor();
-  assert.equal(await command(page), 'docker service create --name copia --mode replicated-job --replicas 4 --max-concurrent 2 copia:1');
+  assert.equal(await command(page), 'panal service create --name copia --mode replicated-job --replicas 4 --max-concurrent 2 copia:1');
   await page.getByRole('button', { name: 'Create copia' }).click();
   await page.locator('.detail h3', { hasText: 'Tasks 4 of 4 completed' }).waitFor();
   assert.deepEqual(specIn(world, 'copia').Mode, { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 4 } });

@@ -16,7 +16,7 @@ clusterTest('a paused node keeps its tasks and gets no new ones', {}, async (pag
   const before = await page.locator('.node', { hasText: 'nas' }).locator('.card').count();
   await button(page, 'Pause').click();
   await dialog(page).getByText(`${before} tasks keep running on this node.`).waitFor();
-  assert.equal(await command(page), 'docker node update --availability pause nas');
+  assert.equal(await command(page), 'panal node update --availability pause nas');
   assert.equal(await page.locator('.card.affected').count(), 0);
   await submit(page);
   await page.locator('.node .head', { hasText: 'nas' }).getByText('paused').waitFor();
@@ -33,7 +33,7 @@ clusterTest('promotion and demotion preview the fault tolerance', { allowedError
   await open(page, 'nas');
   await button(page, 'Promote').click();
   await dialog(page).getByText('The swarm will have 4 managers and need 3 for a quorum, so it tolerates 1 failure. An even number of managers adds no fault tolerance').waitFor();
-  assert.equal(await command(page), 'docker node promote nas');
+  assert.equal(await command(page), 'panal node promote nas');
   await submit(page);
   await page.locator('.node .head', { hasText: 'nas' }).getByText('manager').waitFor();
   await button(page, 'Demote').click();
@@ -59,7 +59,7 @@ clusterTest('a label change unblocks a pending task or evicts a running one', { 
   await button(page, 'Labels').click();
   await page.getByLabel('Labels, one per line').fill('disk=ssd');
   await dialog(page).getByText('informes has a pending task that may then start on this node.').waitFor();
-  assert.equal(await command(page), 'docker node update --label-add disk=ssd oficina');
+  assert.equal(await command(page), 'panal node update --label-add disk=ssd oficina');
   const oficina = world.nodes.get('n-oficina') ?? assert.fail();
   oficina.labels = { sala: '2' }; // a concurrent change
   await submit(page);
@@ -77,7 +77,7 @@ clusterTest('a label change unblocks a pending task or evicts a running one', { 
 
 clusterTest('the node panel shows usage, task logs and how to add a node', {}, async (page) => {
   await page.locator('.node .head', { hasText: 'oficina' }).click();
-  await page.locator('.detail .stats', { hasText: 'CPU' }).getByText('%').waitFor();
+  await page.locator('.host-usage').getByText('140 GB of 200 GB').waitFor();
   await page.locator('.task', { hasText: 'tienda.5' }).click();
   await page.getByRole('button', { name: 'Logs of tienda.5' }).click();
   const lines = page.locator('ol.log li');
@@ -85,5 +85,5 @@ clusterTest('the node panel shows usage, task logs and how to add a node', {}, a
   assert.deepEqual([...new Set(await lines.locator('.cut').allInnerTexts())], ['tienda.5']);
 
   await page.getByRole('button', { name: 'Add a node' }).click();
-  await page.locator('.detail').getByText('docker swarm join-token worker').waitFor();
+  await page.locator('.detail').getByText('panal swarm join-token worker').waitFor();
 });

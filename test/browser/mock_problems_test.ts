@@ -37,6 +37,34 @@ clusterTest('a problem that has a live notice is counted once', { world: () => h
   assert.equal(await page.locator('.health-summary h1').innerText(), '3 problems');
 });
 
+const closedPort = { Type: 'service', ID: 's-redis', Name: 'redis', State: 'failing', Reason: 'port-closed', Message: 'nothing listens on port 80; the task listens on 3000', Working: 0, Desired: 1 } as const;
+const crashLoop = {
+  Type: 'container', ID: 'c1', Name: 'blog-web-1', Image: 'alpine', Group: 'blog', State: 'failing', Reason: 'crash-loop', Message: '<b>it</b> keeps exiting', Working: 0, Desired: 1, NodeID: 'n-nas', Node: 'nas',
+} as const;
+
+clusterTest('the verdicts decide the summary, and containers appear on their node and in their project', { world: () => Object.assign(homeCluster(true, true), { verdicts: [closedPort, crashLoop] }) }, async (page) => {
+  assert.equal(await page.locator('.health-summary h1').innerText(), '2 workloads are down');
+  const node = page.locator('.node', { has: page.locator('b', { hasText: 'nas' }) });
+  assert.match(await node.locator('.usage').innerText(), /CPU\s+12 %\s+Memory\s+25 %\s+Disk\s+70 %/);
+  await page.locator('.notice', { hasText: 'redis is down' }).click();
+  await page.locator('.verdict', { hasText: closedPort.Message }).waitFor();
+  await node.locator('.card.is-fail', { hasText: 'crash loop' }).click();
+  await page.locator('.detail').getByText('panal logs blog-web-1').waitFor();
+  assert.equal(await page.locator('.action-bar, .log').count(), 0);
+  await page.getByRole('link', { name: 'Stacks' }).click();
+  await page.locator('.projects a', { hasText: 'blog' }).click();
+  await page.locator('.stack-panel').getByText(crashLoop.Message).waitFor();
+});
+
+clusterTest('the summary is not healthy without a current status, and a service has its verdict without one', { allowedErrors: /status of (403|503)/ }, async (page, world) => {
+  const headline = page.locator('.health-summary h1');
+  world.statusCode = 503;
+  await headline.getByText('Status unknown').waitFor();
+  Object.assign(world, { statusCode: 403, verdicts: [closedPort] });
+  await page.locator('.services').getByText('redis').click();
+  await page.locator('.verdict', { hasText: closedPort.Message }).waitFor();
+});
+
 clusterTest('the summary has the age and the result of the last backup', {}, async (page, world) => {
   world.setBackup({ time: since, result: 'complete' });
   assert.match(await page.locator('.notice', { hasText: 'Last backup' }).innerText(), /Last backup 2 h ago\s+It is complete\./);

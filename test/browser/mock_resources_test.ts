@@ -11,7 +11,7 @@ clusterTest('a secret is sent once and does not remain in the document', { hash:
   const form = page.getByRole('form', { name: 'New secret' });
   await form.getByRole('textbox', { name: 'Name' }).fill('llave');
   await form.getByRole('textbox', { name: 'Content' }).fill('muy secreta, ñ');
-  await form.getByText('docker secret create llave -').waitFor();
+  await form.getByText('panal secret create llave -').waitFor();
   await form.getByRole('button', { name: 'Create llave' }).click();
   await row(page, 'Secrets', 'llave').waitFor();
   assert.equal(Buffer.from((world.resources.sent[0] as { Data: string }).Data, 'base64').toString(), 'muy secreta, ñ');
@@ -27,7 +27,7 @@ clusterTest('a resource that is in use lists its users and cannot be removed', {
   assert.equal(await used.getByRole('button', { name: /^Remove/ }).getAttribute('title'), 'In use by postgres');
   assert.ok(await used.getByRole('button', { name: /^Remove/ }).isDisabled());
   await row(page, 'Networks', 'vieja').getByRole('button', { name: /^Remove/ }).click();
-  await page.getByText('docker network rm vieja').waitFor();
+  await page.getByText('panal network rm vieja').waitFor();
   await page.getByRole('button', { name: 'Remove vieja', exact: true }).last().click();
   await row(page, 'Networks', 'vieja').waitFor({ state: 'detached' });
 });
@@ -43,7 +43,7 @@ clusterTest('a config is created from a file, and a network with options', { has
   await form.getByRole('textbox', { name: 'Name' }).fill('cofre');
   await form.getByRole('textbox', { name: 'Subnet' }).fill('10.7.0.0/24');
   await form.getByRole('checkbox', { name: 'Encrypt traffic between nodes' }).check();
-  await form.getByText('docker network create --driver overlay --opt encrypted --subnet 10.7.0.0/24 cofre').waitFor();
+  await form.getByText('panal network create --driver overlay --opt encrypted --subnet 10.7.0.0/24 cofre').waitFor();
   await form.getByRole('button', { name: 'Create cofre' }).click();
   await row(page, 'Networks', 'cofre').getByText('10.7.0.0/24').waitFor();
 });
@@ -70,7 +70,7 @@ clusterTest('an image pull shows its progress and registry errors', { hash: '#/s
     const form = page.getByRole('form', { name: 'Pull an image' });
     await form.getByText('The image will be pulled to laptop-ana').waitFor();
     await form.getByRole('textbox', { name: 'Image' }).fill(name);
-    await form.getByText(`docker pull ${name}`, { exact: true }).waitFor();
+    await form.getByText(`panal pull ${name}`, { exact: true }).waitFor();
     await form.getByRole('button', { name: 'Pull', exact: true }).click();
   };
   await fetch('caddy');
@@ -94,7 +94,7 @@ clusterTest('images are removed from the connected node and pruned', { hash: '#/
   assert.equal(await page.locator('.confirm-form .go').count(), 0);
   await page.getByRole('button', { name: 'Cancel' }).click();
   await remove('tienda:1.7.0').click();
-  await page.getByText('docker rmi registro.casa:5000/tienda:1.7.0').waitFor();
+  await page.getByText('panal rmi registro.casa:5000/tienda:1.7.0').waitFor();
   await page.locator('.confirm-form .go').click();
   await row(page, 'Images', 'tienda:1.7.0').waitFor({ state: 'detached' });
 

@@ -16,7 +16,7 @@ clusterTest('scaling shows a preview and then takes effect', {}, async (page) =>
   await act(page, 'Scale');
   await page.getByLabel('Replicas').fill('6');
   assert.match(await dialog(page).innerText(), /2 new tasks will start on the least busy nodes\. Existing tasks \(4\) keep running\./);
-  assert.match(await dialog(page).innerText(), /docker service scale api=6/);
+  assert.match(await dialog(page).innerText(), /panal service scale api=6/);
   await page.getByRole('button', { name: 'Scale to 6' }).click();
   await dialog(page).waitFor({ state: 'detached' });
   await waitUntil('six run', () => count(page), (text) => text === 'Tasks 6 of 6');
@@ -29,7 +29,7 @@ clusterTest('the settings section shows the spec and opens the editor', {}, asyn
   await page.getByRole('button', { name: 'Edit settings' }).click();
   await group(page, 'Environment').click();
   await page.getByLabel('Variables, one per line').fill('MODO=prueba 1');
-  await dialog(page).getByText("docker service update --env-add 'MODO=prueba 1' --env-rm SALUDO redis").waitFor();
+  await dialog(page).getByText("panal service update --env-add 'MODO=prueba 1' --env-rm SALUDO redis").waitFor();
   await page.getByRole('button', { name: 'Save redis' }).click();
   await page.locator('.settings dd').getByText('MODO=prueba 1').waitFor();
 });
@@ -41,9 +41,9 @@ clusterTest('registry credentials are sent only on request', {}, async (page, wo
   await page.getByRole('textbox', { name: 'Image' }).fill('nginx:1.27');
   assert.equal(await login.count(), 0, 'official images need no credentials');
   await page.getByRole('textbox', { name: 'Image' }).fill('registro.casa:5000/api:3.3');
-  await dialog(page).getByText('docker service update --image registro.casa:5000/api:3.3 api').waitFor();
+  await dialog(page).getByText('panal service update --image registro.casa:5000/api:3.3 api').waitFor();
   await login.check();
-  await dialog(page).getByText('docker service update --with-registry-auth --image registro.casa:5000/api:3.3 api').waitFor();
+  await dialog(page).getByText('panal service update --with-registry-auth --image registro.casa:5000/api:3.3 api').waitFor();
   await page.getByRole('button', { name: 'Update to 3.3' }).click();
   await dialog(page).waitFor({ state: 'detached' });
   assert.deepEqual(world.logins, ['registro.casa:5000/api:3.3']);
@@ -95,14 +95,16 @@ clusterTest('a failed update pauses with a reason and can be rolled back', {}, a
   await open(page, 'api');
   await act(page, 'Update');
   await page.keyboard.type('broken'); // Replace the tag, which is selected.
-  assert.match(await dialog(page).innerText(), /docker service update --image registro\.casa:5000\/api:broken api/);
+  assert.match(await dialog(page).innerText(), /panal service update --image registro\.casa:5000\/api:broken api/);
   await page.getByRole('button', { name: 'Update to broken' }).click();
   await page.locator('.reason', { hasText: 'The update is paused' }).waitFor();
   await page.locator('.notice', { hasText: 'api: update paused' }).waitFor();
+  await page.locator('.last-lines', { hasText: 'cannot open <b>app.conf</b>' }).waitFor();
   await act(page, 'Roll back');
-  await page.getByRole('button', { name: 'Roll back to 3.2' }).click();
+  await page.getByRole('button', { name: 'Roll back to tag 3.2' }).click();
   await waitUntil('all four run the old version', () => page.locator('.task').allInnerTexts(), (rows) => rows.filter((row) => !/exit/.test(row)).length === 4);
   await page.locator('.reason:not(.is-over)').first().waitFor({ state: 'detached' });
+  await page.getByRole('heading', { name: 'Rolled back to api:3.2' }).waitFor();
 });
 
 clusterTest('a pending task lists the reason for each node and possible fixes', { world: () => homeCluster(false, true) }, async (page) => {
@@ -111,13 +113,15 @@ clusterTest('a pending task lists the reason for each node and possible fixes', 
   assert.deepEqual(reasons.map((text) => text.replace(/\s+/g, ' ')), [
     'laptop-ana lacks label disk=ssd', 'laptop-luis lacks label disk=ssd', 'oficina lacks label disk=ssd', 'nas 1.1 GB free, 2 GB needed', 'pi-cocina is down',
   ]);
-  await page.locator('.reason .command', { hasText: 'docker node update --label-add disk=ssd laptop-ana' }).waitFor();
+  await page.locator('.reason .command', { hasText: 'panal node update --label-add disk=ssd laptop-ana' }).waitFor();
 });
 
-clusterTest('draining a node warns about outages', {}, async (page) => {
+clusterTest('draining a node warns about outages and about data that stays', {}, async (page) => {
   await page.locator('.node .head', { hasText: 'laptop-ana' }).click();
   await act(page, 'Drain');
-  assert.match(await dialog(page).innerText(), /postgres runs only on this node and will be unavailable until it has moved\./);
+  await dialog(page).getByText('panal volume adopt --node laptop-ana datos').waitFor();
+  assert.match(await dialog(page).innerText(), /The data of postgres in the local volume datos stays on laptop-ana\./);
+  assert.doesNotMatch(await dialog(page).innerText(), /until it has moved/);
   await dialog(page).getByRole('button', { name: 'Drain' }).click();
   await page.locator('.node .head', { hasText: 'laptop-ana' }).getByText('drained').waitFor();
   await waitUntil('postgres runs elsewhere', () => page.locator('.card.is-run', { hasText: 'postgres' }).count(), (n) => n === 1);
@@ -162,7 +166,7 @@ clusterTest('a service is created from the short form', {}, async (page) => {
   await page.keyboard.type('registro.casa:5000/blog:2.1');
   await page.getByRole('textbox', { name: 'Port' }).fill('8088:80');
   await page.getByRole('button', { name: 'Increase' }).click();
-  await dialog(page).getByText('docker service create --name blog --replicas 2 --publish 8088:80 registro.casa:5000/blog:2.1').waitFor();
+  await dialog(page).getByText('panal service create --name blog --replicas 2 --publish 8088:80 registro.casa:5000/blog:2.1').waitFor();
   await page.getByRole('button', { name: 'Create blog' }).click();
   await waitUntil('two run', () => count(page), (text) => text === 'Tasks 2 of 2');
   assert.match((await page.locator('.meta a').getAttribute('href')) ?? '', /:8088\/$/);
@@ -174,7 +178,7 @@ clusterTest('an engine without a swarm shows its containers, and stops and start
   assert.deepEqual(names.map((name) => name.replace('\n', '')), ['db.1', 'pruebas', 'web.1', 'web.2']);
   await open(page, 'web');
   await act(page, 'Stop');
-  await dialog(page).getByText('docker compose --project-name blog stop web').waitFor();
+  await dialog(page).getByText('panal compose --project-name blog stop web').waitFor();
   await dialog(page).getByRole('button', { name: 'Stop' }).click();
   await waitUntil('both stopped', () => page.locator('.node .card.is-done').count(), (n) => n === 3);
   await act(page, 'Start');

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { satisfiesConstraint } from '../../ui/src/actions/constraints';
+import { localVolumesOf } from '../../ui/src/actions/local_volumes';
 import type { Service, ServiceSpec } from '../../ui/src/actions/spec';
 import { assignPositions } from '../../ui/src/cluster/stable_positions';
 import { joinShellWords, splitShellWords } from '../../ui/src/form/arguments';
@@ -11,6 +12,7 @@ import { defaultServiceName, parsePort, surplusTasks } from '../../ui/src/action
 import { LogReader, mergeLines } from '../../ui/src/service/log_lines';
 import { type Shape, cardsOf, retentionSeconds } from '../../ui/src/state/cards';
 import type { NodeRow, TaskRow } from '../../ui/src/state/rows';
+import { type Verdict, withVerdict } from '../../ui/src/state/verdict';
 
 const now = 1_000_000;
 const nodes: Record<string, NodeRow> = { a: { id: 'a', name: 'a', state: 'ready' }, b: { id: 'b', name: 'b', state: 'ready' }, dead: { id: 'dead', name: 'dead', state: 'down' } };
@@ -74,6 +76,24 @@ void test('the port and default name of a new service are parsed', () => {
 void test('constraints are evaluated against a node', () => {
   const ssd: NodeRow = { id: 'a', name: 'nas', state: 'ready', role: 'worker', labels: { disk: 'ssd' } };
   assert.deepEqual(['node.labels.disk==ssd', 'node.labels.disk != ssd', 'node.role==manager', 'engine.labels.x==1'].map((item) => satisfiesConstraint(item, ssd)), [true, false, false, true]);
+});
+
+void test('a failed start-first update has recovered while the older task runs', () => {
+  const failed = (age: number) => task({ state: 'failed', wanted: 'shutdown', created: now - age, since: now - age });
+  assert.equal(cardsOf([failed(5), task({})], (id) => nodes[id], now)[0]?.recovered, true);
+  assert.deepEqual(shapes(failed(retentionSeconds + 1), task({})), ['run']);
+});
+
+void test('a container in a crash loop is not shown as starting', () => {
+  const verdict: Verdict = { Type: 'container', ID: 'c', Name: 'c', State: 'failing', Message: '', Working: 0, Desired: 1 };
+  assert.equal(withVerdict({ task: task({}), shape: 'start' }, verdict).shape, 'fail');
+  assert.equal(withVerdict({ task: task({}), shape: 'done' }, verdict).shape, 'done');
+});
+
+void test('only named local volumes keep their data on a node', () => {
+  const volume = (Source: string, DriverConfig = {}) => ({ Type: 'volume', Source, VolumeOptions: { DriverConfig } });
+  const Mounts = [volume('data'), volume(''), volume('adopted'), volume('moves', { Name: 'panal' }), volume('nfs', { Options: { device: ':/x' } }), { Type: 'bind', Source: '/srv' }];
+  assert.deepEqual(localVolumesOf({ Name: 'db', Mode: {}, TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } }, new Set(['adopted'])), ['data']);
 });
 
 void test('notices keep their positions', () => {

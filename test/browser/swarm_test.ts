@@ -47,7 +47,7 @@ const waitUntilHealthy = (page: Page) => waitUntil('all is well', () => headline
 step('the access code signs in to a real cluster', async (page) => {
   await enterCode(page, opened?.code ?? '');
   await waitUntil('four nodes', () => page.locator('.node').count(), (n) => n === 4);
-  assert.equal(await headline(page), 'Healthy');
+  await waitUntilHealthy(page);
   shifts = await watchShifts(page);
 });
 
@@ -226,7 +226,7 @@ step('the displayed command produces the same spec as the form', async (page) =>
   inNode('node1', "printf geheim | docker secret create key - && printf on=1 | docker config create conf - && docker network create --driver overlay inner");
   const shown = () => dialog(page).locator('.command code').innerText();
   /** Runs the displayed command for a second service named "typed". */
-  const typed = (line: string) => inNode('node1', line.replaceAll('\n', ' ').replaceAll('docker service update', 'docker service update --detach').replace('create --name form', 'create --detach --name typed').replaceAll(/ form( &&|$)/g, ' typed$1'));
+  const typed = (line: string) => inNode('node1', line.replaceAll('\n', ' ').replaceAll('panal service update', 'panal service update --detach').replace('create --name form', 'create --detach --name typed').replaceAll(/ form( &&|$)/g, ' typed$1'));
   const fill = (id: string, text: string) => page.locator(`[id="${id}"]`).fill(text);
   const choose = (id: string, label: string) => page.locator(`[id="${id}"]`).selectOption({ label });
   const add = (what: string) => page.getByRole('button', { name: `Add a ${what}` }).click();
@@ -366,7 +366,7 @@ step('an image is removed from the connected node, and unused ones are pruned', 
   await page.locator('.confirm-form .go').click();
   await page.locator('.pulls').getByRole('alert').getByText(/refused/).waitFor();
   await page.getByRole('button', { name: 'Remove spare:1' }).click();
-  await page.getByText('docker rmi spare:1 spare:2').waitFor();
+  await page.getByText('panal rmi spare:1 spare:2').waitFor();
   await page.locator('.confirm-form .go').click();
   await page.locator('.confirm-form').waitFor({ state: 'detached' });
   assert.ok(!names().join().includes('spare'));

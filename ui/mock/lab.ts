@@ -144,17 +144,17 @@ export class MockLab {
     const app = this.app();
     const image = /saludos:\d/.exec(line)?.[0]?.replace(':3', ':broken') ?? '';
     const machine = this.state.nodes.find((item) => item.name === name);
-    if (line.startsWith('docker swarm join ') && machine) this.join(machine, 'worker');
-    else if (line.startsWith('docker service create')) {
+    if (line.startsWith('panal swarm join ') && machine) this.join(machine, 'worker');
+    else if (line.startsWith('panal service create')) {
       this.world.create({ name: 'app', mode: 'replicated', wanted: 3, image, ports: [{ published: 3000, target: 3000, protocol: 'tcp' }] });
-    } else if (line.startsWith('docker service scale') && app) this.world.scale(app, Number(last.split('=')[1]));
-    else if (line.startsWith('docker service update') && app) this.world.update(app, image);
-    else if (line.startsWith('docker service rollback') && app) this.world.rollback(app);
-    else if (line.startsWith('docker node update')) {
+    } else if (line.startsWith('panal service scale') && app) this.world.scale(app, Number(last.split('=')[1]));
+    else if (line.startsWith('panal service update') && app) this.world.update(app, image);
+    else if (line.startsWith('panal service rollback') && app) this.world.rollback(app);
+    else if (line.startsWith('panal node update')) {
       const node = this.world.nodes.get(`n-${last}`);
       if (node) this.world.availability(node, line.includes('drain') ? 'drain' : 'active');
     } else if (line.startsWith('curl')) return this.greeting();
-    else if (line === 'docker node ls') return [...this.world.nodes.values()].map((node) => `${node.name}   ${node.state}`).join('\n');
+    else if (line === 'panal node ls') return [...this.world.nodes.values()].map((node) => `${node.name}   ${node.state}`).join('\n');
     else return `mock: ${line}`;
     return last;
   }

@@ -5,6 +5,7 @@ import { handleNode } from './nodes';
 import { handlePaths } from './paths';
 import { createService, handleService, serviceBody } from './services';
 import { shell } from './shell';
+import { statusOf, verdictsOf } from './status';
 import type { World } from './world';
 
 export interface MockResponse {
@@ -18,6 +19,8 @@ export function handleRequest(world: World, method: string, path: string, query:
   if (path === '/services') return { status: 200, body: [...world.services.values()].map((item) => serviceBody(world, item)) };
   if (path === '/panal/whoami') return { status: 200, body: { Role: 'admin' } };
   if (path.startsWith('/panal/stacks/')) return { status: 200, body: { Revisions: [] } };
+  if (path === '/panal/status') return { status: world.statusCode, body: statusOf(world) };
+  if (path.startsWith('/panal/services/')) return { status: 200, body: verdictsOf(world).find(({ ID }) => path === `/panal/services/${ID}/verdict`) };
   if (path === '/panal/paths') return handlePaths(world, query.get('node') ?? '');
   const handled = world.images.handle(method, path) ?? world.resources.handle(method, path, query, body, world);
   if (handled) return handled;
@@ -90,7 +93,10 @@ export function stream(world: World, path: string, query: URLSearchParams, socke
       clearInterval(heartbeat);
     });
   } else if (logs?.[1]) sendLogs(world, logs[1], query, socket);
-  else if (path === '/panal/figures') sendStats(world, query.get('service') ?? '', query.get('node') ?? '', socket);
+  else if (path.startsWith('/tasks/')) {
+    socket.send(frame(`${new Date().toISOString()} cannot open <b>app.conf</b>\n`, 2));
+    socket.close(1000);
+  } else if (path === '/panal/figures') sendStats(world, query.get('service') ?? '', query.get('node') ?? '', socket);
   else if (/^\/exec\/[^/]+\/ws$/.test(path)) shell(socket);
   else socket.close(4404, `no page ${path}`);
 }

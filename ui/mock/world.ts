@@ -2,6 +2,7 @@
 import { satisfiesConstraint } from '../src/actions/constraints';
 import { type ServiceSpec, hasSameTasks } from '../src/actions/spec';
 import { type BackupState, type Change, type NodeRow, type PathState, type Problem, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
+import type { Verdict } from '../src/state/verdict';
 import { Images } from './images';
 import { rowOfSpec, specOfRow } from './specs';
 import { MockResources } from './resources';
@@ -34,6 +35,10 @@ export class World {
   readonly images = new Images(this);
   readonly resources = new MockResources((line) => this.emit(line));
   paths: PathState = {};
+  /** Verdicts on containers, and those that replace a service's own. */
+  verdicts: Verdict[] = [];
+  /** The HTTP status of GET /panal/status. */
+  statusCode = 200;
   private problems: Problem[] = [];
   private backup: BackupState = {};
   private readonly listeners = new Set<(line: Change) => void>();

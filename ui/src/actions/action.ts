@@ -24,6 +24,7 @@ export interface LoadedSpecs {
   service?: Service;
   /** The specs of all services, keyed by ID. */
   specs?: ReadonlyMap<string, ServiceSpec>;
+  clusterVolumes?: ReadonlySet<string>;
 }
 
 export interface Action {
@@ -102,8 +103,9 @@ export function surplusTasks(tasks: readonly TaskRow[], replicas: number): TaskR
   return out;
 }
 
+/** Omits the node's own containers, which no action on the node affects. */
 export const tasksOn = (cluster: Cluster, node: string): TaskRow[] =>
-  cluster.cardsOn(node).value.filter((card) => card.shape !== 'gone' && !hasEnded(card.task)).map((card) => card.task);
+  cluster.cardsOn(node).value.filter((card) => card.shape !== 'gone' && !hasEnded(card.task) && cluster.service(card.task.service)?.mode !== 'container').map((card) => card.task);
 
 export const constraintsOf = (spec: ServiceSpec | undefined): readonly string[] => spec?.TaskTemplate.Placement?.Constraints ?? [];
 

@@ -1,5 +1,6 @@
 // The confirmation dialog for an action. It overlays the sidebar, so the content behind it does not move.
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { ApiError } from '../api/client';
 import { draftOf, rebaseDraft } from '../form/draft';
 import { FieldErrors } from '../form/fields';
 import { Form } from '../form/form';
@@ -53,7 +54,10 @@ function useLoadedSpecs(action: Action, isSending: { current: boolean }, reportE
     if (service && service.mode !== 'container') void getService(cluster.engine, action.target).then((item) => store({ service: item })).catch(fail);
     else if (action.kind === 'drain' || action.kind === 'labels') {
       const specs = (all: Service[]) => new Map<string, ServiceSpec>(all.map((item) => [item.ID, item.Spec]));
-      void cluster.engine.get<Service[]>('/services').then((all) => store({ specs: specs(all) })).catch(fail);
+      // An older daemon has no cluster volumes.
+      const volumes = cluster.engine.get<{ Name: string }[]>('/panal/cluster-volumes').catch((error: unknown) => (error instanceof ApiError && error.status === 404 ? [] : Promise.reject(error)));
+      void Promise.all([cluster.engine.get<Service[]>('/services'), volumes])
+        .then(([all, found]) => store({ specs: specs(all), clusterVolumes: new Set(found.map(({ Name }) => Name)) })).catch(fail);
     }
     return () => { isCurrent = false; };
   }, [action.target, action.kind, service?.index]);
@@ -114,6 +118,7 @@ export function ActionDialog({ action }: { action: Action }) {
       <div class="foot">
         {preview.effects.length > 0 && <p>{preview.effects.join(' ')}</p>}
         {preview.warnings.map((warning) => <p key={warning} class="bad">{warning}</p>)}
+        {preview.advice && <div><p>{preview.advice.text}</p>{preview.advice.commands.map((line) => <Command key={line} line={line} />)}</div>}
         {affected.size > 0 && <p class="muted small">{msg('marked', { n: affected.size })}</p>}
         <div>
           <span class="muted small">{msg('same')}</span>

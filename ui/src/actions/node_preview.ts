@@ -8,6 +8,7 @@ import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { satisfiesConstraint } from './constraints';
 import { type LoadedSpecs, type Action, constraintsOf, unblockedByLabels, tasksOn, desiredTasks } from './action';
+import { localVolumesOf } from './local_volumes';
 import type { ActionPreview } from './preview';
 
 const msg = defineMessages({
@@ -17,6 +18,9 @@ const msg = defineMessages({
   drainGlobal: ['{service} is a global service, so its task on this node will stop.', '{service} es un servicio global, así que su tarea en este nodo se detendrá.'],
   drainOnly: ['{service} runs only on this node and will be unavailable until it has moved.', '{service} solo se ejecuta en este nodo y no estará disponible hasta que se haya movido.'],
   drainStuck: ['{service} will become unavailable: no other node satisfies {what}.', '{service} dejará de estar disponible: ningún otro nodo cumple {what}.'],
+  dataStays: ['The data of {service} in the local volume {volume} stays on {name}. A task on another node does not get it.', 'Los datos de {service} en el volumen local {volume} se quedan en {name}. Una tarea en otro nodo no los recibe.'],
+  adopt: ['To move the data too, first convert it to a cluster volume, which restarts its services, and wait for a replica:', 'Para mover también los datos, conviértelos antes en un volumen del clúster, lo que reinicia sus servicios, y espera a que haya una réplica:'],
+  unchecked: ['Their volumes have not been checked yet.', 'Todavía no se han comprobado sus volúmenes.'],
   doDrain: ['Drain', 'Drenar'],
   activate: ['Activate {name}', 'Activar {name}'],
   activateWhat: ['New tasks can be scheduled on this node. Running tasks are not moved to it.', 'Se podrán asignar tareas nuevas a este nodo. Las que ya están en ejecución no se mueven.'],
@@ -51,19 +55,26 @@ const msg = defineMessages({
   doLabels: ['Save labels', 'Guardar etiquetas'],
 });
 
-/** Warns about services that become unavailable when the affected tasks leave the node. */
-function outageWarnings(cluster: Cluster, node: string, affected: readonly TaskRow[], loaded: LoadedSpecs | undefined): string[] {
-  const others = cluster.nodes.value.filter((item) => item.id !== node && isResponding(item) && (item.availability ?? 'active') === 'active');
-  return [...new Set(affected.map((task) => task.service))].flatMap((id) => {
+/** Warns about the services that become unavailable and the data that stays behind when the affected tasks leave the node. */
+function moveWarnings(cluster: Cluster, node: NodeRow, affected: readonly TaskRow[], loaded: LoadedSpecs | undefined): Pick<ActionPreview, 'warnings' | 'advice'> {
+  const others = cluster.nodes.value.filter((item) => item.id !== node.id && isResponding(item) && (item.availability ?? 'active') === 'active');
+  const commands = new Set<string>();
+  const warnings = [...new Set(affected.map((task) => task.service))].flatMap((id) => {
     const service = cluster.service(id);
     if (!service) return [];
     if (service.mode === 'global') return [msg('drainGlobal', { service: service.name })];
-    const elsewhere = desiredTasks(cluster, id).some((task) => task.node !== node && task.state === 'running');
-    if (elsewhere) return [];
-    const constraints = constraintsOf(loaded?.specs?.get(id));
+    const spec = loaded?.specs?.get(id);
+    const volumes = localVolumesOf(spec, loaded?.clusterVolumes);
+    // A cluster volume is mounted on one node at a time, and the command cannot take a template.
+    for (const volume of volumes) if (service.wanted === 1 && !volume.includes('{{')) commands.add(`panal volume adopt --node ${shellQuote(node.name)} ${shellQuote(volume)}`);
+    const left = volumes.map((volume) => msg('dataStays', { service: service.name, volume, name: node.name }));
+    if (desiredTasks(cluster, id).some((task) => task.node !== node.id && task.state === 'running')) return left;
+    const constraints = constraintsOf(spec);
     const isStuck = !others.some((item) => constraints.every((constraint) => satisfiesConstraint(constraint, item)));
-    return [msg(isStuck ? 'drainStuck' : 'drainOnly', { service: service.name, what: constraints.join(', ') })];
+    if (isStuck) return [msg('drainStuck', { service: service.name, what: constraints.join(', ') }), ...left];
+    return left.length || !spec ? left : [msg('drainOnly', { service: service.name })];
   });
+  return { warnings, ...(commands.size > 0 && { advice: { text: msg('adopt'), commands: [...commands] } }) };
 }
 
 /** Describes the fault tolerance of a swarm with this many managers. */
@@ -78,7 +89,7 @@ function previewRoleChange(cluster: Cluster, node: NodeRow, isPromotion: boolean
   const managers = cluster.nodes.value.filter((item) => item.role === 'manager');
   const count = managers.length + (isPromotion ? 1 : -1);
   const effects = [msg(isPromotion ? 'promoteWhat' : 'demoteWhat'), describeQuorum(count), ...(count > 2 && count % 2 === 0 ? [msg('even')] : [])];
-  if (isPromotion) return { title: msg('promote', { name }), effects, warnings: [], command: `docker node promote ${shellQuote(name)}`, submitLabel: msg('doPromote'), isReady: true };
+  if (isPromotion) return { title: msg('promote', { name }), effects, warnings: [], command: `panal node promote ${shellQuote(name)}`, submitLabel: msg('doPromote'), isReady: true };
   const others = managers.filter((item) => item.id !== node.id && isResponding(item)).length;
   const warnings = [
     ...(others < Math.floor(count / 2) + 1 ? [msg('demoteFew')] : []),
@@ -86,13 +97,14 @@ function previewRoleChange(cluster: Cluster, node: NodeRow, isPromotion: boolean
   ];
   return {
     title: msg('demote', { name }), effects: [...effects, ...(node.leader ? [msg('demoteLeader')] : [])], warnings,
-    command: `docker node demote ${shellQuote(name)}`, submitLabel: msg('doDemote'), isReady: true,
+    command: `panal node demote ${shellQuote(name)}`, submitLabel: msg('doDemote'), isReady: true,
   };
 }
 
 const noLabels: Pairs = { text: '', multiline: [] };
 
-function previewLabels(cluster: Cluster, { name, id }: NodeRow, action: Action, affected: readonly TaskRow[]): ActionPreview {
+function previewLabels(cluster: Cluster, node: NodeRow, action: Action, affected: readonly TaskRow[]): ActionPreview {
+  const { name } = node;
   const { labels = noLabels, labelsBefore = noLabels, loaded } = action;
   const isInvalid = validatePairs(labels, 'labels').length > 0;
   const flags = pairFlags(labels, labelsBefore, 'label', false).map(formatFlag);
@@ -100,19 +112,20 @@ function previewLabels(cluster: Cluster, { name, id }: NodeRow, action: Action, 
   const unblocked = unblockedByLabels(cluster, action).map((service) => msg('labelsPlace', { service: cluster.service(service)?.name }));
   return {
     title: msg('labels', { name }), effects: isInvalid ? [] : flags.length ? [moves, ...unblocked] : [msg('labelsSame')],
-    warnings: outageWarnings(cluster, id, affected, loaded),
-    command: ['docker node update', ...flags, shellQuote(name)].join(' '), submitLabel: msg('doLabels'), isReady: flags.length > 0 && !isInvalid,
+    ...moveWarnings(cluster, node, affected, loaded),
+    command: ['panal node update', ...flags, shellQuote(name)].join(' '), submitLabel: msg('doLabels'), isReady: flags.length > 0 && !isInvalid,
   };
 }
 
 export function previewNodeAction(cluster: Cluster, node: NodeRow, action: Action, affected: readonly TaskRow[]): ActionPreview {
   const { name } = node;
-  const update = 'docker node update --availability';
+  const update = 'panal node update --availability';
   switch (action.kind) {
     case 'drain': {
       const moving = affected.filter((task) => cluster.service(task.service)?.mode !== 'global').length;
+      const effects = moving ? [msg('drainWhat', { n: moving, name }), ...(action.loaded ? [] : [msg('unchecked')])] : [msg('drainNone')];
       return {
-        title: msg('drain', { name }), effects: [moving ? msg('drainWhat', { n: moving, name }) : msg('drainNone')], warnings: outageWarnings(cluster, node.id, affected, action.loaded),
+        title: msg('drain', { name }), effects, ...moveWarnings(cluster, node, affected, action.loaded),
         command: `${update} drain ${shellQuote(name)}`, submitLabel: msg('doDrain'), isReady: true,
       };
     }
@@ -127,6 +140,6 @@ export function previewNodeAction(cluster: Cluster, node: NodeRow, action: Actio
     case 'labels':
       return previewLabels(cluster, node, action, affected);
     default:
-      return { title: msg('forget', { name }), effects: [msg('forgetWhat')], warnings: [], command: `docker node rm --force ${shellQuote(name)}`, submitLabel: msg('doForget'), isReady: true, isDestructive: true };
+      return { title: msg('forget', { name }), effects: [msg('forgetWhat')], warnings: [], command: `panal node rm --force ${shellQuote(name)}`, submitLabel: msg('doForget'), isReady: true, isDestructive: true };
   }
 }

@@ -43,7 +43,7 @@ const msg = defineMessages({
   rollbackHalf: ['The update will stop. {n} task will roll back to {tag}; the others are unchanged.|The update will stop. {n} tasks will roll back to {tag}; the others are unchanged.', 'La actualización se detendrá. {n} tarea volverá a {tag}; las demás no cambian.|La actualización se detendrá. {n} tareas volverán a {tag}; las demás no cambian.'],
   alsoReplicas: ['The number of replicas also changes from {a} back to {b}.', 'El número de réplicas también vuelve de {a} a {b}.'],
   doUpdate: ['Update to {tag}', 'Actualizar a {tag}'],
-  doRollback: ['Roll back to {tag}', 'Revertir a {tag}'],
+  doRollback: ['Roll back to tag {tag}', 'Revertir a la etiqueta {tag}'],
   doRollbackSame: ['Roll back to the previous version', 'Revertir a la versión anterior'],
   doRestart: ['Restart', 'Reiniciar'],
 
@@ -66,6 +66,8 @@ export interface ActionPreview {
   effects: string[];
   /** Consequences that need attention, such as an outage. */
   warnings: string[];
+  /** Commands that avoid a consequence, and what they do. */
+  advice?: { text: string; commands: string[] };
   command: string;
   submitLabel: string;
   /** Whether the action is valid and would change something. */
@@ -103,14 +105,14 @@ function previewScale(service: ServiceRow, action: Action): ActionPreview {
   if (change && isJob(service.mode)) effects = msg('job');
   return {
     title: msg('scale', { name }), effects: [effects], warnings: change < 0 && !to && !isJob(service.mode) ? [msg('silent', { name })] : [],
-    command: `docker service scale ${shellQuote(`${name}=${to}`)}`, submitLabel: msg('doScale', { n: to }), isReady: change !== 0,
+    command: `panal service scale ${shellQuote(`${name}=${to}`)}`, submitLabel: msg('doScale', { n: to }), isReady: change !== 0,
   };
 }
 
 function previewUpdate(service: ServiceRow, action: Action, tasks: number, loaded: LoadedSpecs): ActionPreview {
   const { name } = service;
   const { image = '' } = action;
-  const args = ['docker service update', ...(loginFor(action) ? [loginFlag] : []), '--image', image ? shellQuote(image) : '\u2026', shellQuote(name)];
+  const args = ['panal service update', ...(loginFor(action) ? [loginFlag] : []), '--image', image ? shellQuote(image) : '\u2026', shellQuote(name)];
   return {
     title: msg('update', { name }), effects: describeReplacement(service, tasks, tagOf(service.image), loaded.service?.Spec), warnings: [],
     command: args.join(' '), submitLabel: msg('doUpdate', { tag: tagOf(image) || '\u2026' }),
@@ -128,7 +130,7 @@ function previewRollback(service: ServiceRow, affected: readonly TaskRow[], task
   const before = spec?.PreviousSpec?.Mode.Replicated?.Replicas;
   if (before !== undefined && before !== service.wanted) effects.push(msg('alsoReplicas', { a: service.wanted ?? 0, b: before }));
   return {
-    title: msg('rollback', { name }), effects, warnings: [], command: `docker service rollback ${shellQuote(name)}`,
+    title: msg('rollback', { name }), effects, warnings: [], command: `panal service rollback ${shellQuote(name)}`,
     submitLabel: isSame ? msg('doRollbackSame') : msg('doRollback', { tag }), isReady: true,
   };
 }
@@ -142,11 +144,11 @@ function previewServiceAction(cluster: Cluster, service: ServiceRow, action: Act
   if (action.kind === 'rollback') return previewRollback(service, affected, tasks, loaded);
   if (action.kind === 'restart') {
     const effects = describeReplacement(service, tasks, tagOf(service.image), loaded.service?.Spec);
-    return { title: msg('restart', { name }), effects, warnings: [], command: `docker service update --force ${shellQuote(name)}`, submitLabel: msg('doRestart'), isReady: true };
+    return { title: msg('restart', { name }), effects, warnings: [], command: `panal service update --force ${shellQuote(name)}`, submitLabel: msg('doRestart'), isReady: true };
   }
   return {
     title: msg('remove', { name }), effects: [msg('removeWhat', { n: tasks })], warnings: service.running ? [msg('silent', { name })] : [],
-    command: `docker service rm ${shellQuote(name)}`, submitLabel: msg('doRemove'), isReady: true, isDestructive: true,
+    command: `panal service rm ${shellQuote(name)}`, submitLabel: msg('doRemove'), isReady: true, isDestructive: true,
   };
 }
 
@@ -154,7 +156,7 @@ function previewContainerAction(service: ServiceRow, kind: ContainerActionKind, 
   const { name, stack, running = 0 } = service;
   const n = containers;
   const verb = { start: 'start', stop: 'stop', again: 'restart', discard: stack ? 'rm --force --stop' : 'rm --force' }[kind];
-  const command = stack ? `docker compose --project-name ${shellQuote(stack)} ${verb} ${shellQuote(name)}` : `docker ${verb} ${shellQuote(name)}`;
+  const command = stack ? `panal compose --project-name ${shellQuote(stack)} ${verb} ${shellQuote(name)}` : `panal ${verb} ${shellQuote(name)}`;
   const common = { warnings: [] as string[], command, isReady: n > 0 };
   const outage = running ? [msg('silent', { name })] : [];
   switch (kind) {
@@ -176,7 +178,7 @@ function previewCreate(cluster: Cluster, action: Action): ActionPreview {
   const effects = [describeMode(action) || msg('scaleFirst', { n: replicas })];
   if (published) effects.push(msg('createPort', { port: String(published.published) }));
   const isInvalid = port.trim() !== '' && !published;
-  const args = ['docker service create --name', shellQuote(name || '\u2026'), ...flagsOfMode(action)];
+  const args = ['panal service create --name', shellQuote(name || '\u2026'), ...flagsOfMode(action)];
   if (published) args.push(`--publish ${published.published}:${published.target}`);
   if (loginFor(action)) args.push(loginFlag);
   return {

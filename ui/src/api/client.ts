@@ -41,8 +41,8 @@ export class ApiClient {
   /** `base` is the path prefix, such as '/engine' or '/lab/engine'. */
   constructor(readonly base: string) {}
 
-  get<T>(path: string): Promise<T> {
-    return this.call<T>('GET', path);
+  get<T>(path: string, signal?: AbortSignal): Promise<T> {
+    return this.call<T>('GET', path, undefined, '', signal);
   }
 
   /** If `loginFor` names an image, `panal ui` adds the user's credentials for its registry. */
@@ -77,8 +77,8 @@ export class ApiClient {
     return response;
   }
 
-  private async call<T>(method: string, path: string, body?: unknown, loginFor = ''): Promise<T> {
-    const text = await (await this.request(method, path, body, loginFor)).text();
+  private async call<T>(method: string, path: string, body?: unknown, loginFor = '', signal?: AbortSignal): Promise<T> {
+    const text = await (await this.request(method, path, body, loginFor, signal)).text();
     return (text ? JSON.parse(text) : undefined) as T;
   }
 

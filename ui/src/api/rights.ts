@@ -20,6 +20,10 @@ export class Rights {
     this.user.value = await engine.get<User>('/panal/whoami').catch((): User => this.user.peek() ?? { Role: 'admin' });
   }
 
+  get isLoaded(): boolean {
+    return isViewer || this.user.value !== null;
+  }
+
   has(right: Right): boolean {
     const user = this.user.value;
     if (!user) return false;

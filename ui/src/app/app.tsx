@@ -79,6 +79,7 @@ function SignedInApp() {
   const view = useMemo(() => new ViewState(new Cluster(new ApiClient('/engine')), selection), []);
   const main = useRef<HTMLElement>(null);
   useEffect(() => () => view.cluster.stop(), [view]);
+  useEffect(() => view.cluster.watchStatus(), [view]);
   useEffect(() => installShortcuts(view), [view]);
   const { info: about } = view.cluster;
   const views = { cluster: ClusterView, stacks: StacksView, stock: ResourcesView, playground: LabView };

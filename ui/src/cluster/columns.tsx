@@ -9,6 +9,7 @@ import { type ViewState, useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
 import { formatNumber, defineMessages } from '../text/messages';
 import { animateCardMoves } from './card_animation';
+import { UsageLine } from './host_usage';
 import { navigateWithArrows } from './arrow_navigation';
 import { scaleBytes, describeCard, noteOf, roleBadge, describeRole, downLabel } from './format';
 
@@ -38,7 +39,7 @@ function CardButton({ card, isStandalone = false }: { card: Card; isStandalone?:
   const classes = ['card', `is-${shape}`, `h${cluster.hue(task.service)}`];
   if (!view.isHighlighted(card)) classes.push('dimmed');
   if (view.affected.value.has(task.id)) classes.push('affected');
-  const name = cluster.shortNames.value.get(task.service) ?? '';
+  const name = cluster.shortNames.value.get(task.service) ?? cluster.service(task.service)?.name ?? '';
   return (
     <button
       type="button" class={classes.join(' ')} data-key={`card-${task.id}`} data-slot={`${task.service}/${task.slot ?? ''}`}
@@ -84,6 +85,7 @@ function Column({ node }: { node: NodeRow }) {
       <button type="button" class="head" data-key={`node-${node.id}`} onClick={(event) => view.open({ kind: 'node', id: node.id }, event)}>
         <b class="cut" title={node.name}>{node.name}</b>
         <span class="under small"><NodeStatus node={node} /><Memory node={node} /></span>
+        <UsageLine node={node.id} />
       </button>
       <ul>{cards.map((card) => <li key={card.task.id}><CardButton card={card} /></li>)}</ul>
     </>
@@ -102,6 +104,7 @@ function Tile({ node }: { node: NodeRow }) {
     <button type="button" class="tile" data-key={`node-${node.id}`} aria-label={label} onClick={(event) => view.open({ kind: 'node', id: node.id }, event)}>
       <span class="head"><b class="cut">{node.name}</b><span class="small"><NodeStatus node={node} isBrief={!narrow.value} /></span></span>
       <Honeycomb cells={cells} perRow={narrow.value ? perRowNarrow : perRow} />
+      {narrow.value && <UsageLine node={node.id} />}
     </button>
   );
 }

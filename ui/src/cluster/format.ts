@@ -4,6 +4,7 @@ import { now, formatAge } from '../state/clock';
 import type { Cluster } from '../state/cluster';
 import { tagOf } from '../state/events';
 import { type NodeRow, type ServiceRow, type TaskRow, isContainer } from '../state/rows';
+import { type Verdict, type WorkloadState, isUnknown } from '../state/verdict';
 import { defineMessages } from '../text/messages';
 
 const msg = defineMessages({
@@ -16,6 +17,13 @@ const msg = defineMessages({
   lost: ['unknown', 'desconocido'],
   done: ['complete', 'completada'],
   stopped: ['stopped', 'detenido'],
+
+  working: ['working', 'funciona'],
+  starting: ['starting', 'iniciando'],
+  waiting: ['waiting', 'en espera'],
+  failing: ['failing', 'falla'],
+  'crash-loop': ['crash loop', 'en bucle'],
+  'port-closed': ['port closed', 'puerto cerrado'],
 
   prepShort: ['pulling', 'descarga'],
   memory: ['memory', 'memoria'],
@@ -41,6 +49,18 @@ const msg = defineMessages({
 });
 
 export const shapeLabel = (shape: Shape): string => msg(shape);
+export const stateLabel = (state: WorkloadState): string => msg(isUnknown(state) ? 'lost' : (state as Exclude<WorkloadState, 'unknown'>));
+
+export const asSentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1).replace(/(\w)$/, '$1.');
+
+/** Returns text such as "Failing: nothing listens on port 80." */
+export const describeVerdict = ({ State, Message }: Verdict): string => asSentence(Message ? `${stateLabel(State)}: ${Message}` : stateLabel(State));
+
+function verdictShort({ State, Reason, ExitCode }: Verdict): string {
+  if (Reason === 'crash-loop' || Reason === 'port-closed') return msg(Reason);
+  if (Reason === 'unhealthy') return msg('ill');
+  return Reason === 'exited' && ExitCode ? msg('exit', { n: String(ExitCode) }) : stateLabel(State);
+}
 
 /** 128 plus the number of SIGKILL. */
 const sigkillExitCode = 137;
@@ -81,6 +101,7 @@ export interface Note {
 export function noteOf(cluster: Cluster, card: Card): Note {
   const { task, shape } = card;
   const plain = (text: string): Note => ({ text, tone: '' });
+  if (card.verdict) return plain(verdictShort(card.verdict));
   if (shape === 'fail') {
     const reason = failureShort(task);
     return plain((card.failures ?? 1) > 1 ? `${reason} \u00d7${card.failures}` : reason);
@@ -99,6 +120,7 @@ export function noteOf(cluster: Cluster, card: Card): Note {
 /** Describes a card for its tooltip and for screen readers. */
 export function describeCard(cluster: Cluster, card: Card): string {
   const { task, shape } = card;
+  if (card.verdict) return `${cluster.taskName(task)}: ${card.verdict.Message || stateLabel(card.verdict.State)}`;
   let state = msg(shape);
   if (shape === 'gone') state = msg('movedTo', { node: cluster.nodeName(card.to) });
   if (shape === 'fail') {

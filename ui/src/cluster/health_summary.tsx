@@ -7,16 +7,29 @@ import { Age } from '../components/age';
 import { Icon } from '../components/icon';
 import type { Shape } from '../state/cards';
 import type { Cluster } from '../state/cluster';
+import { isUnknown, needsAttention } from '../state/verdict';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { describeEvent, keyOf, shapeOf } from './recent_events';
 import { type Notice, noticesOf } from './notices';
 import { assignPositions } from './stable_positions';
+import { verdictsOf } from './verdicts';
 
 const msg = defineMessages({
   well: ['Healthy', 'Todo en orden'],
   look: ['{n} problem|{n} problems', '{n} problema|{n} problemas'],
   down: ['{n} service is down|{n} services are down', '{n} servicio caído|{n} servicios caídos'],
+  containersDown: ['{n} container is down|{n} containers are down', '{n} contenedor caído|{n} contenedores caídos'],
+  workloadsDown: ['{n} workloads are down', '{n} cargas de trabajo caídas'],
+  sitesDown: ['{n} site is down|{n} sites are down', '{n} sitio caído|{n} sitios caídos'],
+  attention: ['Select a problem to see its cause.', 'Elige un problema para ver su causa.'],
+  checking: ['Checking the status', 'Comprobando el estado'],
+  outdated: ['Status unknown', 'Estado desconocido'],
+  outdatedWhy: ['The daemon has not reported its status. Retrying.', 'El daemon no ha informado de su estado. Reintentando.'],
+  partly: ['Status incomplete', 'Estado incompleto'],
+  partlyWhy: ['Unknown: {services}', 'Se desconoce: {services}'],
+  starting: ['Starting', 'Iniciando'],
+  startingWhy: ['Not ready yet: {services}', 'Todavía sin iniciar: {services}'],
   allAnswer: ['All services are available', 'Todos los servicios disponibles'],
   noServices: ['No services yet', 'Todavía no hay servicios'],
   silent: ['Unavailable: {services}', 'No disponibles: {services}'],
@@ -28,9 +41,9 @@ const msg = defineMessages({
   managers: ['{m} managers; {k} can fail safely.', '{m} managers; fallos tolerados: {k}.'],
   oneManager: ['One manager, so no failover.', 'Un solo manager, sin redundancia.'],
   tasks: ['{a} of {b} tasks running', '{a} de {b} tareas activas'],
-  services: ['{n} service, fully deployed.|{n} services, all fully deployed.', '{n} servicio, desplegado.|{n} servicios, todos desplegados.'],
+  services: ['{n} service.|{n} services.', '{n} servicio.|{n} servicios.'],
   alone: ['This node is not in a swarm', 'Este nodo no está en un swarm'],
-  aloneWhy: ['Create one with docker swarm init.', 'Crea uno con docker swarm init.'],
+  aloneWhy: ['Create one with panal swarm init.', 'Crea uno con panal swarm init.'],
   worker: ["Showing only this worker's tasks", 'Solo las tareas de este worker'],
   workerWhy: ['To see the whole swarm, connect to a manager: {managers}.', 'Para ver todo el swarm, conéctate a un manager: {managers}.'],
   ago: ['{t} ago', 'hace {t}'],
@@ -41,6 +54,10 @@ const msg = defineMessages({
   last: ['Last change {t} ago', 'Último cambio hace {t}'],
 });
 
+export function NoticeDetail({ notice }: { notice: Notice }) {
+  return notice.since ? <Age since={notice.since} format={notice.detail} /> : <>{notice.detail('')}</>;
+}
+
 export function NoticeButton({ notice }: { notice: Notice }) {
   const view = useViewState();
   const isInfo = notice.level === 'info';
@@ -49,7 +66,7 @@ export function NoticeButton({ notice }: { notice: Notice }) {
     <button type="button" class={`notice ${isInfo ? 'info' : ''}`} data-key={`notice-${notice.key}`} onClick={(event) => view.open(notice.selection, event)}>
       <Icon of={notice.shape} tone={tone} />
       <span class="title cut" title={notice.title}>{notice.title}</span>
-      <span class="why">{notice.since ? <Age since={notice.since} format={notice.detail} /> : notice.detail('')}</span>
+      <span class="why"><NoticeDetail notice={notice} /></span>
     </button>
   );
 }
@@ -68,7 +85,7 @@ function Facts({ cluster, capacity }: { cluster: Cluster; capacity: number }) {
   void cluster.cardsVersion.value;
   const nodes = cluster.nodes.value;
   const managers = nodes.filter((node) => node.role === 'manager').length;
-  const cards = [...cluster.allCards()].filter((card) => card.shape !== 'gone' && card.shape !== 'fail' && card.shape !== 'done');
+  const cards = [...cluster.allCards()].filter((card) => card.shape !== 'gone' && card.shape !== 'fail' && card.shape !== 'done' && cluster.service(card.task.service)?.node === undefined);
   const [last] = cluster.events.value;
   const backup = cluster.backup.value;
   const mayFail = Math.floor((managers - 1) / 2);
@@ -95,14 +112,45 @@ function LatestEvents({ cluster, max }: { cluster: Cluster; max: number }) {
   return <>{latest.map((item) => <Fact key={keyOf(item)} shape={shapeOf[item.kind]} title={describeEvent(cluster, item)} detail={<Age since={item.time} format={(t) => msg('ago', { t })} />} />)}</>;
 }
 
+const maxNames = 10;
+const listNames = (names: readonly string[]) => ({ services: names.slice(0, maxNames).join(', ') + (names.length > maxNames ? ', \u2026' : '') });
+
+/** "Healthy" is what remains when the status is current and nothing in it is wrong, unknown or still starting. */
+function headlineOf(cluster: Cluster, notices: readonly Notice[]): { title: string; subtitle: string; isBad?: boolean } {
+  if (!cluster.feed.live.value) return { title: msg('cutOff'), subtitle: msg('cutOffWhy'), isBad: true };
+  const freshness = cluster.status.freshness.value;
+  if (freshness === 'outdated') return { title: msg('outdated'), subtitle: msg('outdatedWhy'), isBad: true };
+  if (freshness === 'checking') return { title: msg('checking'), subtitle: '' };
+
+  const down = notices.flatMap(({ level, verdict }) => (level === 'down' && verdict ? [verdict] : []));
+  if (down.length) {
+    const containers = down.filter(({ Type }) => Type === 'container').length;
+    const title = msg(!containers ? 'down' : containers === down.length ? 'containersDown' : 'workloadsDown', { n: down.length });
+    return { title, subtitle: msg('silent', listNames(down.map(({ Name }) => Name))), isBad: true };
+  }
+  const problems = notices.filter(({ level }) => level === 'bad').length;
+  if (problems) return { title: msg('look', { n: problems }), subtitle: msg('attention') };
+  const report = cluster.status.report.value;
+  const sites = report?.Sites.filter(({ State }) => needsAttention(State)).map(({ Route }) => Route) ?? [];
+  if (sites.length) return { title: msg('sitesDown', { n: sites.length }), subtitle: msg('silent', listNames(sites)), isBad: true };
+  // The status can have a problem a few seconds before the feed does.
+  if (report?.Problems.length && cluster.problems.value.every(({ hint }) => hint)) return { title: msg('checking'), subtitle: '' };
+
+  const verdicts = verdictsOf(cluster);
+  const unknown = verdicts.filter(({ State }) => isUnknown(State)).map(({ Name }) => Name);
+  if (unknown.length) return { title: msg('partly'), subtitle: msg('partlyWhy', listNames(unknown)) };
+  const starting = verdicts.filter(({ State }) => State === 'starting').map(({ Name }) => Name);
+  if (starting.length) return { title: msg('starting'), subtitle: msg('startingWhy', listNames(starting)) };
+  const swarm = cluster.info.value?.swarm;
+  return { title: msg('well'), subtitle: msg(swarm === 'none' ? 'alone' : swarm === 'worker' ? 'worker' : verdicts.length ? 'allAnswer' : 'noServices') };
+}
+
 export function HealthSummary() {
   const view = useViewState();
   const { cluster } = view;
   const notices = useComputed(() => noticesOf(cluster)).value;
-  const down = notices.filter((notice) => notice.level === 'down');
-  const bad = notices.filter((notice) => notice.level === 'bad');
-  const isDisconnected = !cluster.feed.live.value;
-  const count = bad.length + down.length;
+  const { title, subtitle, isBad } = headlineOf(cluster, notices);
+  const count = notices.filter((notice) => notice.level !== 'info').length;
   // Show the number of problems in the browser tab.
   useEffect(() => {
     document.title = count ? `(${count}) Panal` : 'Panal';
@@ -114,23 +162,10 @@ export function HealthSummary() {
   const positions = useRef<(string | null)[]>([]);
   positions.current = assignPositions(positions.current.slice(0, max), shown.map((notice) => notice.key));
 
-  let title = msg('well');
-  let subtitle = msg(cluster.services.value.length ? 'allAnswer' : 'noServices');
-  const kind = cluster.info.value?.swarm;
-  if (kind === 'none' || kind === 'worker') subtitle = msg(kind === 'none' ? 'alone' : 'worker');
-  if (bad.length) title = msg('look', { n: bad.length });
-  if (down.length) {
-    title = msg('down', { n: down.length });
-    subtitle = msg('silent', { services: down.map((notice) => cluster.service(notice.selection.kind === 'service' ? notice.selection.id : '')?.name).join(', ') });
-  }
-  if (isDisconnected) {
-    title = msg('cutOff');
-    subtitle = msg('cutOffWhy');
-  }
   return (
     <section class="health-summary">
       <div class="headline" role="status">
-        <h1 class={down.length || isDisconnected ? 'bad' : ''}>{title}</h1>
+        <h1 class={isBad ? 'bad' : ''}>{title}</h1>
         <p class="muted" title={subtitle}>{subtitle}</p>
       </div>
       <div class="notices">

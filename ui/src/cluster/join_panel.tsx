@@ -4,6 +4,8 @@ import { defineMessages } from '../text/messages';
 
 const msg = defineMessages({
   title: ['Add a node', 'Agregar un nodo'],
+  ssh: ['Run this on a manager. It installs Panal on the machine over SSH and joins it:', 'Ejecuta esto en un manager. Instala Panal en la máquina por SSH y la une al swarm:'],
+  byHand: ['Without SSH', 'Sin SSH'],
   what: ['Run this on a manager to print the join command:', 'Ejecuta esto en un manager para obtener el comando de unión:'],
   then: ['Run the printed command on the new machine, with Panal already running. The node then appears here.', 'Ejecuta ese comando en la máquina nueva, con Panal ya en marcha. El nodo aparecerá aquí.'],
   manager: ['To add a manager', 'Para agregar un manager'],
@@ -15,13 +17,19 @@ export function JoinPanel() {
     <div class="detail">
       <h2 tabIndex={-1}><span>{msg('title')}</span></h2>
       <section>
+        <p>{msg('ssh')}</p>
+        <Command line="panal node add USER@HOST" />
+      </section>
+      <section>
+        <h3>{msg('byHand')}</h3>
         <p>{msg('what')}</p>
-        <Command line="docker swarm join-token worker" />
+        <Command line="panal swarm join-token worker" />
         <p>{msg('then')}</p>
       </section>
       <section>
         <h3>{msg('manager')}</h3>
-        <Command line="docker swarm join-token manager" />
+        <Command line="panal node add --role manager USER@HOST" />
+        <Command line="panal swarm join-token manager" />
         <p class="muted">{msg('odd')}</p>
       </section>
     </div>

@@ -42,7 +42,7 @@ export function NetworkPanel({ network }: { network: NetworkRow }) {
       {!isViewer && (
         <section>
           <h3>{msg('more')}</h3>
-          <Command line={`docker network inspect ${shellQuote(network.name)}`} />
+          <Command line={`panal network inspect ${shellQuote(network.name)}`} />
         </section>
       )}
     </div>

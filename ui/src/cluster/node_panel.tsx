@@ -11,6 +11,7 @@ import type { NodeRow } from '../state/rows';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { describeRole, downLabel } from './format';
+import { UsageSection } from './host_usage';
 import { NodePaths } from './node_paths';
 
 const msg = defineMessages({
@@ -48,19 +49,20 @@ export function NodePanel({ node }: { node: NodeRow }) {
           {isUp ? describeRole(node) : <Age since={node.since ?? 0} format={(t) => msg('silent', { silent: downLabel(), t })} />}
         </p>
         <dl class="stats two">{facts.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+        {isUp && <UsageSection node={node.id} />}
         {!isUp && (
           <section class="reason">
             <p>{msg('silentWhat')}</p>
             {node.message && <p class="muted">{node.message}</p>}
             {!isViewer && <h3>{msg('ifGone')}</h3>}
-            {!isViewer && <Command line={`${node.role === 'manager' ? `docker node demote ${shellQuote(node.name)} && ` : ''}docker node rm --force ${shellQuote(node.name)}`} />}
+            {!isViewer && <Command line={`${node.role === 'manager' ? `panal node demote ${shellQuote(node.name)} && ` : ''}panal node rm --force ${shellQuote(node.name)}`} />}
           </section>
         )}
         <section>
           <h3>{msg('tasks')} <span class="muted">{running}</span></h3>
           {cards.length ? <Tasks cards={cards} stats={stats} isNodeView /> : <p class="muted">{msg('none')}</p>}
         </section>
-        {isUp && running > 0 && cluster.info.value?.swarm === 'manager' && <Stats stats={stats} isPublished={false} />}
+        {isUp && running > 0 && cluster.info.value?.swarm === 'manager' && cluster.status.freshness.value === 'unsupported' && <Stats stats={stats} isPublished={false} />}
         {isUp && <NodePaths node={node} />}
         {labels.length > 0 && (
           <section>

@@ -1,16 +1,17 @@
-// Lists the notices about the cluster, most severe first. Live notices follow the nodes and tasks as they change, and the
-// daemon's list of problems adds all others.
+// Lists the notices about the cluster, most severe first: the nodes, the updates, the verdicts on the workloads, and
+// then the rest of the daemon's list of problems.
 import type { Shape } from '../state/cards';
 import { type Card, isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
 import type { SelectedItem } from '../state/view_state';
-import { tagOf } from '../state/events';
-import { type NodeRow, type PathProblem, type ServiceRow, isJob } from '../state/rows';
+import { shortImage } from '../state/events';
+import { type NodeRow, type PathProblem, type ServiceRow } from '../state/rows';
+import { type Verdict, needsAttention } from '../state/verdict';
 import { defineMessages } from '../text/messages';
-import { describePendingReason } from './pending_reasons';
 import { describePathProblem } from './node_paths';
 import { problemNotices } from './problems';
-import { failureLong } from './format';
+import { asSentence, failureLong } from './format';
+import { cardsByService, serviceOf, verdictsOf } from './verdicts';
 
 const msg = defineMessages({
   nodeSilent: ['{node} is down', '{node} está caído'],
@@ -19,13 +20,12 @@ const msg = defineMessages({
   lastManager: ['Down for {t}. Another manager failure would lose the quorum.', 'Desde hace {t}. Si falla otro manager, se pierde el quórum.'],
   noPath: ['{node} has a network problem', '{node} tiene un problema de red'],
   plain: ['This swarm should use WireGuard', 'Este swarm debería usar WireGuard'],
-  noPlace: ['{task} is pending', '{task} está pendiente'],
-  noPlaceMany: ['{service}: {n} tasks pending', '{service}: {n} tareas pendientes'],
-  failing: ['{task} keeps failing', '{task} falla una y otra vez'],
+  waiting: ['{service} is waiting', '{service} está en espera'],
+  failing: ['{service} is failing', '{service} está fallando'],
+  onNode: ['{name} on {node}', '{name} en {node}'],
   failed: ['{task} failed', '{task} falló'],
   failedMany: ['{service}: {n} tasks failed', '{service}: fallaron {n} tareas'],
   healed: ['{t} ago: {why}. Running again.', 'Hace {t}: {why}. De nuevo en ejecución.'],
-  notHealed: ['{t} ago: {why}', 'Hace {t}: {why}'],
   paused: ['{service}: update paused', '{service}: actualización en pausa'],
   updating: ['{service} is updating to {tag}', '{service} se actualiza a {tag}'],
   updatingSame: ['{service} is updating', '{service} se actualiza'],
@@ -33,9 +33,8 @@ const msg = defineMessages({
   progress: ['{a} of {b} done, no failures.', '{a} de {b} listas, sin fallos.'],
   progressFailed: ['{a} of {b} done, {n} failed.', '{a} de {b} listas, {n} fallaron.'],
   starting: ['{service} is starting', '{service} se está iniciando'],
-  startingWhy: ['{a} of {b} tasks running.', '{a} de {b} tareas en ejecución.'],
+  count: ['{a} of {b} tasks working.', '{a} de {b} tareas funcionan.'],
   down: ['{service} is down', '{service} está caído'],
-  downWhy: ['None of its tasks are running.', 'Ninguna de sus tareas está en ejecución.'],
 });
 
 export interface Notice {
@@ -51,30 +50,8 @@ export interface Notice {
   selection: SelectedItem;
   /** It stands for an entry of the daemon's list of problems. */
   isListed?: boolean;
+  verdict?: Verdict;
 }
-
-interface TaskCounts {
-  running: number;
-  waiting: Card[];
-  failed: Card[];
-  /** Tasks that are preparing or starting. */
-  starting: number;
-  lost: number;
-}
-
-const countByService = (cluster: Cluster): Map<string, TaskCounts> => {
-  const out = new Map<string, TaskCounts>();
-  for (const card of cluster.allCards()) {
-    const counts = out.get(card.task.service) ?? { running: 0, waiting: [], failed: [], starting: 0, lost: 0 };
-    if (card.shape === 'run') counts.running += 1;
-    if (card.shape === 'wait') counts.waiting.push(card);
-    if (card.shape === 'fail') counts.failed.push(card);
-    if (card.shape === 'prep' || card.shape === 'start') counts.starting += 1;
-    if (card.shape === 'lost') counts.lost += 1;
-    out.set(card.task.service, counts);
-  }
-  return out;
-};
 
 function nodeNotice(cluster: Cluster, node: NodeRow, managersLeft: number, managers: number): Notice {
   const moved = cluster.cardsOn(node.id).value.filter((card) => card.shape === 'gone').length;
@@ -104,7 +81,7 @@ function pathNotices(cluster: Cluster): Notice[] {
 function updateNotice(service: ServiceRow): Omit<Notice, 'selection' | 'hue'> | null {
   const { update } = service;
   if (!update) return null;
-  const values = { service: service.name, tag: tagOf(service.image), a: update.done ?? 0, b: update.total ?? service.wanted ?? 0, n: update.failed ?? 0 };
+  const values = { service: service.name, tag: shortImage(service.image), a: update.done ?? 0, b: update.total ?? service.wanted ?? 0, n: update.failed ?? 0 };
   const key = `update ${service.id}`;
   const progress = () => msg(values.n ? 'progressFailed' : 'progress', values);
   if (update.state === 'paused' || update.state === 'rollback_paused') {
@@ -116,60 +93,55 @@ function updateNotice(service: ServiceRow): Omit<Notice, 'selection' | 'hue'> | 
   return { key, level: 'info', shape: 'start', title: msg(isSame ? 'updatingSame' : 'updating', values), detail: progress };
 }
 
-function serviceNotices(cluster: Cluster, service: ServiceRow, counts: TaskCounts | undefined): Notice[] {
-  const out: Notice[] = [];
-  const add = (notice: Omit<Notice, 'selection' | 'hue'>) =>
-    out.push({ ...notice, hue: cluster.hue(service.id), selection: { kind: 'service', id: service.id } });
-  const nodeName = (id: string | undefined) => cluster.nodeName(id);
-  const { running = 0, waiting = [], failed = [], starting = 0, lost = 0 } = counts ?? {};
-  const isUnhealthy = waiting.length + failed.length + lost > 0 || starting === 0;
-  if (service.wanted && !running && !isJob(service.mode) && isUnhealthy) {
-    const [firstFailed] = failed;
-    const reason = firstFailed ? failureLong(firstFailed.task) : waiting[0] && describePendingReason(waiting[0].task.why, nodeName);
-    add({ key: `down ${service.id}`, level: 'down', shape: 'fail', title: msg('down', { service: service.name }), detail: () => asSentence(reason ?? msg('downWhy')) });
-  }
-  const isDown = out.length > 0; // That notice already gives the reason.
-  const [first] = waiting;
-  if (first && !isDown) {
-    const title = waiting.length > 1 ? msg('noPlaceMany', { service: service.name, n: waiting.length }) : msg('noPlace', { task: cluster.taskName(first.task) });
-    add({ key: `wait ${service.id}`, level: 'bad', shape: 'wait', title, detail: () => describePendingReason(first.task.why, nodeName) });
-  }
-  const update = updateNotice(service);
-  if (update) add(update);
-  if (failed.length && !isDown) {
-    const latest = failed.reduce((a, b) => ((b.task.since ?? 0) > (a.task.since ?? 0) ? b : a));
-    const isRecovered = failed.every((card) => card.recovered);
-    const isRepeated = (latest.failures ?? 1) > 2;
-    const task = cluster.taskName(latest.task);
-    const reason = failureLong(latest.task);
-    const title = failed.length > 1 ? msg('failedMany', { service: service.name, n: failed.length }) : msg(isRepeated && !isRecovered ? 'failing' : 'failed', { task });
-    add({
-      key: `fail ${service.id}`, level: isRecovered ? 'info' : 'bad', shape: 'fail', title, since: latest.task.since ?? 0,
-      detail: (t) => msg(isRecovered ? 'healed' : 'notHealed', { t, why: reason }),
-    });
-  }
-  if (!out.length && starting && running < (service.wanted ?? 0)) {
-    const title = msg('starting', { service: service.name });
-    add({ key: `start ${service.id}`, level: 'info', shape: 'start', title, detail: () => msg('startingWhy', { a: running, b: service.wanted ?? 0 }) });
-  }
-  return out;
+function verdictNotice(cluster: Cluster, verdict: Verdict): Notice {
+  const { State: state, Working: a, Desired: b } = verdict;
+  const id = serviceOf(cluster, verdict);
+  const isElsewhere = verdict.Type === 'container' && cluster.nodes.value.length > 1;
+  const service = isElsewhere ? msg('onNode', { name: verdict.Name, node: verdict.Node }) : verdict.Name;
+  const level = !needsAttention(state) ? 'info' : a === 0 && b > 0 && verdict.Type !== 'job' ? 'down' : 'bad';
+  const title = level === 'down' ? 'down' : state === 'failing' || state === 'waiting' ? state : 'starting';
+  return {
+    key: `workload ${verdict.ID}`, level, shape: level === 'info' ? 'start' : title === 'waiting' ? 'wait' : 'fail', hue: cluster.hue(id), verdict,
+    title: msg(title, { service }), detail: () => (verdict.Message ? asSentence(verdict.Message) : msg('count', { a, b })),
+    selection: cluster.service(id) ? { kind: 'service', id } : { kind: 'news' },
+  };
 }
 
-const asSentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1).replace(/(\w)$/, '$1.');
+/** Keeps a recent failure visible after its slot has recovered. */
+function recoveryNotice(cluster: Cluster, service: ServiceRow, cards: readonly Card[]): Omit<Notice, 'selection' | 'hue'> | null {
+  const failed = cards.filter((card) => card.recovered);
+  if (!failed.length) return null;
+  const { task } = failed.reduce((a, b) => ((b.task.since ?? 0) > (a.task.since ?? 0) ? b : a));
+  const title = failed.length > 1 ? msg('failedMany', { service: service.name, n: failed.length }) : msg('failed', { task: cluster.taskName(task) });
+  return { key: `fail ${service.id}`, level: 'info', shape: 'fail', title, since: task.since ?? 0, detail: (t) => msg('healed', { t, why: failureLong(task) }) };
+}
+
+function workloadNotices(cluster: Cluster): Notice[] {
+  const cards = cardsByService(cluster);
+  const verdicts = verdictsOf(cluster, cards);
+  const broken = verdicts.filter(({ State }) => needsAttention(State));
+  const brokenIds = new Set(broken.map(({ ID }) => ID));
+  const changes = cluster.services.value.flatMap((service) => {
+    const recovery = brokenIds.has(service.id) ? null : recoveryNotice(cluster, service, cards.get(service.id) ?? []);
+    const common = { hue: cluster.hue(service.id), selection: { kind: 'service', id: service.id } } as const;
+    return [updateNotice(service), recovery].flatMap((notice): Notice[] => (notice ? [{ ...notice, ...common }] : []));
+  });
+  const keys = new Set(changes.map(({ key }) => key));
+  const starting = verdicts.filter(({ ID, State }) => State === 'starting' && !keys.has(`update ${ID}`) && !keys.has(`fail ${ID}`));
+  const toNotice = (verdict: Verdict) => verdictNotice(cluster, verdict);
+  return [...broken.map(toNotice), ...changes, ...starting.map(toNotice)];
+}
 
 const order = { down: 0, bad: 1, info: 2 };
 
 /** Reads the cluster's signals, so a component that calls this is rendered again when they change. */
 export function noticesOf(cluster: Cluster): Notice[] {
-  void cluster.cardsVersion.value;
-  const counts = countByService(cluster);
   const nodes = cluster.nodes.value;
   const managers = nodes.filter((node) => node.role === 'manager');
   const managersUp = managers.filter(isResponding).length;
   // The list of problems explains a node that is down because it was reinstalled.
   const replaced = new Set(cluster.problems.value.map(({ kind, object }) => kind === 'node-replaced' && object));
   const forNodes = nodes.filter((node) => !isResponding(node) && !replaced.has(`node/${node.id}`)).map((node) => nodeNotice(cluster, node, managersUp, managers.length));
-  const forServices = cluster.services.value.flatMap((service) => serviceNotices(cluster, service, counts.get(service.id)));
-  const live = [...forNodes, ...forServices, ...pathNotices(cluster)];
+  const live = [...forNodes, ...workloadNotices(cluster), ...pathNotices(cluster)];
   return [...live, ...problemNotices(cluster, live)].sort((a, b) => order[a.level] - order[b.level]);
 }

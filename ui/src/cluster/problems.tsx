@@ -9,6 +9,7 @@ import type { Notice } from './notices';
 const msg = defineMessages({
   volume: ['Volume {name}', 'Volumen {name}'],
   service: ['Service {name}', 'Servicio {name}'],
+  container: ['Container {name}', 'Contenedor {name}'],
   route: ['Route of {name}', 'Ruta de {name}'],
   certificate: ['Certificate of {name}', 'Certificado de {name}'],
   image: ['Image {name}', 'Imagen {name}'],
@@ -31,6 +32,7 @@ function titleOf(problem: Problem): string {
   if (problem.service) return msg('service', { name: problem.service });
   const [type = '', name = '', ...rest] = (problem.object ?? '').split('/');
   if (type === 'backups' || type === 'alert') return msg(type);
+  if (type === 'container') return msg(type, { name: rest.at(-1) });
   if (type === 'image') return msg(type, { name: [name, ...rest].join('/') });
   if (type === 'volume' || type === 'route' || type === 'certificate') return msg(type, { name });
   return problem.node ? msg('node', { name: problem.node }) : msg('swarm');
@@ -42,7 +44,8 @@ const keyOf = (problem: Problem, index: number): string => `problem ${problem.ki
 /** Returns a notice for each problem that none of the `live` notices reports. */
 export function problemNotices(cluster: Cluster, live: readonly Notice[]): Notice[] {
   const failing = new Set(live.map(({ level, selection }) => level !== 'info' && selection.kind === 'service' && cluster.service(selection.id)?.name));
-  const isReported = (problem: Problem) => liveKinds.has(problem.kind) || (problem.check === 'service' && failing.has(problem.service));
+  const containers = new Set(live.flatMap(({ level, verdict }) => (level !== 'info' && verdict?.Type === 'container' ? [verdict.Node, verdict.NodeID].map((node) => `container/${node ?? ''}/${verdict.Name}`) : [])));
+  const isReported = (problem: Problem) => liveKinds.has(problem.kind) || containers.has(problem.object ?? '') || (problem.check === 'service' && failing.has(problem.service));
   return cluster.problems.value.flatMap((problem, index): Notice[] => isReported(problem) ? [] : [{
     key: keyOf(problem, index), level: problem.hint ? 'info' : 'bad', shape: problem.hint ? 'wait' : 'fail', title: titleOf(problem),
     detail: () => problem.message ?? msg('hidden'), selection: { kind: 'news' }, isListed: true,

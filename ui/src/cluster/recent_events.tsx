@@ -28,6 +28,7 @@ const msg = defineMessages({
   returned: ['{service} was rolled back to {after}', '{service} se revirtió a {after}'],
   paused: ['{service}: update paused', '{service}: actualización en pausa'],
   changed: ['{service} was changed', 'Se cambió {service}'],
+  returnedSame: ['{service} was rolled back to its previous settings', '{service} se revirtió a su configuración anterior'],
   settled: ['{service}: update completed', '{service}: actualización completada'],
 });
 
@@ -52,6 +53,7 @@ export function describeEvent(cluster: Cluster, event: ClusterEvent): string {
   const isSameVersion = event.before !== undefined && event.before === event.after;
   if (isSameVersion && kind === 'updating') return msg('changed', values);
   if (isSameVersion && kind === 'updated') return msg('settled', values);
+  if (isSameVersion && kind === 'returned') return msg('returnedSame', values);
   if (count === 1) return msg(kind, values);
   if (kind === 'failed') return msg('failedMany', values);
   return msg(kind === 'moved' ? 'movedMany' : 'startedMany', values);

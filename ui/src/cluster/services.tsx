@@ -1,12 +1,16 @@
 // The list of services in the sidebar, with links to their published ports.
+import { useComputed } from '@preact/signals';
 import { isViewer } from '../api/session';
 import { Icon } from '../components/icon';
 import type { Shape } from '../state/cards';
 import { useViewState } from '../state/view_state';
-import { type ServiceRow, isJob, formatTaskCount } from '../state/rows';
+import { type ServiceRow, formatTaskCount } from '../state/rows';
+import { needsAttention } from '../state/verdict';
 import { defineMessages } from '../text/messages';
 import { PortLink, isLink } from './ports';
 import { shapeLabel } from './format';
+import { Overview } from './overview';
+import { serviceOf, verdictsOf } from './verdicts';
 
 const msg = defineMessages({
   title: ['Services', 'Servicios'],
@@ -25,16 +29,15 @@ function groupByStack(services: readonly ServiceRow[]): [stack: string, services
   return [...out].filter(([, all]) => all.length);
 }
 
-function Line({ service }: { service: ServiceRow }) {
+function Line({ service, isBroken }: { service: ServiceRow; isBroken: boolean }) {
   const view = useViewState();
-  const { running = 0, wanted = 0 } = service;
   const ports = (service.ports ?? []).filter(isLink).slice(0, 2);
   return (
     <li class={`h${view.cluster.hue(service.id)}`}>
       <button type="button" class="service" data-key={`service-${service.id}`} onClick={(event) => view.open({ kind: 'service', id: service.id }, event)}>
-        <Icon of="run" />
+        <Icon of={isBroken ? 'fail' : 'run'} tone={isBroken ? 'bad' : ''} />
         <span class="cut" title={service.name}>{service.stack ? service.name.replace(`${service.stack}_`, '') : service.name}</span>
-        <span class={`count ${running < wanted && !isJob(service.mode) && !running ? 'bad' : ''}`}>{formatTaskCount(service)}</span>
+        <span class={`count ${isBroken ? 'bad' : ''}`}>{formatTaskCount(service)}</span>
       </button>
       <span class="ports">{ports.map((port) => <PortLink key={port.published} service={service} port={port} />)}</span>
     </li>
@@ -48,6 +51,9 @@ export function Services() {
   const { cluster } = view;
   const filter = view.filter.value.toLowerCase();
   const all = cluster.services.value;
+  // A string, so that the list is rendered again only when the set changes.
+  const brokenIds = useComputed(() => verdictsOf(cluster).filter(({ State }) => needsAttention(State)).map((verdict) => serviceOf(cluster, verdict)).join('\n'));
+  const broken = new Set(brokenIds.value.split('\n'));
   const matching = all.filter((service) => !filter || `${service.name} ${service.image ?? ''}`.toLowerCase().includes(filter));
   return (
     <div class="list">
@@ -65,9 +71,10 @@ export function Services() {
       {groupByStack(matching).map(([stack, services]) => (
         <section key={stack}>
           {stack && <h3 class="muted small">{msg('stack', { stack })}</h3>}
-          <ul class="services">{services.map((service) => <Line key={service.id} service={service} />)}</ul>
+          <ul class="services">{services.map((service) => <Line key={service.id} service={service} isBroken={broken.has(service.id)} />)}</ul>
         </section>
       ))}
+      <Overview />
       <ul class="legend" aria-label={msg('legend')}>
         {legendShapes.map((shape) => <li key={shape}><Icon of={shape} tone={shape === 'fail' ? 'bad' : ''} />{shapeLabel(shape)}</li>)}
       </ul>

@@ -37,6 +37,7 @@ function SelectedPanel() {
   const { cluster, selected } = useViewState();
   void cluster.services.value;
   void cluster.nodes.value;
+  void cluster.status.verdicts.value;
   const selection = selected.value;
   if (selection?.kind === 'news') return <AllNotices />;
   if (selection?.kind === 'join') return <JoinPanel />;

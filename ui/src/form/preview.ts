@@ -69,10 +69,10 @@ function describeEffects(draft: Draft, before: ServiceSpec, name: string, affect
 export function previewEdit(cluster: Cluster, { name, stack, mode }: ServiceRow, { draft }: Action, affected: readonly TaskRow[], tasks: number): ActionPreview {
   const common = { title: msg('title', { name }), submitLabel: msg('go', { name }) };
   const before = draft?.service?.Spec;
-  if (!draft || !before) return { ...common, effects: [msg('reading')], warnings: [], command: `docker service update ${shellQuote(name)}`, isReady: false };
+  if (!draft || !before) return { ...common, effects: [msg('reading')], warnings: [], command: `panal service update ${shellQuote(name)}`, isReady: false };
   const isInvalid = validateDraft(draft).length > 0;
   const { now, later } = flagsOf(draft, { isNew: false, networkName: networkName(cluster) });
-  const line = (flags: typeof now) => ['docker service update', ...flags.map(formatFlag), shellQuote(name)].join(' ');
+  const line = (flags: typeof now) => ['panal service update', ...flags.map(formatFlag), shellQuote(name)].join(' ');
   const after = isInvalid ? before : applyDraft(draft, before);
   const isChanged = changedSections(draft).length > 0 && !isInvalid;
   const effects = isChanged && isJob(mode) ? [describeJobRerun()] : describeEffects(draft, before, name, affected.length, tasks);

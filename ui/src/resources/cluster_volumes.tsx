@@ -88,7 +88,7 @@ export function ClusterVolumes() {
     ],
     users: status.Services,
     removal: {
-      title: name, effects: [msg('removal')], command: `docker volume rm ${shellQuote(name)}`, submitLabel: msg('go', { name }),
+      title: name, effects: [msg('removal')], command: `panal volume rm ${shellQuote(name)}`, submitLabel: msg('go', { name }),
       execute: () => refreshAfter(cluster.engine.del(`/volumes/${encodeURIComponent(name)}?scope=global`)),
     },
   }));

@@ -71,7 +71,7 @@ function NewFile({ kind, title, close }: Props & { kind: 'secret' | 'config' }) 
   };
   return (
     <ConfirmForm
-      title={title} effects={[msg(kind)]} command={`docker ${kind} create ${name ? shellQuote(name) : '\u2026'} ${file ? shellQuote(file) : '-'}`} submitLabel={msg('go', { name: name || '\u2026' })}
+      title={title} effects={[msg(kind)]} command={`panal ${kind} create ${name ? shellQuote(name) : '\u2026'} ${file ? shellQuote(file) : '-'}`} submitLabel={msg('go', { name: name || '\u2026' })}
       isReady={name !== '' && (file !== '' || isFilled)} execute={execute} close={close}
     >
       <Entry label={msg('name')} value={name} change={setName} />
@@ -93,7 +93,7 @@ function NewNetwork({ title, close }: Props) {
   const driver = isSwarm ? 'overlay' : 'bridge';
   const offered = isSwarm ? switches : (['internal'] as const);
   const flags = on.map((item) => (item === 'encrypted' ? '--opt encrypted' : `--${item}`));
-  const args = ['docker network create --driver', driver, ...flags, ...(subnet ? ['--subnet', shellQuote(subnet)] : []), name ? shellQuote(name) : '\u2026'];
+  const args = ['panal network create --driver', driver, ...flags, ...(subnet ? ['--subnet', shellQuote(subnet)] : []), name ? shellQuote(name) : '\u2026'];
   const execute = () => refreshAfter(cluster.engine.post('/networks/create', {
     Name: name, Driver: driver, Attachable: on.includes('attachable'), Internal: on.includes('internal'),
     Options: on.includes('encrypted') ? { encrypted: '' } : {}, ...(subnet && { IPAM: { Driver: 'default', Config: [{ Subnet: subnet }] } }),
@@ -121,7 +121,7 @@ function NewVolume({ title, close }: Props) {
   const [text, setText] = useState('');
   const options = text.split('\n').map((line) => line.trim()).filter(Boolean);
   const invalid = options.find((line) => !/^[^=]+=/.test(line));
-  const args = ['docker volume create', ...(driver === 'local' ? [] : ['--driver', shellQuote(driver)]), ...options.map((line) => `--opt ${shellQuote(line)}`), name ? shellQuote(name) : '\u2026'];
+  const args = ['panal volume create', ...(driver === 'local' ? [] : ['--driver', shellQuote(driver)]), ...options.map((line) => `--opt ${shellQuote(line)}`), name ? shellQuote(name) : '\u2026'];
   const pairs = options.map((line) => [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')]);
   const execute = () => refreshAfter(cluster.engine.post('/volumes/create', { Name: name, Driver: driver, DriverOpts: Object.fromEntries(pairs) }));
   return (

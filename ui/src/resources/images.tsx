@@ -90,7 +90,7 @@ function PullForm({ title, close }: { title: string; close: () => void }) {
   };
   return (
     <ConfirmForm
-      title={title} effects={[msg('fetchWhat', { me: localNodeName(cluster) })]} command={`docker pull ${image ? shellQuote(image) : '\u2026'}`} submitLabel={msg('fetchGo')}
+      title={title} effects={[msg('fetchWhat', { me: localNodeName(cluster) })]} command={`panal pull ${image ? shellQuote(image) : '\u2026'}`} submitLabel={msg('fetchGo')}
       isReady={image !== ''} execute={begin} close={close}
     >
       <label class="line">
@@ -149,7 +149,7 @@ function removalOf(cluster: Cluster, { id, tags = [], nodes = [] }: ImageRow, se
     title,
     effects: isLocal ? [msg('removeHere', values), ...(nodes.length > 1 ? [msg('othersKeep')] : [])] : [msg('removeElsewhere', values)],
     warnings: isLocal && services.length ? [msg('fetchedAgain', values)] : [],
-    command: `docker rmi ${(tags.length ? tags : [shortId(id)]).map(shellQuote).join(' ')}`,
+    command: `panal rmi ${(tags.length ? tags : [shortId(id)]).map(shellQuote).join(' ')}`,
     ...(isLocal && { submitLabel: msg('removeGo', values) }),
     execute: () => refreshAfter(remove()),
   };
@@ -185,7 +185,7 @@ function PruneForm({ title, close, onFreed }: { title: string; close: () => void
   };
   return (
     <ConfirmForm
-      title={title} effects={loadError ? [] : effects} warnings={loadError ? [loadError] : []} command="docker image prune --all" {...(n && { submitLabel: msg('pruneGo', { n }) })}
+      title={title} effects={loadError ? [] : effects} warnings={loadError ? [loadError] : []} command="panal image prune --all" {...(n && { submitLabel: msg('pruneGo', { n }) })}
       execute={execute} close={close}
     />
   );

@@ -24,7 +24,7 @@ export function removalOf(cluster: Cluster, kind: ResourceKind, id: string, name
   const isElsewhere = kind === 'volume' && node !== undefined && node !== me;
   const values = { node: cluster.nodeName(node ?? me), me: cluster.nodeName(me) };
   return {
-    title: name, effects: [msg(isElsewhere ? 'elsewhere' : kind, values)], command: `docker ${kind} rm ${shellQuote(name)}`,
+    title: name, effects: [msg(isElsewhere ? 'elsewhere' : kind, values)], command: `panal ${kind} rm ${shellQuote(name)}`,
     ...(!isElsewhere && { submitLabel: msg('go', { name }) }), execute: () => refreshAfter(cluster.engine.del(`/${kind}s/${encodeURIComponent(id)}`)),
   };
 }

@@ -14,6 +14,7 @@ const msg = defineMessages({
   empty: ['No log output yet.', 'Todavía no hay logs.'],
   nothing: ['No lines match.', 'Ninguna línea coincide.'],
   unreadable: ['Cannot read the logs: {why}', 'No se pueden leer los logs: {why}'],
+  lastLines: ['Last lines of the failed task', 'Últimas líneas de la tarea que falló'],
   log: ['Logs of {service}', 'Logs de {service}'],
 });
 
@@ -92,6 +93,25 @@ export function LogPreview({ service }: { service: string }) {
       {lines.value.slice(-maxPreviewLines).map((line) => <li key={line.key}><span class="cut">{logSourceName(cluster, line.task)}</span><span>{line.text}</span></li>)}
     </ol>
   );
+}
+
+const maxLastLines = 10;
+
+/** The end of one task's log. It shows nothing if the task has no output, or if its node no longer has it. */
+export function LastLines({ task }: { task: string }) {
+  const { cluster } = useViewState();
+  const lines = useSignal<readonly LogLine[]>([]);
+  useEffect(() => {
+    const controller = new AbortController();
+    const reader = new LogReader(task);
+    const read: LogLine[] = [];
+    // The previous task's lines stay until these are complete, so that a crash loop does not move the panel.
+    const show = () => { if (!controller.signal.aborted) lines.value = read.slice(-maxLastLines); };
+    const path = `/tasks/${task}/logs?stdout=1&stderr=1&timestamps=1&tail=${maxLastLines}`;
+    void cluster.engine.stream(path, (chunk) => read.push(...reader.read(chunk)), controller.signal).then(show, show);
+    return () => controller.abort();
+  }, [task]);
+  return lines.value.length ? <pre class="last-lines" tabIndex={0} aria-label={msg('lastLines')}>{lines.value.map((line) => line.text).join('\n')}</pre> : null;
 }
 
 function Highlighted({ text, term }: { text: string; term: string }) {

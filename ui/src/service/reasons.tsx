@@ -11,6 +11,7 @@ import { tagOf } from '../state/events';
 import type { ServiceRow, TaskRow } from '../state/rows';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
+import { LastLines } from './log';
 
 const msg = defineMessages({
   waits: ['{task} has been pending for {t}', '{task} está pendiente desde hace {t}'],
@@ -52,7 +53,7 @@ function PendingReasons({ cluster, tasks }: { cluster: Cluster; tasks: readonly 
         </ul>
       )}
       {!isViewer && help.length > 0 && <h3>{msg('helps')}</h3>}
-      {!isViewer && help.map(({ command }) => <Command key={command} line={command} />)}
+      {!isViewer && help.map(({ command }) => <Command key={command} line={command.replace(/^docker /, 'panal ')} />)}
     </section>
   );
 }
@@ -66,9 +67,10 @@ function Failing({ cluster, service, card }: { cluster: Cluster; service: Servic
     <section class={`reason ${card.recovered ? 'is-over' : ''}`}>
       <h3><Age since={task.since ?? 0} format={(t) => msg('failed', { task: cluster.taskName(task), t })} /></h3>
       <p>{msg('failedOn', { node: cluster.nodeName(task.node), why: reason })}{failures > 1 && ` ${msg('again', { n: failures })}`}</p>
+      {service.mode !== 'container' && task.container && cluster.rights.has('logs') && <LastLines task={task.id} />}
       {card.recovered ? <p class="muted">{msg('over')}</p> : !isViewer && <p class="muted">{msg('seeLog')}</p>}
-      {isMemory && !isViewer && <><p>{msg('moreMemory')}</p><Command line={`docker service update --limit-memory 1g ${shellQuote(service.name)}`} /></>}
-      {!isMemory && isPersistent && service.previous && <><p>{msg('goBack')}</p><Command line={`docker service rollback ${shellQuote(service.name)}`} /></>}
+      {isMemory && !isViewer && <><p>{msg('moreMemory')}</p><Command line={`panal service update --limit-memory 1g ${shellQuote(service.name)}`} /></>}
+      {!isMemory && isPersistent && service.previous && <><p>{msg('goBack')}</p><Command line={`panal service rollback ${shellQuote(service.name)}`} /></>}
     </section>
   );
 }
@@ -76,7 +78,7 @@ function Failing({ cluster, service, card }: { cluster: Cluster; service: Servic
 export function Reasons({ service }: { service: ServiceRow }) {
   const { cluster } = useViewState();
   void cluster.cardsVersion.value;
-  const cards = [...cluster.allCards()].filter((card) => card.task.service === service.id);
+  const cards = [...cluster.allCards()].filter((card) => card.task.service === service.id && !card.verdict);
   const waiting = cards.filter((card) => card.shape === 'wait').map((card) => card.task);
   // A recovered failure stays for a while, so that the layout does not jump.
   const [failing] = cards.filter((card) => card.shape === 'fail').sort((a, b) => Number(a.recovered ?? false) - Number(b.recovered ?? false) || (b.task.since ?? 0) - (a.task.since ?? 0));

@@ -3,10 +3,12 @@ import { ActionBar } from '../actions/action_bar';
 import { EventList } from '../cluster/recent_events';
 import { PortLink, isLink } from '../cluster/ports';
 import { isViewer } from '../api/session';
+import { Command } from '../components/command';
 import { Icon } from '../components/icon';
 import { ServiceRoutes } from '../resources/routes';
 import { useViewState } from '../state/view_state';
 import { type PortRow, type ServiceRow, isJob } from '../state/rows';
+import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { Stats, useStats } from './stats';
 import { LogPreview } from './log';
@@ -14,6 +16,7 @@ import { Progress } from './progress';
 import { Reasons } from './reasons';
 import { Settings } from './settings';
 import { Tasks } from './tasks';
+import { VerdictLine } from './verdict_line';
 
 const msg = defineMessages({
   tasks: ['Tasks', 'Tareas'],
@@ -25,6 +28,8 @@ const msg = defineMessages({
   networks: ['Networks', 'Redes'],
   asks: ['Policies (set by labels)', 'Políticas (según sus etiquetas)'],
   history: ['History', 'Historial'],
+  project: ['Compose project {name}', 'Proyecto Compose {name}'],
+  remote: ['This container is on {node}. To read its logs, run there:', 'Este contenedor está en {node}. Para leer sus logs, ejecuta allí:'],
   stack: ['Stack {name}', 'Stack {name}'],
 });
 
@@ -64,6 +69,7 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
   const cards = [...cluster.allCards()].filter((card) => card.task.service === service.id)
     .sort((a, b) => (a.task.slot ?? 0) - (b.task.slot ?? 0) || (a.task.created ?? 0) - (b.task.created ?? 0));
   const history = cluster.events.value.filter((item) => item.service === service.id);
+  const isRemote = cluster.isRemote(service);
   const isLogOpen = view.dock.value?.kind === 'log' && view.dock.value.service === service.id;
   return (
     <>
@@ -73,7 +79,9 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
           <code>{service.image}</code>
           {ports.map((port) => (isLink(port) ? <PortLink key={keyOf(port)} service={service} port={port} showHost /> : <span key={keyOf(port)}>{keyOf(port)}</span>))}
           {service.stack && <span>{msg('stack', { name: service.stack })}</span>}
+          {service.project && <span>{msg('project', { name: service.project })}</span>}
         </div>
+        <VerdictLine service={service} />
         <Progress service={service} />
         <Reasons service={service} />
         <section>
@@ -81,7 +89,8 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
           <Tasks cards={cards} stats={stats} />
         </section>
         {service.mode !== 'container' && running + wanted > 0 && <Stats stats={stats} isPublished={ports.length > 0} />}
-        {!isLogOpen && cluster.rights.has('logs') && (
+        {isRemote && <section><p>{msg('remote', { node: cluster.nodeName(service.node) })}</p><Command line={`panal logs ${shellQuote(service.name)}`} /></section>}
+        {!isRemote && !isLogOpen && cluster.rights.has('logs') && (
           <section>
             <h3>{msg('log')}</h3>
             <LogPreview service={service.id} />
@@ -96,7 +105,7 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
         {service.mode !== 'container' && !isViewer && <Settings service={service} />}
         {history.length > 0 && <section><h3>{msg('history')}</h3><EventList events={history} max={15} /></section>}
       </div>
-      <ActionBar target={service.id} />
+      {!isRemote && <ActionBar target={service.id} />}
     </>
   );
 }

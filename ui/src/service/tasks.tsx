@@ -38,7 +38,7 @@ function Row({ card, stats, isNodeView }: RowProps) {
   const name = cluster.taskName(task);
   const note = noteOf(cluster, card);
   const label = describeCard(cluster, card);
-  const canExec = cluster.rights.has('deploy') && (shape === 'run' || (shape === 'start' && task.state === 'running'));
+  const canExec = cluster.rights.has('deploy') && !cluster.isRemote(cluster.service(task.service)) && (shape === 'run' || (shape === 'start' && task.state === 'running'));
   return (
     <li class={`h${cluster.hue(task.service)}`}>
       <button type="button" class={`task ${isNodeView ? 'of-node' : ''}`} aria-expanded={isOpen} title={label} data-key={`task-${task.id}`} onClick={() => setOpen(!isOpen)}>

@@ -43,7 +43,7 @@ export function Removal({ stack, services, close, done }: { stack: string; servi
   };
   return (
     <ConfirmForm
-      title={msg('title', { stack })} effects={[...effects, msg('volumes')]} command={`docker stack rm ${shellQuote(stack)}`} submitLabel={msg('go')}
+      title={msg('title', { stack })} effects={[...effects, msg('volumes')]} command={`panal stack rm ${shellQuote(stack)}`} submitLabel={msg('go')}
       execute={execute} close={close}
     />
   );

@@ -1,5 +1,6 @@
 // The panel for one stack: the editor, and next to it the variables, the plan and the running services.
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { NoticeDetail } from '../cluster/health_summary';
 import { noticesOf } from '../cluster/notices';
 import { stack as open } from '../app/router';
 import { Command } from '../components/command';
@@ -86,7 +87,7 @@ function Running({ services }: { services: readonly ServiceRow[] }) {
                 <span class="cut">{service.name.replace(`${service.stack}_`, '')} <span class="muted">{tagOf(service.image)}</span></span>
                 <span class="count">{formatTaskCount(service)}</span>
               </a>
-              {notice && <p class={`small ${notice.level === 'info' ? 'muted' : 'bad'}`}>{notice.title}. {notice.detail('')}</p>}
+              {notice && <p class={`small ${notice.level === 'info' ? 'muted' : 'bad'}`}>{notice.title}. <NoticeDetail notice={notice} /></p>}
             </li>
           );
         })}

@@ -2,11 +2,15 @@
 // new file.
 import { useEffect, useState } from 'preact/hooks';
 import { stack as open } from '../app/router';
+import { verdictsOf } from '../cluster/verdicts';
 import { Command } from '../components/command';
 import { Icon } from '../components/icon';
 import { useViewState } from '../state/view_state';
+import type { ClusterInfo } from '../state/cluster';
 import type { ServiceRow } from '../state/rows';
+import { needsAttention } from '../state/verdict';
 import { defineMessages } from '../text/messages';
+import { ProjectList, ProjectPanel, isProjectKey, projectsOf } from './projects';
 import { drafts } from './stack_api';
 import { ReadOnlyStackPanel, StackPanel } from './stack_panel';
 
@@ -31,8 +35,9 @@ const sum = (services: readonly ServiceRow[], field: 'running' | 'wanted'): numb
 
 function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
   const { cluster } = useViewState();
+  const broken = new Set(verdictsOf(cluster).filter(({ State }) => needsAttention(State)).map(({ ID }) => ID));
   return (
-    <nav class="stack-list" aria-label={msg('title')}>
+    <>
       <div class="title">
         <h2>{msg('title')} <span class="muted">{stacks.size || ''}</span></h2>
         {cluster.rights.has('deploy') && <a class="quiet" href="#/stacks" aria-current={open.value ? undefined : 'page'}>{msg('create')}</a>}
@@ -43,7 +48,7 @@ function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
           <li key={name}>
             <a href={`#/stacks/${encodeURIComponent(name)}`} aria-current={open.value === name ? 'page' : undefined}>
               <b class="cut">{name}</b>
-              <span class={`count ${sum(services, 'running') ? '' : 'bad'}`}>{sum(services, 'running')}/{sum(services, 'wanted')}</span>
+              <span class={`count ${services.some(({ id }) => broken.has(id)) ? 'bad' : ''}`}>{sum(services, 'running')}/{sum(services, 'wanted')}</span>
               <span class="under muted small">
                 {services.slice(0, 8).map((service) => <span key={service.id} class={`tinted h${cluster.hue(service.id)}`}><Icon of="run" /></span>)}
                 {msg('services', { n: services.length })}
@@ -52,8 +57,13 @@ function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
           </li>
         ))}
       </ul>
-    </nav>
+    </>
   );
+}
+
+function NotAManager({ about }: { about: ClusterInfo }) {
+  if (about.swarm === 'worker') return <section class="notice-page"><h1>{msg('worker')}</h1><p>{msg('workerWhy', { managers: about.managers.join(', ') })}</p></section>;
+  return <section class="notice-page"><h1>{msg('needsSwarm')}</h1><p>{msg('needsSwarmWhy')}</p><Command line="panal swarm init" /></section>;
 }
 
 export function StacksView() {
@@ -65,24 +75,25 @@ export function StacksView() {
   useEffect(() => {
     if (panel.stack !== open.value) setPanel({ stack: open.value, key: panel.key + 1 });
   }, [open.value]);
-  if (about?.swarm === 'none') {
-    return <section class="notice-page"><h1>{msg('needsSwarm')}</h1><p>{msg('needsSwarmWhy')}</p><Command line="docker swarm init" /></section>;
-  }
-  if (about?.swarm === 'worker') {
-    return <section class="notice-page"><h1>{msg('worker')}</h1><p>{msg('workerWhy', { managers: about.managers.join(', ') })}</p></section>;
-  }
+  const projects = projectsOf(cluster.status.verdicts.value.values());
+  const notice = about && about.swarm !== 'manager' ? <NotAManager about={about} /> : null;
+  if (notice && !projects.size) return notice;
   const onCreated = (stack: string) => {
     setPanel({ ...panel, stack });
     open.value = stack;
   };
   const services = stacks.get(panel.stack) ?? [];
   const isKnown = stacks.has(panel.stack) || drafts.value.has(panel.stack);
+  const stackPanel = cluster.rights.has('deploy')
+    ? <StackPanel key={panel.key} stack={panel.stack} services={services} existingNames={[...stacks.keys()]} isGone={panel.stack !== '' && !isKnown} onCreated={onCreated} />
+    : <ReadOnlyStackPanel key={panel.key} stack={panel.stack} services={services} />;
   return (
     <div class="stacks">
-      <List stacks={stacks} />
-      {cluster.rights.has('deploy')
-        ? <StackPanel key={panel.key} stack={panel.stack} services={services} existingNames={[...stacks.keys()]} isGone={panel.stack !== '' && !isKnown} onCreated={onCreated} />
-        : <ReadOnlyStackPanel key={panel.key} stack={panel.stack} services={services} />}
+      <nav class="stack-list" aria-label={msg('title')}>
+        {!notice && <List stacks={stacks} />}
+        <ProjectList projects={projects} />
+      </nav>
+      {isProjectKey(panel.stack) ? <ProjectPanel project={projects.get(panel.stack)} /> : notice ?? stackPanel}
     </div>
   );
 }

@@ -1,6 +1,7 @@
 // Derives the cards of one slot from its tasks and the time. A slot has cards for its current tasks, for a recent
 // failure, and for a task that was recently rescheduled.
 import { type NodeRow, type TaskRow, isContainer } from './rows';
+import type { Verdict } from './verdict';
 
 /** A card's shape shows its state, and its color shows its service. */
 export type Shape = 'run' | 'start' | 'prep' | 'wait' | 'fail' | 'gone' | 'lost' | 'done';
@@ -17,6 +18,8 @@ export interface Card {
   recovered?: boolean;
   /** The time at which the card expires without any change from the daemon. */
   until?: number;
+  /** Set if the daemon's verdict on a container has decided the shape. */
+  verdict?: Verdict;
 }
 
 /** How long a failed or rescheduled task stays visible. */
@@ -72,10 +75,12 @@ export function cardsOf(tasks: readonly TaskRow[], nodeOf: (id: string) => NodeR
     }
     if (hasFailed(task)) {
       const until = (task.since ?? 0) + retentionSeconds;
-      if (failureShown || (next && now >= until)) return;
+      // A start-first update that is rolled back leaves the older task running.
+      const recovered = (next ? tasks.slice(0, i) : tasks).some((other) => other.state === 'running' && isDesired(other));
+      const expires = next !== undefined || recovered;
+      if (failureShown || (expires && now >= until)) return;
       failureShown = true;
-      const recovered = tasks.slice(0, i).some((later) => later.state === 'running' && isDesired(later));
-      out.push({ task, shape: 'fail', failures: Math.max(failures, 1), recovered, ...(next && { until }) });
+      out.push({ task, shape: 'fail', failures: Math.max(failures, 1), recovered, ...(expires && { until }) });
       return;
     }
     if (!next && isContainer(task)) {

@@ -15,7 +15,7 @@ export function tick(): void {
   now.value = Date.now() / 1000 + clockOffset;
 }
 
-const visible = signal(!document.hidden);
+export const visible = signal(!document.hidden);
 document.addEventListener('visibilitychange', () => {
   visible.value = !document.hidden;
 });

@@ -1,6 +1,6 @@
 // The client-side state of a cluster, updated row by row from the change feed. Each node's cards are a separate signal,
 // so a change renders only the nodes that it affects.
-import { type ReadonlySignal, type Signal, batch, signal } from '@preact/signals';
+import { type ReadonlySignal, type Signal, batch, computed, effect, signal, untracked } from '@preact/signals';
 import type { ApiClient } from '../api/client';
 import { Rights } from '../api/rights';
 import { Feed } from '../api/feed';
@@ -8,6 +8,8 @@ import { type Card, cardsOf, nextVisibleAt } from './cards';
 import { now, setClock, tick } from './clock';
 import { type ClusterEvent, isTransient, cardEvents, nodeEvents, serviceEvents, taskEvents, mergeEvents } from './events';
 import type { BackupState, Change, NetworkRow, NodeRow, PathState, Problem, SecretRow, ServiceRow, TaskRow, VolumeRow } from './rows';
+import { Status, poll } from './status';
+import { type StatusReport, type Verdict, rowsOfContainer, withVerdict } from './verdict';
 
 export interface ClusterInfo {
   name: string;
@@ -58,9 +60,13 @@ export class Cluster {
   readonly beforeChange = new Set<() => void>();
   readonly feed: Feed<Change>;
   readonly rights = new Rights();
+  readonly status = new Status();
 
   private readonly nodeRows = new Map<string, NodeRow>();
   private readonly serviceRows = new Map<string, ServiceRow>();
+  /** The verdicts that the cards of containers reflect, and the rows that stand for those containers on a manager. */
+  private containerVerdicts = new Map<string, Verdict>();
+  private readonly containerRows = new Map<string, ServiceRow>();
   private readonly taskRows = new Map<string, TaskRow>();
   private readonly slots = new Map<string, { tasks: Map<string, TaskRow>; cards: Card[] }>();
   private readonly columns = new Map<string, Column>();
@@ -72,6 +78,19 @@ export class Cluster {
     this.feed = new Feed<Change>(engine, '/panal/changes', (change) => this.apply(change));
     // A change of the user's rights also ends the feed.
     this.feed.live.subscribe((isLive) => { if (isLive) void this.rights.load(engine); });
+  }
+
+  /** Keeps `status` up to date until the returned function is called. A new connection may reach an upgraded daemon. */
+  watchStatus(): () => void {
+    const mode = computed(() => (!this.feed.live.value || !this.rights.isLoaded ? 'wait' : this.rights.has('overview') ? 'poll' : 'none'));
+    const update = (...change: Parameters<Status['set']>) => untracked(() => batch(() => {
+      this.status.set(...change);
+      this.applyContainers();
+    }));
+    return effect(() => {
+      if (mode.value === 'none') update('unsupported');
+      return mode.value === 'poll' ? poll<StatusReport>(this.engine, '/panal/status', update) : undefined;
+    });
   }
 
   stop(): void {
@@ -86,7 +105,12 @@ export class Cluster {
   }
 
   service(id: string | undefined): ServiceRow | undefined {
-    return id ? this.serviceRows.get(id) : undefined;
+    return id ? this.serviceRows.get(id) ?? this.containerRows.get(id) : undefined;
+  }
+
+  /** Whether this is a container on another node, which the connected daemon can neither read nor change. */
+  isRemote(service: ServiceRow | undefined): boolean {
+    return service?.node !== undefined && service.node !== this.info.value?.me;
   }
 
   /** Falls back to the short ID for a node that has been removed. */
@@ -144,6 +168,7 @@ export class Cluster {
       if (change.backup || change.all) this.backup.value = change.backup ?? {};
       if (change.problems) this.problems.value = change.problems;
       events.push(...this.refresh(dirtySlots));
+      if (change.all) this.applyContainers();
       const before = this.events.value;
       if (events.length) this.events.value = mergeEvents(change.all ? before.filter(isTransient) : before, events);
     });
@@ -152,7 +177,33 @@ export class Cluster {
   private reset(dirtySlots: Set<string>): void {
     for (const slot of this.slots.keys()) dirtySlots.add(slot);
     for (const slot of this.slots.values()) slot.tasks.clear();
-    for (const rows of [this.nodeRows, this.serviceRows, this.taskRows]) rows.clear();
+    for (const rows of [this.nodeRows, this.serviceRows, this.taskRows, this.containerRows, this.containerVerdicts]) rows.clear();
+  }
+
+  /** Brings the cards of containers up to date with the status. It touches only those whose verdict has changed. */
+  private applyContainers(): void {
+    const before = this.containerVerdicts;
+    const after = new Map([...this.status.verdicts.value].filter(([, { Type }]) => Type === 'container'));
+    const changed = [...after.values()].filter((verdict) => JSON.stringify(verdict) !== JSON.stringify(before.get(verdict.ID)));
+    const gone = [...before.keys()].filter((id) => !after.has(id));
+    this.containerVerdicts = after;
+    const dirtySlots = new Set<string>();
+    if (this.info.value?.swarm === 'manager') {
+      const rows = changed.map(rowsOfContainer);
+      for (const [service] of rows) {
+        this.containerRows.set(service.id, service);
+        if (!this.ranks.has(service.id)) this.ranks.set(service.id, this.ranks.size);
+      }
+      for (const id of gone) this.containerRows.delete(id);
+      this.applyTasks({ tasks: rows.map(([, task]) => task), gone: { tasks: gone } }, [], dirtySlots);
+    }
+    for (const id of [...changed.map(({ ID }) => ID), ...gone]) {
+      const task = this.taskRows.get(id);
+      if (task) dirtySlots.add(slotOf(task));
+    }
+    if (!dirtySlots.size) return;
+    for (const listener of this.beforeChange) listener();
+    this.refresh(dirtySlots);
   }
 
   private applyInfo(change: Change): void {
@@ -267,7 +318,7 @@ export class Cluster {
         changed.add(column);
       }
       const tasks = [...slot.tasks.values()].sort((a, b) => (b.created ?? 0) - (a.created ?? 0));
-      slot.cards = cardsOf(tasks, (id) => this.nodeRows.get(id), time);
+      slot.cards = cardsOf(tasks, (id) => this.nodeRows.get(id), time).map((card) => withVerdict(card, this.containerVerdicts.get(card.task.id)));
       for (const card of slot.cards) {
         const column = this.column(card.task.node ?? '');
         column.cards.set(card.task.id, card);

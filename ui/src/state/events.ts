@@ -16,7 +16,7 @@ export interface ClusterEvent {
   service?: string;
   task?: TaskRow;
   to?: string;
-  /** The replica count or image tag before and after the change. */
+  /** The replica count or image before and after the change. */
   before?: string;
   after?: string;
 }
@@ -30,6 +30,9 @@ export const tagOf = (image = ''): string => {
   const [first = '', tag] = name.split(/[:@]/);
   return tag ? tag.slice(0, 24) : first && 'latest';
 };
+
+/** Returns "web:1" for "registry:5000/shop/web:1". A bare tag could be mistaken for a revision. */
+export const shortImage = (image = ''): string => image && `${image.slice(image.lastIndexOf('/') + 1).replace(/[:@].*/, '')}:${tagOf(image)}`;
 
 /** Whether the event cannot be reconstructed from a snapshot, and must therefore survive a reconnection. */
 export const isTransient = ({ kind }: ClusterEvent): boolean => ['node-back', 'drained', 'active', 'scaled'].includes(kind);
@@ -66,7 +69,7 @@ function updateEvents(service: ServiceRow, before: ServiceRow | undefined): Clus
   const update = service.update;
   if (!update?.started) return [];
   const out: ClusterEvent[] = [];
-  const versions = { before: tagOf(update.image_before), after: tagOf(service.image) };
+  const versions = { before: shortImage(update.image_before), after: shortImage(service.image) };
   const add = (kind: EventKind, time: number) => out.push({ kind, time, count: 1, service: service.id, ...versions });
   if (before?.update?.started !== update.started && !update.state?.startsWith('rollback')) add('updating', update.started);
   if (before?.update?.state === update.state) return out;
@@ -97,7 +100,7 @@ export function taskEvents(task: TaskRow, before: TaskRow | undefined): ClusterE
 export function cardEvents(card: Card): ClusterEvent[] {
   const { task, shape } = card;
   const common = { count: 1, service: task.service, node: task.node ?? '', task };
-  if (shape === 'run' && !card.from) return [{ kind: 'started', time: task.since ?? 0, ...common }];
+  if (shape === 'run' && !card.from && task.since) return [{ kind: 'started', time: task.since, ...common }];
   if (shape !== 'gone' || !card.until) return [];
   return [{ kind: 'moved', time: card.until - retentionSeconds, to: card.to ?? '', ...common }];
 }

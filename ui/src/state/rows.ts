@@ -59,6 +59,9 @@ export interface ServiceRow {
   previous?: boolean;
   update?: UpdateRow;
   asks?: Record<string, string>;
+  /** For a container that a manager knows from its status: its node's ID and its Compose project. */
+  node?: string;
+  project?: string;
 }
 
 export const isJob = (mode: string | undefined): boolean => mode?.endsWith('-job') ?? false;

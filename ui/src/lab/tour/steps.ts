@@ -39,7 +39,7 @@ export const steps: readonly Step[] = [
     key: 'join',
     subject: (facts) => unjoinedMachine(facts)?.name ?? '',
     hasLateSubject: true,
-    actions: [{ key: 'machine', type: 'add' }, command('join', (_, join) => join, 'subject'), command('nodes', 'docker node ls')],
+    actions: [{ key: 'machine', type: 'add' }, command('join', (_, join) => join, 'subject'), command('nodes', 'panal node ls')],
     checks: [
       { key: 'machine', isSatisfied: (facts) => unjoinedMachine(facts)?.power === true },
       { key: 'joined', isSatisfied: (facts, subject) => isReady(nodeOf(facts, subject)) },
@@ -48,7 +48,7 @@ export const steps: readonly Step[] = [
   {
     key: 'deploy',
     actions: [
-      command('create', `docker service create --name ${app.name} --publish ${app.port}:${app.port} --replicas ${app.few} ${app.image}`),
+      command('create', `panal service create --name ${app.name} --publish ${app.port}:${app.port} --replicas ${app.few} ${app.image}`),
       command('ask', `curl localhost:${app.port}`, 'second'),
     ],
     checks: [
@@ -60,12 +60,12 @@ export const steps: readonly Step[] = [
   },
   {
     key: 'scale',
-    actions: [command('scale', `docker service scale ${app.name}=${app.many}`), command('tasks', `docker service ps ${app.name}`)],
+    actions: [command('scale', `panal service scale ${app.name}=${app.many}`), command('tasks', `panal service ps ${app.name}`)],
     checks: [{ key: 'many', isSatisfied: (facts) => running(facts).length >= app.many }],
   },
   {
     key: 'update',
-    actions: [command('update', `docker service update --image ${app.next} ${app.name}`)],
+    actions: [command('update', `panal service update --image ${app.next} ${app.name}`)],
     checks: [
       { key: 'next', isSatisfied: (facts) => runsAll(facts, app.next, app.many) },
       { key: 'meanwhile', isSatisfied: (facts) => facts.answered >= minResponses },
@@ -75,8 +75,8 @@ export const steps: readonly Step[] = [
   {
     key: 'rollback',
     actions: [
-      command('broken', `docker service update --image ${app.broken} ${app.name}`),
-      command('rollback', `docker service rollback ${app.name}`),
+      command('broken', `panal service update --image ${app.broken} ${app.name}`),
+      command('rollback', `panal service rollback ${app.name}`),
     ],
     checks: [
       { key: 'paused', isSatisfied: (facts) => appOf(facts)?.update?.state === 'paused' },
@@ -87,8 +87,8 @@ export const steps: readonly Step[] = [
     key: 'drain',
     subject: nodeToDisrupt,
     actions: [
-      command('drain', (subject) => `docker node update --availability drain ${subject}`),
-      command('active', (subject) => `docker node update --availability active ${subject}`),
+      command('drain', (subject) => `panal node update --availability drain ${subject}`),
+      command('active', (subject) => `panal node update --availability active ${subject}`),
     ],
     checks: [
       {

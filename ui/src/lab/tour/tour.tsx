@@ -26,7 +26,7 @@ function useJoinLine(cluster: Cluster): string {
   useEffect(() => {
     const load = async () => {
       const { JoinTokens } = await cluster.engine.get<{ JoinTokens: { Worker: string } }>('/swarm');
-      setLine(`docker swarm join --token ${JoinTokens.Worker} ${address}:2377`);
+      setLine(`panal swarm join --token ${JoinTokens.Worker} ${address}:2377`);
     };
     if (address) load().catch(() => setLine(''));
   }, [cluster, address]);
