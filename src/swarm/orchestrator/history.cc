@@ -1,5 +1,7 @@
 #include "swarm/orchestrator/history.h"
 
+#include "swarm/spec/restart_policy.h"
+
 namespace panal {
 
 // Deletes the tasks of a slot that was scaled away once all have ended, so that their containers release
@@ -14,6 +16,20 @@ static void clear_removed_slot(ServiceSlots& slots, Slot& slot) {
   // A slot counts as free if its last task has the desired state "remove". That task may just have been
   // deleted, so the new last one gets this state.
   if (!slot.tasks.empty()) slots.remove_slot(slot);
+}
+
+// Returns the task whose failure began the slot's current series of failures, or null. A series begins after
+// a new spec, a completion or a stable run. ClusterTask::failures cannot tell, because it also restarts from
+// zero when a task is stopped or lost with its node.
+static const ClusterTask* first_failure_of_series(const ServiceSlots& slots, const Slot& slot) {
+  const ClusterTask* first = nullptr;
+  for (auto it = slot.tasks.rbegin(); it != slot.tasks.rend(); ++it) {
+    const ClusterTask& task = **it;
+    if (!slots.is_current(task) || task.status.state == TaskState::kComplete) break;
+    if (has_self_terminated(task)) first = &task;
+    if (ran_longer_than(task, kStableRun.count())) break;
+  }
+  return first;
 }
 
 // A slot always keeps its latest task, because the restart policy and the rollout depend on it.
@@ -34,7 +50,10 @@ void prune_history(ServiceSlots& slots) {
     }
     // The limit counts all tasks of the slot, including those that cannot be deleted. The oldest go first.
     const size_t retained = slot.tasks.size() - history.size(), history_limit = static_cast<size_t>(limit);
-    const size_t kept_history = history_limit > retained ? history_limit - retained : 0;
+    size_t kept_history = history_limit > retained ? history_limit - retained : 0;
+    // The first failure often causes the later ones, so it stays. It never displaces the latest one, from
+    // which an atomic deployment reads the length of the series.
+    if (kept_history >= 2) kept_history -= std::erase(history, first_failure_of_series(slots, slot));
     for (size_t i = 0; i + kept_history < history.size(); ++i) slots.delete_task(slot, *history[i]);
   }
 }
