@@ -77,6 +77,11 @@ Result<std::string> ServiceApi::rebalance(const std::string& name) const {
   return WriteResult::decode(response).id;
 }
 
+Result<WorkloadVerdict> ServiceApi::verdict(const std::string& id) const {
+  TRY(const Json response, client_.get("/panal/services/" + url_encode(id) + "/verdict"));
+  return from_json<WorkloadVerdict>(response);
+}
+
 Result<> ServiceApi::logs(const std::string& name, const LogOptions& options, const BodySink& sink) const {
   return client_.stream("GET", options.to_target(object_path("services", name, "logs")), sink);
 }

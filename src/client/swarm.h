@@ -5,6 +5,7 @@
 #include "client/containers.h"
 #include "client/swarm_types.h"
 #include "model/task_devices.h"
+#include "model/workload_verdict.h"
 
 namespace panal::client {
 
@@ -30,6 +31,8 @@ class ServiceApi {
   Result<> remove(const std::string& name) const;
   // Starts to spread the tasks evenly over the nodes, and returns the service's ID. A Panal extension.
   Result<std::string> rebalance(const std::string& name) const;
+  // Returns the verdict on the current spec. Docker and releases before 0.13.0 fail with kNotFound.
+  Result<WorkloadVerdict> verdict(const std::string& id) const;
   Result<> logs(const std::string& name, const LogOptions& options, const BodySink& sink) const;
 
  private:

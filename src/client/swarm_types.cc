@@ -76,6 +76,7 @@ ServiceInfo ServiceInfo::decode(const Json& json) {
   out.job_iteration = int_at(json, {"JobStatus", "JobIteration", "Index"});
   out.update_state = parse_update_state(string_at(json, {"UpdateStatus", "State"}));
   out.update_message = string_at(json, {"UpdateStatus", "Message"});
+  out.update_started = parse_rfc3339(string_at(json, {"UpdateStatus", "StartedAt"}));
 
   out.has_task_counts = find_at(json, {"ServiceStatus"}) != nullptr;
   out.running_tasks = int_at(json, {"ServiceStatus", "RunningTasks"});

@@ -53,6 +53,7 @@ struct ServiceInfo : SwarmObject {
   int64_t job_iteration = 0;  // identifies a job's latest execution; its tasks have the same value
   UpdateState update_state = UpdateState::kNone;
   std::string update_message;
+  std::optional<WallTime> update_started = {};  // of the rollback, once one has begun
 
   // The task counts are reported only on request.
   bool has_task_counts = false;
