@@ -73,8 +73,11 @@ Result<int> wait_unless_detached(Session& session, const std::string& id) {
   if (session.args.get_bool("detach")) return 0;
 
   ServiceWaitOptions options{.quiet = session.args.get_bool("quiet"),
-                             .strict = session.args.get_bool("wait"),
-                             .expects_rollback = is_rollback(session)};
+                             .policy = {.expects_rollback = is_rollback(session)}};
+  if (session.args.get_bool("wait")) {
+    options.policy.rules = WaitRules::kStrict;
+    options.policy.goal = WaitGoal::kServing;
+  }
   if (session.args.get_bool("rebalance")) options.extra_condition = describe_rebalance;
   return wait_for_service(session.client, id, options);
 }

@@ -76,6 +76,13 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
   return Result<>();
 }
 
+const client::TaskInfo* latest_failed_task(const std::vector<client::TaskInfo>& tasks) {
+  const client::TaskInfo* latest = nullptr;
+  for (const client::TaskInfo& task : tasks)
+    if (task.has_failed() && (!latest || task.created > latest->created)) latest = &task;
+  return latest;
+}
+
 std::string update_obstacle(const client::ServiceInfo& service) {
   // The API reports it only as text, as in "update in progress; waiting: no suitable node".
   constexpr std::string_view kMarker = "; waiting: ";

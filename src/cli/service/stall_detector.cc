@@ -1,5 +1,7 @@
 #include "cli/service/stall_detector.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "cli/service/outcome.h"
@@ -8,37 +10,22 @@ namespace panal::cli {
 
 namespace {
 
-constexpr std::ptrdiff_t kMaxNewFailures = 3;  // since the wait began
+constexpr size_t kMaxNewFailures = 3;  // since the wait began
 constexpr Duration kDefaultStopGracePeriod = 10s;
 
-struct TaskSummary {
-  std::set<std::string> failed;
-  std::string last_error;        // of a failed task
-  std::string scheduling_error;  // why no node can run a task
-  bool has_starting_task = false;
-};
-
-// Collects the failed tasks, and classifies those that should run but have not reached their goal as
-// unschedulable or starting. The goal is to run or, for a job, to finish.
-TaskSummary summarize_tasks(const std::vector<client::TaskInfo>& tasks, bool is_job) {
+// Whether the task should run but has not reached its goal, which is to run or, for a job, to finish.
+bool is_on_its_way(const client::TaskInfo& task, bool is_job) {
   using State = client::TaskInfo::State;
-  TaskSummary out;
-  for (const client::TaskInfo& task : tasks) {
-    if (task.has_failed()) {
-      out.failed.insert(task.id);
-      out.last_error = task.error;
-    }
-    const bool should_run = task.desired_state == State::kRunning || task.desired_state == State::kReady ||
-                            task.desired_state == State::kComplete;
-    // A running task of a job still makes progress.
-    const bool has_arrived = task.is_terminal() || (task.state == State::kRunning && !is_job);
-    if (!should_run || has_arrived) continue;
-    if (task.is_unschedulable())
-      out.scheduling_error = task.error;
-    else
-      out.has_starting_task = true;
-  }
-  return out;
+  const bool should_run = task.desired_state == State::kRunning || task.desired_state == State::kReady ||
+                          task.desired_state == State::kComplete;
+  return should_run && !task.is_terminal() && (task.state != State::kRunning || is_job);
+}
+
+std::string latest_task_error(const std::vector<client::TaskInfo>& tasks) {
+  const client::TaskInfo* latest = latest_failed_task(tasks);
+  return latest && !latest->error.empty()
+             ? latest->error
+             : "its tasks did not start; use `panal service ps` to see their state";
 }
 
 // Returns how long a service may make no progress before the wait gives up. A replacement may wait for the
@@ -48,39 +35,104 @@ Duration stall_timeout(const client::ServiceInfo& service) {
   return service.update_monitor() + (grace_period ? Duration(*grace_period) : kDefaultStopGracePeriod);
 }
 
+// Returns how much longer than stall_timeout() the daemon may report one reason.
+Duration extra_wait_for(WorkloadReason reason) {
+  switch (reason) {
+    case WorkloadReason::kNoNode:
+    case WorkloadReason::kAddress:
+    case WorkloadReason::kDevice:
+      return 1min;  // A task of another service may be stopping.
+    case WorkloadReason::kVolume:
+      return 15min;  // Not every step of a copy reports its progress.
+    default:
+      return 5min;  // A node may be restarting.
+  }
+}
+
+// A node fails a task by itself if its pull stalls or its health check does not pass.
+bool is_pulling_or_checking_health(const client::TaskInfo& task) {
+  return task.state == client::TaskInfo::State::kPreparing ||
+         task.state == client::TaskInfo::State::kStarting;
+}
+
+bool is_update_running(const client::ServiceInfo& service) {
+  using UpdateState = client::ServiceInfo::UpdateState;
+  return service.update_state == UpdateState::kUpdating ||
+         service.update_state == UpdateState::kRollbackStarted;
+}
+
 }  // namespace
 
-std::string StallDetector::observe(const client::ServiceInfo& service,
-                                   const std::vector<client::TaskInfo>& tasks, bool is_complete,
-                                   WallTime now) {
-  using UpdateState = client::ServiceInfo::UpdateState;
-  const TaskSummary summary = summarize_tasks(tasks, service.is_job());
-  if (!initial_failures_) initial_failures_ = summary.failed;
-  std::string failure = summary.last_error.empty()
-                            ? "its tasks did not start; use `panal service ps` to see their state"
-                            : summary.last_error;
+std::optional<client::TaskInfo> find_unschedulable_task(const ServiceSnapshot& snapshot) {
+  if (std::string obstacle = update_obstacle(snapshot.service); !obstacle.empty())
+    return client::TaskInfo{.error = std::move(obstacle),
+                            .scheduling_failure = client::TaskInfo::SchedulingFailure::kTransient};
+  for (const client::TaskInfo& task : snapshot.tasks)
+    if (task.is_unschedulable() && is_on_its_way(task, snapshot.service.is_job())) return task;
+  return std::nullopt;
+}
 
-  // During a rolling update, failed tasks do not count, because the update applies its own failure action.
-  // Neither does a time without starting tasks, because the update pauses between batches.
-  const bool is_rolling_out =
-      service.update_state == UpdateState::kUpdating || service.update_state == UpdateState::kRollbackStarted;
-  const auto is_new = [this](const std::string& id) { return !initial_failures_->contains(id); };
-  if (!is_complete && !is_rolling_out && std::ranges::count_if(summary.failed, is_new) >= kMaxNewFailures)
-    return failure;
-
-  const bool is_unschedulable = !summary.scheduling_error.empty();
-  std::string obstacle = update_obstacle(service);
-  const bool is_stalled =
-      !obstacle.empty() ||
-      (!is_complete && (is_unschedulable || (!is_rolling_out && !summary.has_starting_task)));
-  if (!is_stalled) {
-    stalled_since_.reset();
-    return {};
+bool StallDetector::keeps_failing(const ServiceSnapshot& snapshot) {
+  std::set<std::string> failed;
+  for (const client::TaskInfo& task : snapshot.tasks)
+    if (task.has_failed()) failed.insert(task.id);
+  if (!initial_failures_) initial_failures_ = failed;
+  // A rolling update applies its own failure action.
+  if (is_update_running(snapshot.service)) {
+    new_failures_.clear();
+    return false;
   }
-  if (!stalled_since_) stalled_since_ = now;
-  if (now - *stalled_since_ < stall_timeout(service)) return {};
-  if (!obstacle.empty()) return obstacle;
-  return is_unschedulable ? summary.scheduling_error : failure;
+  for (const std::string& id : failed)
+    if (!initial_failures_->contains(id)) new_failures_.insert(id);
+  return new_failures_.size() >= kMaxNewFailures;
+}
+
+bool StallDetector::has_waited_too_long(const ServiceSnapshot& snapshot, bool is_complete, MonoTime now) {
+  if (!snapshot.verdict) return false;
+  const WorkloadVerdict& verdict = *snapshot.verdict;
+  const bool is_progressing = verdict.reason == WorkloadReason::kSlowStart &&
+                              std::ranges::any_of(snapshot.tasks, is_pulling_or_checking_health);
+  if (verdict.state != WorkloadState::kWaiting || is_progressing ||
+      (is_complete && !is_update_running(snapshot.service))) {
+    waiting_for_.clear();
+    return false;
+  }
+  std::string waiting_for = fmt::format("{} {} {} {}", name_of(verdict.reason), verdict.task_id,
+                                        verdict.working, snapshot.volume_progress);
+  if (waiting_for != waiting_for_) {
+    waiting_for_ = std::move(waiting_for);
+    waiting_since_ = now;
+  }
+  return now - waiting_since_ - extra_wait_for(verdict.reason) >= stall_timeout(snapshot.service);
+}
+
+Stall StallDetector::observe(const ServiceSnapshot& snapshot, bool is_complete, MonoTime now) {
+  if (rules_ == WaitRules::kDocker) return {};
+  const client::ServiceInfo& service = snapshot.service;
+  if (keeps_failing(snapshot) && !is_complete) return {.reason = latest_task_error(snapshot.tasks)};
+  if (has_waited_too_long(snapshot, is_complete, now)) return {.reason = snapshot.verdict->message};
+
+  std::optional<client::TaskInfo> pending = find_unschedulable_task(snapshot);
+  if (is_complete && update_obstacle(service).empty()) pending.reset();
+  // A rolling update has no starting task while it pauses between batches.
+  const auto is_starting = [&](const client::TaskInfo& task) {
+    return is_on_its_way(task, service.is_job());
+  };
+  const bool is_idle =
+      !is_complete && !is_update_running(service) && std::ranges::none_of(snapshot.tasks, is_starting);
+  if (!pending && !is_idle)
+    stalled_since_.reset();
+  else if (!stalled_since_)
+    stalled_since_ = now;
+
+  bool has_timed_out = stalled_since_ && now - *stalled_since_ >= stall_timeout(service);
+  if (rules_ == WaitRules::kCompose) {
+    const bool is_placement_overdue = placement_wait_.has_timed_out(pending ? &*pending : nullptr, now);
+    if (pending) has_timed_out = is_placement_overdue;
+  }
+  if (!has_timed_out) return {};
+  if (pending) return {.reason = pending->error, .lacks_node = true};
+  return {.reason = latest_task_error(snapshot.tasks)};
 }
 
 }  // namespace panal::cli

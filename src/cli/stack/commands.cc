@@ -19,6 +19,7 @@
 #include "cli/service/commands.h"
 #include "cli/service/list.h"
 #include "cli/stack/revisions.h"
+#include "cli/stack/wait.h"
 #include "client/swarm.h"
 #include "compose/print/print.h"
 #include "compose/stack/stack.h"
@@ -100,8 +101,8 @@ Result<int> deploy_stack(Session& session) {
   TRY(const int code, compose::deploy_stack(ctx, project, options));
   const bool is_quiet = args.get_bool("quiet");
   if (code != 0 && options.atomic != compose::Atomic::kNo) {
-    TRY(const int restored,
-        wait_for_stack(session.client, stack, {.quiet = is_quiet, .strict = true, .expects_rollback = true}));
+    const WaitPolicy policy{.rules = WaitRules::kStrict, .expects_rollback = true};
+    TRY(const int restored, wait_for_stack(session.client, stack, {.quiet = is_quiet, .policy = policy}));
     return restored == 0 ? code : 1;
   }
   // --detach is true by default, so either --detach=false or --wait makes the command wait.
@@ -110,8 +111,9 @@ Result<int> deploy_stack(Session& session) {
   std::set<std::string> deployed;
   for (const YamlEntry& service : project.section("services").entries)
     deployed.insert(compose::scoped_name(stack, service.key));
-  return wait_for_stack(session.client, stack, {.quiet = is_quiet, .strict = args.get_bool("wait")},
-                        &deployed);
+  ServiceWaitOptions wait{.quiet = is_quiet};
+  if (args.get_bool("wait")) wait.policy = {.rules = WaitRules::kStrict, .goal = WaitGoal::kServing};
+  return wait_for_stack(session.client, stack, wait, &deployed);
 }
 
 Result<int> show_stack_config(Session& session) {

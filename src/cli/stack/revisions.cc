@@ -8,6 +8,7 @@
 #include "cli/compose/swarm/removal.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/stack/wait.h"
 #include "client/stacks.h"
 #include "client/swarm.h"
 #include "compose/print/print.h"
@@ -20,19 +21,6 @@ using PlanAction = compose::PlannedChange::Action;
 
 void print_plan(const compose::Plan& plan) {
   for (const std::string& line : compose::format_plan(plan)) print_escaped_line(line);
-}
-
-Result<int> wait_for_stack(const client::Client& client, const std::string& stack,
-                           const ServiceWaitOptions& options, const std::set<std::string>* names) {
-  TRY(const auto services, client.services().list_with_status(compose::stack_filter(stack)));
-  int exit_code = 0;
-  for (const client::ServiceInfo& service : services) {
-    if (names && !names->contains(service.name)) continue;
-    const auto result = wait_for_service(client, service.id, options);
-    if (!result) print_error(service.name + ": " + result.error().message);
-    exit_code = std::max(exit_code, result.value_or(1));
-  }
-  return exit_code;
 }
 
 // ---- stack history
@@ -135,8 +123,11 @@ Result<int> roll_back_stack(Session& session) {
       "A rollback runs no job and does not touch volume data. It stays as the later revisions have left it.");
   std::fflush(stdout);
   if (is_dry_run || args.get_bool("detach")) return 0;
-  return wait_for_stack(session.client, stack,
-                        {.quiet = args.get_bool("quiet"), .strict = true, .expects_rollback = true}, &names);
+  return wait_for_stack(
+      session.client, stack,
+      {.quiet = args.get_bool("quiet"),
+       .policy = {.rules = WaitRules::kStrict, .goal = WaitGoal::kServing, .expects_rollback = true}},
+      &names);
 }
 
 // ---- stack export

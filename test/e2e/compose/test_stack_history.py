@@ -171,9 +171,19 @@ class RevisionTest(StackCase):
         self.assertIn("oom_score_adj: 5 -> (unset)", self.panal("stack", "export", "shop").check().err)
 
 
+class StackWaitTest(StackCase):
+    def test_a_late_crash_fails_the_wait_with_its_first_and_latest_output(self):
+        crash = 'sh -c "cat /data/lock || echo bad setting; echo stale lock > /data/lock; sleep 1; exit 1"'
+        bad = service(crash, "volumes: ['data:/data']").replace("monitor: 1s", "monitor: 20s")
+        text = stack_file("volumes: {data: {}}\n", good=service(), bad=bad)
+        result = self.panal("compose", "-p", "shop", "-f", self.write("compose.yaml", text), "up", "--swarm", "--wait")
+        self.assertFails(result, "First, task shop_bad.1", "  | bad setting", "  | stale lock", "service shop_bad is not running")
+
+
 class AtomicTest(StackCase):
     def test_one_failing_service_undoes_the_whole_deployment(self):
-        self.assertFails(self.deploy(stack_file(a=service(), b=service("false")), "--atomic"), "service shop_b", "were removed", code=2)
+        result = self.deploy(stack_file(a=service(), b=service('sh -c "echo bad setting; exit 1"')), "--atomic")
+        self.assertFails(result, "service shop_b", "were removed", "shop_b.1 (", "  | bad setting", code=2)
         self.assertEqual(self.specs(), {})
 
         self.deploy(stack_file(a=service(), b=service(), c=service()), "--atomic").check()

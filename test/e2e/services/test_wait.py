@@ -20,7 +20,9 @@ class WaitTest(SwarmCase):
         panal(host, "service", "create", "--wait", "--name", "web", *quick, "alpine", *BUSY[:2], "trap 'exit 0' TERM; sleep 1000 & wait").check()
         self.assertFails(update("--constraint-add", "node.hostname==nowhere"), "no suitable node: 5 nodes do not have hostname nowhere")
         self.assertCode(update("--constraint-rm", "node.hostname==nowhere"), 0)
-        self.assertFails(update("--update-failure-action", "rollback", "--args", "false"), "rolled back", code=2)
+        undone = update("--update-failure-action", "rollback", "--args", "sh -c 'echo bad setting; exit 3'")
+        self.assertFails(undone, "rolled back", "Task web.1 (", "failed on node", "non-zero exit (3)", "  | bad setting", code=2)
+        self.assertNotIn("converged", undone.err)
         self.assertCode(panal(host, "service", "rollback", "--wait", "web"), 1)  # there is nothing to go back to
         self.assertCode(update("--env-add", "A=1"), 0)
         self.assertCode(panal(host, "service", "rollback", "--wait", "web"), 0)

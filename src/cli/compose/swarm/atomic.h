@@ -1,6 +1,7 @@
 // The client's part of an atomic deployment. The leader decides how it ends, so the client may go at any
 // time.
 #pragma once
+#include "cli/compose/swarm/atomic_failures.h"
 #include "cli/compose/swarm/options.h"
 
 namespace panal::compose {
@@ -11,8 +12,9 @@ struct AtomicSteps {
 };
 
 // Announces the deployment `id`, sends its requests, and waits for the outcome as the options say.
-// A rollback is an error with the reason kUpdateRolledBack.
+// A rollback is an error with the reason kUpdateRolledBack. `steps.send` must poll `failures` whenever it
+// waits.
 Result<> deploy_atomically(const client::Client& client, const std::string& stack, const std::string& id,
-                           const DeployOptions& options, const AtomicSteps& steps);
+                           const DeployOptions& options, const AtomicSteps& steps, AtomicFailures& failures);
 
 }  // namespace panal::compose

@@ -9,8 +9,10 @@
 #include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/service_images.h"
 #include "cli/compose/swarm/service_wait.h"
+#include "cli/service/progress.h"
 #include "client/networks.h"
 #include "client/swarm.h"
+#include "compose/dependencies.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/plan/requests.h"
@@ -137,14 +139,17 @@ Result<StackIds> ensure_secrets_and_configs(const Context& ctx, const Project& p
 }
 
 constexpr int kMaxUpdateAttempts = 5;
-constexpr int kRolledBackExitCode = 2;
 
 using ServicesByName = std::map<std::string, client::ServiceInfo>;
 
 class StackDeployer {
  public:
   StackDeployer(const Context& ctx, const Project& project, const DeployOptions& options)
-      : ctx_(ctx), project_(project), options_(options), images_(ctx, project, options) {}
+      : ctx_(ctx),
+        project_(project),
+        options_(options),
+        images_(ctx, project, options),
+        atomic_failures_(ctx.client, project.name) {}
 
   // An atomic deployment takes no requests once it has ended, so `follow_up` sends another ID than `id`.
   Result<> run(const std::string& id, const client::Client& follow_up) {
@@ -159,12 +164,11 @@ class StackDeployer {
       TRY(const ServicesByName obsolete, list_obsolete_services());
       for (const auto& [name, service] : obsolete)
         if (!is_pruned_first(name)) steps.pruned_last[name] = service.id;
-      return deploy_atomically(follow_up, project_.name, id, options_, steps);
+      return deploy_atomically(follow_up, project_.name, id, options_, steps, atomic_failures_);
     }
     TRYV(send(services));
     if (!options_.wait || ctx_.dry_run) return {};
-    for (const std::string& service : services) TRYV(wait_for(service, Condition::kHealthy));
-    return {};
+    return wait_for(services, cli::WaitGoal::kServing);
   }
 
  private:
@@ -343,16 +347,45 @@ class StackDeployer {
     images_.preserve_digest(service, current, request.spec.task);
   }
 
-  Result<> wait_for(const std::string& service, Condition condition) const {
-    return ServiceWait(ctx_.client, project_.name, service, options_).until(condition);
+  Result<> wait_for(const std::vector<std::string>& services, cli::WaitGoal goal) {
+    const bool is_atomic = options_.atomic != Atomic::kNo;
+    StackWaitOptions wait{.policy = {.rules = cli::WaitRules::kCompose, .goal = goal},
+                          .shows_progress = options_.shows_progress && goal == cli::WaitGoal::kServing,
+                          .timeout = std::chrono::seconds(options_.wait_timeout_seconds),
+                          .warn = options_.warn};
+    if (!is_atomic) wait.report_failure = options_.report_failure;
+    wait.on_poll = [&]() -> Result<> {
+      if (is_atomic) atomic_failures_.poll();
+      if (options_.is_cancelled()) return fail(Code::kCancelled, "interrupted while waiting for services");
+      return {};
+    };
+    std::vector<std::string> names;
+    names.reserve(services.size());
+    for (const std::string& service : services) names.push_back(scoped_name(project_.name, service));
+    TRY(const std::vector<Error> errors, wait_for_services(ctx_.client, project_.name, names, wait));
+    if (errors.empty()) return {};
+    return fail(errors.front());
   }
 
-  Result<> wait_for_dependencies(const std::string& service) const {
+  Result<> wait_for_dependency(const Dependency& dependency) {
+    if (dependency.condition != Condition::kCompleted)
+      return wait_for({dependency.service}, cli::WaitGoal::kRunning);
+    TRY(const client::ServiceInfo service,
+        ctx_.client.services().inspect(scoped_name(project_.name, dependency.service)));
+    if (!service.is_job() && service.typed_spec.task.restart.condition == RestartCondition::kAny)
+      return fail(
+          Code::kInvalid,
+          "service \"" + dependency.service +
+              "\" cannot complete, because a swarm restarts its tasks; set deploy.mode: replicated-job");
+    return wait_for({dependency.service}, cli::WaitGoal::kExited);
+  }
+
+  Result<> wait_for_dependencies(const std::string& service) {
     if (ctx_.dry_run || !options_.wait_for_dependencies) return {};
     for (const Dependency& dependency : dependencies_of(*project_.find_service(service))) {
       // The condition "started" needs no wait: services are deployed in dependency order.
       if (dependency.condition == Condition::kStarted || !project_.find_service(dependency.service)) continue;
-      const auto met = wait_for(dependency.service, dependency.condition);
+      const auto met = wait_for_dependency(dependency);
       if (met) continue;
       if (dependency.is_required) return met;
       options_.warn("optional dependency \"" + dependency.service +
@@ -365,6 +398,7 @@ class StackDeployer {
   const Project& project_;
   const DeployOptions& options_;
   ServiceImages images_;
+  AtomicFailures atomic_failures_;
   StackIds ids_;
   std::map<std::string, ServiceLabels> device_labels_;  // by service
   std::map<std::string, std::string> network_names_;    // by ID
@@ -390,7 +424,7 @@ Result<int> deploy_stack(const Context& ctx, const Project& project, const Deplo
   if (deployed) return 0;
   if (!deployed.error().is(kUpdateRolledBack)) return fail(deployed.error());
   options.warn(deployed.error().message);
-  return kRolledBackExitCode;
+  return cli::kRolledBackExitCode;
 }
 
 }  // namespace panal::compose

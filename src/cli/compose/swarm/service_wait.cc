@@ -1,153 +1,183 @@
 #include "cli/compose/swarm/service_wait.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <thread>
 
-#include "cli/service/outcome.h"
+#include "base/terminal_text.h"
+#include "cli/compose/swarm/removal.h"
+#include "cli/format/values.h"
+#include "cli/service/failure_report.h"
+#include "cli/service/poller.h"
+#include "cli/service/progress_printer.h"
 
 namespace panal::compose {
 
-using client::ServiceInfo;
-using client::TaskInfo;
+namespace {
 
-static constexpr auto kServicePollInterval = 200ms;
-static constexpr int kMaxTaskFailures = 3;
-static constexpr int kFinalPolls = 3;  // The orchestrator may not have reacted to the last change yet.
+// A line that wraps could not be redrawn.
+constexpr size_t kMaxServiceLineWidth = 79;
 
-// A global job has no TotalCompletions, and must complete once on each eligible node.
-static int64_t required_completions(const ServiceInfo& job) {
-  if (job.typed_spec.mode == ServiceMode::kReplicatedJob) return job.slot_count();
-  return std::max<int64_t>(1, job.desired_tasks);
-}
-
-Result<> ServiceWait::until(Condition condition) {
-  const std::chrono::seconds timeout(options_.wait_timeout_seconds);
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  for (;;) {
-    TRY(const bool is_done, poll(condition));
-    if (is_done) return {};
-    if (timeout > 0s && std::chrono::steady_clock::now() > deadline)
-      return fail(Code::kTimeout,
-                  "application not healthy after " + std::to_string(timeout.count()) + "s: " + name_);
-    if (options_.is_cancelled())
-      return fail(Code::kCancelled, "interrupted while waiting for service " + name_);
-    std::this_thread::sleep_for(kServicePollInterval);
+std::string describe_wait_status(const client::ServiceInfo& service, const cli::WaitStatus& status) {
+  using enum cli::WaitPhase;
+  switch (status.phase) {
+    case kIncomplete:
+      break;
+    case kVerifying:
+      return "verifying that the tasks are stable";
+    case kPortClosed:
+      return "waiting for the ports to open";
+    case kConverged:
+      return "converged";
+    case kJobComplete:
+      return "job complete";
+    case kNoEligibleNode:
+      return "no tasks, because no node is eligible";
+    case kRolledBack:
+      return "rolled back";
+    case kFailed:
+      return "failed";
   }
+  const bool is_rolling_back = service.update_state == client::ServiceInfo::UpdateState::kRollbackStarted;
+  const std::string& error = status.progress.error;
+  return (is_rolling_back ? "rolling back; " : "") + status.progress.headline +
+         (error.empty() ? "" : " (" + error + ")");
 }
 
-// Reads the service and its tasks once, and returns whether it meets the condition.
-Result<bool> ServiceWait::poll(Condition condition) {
-  // The name filter matches prefixes.
-  TRY(const auto services, client_.services().list_with_status(client::Filters().add("name", name_)));
-  const auto service = std::ranges::find(services, name_, &ServiceInfo::name);
-  if (service == services.end())
-    return fail(Code::kNotFound, "service " + name_ + " was removed during the deployment");
-  TRY(Tasks tasks, client_.tasks().list_up_to_date(name_));
-  TRY(const bool is_done, has_converged(*service, tasks, condition));
-  if (is_done) return true;
-  // A blocked update counts like the pending task that it has not created.
-  if (std::string obstacle = cli::update_obstacle(*service); !obstacle.empty())
-    tasks.push_back({.desired_state = TaskInfo::State::kRunning,
-                     .state = TaskInfo::State::kPending,
-                     .error = std::move(obstacle),
-                     .scheduling_failure = TaskInfo::SchedulingFailure::kTransient});
-  TRYV(check_placement(tasks));
-  return false;
-}
+struct AwaitedService {
+  std::string name;
+  cli::ServicePoller poller;
+  std::string line = {};
+  bool is_over = false;
+  std::optional<Error> error = {};
+};
 
-// Returns true if the service meets the condition, false if it still may, and an error if it cannot.
-Result<bool> ServiceWait::has_converged(const ServiceInfo& service, const Tasks& tasks, Condition condition) {
-  TRY(const bool is_finished, has_finished(service, tasks));
-  if (is_finished) return true;
-  // The checks below need the daemon's counts of desired, running and completed tasks.
-  if (!service.has_task_counts) return false;
-  if (service.is_job()) {
-    if (service.completed_tasks >= required_completions(service)) return true;
-    TRYV(check_failures(service, tasks));
-    return false;
+class StackWaiter {
+ public:
+  StackWaiter(const client::Client& client, const std::string& stack, const std::vector<std::string>& names,
+              const StackWaitOptions& options)
+      : client_(client), stack_(stack), options_(options), printer_(!options.shows_progress) {
+    services_.reserve(names.size());
+    for (const std::string& name : names)
+      services_.push_back({name, cli::ServicePoller(client, options.policy)});
   }
 
-  const bool must_exit = condition == Condition::kCompleted;
-  if (must_exit && service.typed_spec.task.restart.condition == RestartCondition::kAny)
-    return fail(
-        Code::kInvalid,
-        "service \"" + key_ +
-            "\" cannot complete, because a swarm restarts its tasks; set deploy.mode: replicated-job");
-  TRYV(check_update(service));
-  // During an update, the updater counts failures itself.
-  if (service.update_state == ServiceInfo::UpdateState::kUpdating ||
-      service.update_state == ServiceInfo::UpdateState::kRollbackStarted)
-    return false;
-  // has_finished() detects tasks that have completed, so only a service without any tasks is left here.
-  if (must_exit ? service.desired_tasks == 0 && tasks.empty()
-                : service.running_tasks >= service.desired_tasks)
-    return true;
-  TRYV(check_failures(service, tasks));
-  return false;
-}
-
-// Detects a service that has been unable to make progress for kFinalPolls polls. Returns true for a scheduled
-// job that waits for its next run and for tasks that have exited successfully, and an error for failed tasks
-// that will not be restarted.
-Result<bool> ServiceWait::has_finished(const ServiceInfo& service, const Tasks& tasks) {
-  // The outcome is nullopt while progress is possible. Otherwise, it holds success or the task's error.
-  const auto outcome = cli::final_outcome(service, tasks);
-  final_polls_ = outcome ? final_polls_ + 1 : 0;
-  if (final_polls_ < kFinalPolls) return false;
-  if (outcome->has_value()) return true;
-  if (service.is_job()) return job_failure(tasks);
-  return fail(wrap("service " + name_ + " is not running", outcome->error()));
-}
-
-// Fails if the service's update is paused or was rolled back.
-Result<> ServiceWait::check_update(const ServiceInfo& service) const {
-  const std::string update = "the update of service " + name_;
-  switch (service.update_state) {
-    case ServiceInfo::UpdateState::kRollbackCompleted:
-      return fail(Code::kInternal, kUpdateRolledBack, update + " was rolled back: " + service.update_message);
-    case ServiceInfo::UpdateState::kPaused:
-    case ServiceInfo::UpdateState::kRollbackPaused:
-      return fail(Code::kInternal, update + " failed: " + service.update_message);
-    default:
-      return {};
+  Result<std::vector<Error>> run() {
+    for (;; std::this_thread::sleep_for(cli::kWaitPollInterval)) {
+      if (options_.on_poll) TRYV(options_.on_poll());
+      TRYV(poll_all());
+      std::vector<Error> errors;
+      bool is_over = true;
+      for (const AwaitedService& service : services_) {
+        is_over = service.is_over;
+        if (!is_over) break;
+        if (service.error) errors.push_back(*service.error);
+        if (service.error && options_.policy.rules == cli::WaitRules::kCompose) break;
+      }
+      if (is_over) return errors;
+    }
   }
-}
 
-// Fails once kMaxTaskFailures tasks have failed since the last change of the service, because further tasks
-// are expected to fail too.
-Result<> ServiceWait::check_failures(const ServiceInfo& service, const Tasks& tasks) const {
-  int failures = 0;
-  for (const TaskInfo& task : tasks) {
-    if (!task.has_failed() || task.created < service.updated) continue;
-    if (++failures < kMaxTaskFailures) continue;
-    if (service.is_job()) return job_failure(tasks);
-    return fail(Code::kInternal, "service " + name_ + " is not running: " + task.error);
+ private:
+  Result<> poll_all() {
+    TRY(const auto listed, client_.services().list_with_status(stack_filter(stack_)));
+    const MonoTime now = std::chrono::steady_clock::now();
+    // Only the leader's own timestamps can tell the age of a task, because any other clock may differ. A
+    // deployment writes each service, so the newest of them is recent.
+    for (const client::ServiceInfo& service : listed)
+      if (service.updated > leader_time_) {
+        leader_time_ = service.updated;
+        leader_time_seen_ = now;
+      }
+
+    std::vector<std::string> lines;
+    for (AwaitedService& awaited : services_) {
+      const auto service = std::ranges::find(listed, awaited.name, &client::ServiceInfo::name);
+      if (!awaited.is_over && service == listed.end())
+        finish(awaited, "removed",
+               Error{Code::kNotFound, "service " + awaited.name + " was removed during the deployment"});
+      if (!awaited.is_over) poll_service(awaited, *service, now);
+      lines.push_back(cli::ellipsize(awaited.line, kMaxServiceLineWidth));
+    }
+    if (redraws()) printer_.show(lines);
+    return {};
   }
-  return {};
-}
 
-// Warns once about each reason why a task cannot be scheduled, and fails if a reason outlasts the timeout of
-// PlacementWait. Until then, the task may still get a node.
-Result<> ServiceWait::check_placement(const Tasks& tasks) {
-  const TaskInfo* pending = nullptr;
-  for (const TaskInfo& task : tasks)
-    // A task that is being shut down no longer needs a node.
-    if (task.is_unschedulable() && task.desired_state != TaskInfo::State::kShutdown) pending = &task;
-  const std::string reason = pending ? pending->error : "";
-  if (placement_wait_.has_timed_out(pending, std::chrono::steady_clock::now()))
-    return fail(Code::kInternal, "service " + name_ + " cannot be scheduled: " + reason);
-  if (!reason.empty() && reported_reasons_.insert(reason).second)
-    options_.warn("service " + name_ + " is pending: " + reason);
-  return {};
-}
+  void poll_service(AwaitedService& awaited, const client::ServiceInfo& service, MonoTime now) {
+    const auto status =
+        awaited.poller.poll({.service = service, .leader_time = leader_time_ + (now - leader_time_seen_)});
+    if (!status) return finish(awaited, "failed", wrap("service " + awaited.name, status.error()));
+    if (!status->warning.empty()) {
+      printer_.erase();
+      options_.warn(escape_control_characters(status->warning));
+    }
 
-// Reports the exit code of the task that failed last.
-std::unexpected<Error> ServiceWait::job_failure(const Tasks& tasks) const {
-  const TaskInfo* last = nullptr;
-  for (const TaskInfo& task : tasks)
-    if (task.has_failed() && (!last || task.created > last->created)) last = &task;
-  const std::string code = last && last->exit_code ? std::to_string(*last->exit_code) : "?";
-  return fail(Code::kInternal, "service \"" + key_ + "\" didn't complete successfully: exit " + code);
+    std::optional<Error> error;
+    if (status->phase == cli::WaitPhase::kFailed) {
+      error = Error{Code::kInternal, describe_failure(service, *status)};
+    } else if (status->phase == cli::WaitPhase::kRolledBack) {
+      error = Error{Code::kInternal,
+                    "the update of service " + awaited.name + " was rolled back: " + service.update_message,
+                    &kUpdateRolledBack};
+    } else if (status->is_over()) {
+      return finish(awaited, describe_wait_status(service, *status), std::nullopt);
+    } else if (status->phase != cli::WaitPhase::kVerifying && options_.timeout > 0s &&
+               now - last_success_ > options_.timeout) {
+      error = Error{Code::kTimeout, fmt::format("application not healthy after {}s: {}",
+                                                options_.timeout.count(), awaited.name)};
+    } else {
+      return set_line(awaited, describe_wait_status(service, *status));
+    }
+    finish(awaited, status->is_over() ? describe_wait_status(service, *status) : "timed out", error);
+    if (!options_.report_failure) return;
+    const std::vector<std::string> lines = cli::explain_failure(client_, service);
+    printer_.erase();
+    for (const std::string& line : lines) options_.report_failure(line);
+  }
+
+  std::string describe_failure(const client::ServiceInfo& service, const cli::WaitStatus& status) const {
+    if (service.update_state == client::ServiceInfo::UpdateState::kPaused ||
+        service.update_state == client::ServiceInfo::UpdateState::kRollbackPaused)
+      return "the update of service " + service.name + " failed: " + service.update_message;
+    if (options_.policy.rules != cli::WaitRules::kCompose || !status.progress.exit_code) return status.error;
+    // This is Docker Compose's message, with the service's name in the file.
+    return fmt::format("service \"{}\" didn't complete successfully: exit {}",
+                       service.name.substr(stack_.size() + 1), *status.progress.exit_code);
+  }
+
+  void finish(AwaitedService& awaited, const std::string& text, std::optional<Error> error) {
+    if (!error) last_success_ = std::chrono::steady_clock::now();
+    awaited.is_over = true;
+    awaited.error = std::move(error);
+    set_line(awaited, text);
+  }
+
+  void set_line(AwaitedService& awaited, const std::string& text) {
+    std::string line = escape_control_characters(awaited.name + ": " + text);
+    std::ranges::replace(line, '\n', ' ');
+    if (line != awaited.line && options_.shows_progress && !redraws()) cli::print_error(line);
+    awaited.line = std::move(line);
+  }
+
+  bool redraws() const { return printer_.is_terminal() && services_.size() <= cli::kMaxProgressRows; }
+
+  const client::Client& client_;
+  const std::string& stack_;
+  const StackWaitOptions& options_;
+  cli::ProgressPrinter printer_;
+  std::vector<AwaitedService> services_;
+  MonoTime last_success_ = std::chrono::steady_clock::now();
+  WallTime leader_time_;
+  MonoTime leader_time_seen_ = last_success_;
+};
+
+}  // namespace
+
+Result<std::vector<Error>> wait_for_services(const client::Client& client, const std::string& stack,
+                                             const std::vector<std::string>& names,
+                                             const StackWaitOptions& options) {
+  return StackWaiter(client, stack, names, options).run();
 }
 
 }  // namespace panal::compose

@@ -1,8 +1,8 @@
-#include "cli/compose/swarm/placement_wait.h"
+#include "cli/service/placement_wait.h"
 
 #include <doctest/doctest.h>
 
-namespace panal::compose {
+namespace panal::cli {
 
 static client::TaskInfo decode_pending_task(const std::string& error) {
   return client::TaskInfo::decode(JsonObject{{"Status", JsonObject{{"State", "pending"}, {"Err", error}}}});
@@ -31,4 +31,4 @@ TEST_CASE("unmet constraints time out sooner than insufficient resources") {
   CHECK(!wait.has_timed_out(&no_nodes, begin + 90s));
 }
 
-}  // namespace panal::compose
+}  // namespace panal::cli

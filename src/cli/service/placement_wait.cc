@@ -1,6 +1,6 @@
-#include "cli/compose/swarm/placement_wait.h"
+#include "cli/service/placement_wait.h"
 
-namespace panal::compose {
+namespace panal::cli {
 
 constexpr Duration kTransientPlacementTimeout = 60s;
 constexpr Duration kPermanentPlacementTimeout = 5s;  // allows for a label that is about to be set
@@ -18,4 +18,4 @@ bool PlacementWait::has_timed_out(const client::TaskInfo* task, MonoTime now) {
   return now - since_ >= (is_permanent ? kPermanentPlacementTimeout : kTransientPlacementTimeout);
 }
 
-}  // namespace panal::compose
+}  // namespace panal::cli

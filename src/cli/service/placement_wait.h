@@ -6,7 +6,7 @@
 #include "base/time.h"
 #include "client/swarm_types.h"
 
-namespace panal::compose {
+namespace panal::cli {
 
 class PlacementWait {
  public:
@@ -19,4 +19,4 @@ class PlacementWait {
   MonoTime since_;
 };
 
-}  // namespace panal::compose
+}  // namespace panal::cli
