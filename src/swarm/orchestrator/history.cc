@@ -19,7 +19,7 @@ static void clear_removed_slot(ServiceSlots& slots, Slot& slot) {
 }
 
 // Returns the task whose failure began the slot's current series of failures, or null. A series begins after
-// a new spec, a completion or a stable run. ClusterTask::failures cannot tell, because it also restarts from
+// a new spec, a completion or a stable run. ClusterTask::failures cannot show it, as it also restarts from
 // zero when a task is stopped or lost with its node.
 static const ClusterTask* first_failure_of_series(const ServiceSlots& slots, const Slot& slot) {
   const ClusterTask* first = nullptr;

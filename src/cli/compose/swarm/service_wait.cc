@@ -83,7 +83,7 @@ class StackWaiter {
   Result<> poll_all() {
     TRY(const auto listed, client_.services().list_with_status(stack_filter(stack_)));
     const MonoTime now = std::chrono::steady_clock::now();
-    // Only the leader's own timestamps can tell the age of a task, because any other clock may differ. A
+    // Only the leader's own timestamps can show the age of a task, because any other clock may differ. A
     // deployment writes each service, so the newest of them is recent.
     for (const client::ServiceInfo& service : listed)
       if (service.updated > leader_time_) {
