@@ -203,6 +203,7 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
                                        .send_credentials = stack_request.with_registry_auth};
         options.report = report;
         options.warn = warn;
+        options.report_failure = warn;
         options.warn_about_image = warn;
         options.read = [](const std::string& path) -> Result<std::string> {
           return fail(

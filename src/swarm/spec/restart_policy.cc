@@ -13,7 +13,6 @@ static constexpr uint64_t kFailuresWithoutBackoff = 5;
 static constexpr Duration kMinBackoff = 100ms;  // for a restart delay of zero
 static constexpr Duration kPlateau = 5min;
 static constexpr uint64_t kFailuresOnPlateau = 1h / kPlateau;
-static constexpr Duration kStableRun = 5min;  // a task that runs this long ends the series of failures
 
 // Backing off within `max_attempts` would spread the attempts beyond the policy's window, so that a service
 // that is meant to give up never would.

@@ -16,6 +16,7 @@ struct Restart {
 // The longest time between two starts of a task that keeps failing. A restart writes over 1 MB to an ext4
 // disk, so this keeps a crash loop below 200 MB a day.
 constexpr Duration kMaxBackoff = 15min;
+constexpr Duration kStableRun = 5min;  // a task that runs this long ends the series of failures
 
 // The minimum time from one start to the next after `failures` consecutive failures. It is zero for the
 // first five, and for as many as the policy's `max_attempts` allows. Then it doubles up to five minutes,

@@ -111,6 +111,8 @@ Result<int> deploy_to_swarm(const CommandContext& ctx, Project project, const Up
     options.report = [](const std::string& text) {
       std::fprintf(stderr, "%s\n", dump(JsonObject{{"text", text}}).c_str());
     };
+  if (ctx.progress == ProgressMode::kJson) options.report_failure = options.report;
+  options.shows_progress = ctx.progress != ProgressMode::kQuiet && ctx.progress != ProgressMode::kJson;
   TRY(options.services,
       select_services(project, up_options.services,
                       up_options.include_dependencies ? Dependencies::kIncluded : Dependencies::kExcluded));

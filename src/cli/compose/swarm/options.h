@@ -33,9 +33,11 @@ struct DeployOptions {
   ResolveImage resolve_image = ResolveImage::kAlways;
   bool resolves_in_dry_run = false;  // Otherwise, a dry run assumes that no tag has moved.
   bool send_credentials = false;     // gives the nodes the user's registry credentials
+  bool shows_progress = true;        // of `wait`, on stderr
 
   MessageSink report = print_line;
   MessageSink warn = compose::warn;
+  MessageSink report_failure = cli::print_error;              // receives the lines about failed tasks
   MessageSink warn_about_image = cli::print_error;            // as `service create` does
   ReadFile read = read_project_file;                          // reads secrets and configs
   std::function<bool()> is_cancelled = [] { return false; };  // polled during waits
