@@ -16,8 +16,9 @@ struct Joiner::Attempt {
   JoinOptions options;
   JoinToken token;
   NetworkFacts network;
-  std::string key;        // The private key of the last CSR.
-  std::string remote;     // The last manager that was called.
+  std::string key;     // The private key of the last CSR.
+  std::string remote;  // The last manager that was called.
+  std::string last_error;
   bool detached = false;  // The user's request has timed out.
   std::optional<Result<>> result;
   Event finished;
@@ -55,6 +56,12 @@ void Joiner::cancel() {
   if (const AttemptPtr attempt = std::exchange(pending_, nullptr)) attempt->cancel.cancel();
 }
 
+std::optional<PendingJoin> Joiner::pending_join() const {
+  if (!pending_ || !pending_->detached) return std::nullopt;
+  return PendingJoin{pending_->remote.empty() ? pending_->options.remotes.front() : pending_->remote,
+                     pending_->last_error};
+}
+
 // Validates the options, except for the addresses, whose check may need a name lookup.
 Result<Joiner::AttemptPtr> Joiner::make_attempt(JoinOptions options) const {
   if (options.remotes.empty()) return fail(Code::kInvalid, "at least 1 RemoteAddr is required to join");
@@ -79,6 +86,7 @@ Result<Joiner::AttemptPtr> Joiner::make_attempt(JoinOptions options) const {
 Task<void> Joiner::run(AttemptPtr attempt) {
   Result<JoinResponse> response = co_await request_admission(attempt);
   while (!response && pending_ == attempt && is_retryable_join_error(response.error(), attempt->detached)) {
+    attempt->last_error = response.error().message;
     log::info("no manager has responded to the join request; retrying",
               {{"error", response.error().message}});
     if (co_await sleep_unless_cancelled(deps_.loop, kJoinRetryInterval, attempt->cancel))

@@ -7,6 +7,7 @@
 #include "io/loop.h"
 #include "node/membership/identity.h"
 #include "node/options.h"
+#include "node/pending_join.h"
 
 namespace panal {
 
@@ -37,6 +38,8 @@ class Joiner {
   Task<Result<>> join(JoinOptions options);
   // Cancels an attempt that no manager has admitted yet.
   void cancel();
+  // Returns nullopt while the user's request still waits.
+  std::optional<PendingJoin> pending_join() const;
 
  private:
   struct Attempt;

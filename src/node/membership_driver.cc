@@ -154,6 +154,11 @@ Task<Result<std::string>> MembershipDriver::restore(InitOptions options, std::st
   if (!backup.restore(snapshot) || backup.cluster.meta.id.empty() || backup.index == 0)
     co_return fail(Code::kInvalid, "the swarm backup is incomplete or damaged");
 
+  // The backup cannot know which nodes still exist. Each is ready once it connects, and down if it does not.
+  for (auto& [id, node] : backup.nodes)
+    if (node.state == NodeState::kReady) node.state = NodeState::kUnknown;
+  snapshot = backup.snapshot();
+
   CO_TRYV(identity_.request(Request::kRestore));
   auto restored =
       co_await build_member().bootstrap().restore(std::move(options), std::move(backup), std::move(snapshot));

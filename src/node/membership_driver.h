@@ -23,6 +23,7 @@ class MembershipDriver {
   Task<Result<std::string>> restore(InitOptions options, std::string snapshot);
   // If no manager responds in time, this fails and the attempt continues in the background.
   Task<Result<>> join(JoinOptions options) { return joiner_.join(std::move(options)); }
+  std::optional<PendingJoin> pending_join() const { return joiner_.pending_join(); }
   Task<Result<>> leave(bool force);
   // Takes the key that `docker swarm unlock-key` prints.
   Task<Result<>> unlock(std::string key);

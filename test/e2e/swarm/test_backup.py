@@ -17,6 +17,8 @@ class BackupTest(OwnClusterCase):
         first.docker("secret", "create", "key", "-", input="honey").check()
         self.create("web", "--secret", "key", "-p", "8080:8080")
         self.cluster.wait_tasks("web", 1)
+        self.cluster.join(3, "worker")
+        self.cluster.wait_nodes(2)
         file = os.path.join(first.scratch, "swarm.backup")
         panal(first, "swarm", "backup", file).check()
         self.assertEqual(os.stat(file).st_mode & 0o777, 0o600)
@@ -26,6 +28,7 @@ class BackupTest(OwnClusterCase):
             text = saved.read()
         self.assertFails(panal(second, "swarm", "restore", "-", input=text[:-9]), "the backup is damaged")
         panal(second, "swarm", "restore", "--advertise-addr", self.cluster.address(2), "-", input=text).check()
+        self.assertNotEqual(second.docker("node", "inspect", "--format", "{{.Status.State}}", "node3").check().line, "ready")
         self.cluster.wait_tasks("web", 1, node=2, where=lambda row: row["Node"] == "node2")
         self.assertEqual(second.docker("exec", "web.1", "cat", "/run/secrets/key").check().out, "honey")
 
