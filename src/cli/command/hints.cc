@@ -29,14 +29,27 @@ static std::string node_flag_hint(const Session& session) {
   return from_name(lower(session.args.get("role")), role) ? "" : "\n--role must be worker or manager.";
 }
 
+// The daemon's error says that the node is part of a swarm, or that the attempt continues.
+static std::string pending_join_hint(const client::Client& client) {
+  const auto local = client.swarm().local_node();
+  if (!local || local->state != "pending") return "";
+  return "\nThis node is still trying to join a swarm. 'panal doctor' shows the address and the last error, "
+         "and "
+         "'panal swarm leave' ends the attempt.";
+}
+
 std::string failed_command_hint(const Session& session, const Error& error) {
   if (session.client.address().docker_wording) return "";
   if (std::string hint = node_flag_hint(session); !hint.empty()) return hint;
+  const std::string_view command = session.command.name;
+  if (error.code == Code::kUnavailable &&
+      (command == "swarm join" || command == "swarm init" || command == "swarm restore"))
+    return pending_join_hint(session.client);
   if (session.args.positional.empty()) return "";
 
   const std::string& name = session.args.positional[0];
   // No stack's name has a dot.
-  if (session.command.name == "stack deploy" && (name.ends_with(".yaml") || name.ends_with(".yml")))
+  if (command == "stack deploy" && (name.ends_with(".yaml") || name.ends_with(".yml")))
     return "\nThe argument is the stack's name. To deploy a file, run 'panal stack deploy -c " + name +
            " NAME'.";
   if (error.code != Code::kNotFound) return "";
