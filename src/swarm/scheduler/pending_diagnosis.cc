@@ -36,15 +36,13 @@ std::optional<PendingDiagnosis> PendingDiagnoser::explain(const ClusterTask& tas
   if (task.not_before > now_)
     return PendingDiagnosis{.code = PendingCode::kRestartDelay, .until = task.not_before};
   if (task.status.wait_reason == WaitReason::kNone) return std::nullopt;
-  // Only the leader knows what a cluster volume is waiting for.
-  if (!cluster_volume_names(store_, task.spec).empty())
-    return PendingDiagnosis{.code = PendingCode::kOther, .text = task.status.error};
-  if (const ClusterTask* other = find_blocking_task(task))
+  const bool has_cluster_volumes = !cluster_volume_names(store_, task.spec).empty();
+  if (const ClusterTask* other = has_cluster_volumes ? nullptr : find_blocking_task(task))
     return PendingDiagnosis{.code = PendingCode::kPreviousTask, .node_id = other->node_id};
   // A global task is bound to one node, so the node is part of the key.
   const std::pair key(task.service_id + task.node_id, task.spec_version);
   const auto cached = cache_.find(key);
-  PendingDiagnosis out = cached != cache_.end() ? cached->second : cache_[key] = explain_no_node(task);
+  PendingDiagnosis out = cached != cache_.end() ? cached->second : cache_[key] = diagnose(task);
   if (out.code == PendingCode::kOther) out.text = task.status.error;
   return out;
 }
@@ -140,14 +138,17 @@ void PendingDiagnoser::add_resource_obstacles(std::vector<Obstacle>& out, const 
 
 // ---- Suggested commands
 
-// Returns the command that makes the node satisfy a node label constraint. It is empty for any other key.
-static std::string label_command(const Constraint& constraint, const std::string& node) {
+// Returns the command that makes the node satisfy a node label constraint. It is empty for any other key, and
+// if it would replace a value, on which other services may depend.
+static std::string label_command(const Constraint& constraint, const Node& node,
+                                 const std::string& node_name) {
   constexpr std::string_view kLabels = "node.labels.";
   if (!lower(constraint.key).starts_with(kLabels)) return "";
+  if (constraint.equal && !node_attribute(constraint.key, node).empty()) return "";
   const std::string label = constraint.key.substr(kLabels.size());
   const std::string flag = constraint.equal ? "--label-add " + shell_quote(label + "=" + constraint.value)
                                             : "--label-rm " + shell_quote(label);
-  return "docker node update " + flag + " " + node;
+  return "docker node update " + flag + " " + node_name;
 }
 
 // Returns a docker command that removes the obstacle, or an empty string if none is known.
@@ -170,13 +171,70 @@ std::string PendingDiagnoser::suggest_command(const Obstacle& obstacle, const Cl
     return fmt::format("docker service update --reserve-cpu {} {}", cpus, task.service_name);
   if (obstacle.code != ObstacleCode::kConstraint) return "";
   const auto constraint = parse_constraints({obstacle.detail});
-  return constraint ? label_command(constraint->front(), node_name) : "";
+  return constraint ? label_command(constraint->front(), node, node_name) : "";
+}
+
+// Lists the first few values that the nodes have for the key of a constraint.
+static std::string list_attribute_values(const std::string& key, const std::vector<const Node*>& nodes) {
+  constexpr size_t kMaxValueBytes = 64;
+  std::set<std::string> values;
+  for (const Node* node : nodes) {
+    const std::string value = to_utf8(node_attribute(key, *node).substr(0, kMaxValueBytes));
+    if (value.empty() || values.contains(value)) continue;
+    if (values.size() == PendingDiagnoser::kMaxNodes)
+      return join(std::vector<std::string>(values.begin(), values.end()), ", ") + " and more";
+    values.insert(value);
+  }
+  return join(std::vector<std::string>(values.begin(), values.end()), ", ");
+}
+
+// A node that is down or drained counts, because it is the node that needs a change then.
+static std::optional<UnmetConstraint> find_unmet_constraint(const Store& store, const ClusterTask& task) {
+  const std::vector<std::string>& expressions = task.spec.placement.constraints;
+  const auto constraints = parse_constraints(expressions);
+  if (!constraints || constraints->empty()) return std::nullopt;
+  std::vector<const Node*> nodes;
+  nodes.reserve(store.nodes.size());
+  for (const auto& [id, node] : store.nodes) nodes.push_back(&node);
+
+  for (size_t i = 0; i < constraints->size(); ++i) {
+    const Constraint& constraint = (*constraints)[i];
+    const auto rejects = [&constraint](const Node* node) { return !matches(constraint, *node); };
+    if (!std::ranges::all_of(nodes, rejects)) {
+      if (i + 1 < constraints->size()) std::erase_if(nodes, rejects);
+      continue;
+    }
+    const char* others = nodes.size() < store.nodes.size() ? " that meet the earlier constraints" : "";
+    const std::string values = list_attribute_values(constraint.key, nodes);
+    return UnmetConstraint{
+        .explanation =
+            fmt::format("The service needs {}, but the nodes{} have {}.", format_constraint(constraint),
+                        others, values.empty() ? "no value for that key" : "these values: " + values),
+        // The flag takes the expression exactly as it is stored.
+        .removal_command = fmt::format("docker service update --constraint-rm {} {}",
+                                       shell_quote(expressions[i]), shell_quote(task.service_name))};
+  }
+  return std::nullopt;
+}
+
+PendingDiagnosis PendingDiagnoser::diagnose(const ClusterTask& task) {
+  std::optional<UnmetConstraint> unmet = find_unmet_constraint(store_, task);
+  const std::vector<std::string> volumes = cluster_volume_names(store_, task.spec);
+  // Only the leader knows what else a cluster volume is waiting for.
+  if (!volumes.empty() && !unmet) return {.code = PendingCode::kOther};
+  // On the primary, the task starts without a move of its volumes.
+  const ClusterVolume* volume = volumes.empty() ? nullptr : store_.volume_by_name(volumes.front());
+  PendingDiagnosis out = explain_no_node(task, volume ? store_.node(volume->primary) : nullptr);
+  if (unmet && out.commands.empty()) out.commands.push_back(unmet->removal_command);
+  out.unmet_constraint = std::move(unmet);
+  return out;
 }
 
 // Lists the nodes that reject the task, each with its first obstacle, and suggests commands. Nodes with a
 // single obstacle are the most useful, because one command fixes them. Once enough of them are found, the
-// rest are only counted, which keeps many pending services cheap in a large cluster.
-PendingDiagnosis PendingDiagnoser::explain_no_node(const ClusterTask& task) {
+// rest are only counted, which keeps many pending services cheap in a large cluster. `preferred` comes first
+// among its equals. It may be null, and must have an obstacle.
+PendingDiagnosis PendingDiagnoser::explain_no_node(const ClusterTask& task, const Node* preferred) {
   struct Candidate {
     const Node* node;
     std::vector<Obstacle> obstacles;
@@ -187,9 +245,11 @@ PendingDiagnosis PendingDiagnoser::explain_no_node(const ClusterTask& task) {
   requirements.platforms.placement.image_platforms = task.spec.placement.image_platforms;
   std::vector<Candidate> candidates;
   size_t single_obstacle_count = 0;
+  if (!task.node_id.empty()) preferred = nullptr;
+  if (preferred) candidates.push_back({preferred, obstacles(requirements, *preferred)});
   for (const auto& [id, node] : store_.nodes) {
     // A task that is bound to a node, as in a global service, has no other candidate.
-    if (!task.node_id.empty() && task.node_id != id) continue;
+    if (&node == preferred || (!task.node_id.empty() && task.node_id != id)) continue;
     candidates.push_back({&node, obstacles(requirements, node)});
     // If a node fits, the cause lies elsewhere.
     if (candidates.back().obstacles.empty()) return {.code = PendingCode::kOther};

@@ -49,6 +49,13 @@ enum class PendingCode {
 };
 std::string_view name_of(PendingCode code);
 
+// The first constraint of a task that none of the nodes meets which meet its earlier ones.
+struct UnmetConstraint {
+  std::string explanation;  // complete sentences, with the values that those nodes have
+  // A docker command. It needs a person's consent, because the task may then run where its data is not.
+  std::string removal_command;
+};
+
 struct PendingDiagnosis {
   PendingCode code = PendingCode::kOther;
   std::string text, node_id;
@@ -60,6 +67,7 @@ struct PendingDiagnosis {
   std::vector<RejectedNode> nodes;    // those with a single obstacle come first
   size_t omitted_nodes = 0;           // rejected nodes that `nodes` does not list
   std::vector<std::string> commands;  // docker commands that would unblock the task
+  std::optional<UnmetConstraint> unmet_constraint;
 };
 
 // Explains many tasks of one store, which must not change meanwhile. Tasks with the same requirements share
@@ -80,7 +88,8 @@ class PendingDiagnoser {
     std::vector<Constraint> constraints;
     TaskSpec platforms;  // a spec with only the platforms set
   };
-  PendingDiagnosis explain_no_node(const ClusterTask& task);
+  PendingDiagnosis diagnose(const ClusterTask& task);
+  PendingDiagnosis explain_no_node(const ClusterTask& task, const Node* preferred);
   std::vector<Obstacle> obstacles(const Requirements& requirements, const Node& node);
   void add_resource_obstacles(std::vector<Obstacle>& out, const ClusterTask& task, const Node& node);
   const Reservations& reservations_on(const std::string& node_id);

@@ -102,4 +102,39 @@ TEST_CASE("pending reason: the restart delay") {
   CHECK(waiting->until > c.now);
 }
 
+TEST_CASE("pending reason: a constraint that no node meets, with the real values") {
+  Cluster c;
+  c.add_node("a");
+  c.add_node("b");
+  ServiceSpec spec = c.make_spec("web", 1);
+  spec.task.placement.constraints = {"node.hostname == c"};
+  const std::string id = c.add_service(spec);
+  c.settle();
+  const auto waiting = first_reason(c, id);
+  REQUIRE((waiting && waiting->unmet_constraint));
+  CHECK(waiting->commands.at(0) == "docker service update --constraint-rm 'node.hostname == c' web");
+  CHECK(waiting->unmet_constraint->explanation.ends_with("these values: a, b."));
+
+  c.add_node("c");
+  c.set_availability("c", Availability::kDrain);
+  CHECK(first_reason(c, id)->commands ==
+        std::vector<std::string>{"docker node update --availability active c"});
+}
+
+TEST_CASE("pending reason: a label constraint of a service with a cluster volume") {
+  Cluster c;
+  c.add_node("a");
+  ServiceSpec spec = c.make_spec("db", 1);
+  spec.task.placement.constraints = {"node.labels.disk==ssd"};
+  const std::string id = c.add_service(spec);
+  c.settle();
+  ClusterTask task = *c.store.task(*c.store.indexes.tasks_by_service(id).begin());
+  Mount& mount = task.spec.container.mounts.emplace_back();
+  mount.type = "volume";
+  mount.source = "data";
+  mount.driver_name = "panal";
+  CHECK(PendingDiagnoser(c.store, c.now).explain(task)->commands.at(0) ==
+        "docker node update --label-add disk=ssd a");
+}
+
 }  // namespace panal::test
