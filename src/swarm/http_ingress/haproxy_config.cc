@@ -8,6 +8,7 @@
 #include "swarm/http_ingress/haproxy_lua.h"
 #include "swarm/http_ingress/haproxy_routing.h"
 #include "swarm/http_ingress/haproxy_text.h"
+#include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/values.h"
 
 // The frontend sets these variables for each request:
@@ -40,10 +41,9 @@ static std::string render_haproxy_globals(const HaproxyOptions& options, bool us
     out += fmt::format("  mworker-max-reloads {}\n", options.max_worker_reloads);
   if (uses_lua)
     out += fmt::format("  lua-load-per-thread {}/{}\n", haproxy_word(options.directory), kHaproxyLuaFile);
-  return out + R"(  hard-stop-after 24h
-  tune.bufsize 49152
-  tune.maxrewrite 8192
-  tune.http.maxhdr 200
+  out += fmt::format("  hard-stop-after 24h\n  tune.bufsize {}\n  tune.maxrewrite {}\n", kProxyBufferBytes,
+                     kProxyRewriteBytes);
+  return out + R"(  tune.http.maxhdr 200
   tune.h2.initial-window-size 4194304
   ssl-default-bind-options ssl-min-ver TLSv1.2
   ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/traefik_routers.h"
 #include "swarm/http_ingress/traefik_services.h"
 #include "swarm/http_ingress/values.h"
@@ -35,7 +36,7 @@ class RouteParser {
     if (const TraefikLabels* labels = traefik_labels(source))
       std::ranges::move(parse_traefik_routes(source, *labels, {settings_, instance_, middlewares_}),
                         std::back_inserter(routes));
-    return without_failed_servers(std::move(routes));
+    return complete_routes(std::move(routes));
   }
   // Returns the routes of Traefik's own configuration, if any source uses its labels. While Traefik's service
   // exists, its routers take the place of their stored copies.
@@ -55,13 +56,16 @@ class RouteParser {
       if (!route.error.empty())
         route.error += "; it is stored as " + stored_router_key(route.label) +
                        ", and removing it lets other routers have its requests";
-    return without_failed_servers(std::move(routes));
+    return complete_routes(std::move(routes));
   }
 
  private:
-  // A route with an error only responds with 503, so it needs no servers.
-  static std::vector<HttpRoute> without_failed_servers(std::vector<HttpRoute> routes) {
-    for (HttpRoute& route : routes) route.has_servers &= route.error.empty();
+  static std::vector<HttpRoute> complete_routes(std::vector<HttpRoute> routes) {
+    for (HttpRoute& route : routes) {
+      check_added_headers(route);
+      // A route with an error only responds with 503, so it needs no servers.
+      route.has_servers &= route.error.empty();
+    }
     return routes;
   }
 

@@ -229,4 +229,20 @@ TEST_CASE("http routes: private names stay on the internal CA and on HTTP") {
   CHECK((describe_route(mixed[1]) == "nas.lan" && mixed[1].plain_http == PlainHttp::kServe));
 }
 
+TEST_CASE("traefik options: headers that cannot fit in the proxy's buffer are an error") {
+  const auto with_headers = [](int count) {
+    TraefikOptions options;
+    std::vector<std::string> names;
+    for (int i = 0; i < count; ++i) {
+      const std::string& name = names.emplace_back("m" + std::to_string(i));
+      options["middlewares." + name + ".headers.customresponseheaders.x-" + name] = std::string(4000, 'a');
+    }
+    options["routers.r.middlewares"] = join(names, ",");
+    return first_route(options, known_traefik());
+  };
+  CHECK(with_headers(2).warnings.size() + 1 == with_headers(3).warnings.size());
+  CHECK(with_headers(3).error.empty());
+  CHECK(with_headers(13).error.contains("48 KiB"));
+}
+
 }  // namespace panal
