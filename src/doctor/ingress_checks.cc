@@ -31,6 +31,43 @@ static Problem route_problem(const RouteReport& route, std::string_view error) {
   return problem;
 }
 
+static const char* certificate_fix(CertificateFailure cause) {
+  switch (cause) {
+    case CertificateFailure::kSettings:
+      return "Change the ACME settings as the message says. The order then starts by itself.";
+    case CertificateFailure::kNoProxy:
+      return "Find out why no proxy runs. The order starts by itself once one does.";
+    case CertificateFailure::kHttpChallenge:
+      return "Make sure that all addresses of the host name lead to port 80 of the nodes, and then order the "
+             "certificate again.";
+    case CertificateFailure::kHostName:
+      return "Give the host name an A or AAAA record in public DNS, and then order the certificate again.";
+    case CertificateFailure::kDnsChallenge:
+      return "Check the logs and the credentials of the DNS job, and that it writes to the host's public "
+             "zone. Then order the certificate again.";
+    case CertificateFailure::kRateLimit:
+      return "Wait. Panal orders the certificate as soon as the rate limit allows it.";
+    case CertificateFailure::kCaUnavailable:
+      return "Check the CA's status, and that the managers, or a standalone container's node, reach its "
+             "directory URL. Panal keeps trying.";
+    case CertificateFailure::kSecret:
+      return "Put a valid chain and its key in a secret, and name it in the route's tls=secret:NAME.";
+    case CertificateFailure::kUnknown:
+      break;
+  }
+  return "Remove the cause that the message names, and then order the certificate again.";
+}
+
+static void advise_on_certificate(const RouteReport& route, Problem& problem) {
+  using enum CertificateFailure;
+  const CertificateFailure cause = route.certificate_error_cause;
+  const bool needs_order =
+      cause == kUnknown || cause == kHttpChallenge || cause == kHostName || cause == kDnsChallenge;
+  problem.fix = certificate_fix(cause);
+  problem.commands = {needs_order ? "panal ingress renew " + shell_quote(route.host) : "panal ingress ls"};
+  problem.remedy = cause == kRateLimit ? Remedy::kWait : Remedy::kManual;
+}
+
 static Problem certificate_problem(const RouteReport& route) {
   Problem problem{
       .kind = ProblemKind::kRouteCertificate,
@@ -42,15 +79,14 @@ static Problem certificate_problem(const RouteReport& route) {
   problem.message =
       fmt::format("The host {} lacks a current certificate from the source that its route requests: {}.",
                   route.host, route.certificate_error);
-  problem.fix =
-      "For tls=secret:NAME, put a valid chain and its key in the secret. For ACME, make sure that "
-      "the host name leads to port 80 of the nodes, and then order the certificate again.";
-  problem.commands = {"panal ingress renew " + shell_quote(route.host)};
-  problem.remedy = Remedy::kManual;
+  advise_on_certificate(route, problem);
   if (route.certificate != "imported") return problem;
   problem.message =
       fmt::format("The certificate of {} is valid until {}, and is not being renewed: {}.", route.host,
                   route.expires.substr(0, route.expires.find('T')), route.certificate_error);
+  if (route.certificate_error_cause != CertificateFailure::kUnknown &&
+      route.certificate_error_cause != CertificateFailure::kSettings)
+    return problem;
   problem.fix =
       "Turn ACME on with `panal ingress acme`, make sure that the route uses it and that the CA can validate "
       "the "

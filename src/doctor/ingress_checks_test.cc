@@ -42,6 +42,16 @@ TEST_CASE("doctor: a route is a problem without a task, a proxy or a certificate
     check_http_ingress(ingress, report);
     CHECK(report.problems.at(0).message.contains("valid until 2030-03-04, and is not being renewed"));
   }
+  SUBCASE("an ACME error") {
+    route.certificate_error = "failed";
+    for (size_t i = 0; i < kCertificateFailureNames.size(); ++i) {
+      route.certificate_error_cause = static_cast<CertificateFailure>(i);
+      DoctorReport report;
+      check_http_ingress(ingress, report);
+      CHECK(report.problems.at(0).fix.contains("port 80") ==
+            (route.certificate_error_cause == CertificateFailure::kHttpChallenge));
+    }
+  }
   SUBCASE("no certificate") {
     route.certificate = "pending";
     CHECK(objects() == "certificate/shop.test;");

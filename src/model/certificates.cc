@@ -45,6 +45,12 @@ const std::string& certificate_error(const HostCertificate& host) {
   return host.source == CertificateSource::kSecret ? host.secret_error : host.import_error;
 }
 
+CertificateFailure certificate_error_cause(const HostCertificate& host) {
+  if (host.source == CertificateSource::kAcme) return host.acme.error_cause;
+  return host.source == CertificateSource::kSecret ? CertificateFailure::kSecret
+                                                   : CertificateFailure::kUnknown;
+}
+
 std::optional<ServedCertificate> as_served(const HostCertificate& host, const CertificateIssuer* issuer) {
   const IssuedCertificate& certificate = served_certificate(host);
   if (!host.is_routed || certificate.empty()) return std::nullopt;

@@ -2,6 +2,7 @@
 // for the hosts of services, and each node stores its own for the hosts of standalone containers. They
 // contain private keys, so the API never returns them.
 #pragma once
+#include "model/certificate_failure.h"
 #include "model/cluster.h"
 
 namespace panal {
@@ -47,6 +48,7 @@ struct AcmeState {
   // How many proxies served during the failed attempt. With HTTP-01, the backoff ends once there are more.
   uint64_t proxy_count = 0;
   std::string error = {};
+  CertificateFailure error_cause = CertificateFailure::kUnknown;
   bool operator==(const AcmeState&) const = default;
 };
 
@@ -79,6 +81,8 @@ CertificateSource served_source(const HostCertificate& host);
 const IssuedCertificate& served_certificate(const HostCertificate& host);
 // Returns why the requested source provides no current certificate, or an empty string.
 const std::string& certificate_error(const HostCertificate& host);
+// Returns the cause of that error.
+CertificateFailure certificate_error_cause(const HostCertificate& host);
 
 // The credentials that bind a new ACME account to a customer of the CA (RFC 8555, section 7.3.4).
 struct AccountBinding {

@@ -33,6 +33,7 @@ void fields(A& a, AcmeState& s) {
   optional_time_field(a, "RetryAt", s.retry_at);
   a.opt("Proxies", s.proxy_count);
   a.opt("Error", s.error);
+  a.opt("ErrorCause", s.error_cause);
 }
 template <class A>
 void fields(A& a, HostCertificate& c) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "model/certificate_failure.h"
 #include "model/problem_subject.h"
 
 namespace panal {
@@ -33,6 +34,7 @@ struct RouteReport {
   std::map<std::string, std::vector<std::string>> guards = {};
   bool is_rejected = false;      // IngressReport::rejected_routes has the error. Not in the JSON.
   ProblemCauses caused_by = {};  // of the error. Not in the JSON.
+  CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;  // Not in the JSON.
 };
 
 // A node whose proxy does not run or is outdated.

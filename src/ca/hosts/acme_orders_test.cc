@@ -79,6 +79,7 @@ TEST_CASE("a failing host backs off from 15 minutes to a day, also across restar
   node.route_acme({kShop});
   node.loop.run_for(1min);
   CHECK(node.host(kShop).acme.error == "the CA could not validate the host: because (unauthorized)");
+  CHECK((node.host(kShop).acme.error_cause == CertificateFailure::kHttpChallenge));
   CHECK(node.served(kShop) == kInternal);
 
   for (int minute = 1; minute < 60; ++minute) {
@@ -138,6 +139,7 @@ TEST_CASE("many hosts of one domain wait for its weekly limit and say so") {
   node.loop.run_for(1h);
   CHECK(node.ca.certified.size() == 40);
   CHECK(node.host("h9.example.org").acme.error.contains("new certificates for one domain"));
+  CHECK((node.host("h9.example.org").acme.error_cause == CertificateFailure::kRateLimit));
   node.loop.run_for(4 * 24h);
   CHECK(node.ca.certified.size() == 60);
   CHECK(node.ca.violations == 0);
@@ -285,6 +287,7 @@ TEST_CASE("a finalized order is kept while its certificate cannot be downloaded"
   node.route_acme({kShop});
   node.loop.run_for(1h);
   CHECK(node.host(kShop).acme.error == "the CA responded: HTTP status 502");
+  CHECK((node.host(kShop).acme.error_cause == CertificateFailure::kCaUnavailable));
   node.ca.on_response = nullptr;
   node.loop.run_for(1h);
   CHECK(node.served(kShop) == kAcme);
@@ -331,6 +334,7 @@ TEST_CASE("a wildcard needs the DNS job, whose record is removed after a success
   node.apply();
   node.loop.run_for(1min);
   CHECK(node.host("*.example.org").acme.error == "the DNS job has failed");
+  CHECK((node.host("*.example.org").acme.error_cause == CertificateFailure::kDnsChallenge));
   CHECK(node.ca.validations == 0);
 
   node.dns_job = {};

@@ -236,6 +236,7 @@ void HostReconciler::forget_old_settings(HostCertificate& host) const {
   host.acme.transient_failures = 0;
   host.acme.retry_at = {};
   host.acme.error.clear();
+  host.acme.error_cause = CertificateFailure::kUnknown;
   if (host.acme.order && before.directory != after.directory) host.acme.order->is_over = true;
 }
 

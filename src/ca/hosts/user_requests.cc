@@ -188,6 +188,7 @@ Result<CertificateChanges> renewal_changes(const CertificateStore& store, const 
   renewed.acme.is_requested = !host.imported.empty();
   renewed.acme.retry_at = {};
   renewed.acme.error.clear();
+  renewed.acme.error_cause = CertificateFailure::kUnknown;
   return CertificateChanges{.hosts = {std::move(renewed)}};
 }
 

@@ -26,6 +26,7 @@ static void describe_certificate(const HostCertificate* host, WallTime now, Rout
   entry.certificate = "pending";
   if (!host) return;
   entry.certificate_error = certificate_error(*host);
+  entry.certificate_error_cause = certificate_error_cause(*host);
   const IssuedCertificate& served = served_certificate(*host);
   if (served.empty()) return;
   entry.certificate = name_of(served_source(*host));
