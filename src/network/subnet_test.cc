@@ -41,7 +41,7 @@ TEST_CASE("subnet allocation returns the first subnet without an overlap") {
   CHECK(format_subnet(*find_free_subnet(pools, false, {net("172.16.0.0/14")})) == "172.20.0.0/16");
   CHECK(format_subnet(*find_free_subnet(pools, false, {net("172.17.3.0/24"), net("172.18.0.0/32")})) ==
         "172.19.0.0/16");
-  CHECK(format_subnet(*find_free_subnet(pools, false, {net("172.16.0.0/12")})) == "192.168.0.0/20");
+  CHECK(format_subnet(*find_free_subnet(pools, false, {net("172.16.0.0/12")})) == "192.168.0.0/24");
   CHECK(!find_free_subnet(pools, false, {net("172.16.0.0/12"), net("192.168.0.0/16")}));
   CHECK(!find_free_subnet(pools, true, {}));
   CHECK(format_subnet(*find_free_subnet({{net("fd00::/8"), 64}}, true, {net("fd00::/9")})) == "fd80::/64");
@@ -49,6 +49,17 @@ TEST_CASE("subnet allocation returns the first subnet without an overlap") {
   CHECK(!find_free_subnet({{net("10.0.0.0/24"), 16}}, false, {}));
   CHECK(!find_free_subnet({{net("255.255.255.0/24"), 25}}, false,
                           {net("255.255.255.0/25"), net("255.255.255.128/25")}));
+}
+
+TEST_CASE("the default pools hold 15 large networks and then small ones, away from the host's networks") {
+  const auto pools = default_subnet_pools();
+  std::vector<IpSubnet> used = find_blocks_around(pools, {net("192.168.1.0/24"), net("172.31.0.0/20")});
+  REQUIRE(used.size() == 1);
+  while (const auto next = find_free_subnet(pools, false, used)) used.push_back(*next);
+  REQUIRE(used.size() == 1 + 15 + 240);
+  CHECK(format_subnet(used[15]) == "172.31.0.0/16");
+  CHECK(format_subnet(used[16]) == "192.168.16.0/24");
+  CHECK(find_blocks_around({{net("192.168.0.0/16"), 24}}, {net("192.168.1.0/24")}).empty());
 }
 
 TEST_CASE("address allocation wraps around and skips used addresses") {

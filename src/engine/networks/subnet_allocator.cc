@@ -24,6 +24,15 @@ std::vector<IpSubnet> SubnetAllocator::host_routes() const {
   return out;
 }
 
+std::vector<IpSubnet> SubnetAllocator::without_own_bridges(std::vector<IpSubnet> subnets) const {
+  std::set<std::string> own;
+  for (const auto& [id, network] : registry_.all())
+    if (network.driver == "bridge" && !network.interface_preexists)
+      for (const auto& pool : network.pools) own.insert(pool.subnet);
+  std::erase_if(subnets, [&own](const IpSubnet& subnet) { return own.contains(format_subnet(subnet)); });
+  return subnets;
+}
+
 bool SubnetAllocator::overlaps_host_route(const IpSubnet& subnet) const {
   return std::ranges::any_of(host_routes(), [&](const IpSubnet& route) { return route.overlaps(subnet); });
 }
@@ -45,6 +54,10 @@ Result<IpamPool> SubnetAllocator::choose_subnet(IpamPool pool, bool ipv6, bool n
     for (SubnetPool& source : pools) source.prefix = prefix.value_or(source.prefix);
     const auto routes = host_routes();  // Routes change, so they are read each time.
     used.insert(used.end(), routes.begin(), routes.end());
+    if (!prefix) {
+      const auto blocks = find_blocks_around(pools, without_own_bridges(used));
+      used.insert(used.end(), blocks.begin(), blocks.end());
+    }
     auto found = find_free_subnet(pools, ipv6, used);
     // If the pools have no free IPv6 subnet, a random unique local prefix (RFC 4193) is used.
     for (int attempt = 0; ipv6 && !found && prefix.value_or(64) >= 48 && attempt < 16; ++attempt) {

@@ -25,6 +25,7 @@ class SubnetAllocator {
  private:
   std::vector<IpSubnet> subnets_in_use() const;
   std::vector<IpSubnet> host_routes() const;
+  std::vector<IpSubnet> without_own_bridges(std::vector<IpSubnet> subnets) const;
 
   Entropy& entropy_;
   KernelNetwork& kernel_;
