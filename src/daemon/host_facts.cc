@@ -87,6 +87,7 @@ StorageFacts storage_facts(const std::string& data_root) {
 HostFacts read_host_facts(const DaemonOptions& options) {
   HostFacts facts{.kernel = kernel_facts(), .storage = storage_facts(options.data_root)};
   facts.config_file = options.config_file;
+  facts.tools = choose_host_tools(exists);
   struct stat info{};
   if (::stat("/proc/self/exe", &info) == 0) facts.installed = WallTime(std::chrono::seconds(info.st_mtime));
   for (const char* program : {"conmon", "crun", "nft"})
@@ -159,11 +160,14 @@ bool starts_at_boot() {
 }
 
 Problem vanished_data_root_problem(const std::string& data_root) {
+  std::vector<std::string> commands = {"mount -a", choose_host_tools(exists).restart_daemon};
+  std::erase(commands, "");
   return {.kind = ProblemKind::kDiskMissing,
           .message = "The daemon does not start, because its data root " + data_root + " has vanished.",
-          .fix = fmt::format("Mount its file system. To start without its data instead, remove {}.",
-                             kLastDataRootFile),
-          .commands = {"mount -a", "systemctl restart panal"}};
+          .fix = fmt::format(
+              "Mount its file system, and start the daemon. To start without its data instead, remove {}.",
+              kLastDataRootFile),
+          .commands = std::move(commands)};
 }
 
 Task<void> report_and_stop(AsioLoop& loop, DaemonOptions options, std::string config_error,

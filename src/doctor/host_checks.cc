@@ -15,7 +15,6 @@ namespace {
 
 using Problems = std::vector<Problem>;
 
-constexpr const char* kRestart = "systemctl restart panal";
 // With less than this left, writes fail or are about to.
 constexpr int64_t kFullDiskBytes = int64_t{64} << 20;
 constexpr int64_t kFullDiskInodes = 100;
@@ -26,6 +25,15 @@ Problem with_remedy(std::string part, Remedy remedy, Problem problem) {
   problem.object = std::move(part);
   problem.remedy = remedy;
   return problem;
+}
+
+// Returns an empty string if the host lacks the tool.
+std::string with_argument(const std::string& tool, const std::string& argument) {
+  return tool.empty() ? "" : tool + " " + argument;
+}
+
+std::string edit_command(const HostFacts& facts, const std::string& path) {
+  return with_argument(facts.tools.editor, shell_quote(path));
 }
 
 void check_kernel_modules(const HostFacts& facts, Problems& out) {
@@ -51,7 +59,8 @@ void check_kernel_modules(const HostFacts& facts, Problems& out) {
 
 // Describes an unavailable cgroup controller. The fix depends on whether the kernel command line disables it,
 // and on the cgroup version.
-Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
+Problem missing_controller(const HostFacts& facts, const std::string& name) {
+  const KernelFacts& kernel = facts.kernel;
   Problem problem{ProblemKind::kCgroup,
                   fmt::format("The cgroup controller {} is not available, so the container limits "
                               "and statistics that need it do not work.",
@@ -63,7 +72,9 @@ Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
                         "reboot"};
   } else if (kernel.disabled_controllers.contains(name)) {
     problem.fix = "Remove cgroup_disable from the kernel command line, and reboot.";
-    problem.commands = {"sed -i 's/cgroup_disable=[a-z_,]*//g' /etc/default/grub", "update-grub", "reboot"};
+    if (!facts.tools.update_grub.empty())
+      problem.commands = {"sed -i 's/cgroup_disable=[a-z_,]*//g' /etc/default/grub", facts.tools.update_grub,
+                          "reboot"};
   } else if (kernel.cgroup_v2) {
     problem.fix =
         "If this host is a container, delegate the controller to it. Otherwise, check that no cgroup v1 "
@@ -72,7 +83,8 @@ Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
   } else {
     problem.fix = "Mount it, and restart the daemon.";
     problem.commands = {"mkdir -p /sys/fs/cgroup/" + name,
-                        fmt::format("mount -t cgroup -o {0} cgroup /sys/fs/cgroup/{0}", name), kRestart};
+                        fmt::format("mount -t cgroup -o {0} cgroup /sys/fs/cgroup/{0}", name),
+                        facts.tools.restart_daemon};
   }
   return problem;
 }
@@ -80,7 +92,7 @@ Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
 void check_kernel(const HostFacts& facts, Problems& out) {
   const KernelFacts& kernel = facts.kernel;
   check_kernel_modules(facts, out);
-  for (const auto& name : kernel.missing_controllers) out.push_back(missing_controller(kernel, name));
+  for (const auto& name : kernel.missing_controllers) out.push_back(missing_controller(facts, name));
   // The table is reported once it is 90% full. A maximum of 0 means that it could not be read.
   if (kernel.conntrack_max > 0 && kernel.conntrack_count >= kernel.conntrack_max / 10 * 9)
     out.push_back(with_remedy(
@@ -101,9 +113,10 @@ void check_installation(const HostFacts& facts, Problems& out) {
         {ProblemKind::kPrograms,
          fmt::format("The program {} is missing or not executable, so {}.", program,
                      is_panal_program ? "images cannot be pulled or unpacked" : "containers cannot start"),
-         is_panal_program ? "Install Panal's package file again." : "Install its package.",
-         {is_panal_program ? "apt-get install --reinstall ./panal_*.deb"
-                           : "apt-get install --reinstall " + (program == "nft" ? "nftables" : program)}}));
+         is_panal_program ? "Install Panal again." : "Install its package.",
+         {is_panal_program
+              ? facts.tools.reinstall_panal
+              : with_argument(facts.tools.install_package, program == "nft" ? "nftables" : program)}}));
   }
   for (const auto& [program, message] : facts.outdated_programs)
     out.push_back(
@@ -118,13 +131,13 @@ void check_installation(const HostFacts& facts, Problems& out) {
         {ProblemKind::kApparmor,
          "AppArmor is enabled, but apparmor_parser is missing, so containers run without a profile.",
          "Install it, and restart the daemon.",
-         {"apt-get install apparmor", kRestart}});
+         {with_argument(facts.tools.install_package, "apparmor"), facts.tools.restart_daemon}});
   if (facts.daemon.executable_replaced)
     out.push_back(with_remedy("", Remedy::kRun,
                               {ProblemKind::kUpgrade,
                                "The daemon's executable was replaced, but the old version is still running.",
                                "Restart the daemon.",
-                               {kRestart}}));
+                               {facts.tools.restart_daemon}}));
   if (!facts.daemon.starts_at_boot)
     out.push_back(
         with_remedy("", Remedy::kRun,
@@ -136,28 +149,30 @@ void check_installation(const HostFacts& facts, Problems& out) {
 
 void check_settings(const HostFacts& facts, Problems& out) {
   const DaemonFacts& daemon = facts.daemon;
-  const std::string file = shell_quote(facts.config_file);
   if (!facts.config_error.empty())
     out.push_back(
         with_remedy("", Remedy::kManual,
                     {ProblemKind::kConfigInvalid,
                      "The daemon cannot start with its current configuration: " + facts.config_error + ".",
                      "Correct the file, and validate it.",
-                     {"editor " + file, "panal daemon --validate --config-file " + file}}));
+                     {edit_command(facts, facts.config_file),
+                      "panal daemon --validate --config-file " + shell_quote(facts.config_file)}}));
   if (daemon.docker_config_ignored)
-    out.push_back(with_remedy(
-        "", Remedy::kManual,
-        {ProblemKind::kConfigIgnored,
-         "/etc/docker/daemon.json contains settings, but Panal does not read that file.",
-         "Merge its settings into " + facts.config_file + " and remove it.",
-         {"editor " + file + " /etc/docker/daemon.json", "rm /etc/docker/daemon.json", kRestart}}));
+    out.push_back(
+        with_remedy("", Remedy::kManual,
+                    {ProblemKind::kConfigIgnored,
+                     "/etc/docker/daemon.json contains settings, but Panal does not read that file.",
+                     "Merge its settings into " + facts.config_file + ", remove it, and restart the daemon.",
+                     {edit_command(facts, facts.config_file) + " /etc/docker/daemon.json",
+                      "rm /etc/docker/daemon.json", facts.tools.restart_daemon}}));
   for (const auto& host : daemon.unauthenticated_hosts)
     out.push_back(with_remedy(
         host, Remedy::kManual,
         {ProblemKind::kApiOpen,
          "The API at " + host + " does not verify clients, so anyone who reaches it has root access.",
-         "Set tlsverify, or remove the address from hosts and connect with ssh:// instead.",
-         {"editor " + file, kRestart}}));
+         "Set tlsverify, or remove the address from hosts and connect with ssh:// instead. Then restart the "
+         "daemon.",
+         {edit_command(facts, facts.config_file), facts.tools.restart_daemon}}));
   if (daemon.api_certificate && daemon.api_certificate->expires - facts.now < 14 * 24h)
     out.push_back(
         with_remedy("", Remedy::kManual,
@@ -165,12 +180,13 @@ void check_settings(const HostFacts& facts, Problems& out) {
                      fmt::format("The API's TLS certificate {} is valid only until {}.",
                                  daemon.api_certificate_path, rfc3339(daemon.api_certificate->expires)),
                      "Replace the file with a new certificate from your CA, and restart the daemon.",
-                     {kRestart}}));
+                     {facts.tools.restart_daemon}}));
   if (!daemon.metrics_error.empty())
     out.push_back({ProblemKind::kMetrics,
                    "The daemon does not serve metrics: " + daemon.metrics_error + ".",
-                   "Stop the program that uses the port, or set metrics-addr to another IP:PORT.",
-                   {"editor " + file, kRestart}});
+                   "Stop the program that uses the port, or set metrics-addr to another IP:PORT. Then "
+                   "restart the daemon.",
+                   {edit_command(facts, facts.config_file), facts.tools.restart_daemon}});
 }
 
 void check_storage(const HostFacts& facts, Problems& out) {
@@ -193,8 +209,8 @@ void check_storage(const HostFacts& facts, Problems& out) {
          fmt::format("The data root {} is on {}, where overlayfs cannot write, so containers cannot "
                      "start.",
                      root, storage.file_system),
-         "Set data-root to a directory on ext4, XFS or Btrfs.",
-         {"editor " + shell_quote(facts.config_file), kRestart}}));
+         "Set data-root to a directory on ext4, XFS or Btrfs, and restart the daemon.",
+         {edit_command(facts, facts.config_file), facts.tools.restart_daemon}}));
   if (!storage.space || !is_almost_full(*storage.space)) return;
 
   const DiskSpace& space = *storage.space;
@@ -221,8 +237,8 @@ void check_dns(const HostFacts& facts, Problems& out) {
   if (!facts.dns || facts.dns->is_offline) return;
   const DnsFacts& dns = *facts.dns;
   const std::string file = dns.from_settings ? facts.config_file : "/etc/resolv.conf";
-  std::vector<std::string> commands = {"editor " + shell_quote(file)};
-  if (dns.from_settings) commands.emplace_back(kRestart);
+  std::vector<std::string> commands = {edit_command(facts, file)};
+  if (dns.from_settings) commands.emplace_back(facts.tools.restart_daemon);
   if (dns.servers.empty())
     out.push_back({ProblemKind::kDns,
                    file + " names no DNS server, so the host cannot resolve the names of registries.",
@@ -256,7 +272,7 @@ Problem overlap_problem(const HostFacts& facts, const NetworkSubnet& network, co
   // The default bridge cannot be removed, and gets its subnet from the setting `bip`.
   if (network.network == "bridge") {
     problem.fix = "Set bip to an address in an unused subnet, stop all containers, and restart the daemon.";
-    problem.commands = {"editor " + shell_quote(facts.config_file), kRestart};
+    problem.commands = {edit_command(facts, facts.config_file), facts.tools.restart_daemon};
     return problem;
   }
   problem.fix = "Remove what uses the network, and create it again with its options and an unused SUBNET.";
@@ -306,8 +322,8 @@ void check_clock(const HostFacts& facts, Problems& out) {
          fmt::format("The clock shows {}, which is before this version of Panal was built. Registries "
                      "and other nodes will appear to have invalid certificates.",
                      rfc3339(std::chrono::floor<std::chrono::seconds>(facts.now))),
-         "Synchronize the clock.",
-         {"timedatectl set-ntp true"}});
+         "Synchronize the clock with NTP.",
+         {facts.tools.synchronize_clock}});
 }
 
 Problem changed_address(const MembershipFacts& swarm) {
@@ -335,8 +351,18 @@ Problem address_on_own_interface(const HostFacts& facts) {
                    (default_route == routes.end() ? "INTERFACE" : shell_quote(default_route->interface))}};
 }
 
+Problem pending_join_problem(const PendingJoin& join) {
+  return {ProblemKind::kJoinPending,
+          fmt::format("This node is still trying to join a swarm, but no manager at {} has responded{}{}.",
+                      join.address, join.last_error.empty() ? "" : ": ", join.last_error),
+          "If the address is right, start that manager and open its port. Otherwise, end the attempt, and "
+          "join again.",
+          {"panal swarm leave"}};
+}
+
 void check_membership(const HostFacts& facts, Problems& out) {
   const MembershipFacts& swarm = facts.swarm;
+  if (swarm.pending_join) out.push_back(pending_join_problem(*swarm.pending_join));
   if (!swarm.join_error.empty())
     out.push_back({ProblemKind::kJoin,
                    "This node failed to join a swarm: " + swarm.join_error + ".",
@@ -366,11 +392,12 @@ void check_membership(const HostFacts& facts, Problems& out) {
   // Nodes renew their certificate before four fifths of its lifetime have passed, so with less than a tenth
   // of it left, the renewal is overdue.
   if (certificate && certificate->expires - facts.now < (certificate->expires - certificate->issued) / 10)
-    out.push_back({ProblemKind::kCertificate,
-                   fmt::format("This node has not renewed its swarm certificate, which is valid until {}.",
-                               rfc3339(certificate->expires)),
-                   "Check the clock and any external CA. The daemon's log gives the cause.",
-                   {"timedatectl set-ntp true", "journalctl -u panal --grep certificate"}});
+    out.push_back(
+        {ProblemKind::kCertificate,
+         fmt::format("This node has not renewed its swarm certificate, which is valid until {}.",
+                     rfc3339(certificate->expires)),
+         "Check the clock and any external CA. The daemon's log gives the cause.",
+         {facts.tools.synchronize_clock, with_argument(facts.tools.search_daemon_log, "certificate")}});
 }
 
 }  // namespace
@@ -380,7 +407,33 @@ std::vector<Problem> check_host(const HostFacts& facts) {
   for (const auto check : {check_settings, check_installation, check_kernel, check_storage, check_clock,
                            check_dns, check_network, check_membership})
     check(facts, problems);
+  // Without a tool that its fix needs, a problem is left to a person.
+  for (Problem& problem : problems)
+    if (std::erase(problem.commands, "") > 0) problem.remedy = Remedy::kManual;
   return problems;
+}
+
+// A router forwards an address from outside the host's subnets. One from inside them is more likely a typing
+// error, although it may be a floating address. A route that is wider than a /16 is a summary, not a subnet.
+std::vector<Problem> find_host_hints(const HostFacts& facts) {
+  const auto advertised = parse_ip(facts.swarm.address);
+  if (!advertised) return {};
+  for (const auto& [interface, address] : facts.swarm.other_addresses) {
+    const auto own = parse_ip(address);
+    for (const HostRoute& route : facts.daemon.routes) {
+      const auto subnet = parse_subnet(route.subnet);
+      if (route.interface != interface || !own || !subnet || subnet->prefix < 16) continue;
+      if (!subnet->contains(*own) || !subnet->contains(*advertised)) continue;
+      return {Problem{
+          .kind = ProblemKind::kForeignAddress,
+          .message = fmt::format("This node advertises {}, but its address in the subnet {} is {}. Unless "
+                                 "something forwards the traffic, other nodes cannot join it or reach it.",
+                                 facts.swarm.address, route.subnet, address),
+          .fix = "If that is a mistake, advertise the host's own address.",
+          .commands = {"panal swarm update --advertise-addr " + address}}};
+    }
+  }
+  return {};
 }
 
 }  // namespace panal

@@ -6,9 +6,11 @@
 #include <optional>
 #include <set>
 
+#include "base/host_tools.h"
 #include "base/time.h"
 #include "engine/disk/disk_space.h"
 #include "model/doctor_report.h"
+#include "node/pending_join.h"
 
 namespace panal {
 
@@ -76,6 +78,7 @@ struct DaemonFacts {
 struct MembershipFacts {
   std::string node_id;  // empty: not in a swarm
   std::string join_error;
+  std::optional<PendingJoin> pending_join;
   bool is_locked = false;
   bool is_manager = false;
   bool is_connected = true;  // to the leader
@@ -86,6 +89,8 @@ struct MembershipFacts {
   bool has_address = true;    // on one of the host's interfaces
   std::string own_interface;  // set if the user gave an IP address that is on one of the daemon's interfaces
   std::optional<Validity> certificate;
+  // The host's {interface, address} pairs. Set only if the user gave an IP address that is none of them.
+  std::vector<std::pair<std::string, std::string>> other_addresses;
 };
 
 struct HostFacts {
@@ -99,9 +104,11 @@ struct HostFacts {
   std::string config_file, config_error;
   DaemonFacts daemon;
   MembershipFacts swarm;
+  HostTools tools;
 };
 
 // Runs all checks. NodeInspector (api/doctor/node_inspector.h) and daemon/host_facts.h collect the facts.
 std::vector<Problem> check_host(const HostFacts& facts);
+std::vector<Problem> find_host_hints(const HostFacts& facts);
 
 }  // namespace panal

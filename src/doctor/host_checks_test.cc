@@ -88,4 +88,35 @@ TEST_CASE("doctor: the commands that open a port match the node's firewall") {
         Strings{"nft insert rule inet 'a'\\''$(b)' in tcp dport 7946 accept"});
 }
 
+TEST_CASE("doctor: a pending join names the address, the last error and the way out") {
+  const Problem problem =
+      check_host({.swarm = {.pending_join = PendingJoin{"192.0.2.9:2377", "no route to host"}}}).at(0);
+  CHECK(problem.kind == ProblemKind::kJoinPending);
+  CHECK(problem.message.ends_with("192.0.2.9:2377 has responded: no route to host."));
+  CHECK(problem.commands == Strings{"panal swarm leave"});
+}
+
+TEST_CASE("doctor: an advertised address that the host lacks gets a hint only in the host's own subnet") {
+  HostFacts facts;
+  facts.daemon.routes = {{"0.0.0.0/0", "eth0"}, {"10.0.0.0/8", "eth0"}, {"10.88.0.0/24", "eth0"}};
+  facts.swarm.other_addresses.emplace_back("eth0", "10.88.0.4");
+  for (const char* forwarded : {"203.0.113.7", "10.1.0.1"}) {
+    facts.swarm.address = forwarded;
+    CHECK(find_host_hints(facts).empty());
+  }
+  facts.swarm.address = "10.88.0.33";
+  CHECK(find_host_hints(facts).at(0).commands == Strings{"panal swarm update --advertise-addr 10.88.0.4"});
+}
+
+TEST_CASE("doctor: the commands are those of the host's service manager and package manager") {
+  HostFacts facts{.missing_programs = {"nft"}, .daemon = {.executable_replaced = true}};
+  facts.tools =
+      choose_host_tools([](const std::string& path) { return path == "/run/openrc" || path == "/sbin/apk"; });
+  CHECK(check_host(facts).at(0).commands == Strings{"apk add nftables"});
+  CHECK(check_host(facts).at(1).commands == Strings{"rc-service panal restart"});
+  facts.tools = choose_host_tools([](const std::string&) { return false; });
+  for (const Problem& problem : check_host(facts))
+    CHECK((problem.commands.empty() && problem.remedy == Remedy::kManual));
+}
+
 }  // namespace panal

@@ -17,6 +17,12 @@ bool has_left_swarm(const Node& node) {
   return node.state == NodeState::kDown && node.down_cause == DownCause::kLeftSwarm;
 }
 
+bool has_roaming_label(const Node& node) {
+  const auto label = node.spec.labels.find(kRoamingLabel);
+  return label != node.spec.labels.end() &&
+         (lower(label->second) == "yes" || parse_bool(label->second) == true);
+}
+
 static Problem problem_of_node(const Node& node, ProblemKind kind) {
   return {.kind = kind,
           .node = display_name(node),
@@ -98,7 +104,7 @@ static Problem down_node(const Store& store, const Node& node) {
   const std::string_view cause =
       std::string_view(node.message).substr(0, node.message.find_last_not_of('.') + 1);
   problem.message = fmt::format("The node {} is down{}{}.", problem.node, cause.empty() ? "" : ": ", cause);
-  problem.fix = "Switch it on and start its daemon with `systemctl start panal`.";
+  problem.fix = "Switch it on and start its daemon.";
   if (node.spec.role == NodeRole::kManager && !store.cluster.unlock_key.empty())
     problem.fix += " Then unlock it with `panal swarm unlock`.";
   problem.fix +=
@@ -114,7 +120,6 @@ static Problem node_without_tunnel(const Node& node) {
   Problem problem = problem_of_node(node, ProblemKind::kNodeTransport);
   problem.message = fmt::format("The node {} cannot use WireGuard: {}.", problem.node, node.transport.error);
   problem.fix = "Remove the cause on that node, and restart its daemon.";
-  problem.commands = {"systemctl restart panal"};
   problem.run_on = problem.node;
   return problem;
 }
@@ -172,15 +177,19 @@ void check_nodes(const Store& store, DoctorReport& report) {
   }
 }
 
-std::string list_node_names(const Store& store, const std::set<std::string>& ids) {
+std::string list_first_names(std::vector<std::string> names) {
   constexpr size_t kMaxNames = 5;
-  std::vector<std::string> names;
-  for (const auto& id : ids)
-    if (const Node* node = store.node(id)) names.push_back(display_name(*node));
   std::ranges::sort(names);
   if (names.size() <= kMaxNames) return join(names, ", ");
   return fmt::format("{} and {} more", join(std::span(names).first(kMaxNames), ", "),
                      names.size() - kMaxNames);
+}
+
+std::string list_node_names(const Store& store, const std::set<std::string>& ids) {
+  std::vector<std::string> names;
+  for (const auto& id : ids)
+    if (const Node* node = store.node(id)) names.push_back(display_name(*node));
+  return list_first_names(std::move(names));
 }
 
 }  // namespace panal

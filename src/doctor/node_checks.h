@@ -10,7 +10,12 @@ void check_nodes(const Store& store, DoctorReport& report);
 
 bool has_left_swarm(const Node& node);
 
-// Returns the sorted names of the first few nodes, and the number of the others.
+// On a node, with the value "yes". Its absence raises no alert.
+inline constexpr const char* kRoamingLabel = "panal.roaming";
+bool has_roaming_label(const Node& node);
+
+// Both return the first few names in order, and the number of the others.
+std::string list_first_names(std::vector<std::string> names);
 std::string list_node_names(const Store& store, const std::set<std::string>& ids);
 
 }  // namespace panal

@@ -55,12 +55,17 @@ static bool is_swarm_warning(const Problem& problem) {
          problem.kind == ProblemKind::kNodeTransport;
 }
 
+// Many users choose these setups, and scripts take any warning of `docker info` for a fault.
+static bool is_advice_on_setup(const Problem& problem) {
+  return problem.kind == ProblemKind::kSingleManager || problem.kind == ProblemKind::kVolumesWithoutBackup;
+}
+
 std::vector<std::string> problem_warnings(const DoctorReport& report) {
   std::vector<std::string> lines;
   size_t count = 0;
   for (const std::vector<Problem>* list : {&report.problems, &report.hints})
     for (const Problem& problem : *list)
-      if (!is_swarm_warning(problem) && ++count <= kMaxProblemWarnings)
+      if (!is_swarm_warning(problem) && !is_advice_on_setup(problem) && ++count <= kMaxProblemWarnings)
         lines.push_back(warning_line(problem));
   if (count > lines.size())
     lines.push_back(

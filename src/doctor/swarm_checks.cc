@@ -14,6 +14,7 @@
 #include "network/ipv4.h"
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
+#include "swarm/policy/manager_count.h"
 
 namespace panal {
 namespace {
@@ -64,7 +65,6 @@ void check_ca_rotation(const Store& store, const SwarmFacts& facts, Problems& ou
   if (const Node* node = store.node(*blocking.begin()); node && down.empty()) {
     problem.fix =
         "Check the clocks, the disks and any external CA. The log of each of those nodes gives the cause.";
-    problem.commands = {"journalctl -u panal -n 50"};
     problem.remedy = Remedy::kManual;
     problem.run_on = display_name(*node);
   }
@@ -92,6 +92,39 @@ void check_swarm_ca(const Store& store, const SwarmFacts& facts, Problems& out) 
                    .object = "swarm"});
 }
 
+bool is_ready_and_stationary(const Node& node) {
+  return node.state == NodeState::kReady && !node.description.has_battery && !has_roaming_label(node);
+}
+
+// A worker that still has a Raft ID waits for the end of its demotion.
+bool suits_promotion(const Node& node) {
+  return node.spec.role == NodeRole::kWorker && node.raft_id == 0 && is_ready_and_stationary(node);
+}
+
+void check_single_manager(const Store& store, DoctorReport& report) {
+  // With this label, the user has chosen the number of managers.
+  if (desired_manager_count(store.cluster.labels).value_or(0) != 0) return;
+  size_t managers = 0;
+  size_t stationary = 0;
+  std::vector<const Node*> workers;
+  for (const auto& [id, node] : store.nodes) {
+    managers += node.spec.role == NodeRole::kManager && !has_left_swarm(node);
+    stationary += is_ready_and_stationary(node);
+    if (workers.size() < 2 && suits_promotion(node)) workers.push_back(&node);
+  }
+  if (managers != 1 || stationary < 3 || workers.size() < 2) return;
+  report.hints.push_back(
+      {.kind = ProblemKind::kSingleManager,
+       .message =
+           "The swarm has only one manager. While it is down, services cannot change, and failed tasks are "
+           "not replaced.",
+       .fix = fmt::format(
+           "Promote two nodes, such as {} and {}. To keep one manager, run `panal swarm managers 1`.",
+           display_name(*workers[0]), display_name(*workers[1])),
+       .commands = {fmt::format("panal node promote {} {}", workers[0]->meta.id, workers[1]->meta.id)},
+       .object = "swarm"});
+}
+
 void check_manager_count(const Store& store, const SwarmFacts& facts, Problems& out) {
   // The best node to demote is one that is down, and never this one.
   const auto rank = [&facts](const Node& node) {
@@ -105,18 +138,18 @@ void check_manager_count(const Store& store, const SwarmFacts& facts, Problems& 
     if (node.spec.role == NodeRole::kManager) {
       ++managers;
       if (!to_demote || rank(node) > rank(*to_demote)) to_demote = &node;
-    } else if (!to_promote && node.state == NodeState::kReady && !node.description.has_battery) {
+    } else if (!to_promote && suits_promotion(node)) {
       to_promote = &node;
     }
   }
   if (managers == 0 || managers % 2 == 1) return;
   const Node& node = to_promote ? *to_promote : *to_demote;
+  const std::string effect =
+      managers == 2 ? "Losing either of the two stops all changes, including the replacement of failed tasks."
+                    : fmt::format("{} managers tolerate no more failures than {}.", managers, managers - 1);
   out.push_back(
       {.kind = ProblemKind::kManagersEven,
-       .message =
-           fmt::format("The swarm has an even number of managers. {} managers tolerate no more failures "
-                       "than {}.",
-                       managers, managers - 1),
+       .message = "The swarm has an even number of managers. " + effect,
        .fix = fmt::format("{} a node, such as {}.", to_promote ? "Promote" : "Demote", display_name(node)),
        .commands = {fmt::format("panal node {} {}", to_promote ? "promote" : "demote", node.meta.id)},
        .object = "swarm",
@@ -193,6 +226,28 @@ Duration reference_offset(const SwarmFacts& facts) {
   return std::chrono::abs(low) < std::chrono::abs(high) ? low : high;
 }
 
+// Returns true if the silence of a node comes from its daemon, and not from a firewall. A locked manager
+// listens on neither of its ports, and takes no part in Raft.
+bool is_stopped_or_locked(const Store& store, const SwarmFacts& facts, const Node& node,
+                          const NodeSurvey& survey) {
+  if (survey.status != Status::kUnreachable) return false;
+  const bool may_be_locked = node.raft_id != 0 && !store.cluster.unlock_key.empty() &&
+                             (!node.reachable || !facts.has_leader) && survey.closed_to.size() > 1;
+  return may_be_locked || node.restart_grace_until != WallTime{};
+}
+
+Problem stopped_daemon_problem(const Store& store, const Node& node) {
+  const bool has_lock = node.raft_id != 0 && !store.cluster.unlock_key.empty();
+  return {.kind = ProblemKind::kNodeUnreachable,
+          .message = has_lock ? "The manager accepts no connections, as if its daemon were stopped, or "
+                                "locked after a restart."
+                              : "The node's daemon has shut down, and has not returned yet.",
+          .fix = has_lock
+                     ? "Start its daemon, and unlock it with `panal swarm unlock`. This shows what it needs."
+                     : "Start its daemon. If that fails, this gives the cause.",
+          .commands = {"panal doctor"}};
+}
+
 // Returns what the survey has found on one node, including the problems of its own host checks. `skew` is how
 // far its clock is ahead of reference_offset().
 Problems check_surveyed_node(const Store& store, const SwarmFacts& facts, const Node& node,
@@ -200,6 +255,7 @@ Problems check_surveyed_node(const Store& store, const SwarmFacts& facts, const 
   Problems out;
   // That the node is down already explains why the survey could not reach it.
   if (node.state == NodeState::kDown && survey.status == Status::kUnreachable) return out;
+  if (is_stopped_or_locked(store, facts, node, survey)) return {stopped_daemon_problem(store, node)};
   // If the peer port is closed, check_ports() reports that as the cause instead.
   if (survey.status == Status::kUnreachable && !survey.closed_to.contains(kPeerPort))
     out.push_back({.kind = ProblemKind::kNodeUnreachable,
@@ -212,14 +268,15 @@ Problems check_surveyed_node(const Store& store, const SwarmFacts& facts, const 
   out.insert(out.end(), survey.problems.begin(), survey.problems.end());
   check_ports(store, facts, node, survey, out);
   if (survey.status == Status::kChecked && std::chrono::abs(skew) > kMaxClockSkew)
-    out.push_back({.kind = ProblemKind::kClockSkew,
-                   .message = fmt::format(
-                       "The clock is {} {} the other nodes. Logs are out of order, schedules are off, and "
-                       "certificates may be rejected.",
-                       format_go_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(skew))),
-                       skew > 0s ? "ahead of" : "behind"),
-                   .fix = "Synchronize the clocks of all nodes.",
-                   .commands = {"timedatectl set-ntp true"}});
+    out.push_back(
+        {.kind = ProblemKind::kClockSkew,
+         .message =
+             fmt::format("The clock is {} {} the other nodes. Logs are out of order, schedules are off, and "
+                         "certificates may be rejected.",
+                         format_go_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(skew))),
+                         skew > 0s ? "ahead of" : "behind"),
+         .fix =
+             "Synchronize the clocks of all nodes with NTP. With systemd, run `timedatectl set-ntp true`."});
   return out;
 }
 
@@ -239,8 +296,7 @@ void check_manager(const SwarmFacts& facts, const Node& node, Problems& out) {
         {.kind = ProblemKind::kManagerUnreachable,
          .message = fmt::format("The manager {} is unreachable and does not count towards the quorum.",
                                 display_name(node)),
-         .fix = "Read its log, and restart its daemon.",
-         .commands = {"journalctl -u panal -n 50", "systemctl restart panal"}});
+         .fix = "Read its daemon's log, and restart the daemon."});
 }
 
 // Returns an empty string if there is no free subnet of the same size.
@@ -322,6 +378,8 @@ DoctorReport check_swarm(const Store& store, const SwarmFacts& facts) {
       const NodeSurvey& survey = found->second;
       if (survey.status == Status::kOlderRelease) older.insert(id);
       problems = check_surveyed_node(store, facts, node, survey, survey.clock_offset - reference);
+      for (const Problem& hint : survey.hints)
+        attribute_to_node(report.hints.emplace_back(hint), id, display_name(node));
     }
     // Only a manager has a Raft ID.
     if (node.raft_id != 0) check_manager(facts, node, problems);
@@ -336,6 +394,7 @@ DoctorReport check_swarm(const Store& store, const SwarmFacts& facts) {
   if (facts.has_leader) {
     add_ingress_subnet_fix(store, report.problems);
     check_swarm_ca(store, facts, report.problems);
+    check_single_manager(store, report);
     check_manager_count(store, facts, report.problems);
     check_services(store, facts.now, report);
   } else {

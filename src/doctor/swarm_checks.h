@@ -16,7 +16,7 @@ struct NodeSurvey {
   std::string error;                           // why it is unreachable
   Duration clock_offset{};                     // ahead of this manager's clock, at least
   InputFilters filters;                        // its firewalls, for the commands that open a blocked port
-  std::vector<Problem> problems;               // of its host
+  std::vector<Problem> problems, hints;        // of its host
   // By TCP port: the IDs of the nodes that could not connect to it.
   std::map<uint16_t, std::set<std::string>> closed_to;
   std::vector<std::string> probed_by;  // the IDs of the nodes that sent probes to its data port

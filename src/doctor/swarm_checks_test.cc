@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/text.h"
+#include "doctor/problem_list.h"
 
 namespace panal {
 namespace {
@@ -202,6 +203,49 @@ TEST_CASE("doctor: a service is a problem when its tasks fail or its update paus
   swarm.put(Kind::kService, service);
   CHECK(swarm.summary() == "service@ update@");
   CHECK(swarm.last_command() == "panal service rollback web");
+}
+
+TEST_CASE("doctor: two managers tolerate no failure, and a node whose demotion waits is not promoted") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kManager);
+  swarm.add("c", NodeRole::kWorker);
+  swarm.store.nodes.at("c").raft_id = 3;
+  CHECK(check_swarm(swarm.store, swarm.facts).problems.at(0).message.contains("Losing either"));
+  CHECK(swarm.last_command() == "panal node demote b");
+}
+
+TEST_CASE("doctor: three nodes that stay have a hint about their single manager, which info omits") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kWorker);
+  swarm.add("c", NodeRole::kWorker);
+  const DoctorReport report = check_swarm(swarm.store, swarm.facts);
+  CHECK(report.hints.at(0).commands.at(0) == "panal node promote b c");
+  CHECK(report.problems.empty());
+  CHECK(problem_warnings(report).empty());
+
+  Node& node = swarm.store.nodes.at("c");
+  SUBCASE("down") { node.state = NodeState::kDown; }
+  SUBCASE("roaming") { node.spec.labels["panal.roaming"] = "yes"; }
+  SUBCASE("chosen") { swarm.store.cluster.labels["panal.managers"] = "1"; }
+  CHECK(check_swarm(swarm.store, swarm.facts).hints.empty());
+}
+
+TEST_CASE("doctor: a locked manager is not a closed port") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kManager);
+  NodeSurvey& survey = swarm.add("c", NodeRole::kManager);
+  survey.status = NodeSurvey::Status::kUnreachable;
+  survey.closed_to[2377] = {"a"};
+  survey.closed_to[7946] = {"a"};
+  swarm.store.nodes.at("c").raft_id = 3;
+  swarm.store.nodes.at("c").reachable = false;
+  CHECK(swarm.summary() == "ports@c ports@c");
+  swarm.store.cluster.unlock_key = "key";
+  CHECK(swarm.summary() == "connection@c");
+  CHECK(check_swarm(swarm.store, swarm.facts).problems.at(0).fix.contains("panal swarm unlock"));
 }
 
 }  // namespace panal

@@ -44,6 +44,7 @@ void fields(A& a, DiagnoseResponse& response) {
   a.opt("Time", response.time_ns);
   a.opt("Listening", response.is_listening);
   a.opt("Problems", response.problems);
+  a.opt("Hints", response.hints);
   a.opt("Filters", response.filters);
   a.opt("ClosedTCPTargets", response.closed_tcp_targets);
   a.opt("Sent", response.has_sent);
@@ -109,7 +110,8 @@ static std::string connection_error(const SwarmNode& swarm) {
 
 MembershipFacts NodeInspector::membership() const {
   const SwarmNode& swarm = deps_.swarm;
-  if (!swarm.is_member()) return {.join_error = swarm.state().join_error};
+  if (!swarm.is_member())
+    return {.join_error = swarm.state().join_error, .pending_join = deps_.swarm.driver().pending_join()};
   const bool uses_tunnel = swarm.transport_settings().uses_tunnel();
   const bool is_alone = swarm.manager() && swarm.manager()->store().nodes.size() == 1;
   const AddressSource::Kind source = swarm.membership().sources.advertise.kind;
@@ -127,20 +129,24 @@ MembershipFacts NodeInspector::membership() const {
   if (const std::string interface = swarm.membership().sources.advertise.name;
       source == AddressSource::Kind::kLiteral && is_own_interface(interface, managed_bridges(deps_.networks)))
     facts.own_interface = interface;
+  // In the tunnel, only a manager's address matters, because nodes join through it.
+  if (source == AddressSource::Kind::kExternal && !facts.has_address && (facts.is_manager || !uses_tunnel))
+    if (auto addresses = deps_.networks.kernel().host_addresses())
+      facts.other_addresses = std::move(*addresses);
   if (const auto certificate = read_node_certificate(crypto_, deps_.system_info.data_root))
     facts.certificate = {certificate->issued, certificate->expires};
   return facts;
 }
 
-Task<std::vector<Problem>> NodeInspector::check_this_host() {
+Task<DoctorReport> NodeInspector::check_this_host() {
   HostFacts facts = co_await source_.facts();
   add_network_facts(facts.daemon);
   facts.swarm = membership();
-  co_return check_host(facts);
+  co_return DoctorReport{.problems = check_host(facts), .notes = {}, .hints = find_host_hints(facts)};
 }
 
-Task<std::vector<Problem>> NodeInspector::check_this_node() {
-  std::vector<Problem> problems = co_await check_this_host();
+Task<DoctorReport> NodeInspector::check_this_node() {
+  DoctorReport report = co_await check_this_host();
   const SwarmNode& swarm = deps_.swarm;
   std::vector<std::string> managers;
   // The tunnel needs no TCP port, and a manager behind NAT advertises an address that only its own site
@@ -150,14 +156,15 @@ Task<std::vector<Problem>> NodeInspector::check_this_node() {
       if (id != swarm.node_id()) managers.push_back(address);
   const std::vector<std::string> closed = co_await probe_tcp(std::move(managers));
   for (const auto& address : closed)
-    problems.push_back(
+    report.problems.push_back(
         {.kind = ProblemKind::kManagerPort,
          .message = "The manager at " + address + " is not reachable from this node.",
-         .fix = "Start its daemon, or open the port. On that manager, this prints the command.",
+         .fix = "Start or unlock its daemon, or open the port. On that manager, this prints the command.",
          .commands = {"panal doctor"},
          .object = address});
-  for (Problem& problem : problems) attribute_to_node(problem, swarm.node_id(), deps_.system_info.node_name);
-  co_return problems;
+  for (std::vector<Problem>* list : {&report.problems, &report.hints})
+    for (Problem& problem : *list) attribute_to_node(problem, swarm.node_id(), deps_.system_info.node_name);
+  co_return report;
 }
 
 // ---- Probes
@@ -207,7 +214,9 @@ Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
     co_await deps_.loop.sleep(50ms);
   }
   response.closed_tcp_targets = co_await probe_tcp(request.tcp_targets);
-  response.problems = co_await check_this_host();
+  DoctorReport host = co_await check_this_host();
+  response.problems = std::move(host.problems);
+  response.hints = std::move(host.hints);
   response.filters = co_await source_.input_filters();
   co_return response;
 }

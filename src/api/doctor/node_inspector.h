@@ -28,6 +28,7 @@ struct DiagnoseResponse {
   int64_t time_ns = 0;                          // listen: the node's wall clock, to detect skew
   bool is_listening = false;                    // listen: if false, peers send it no UDP probes
   std::vector<Problem> problems;                // probe
+  std::vector<Problem> hints;                   // probe
   InputFilters filters;                         // probe: its firewalls, for the suggested commands
   std::vector<std::string> closed_tcp_targets;  // probe
   bool has_sent = false;                        // probe: false if it does not have its data address
@@ -47,12 +48,12 @@ class NodeInspector {
   NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
 
   // Checks this host and its connections to the managers, which is all that a worker can probe.
-  Task<std::vector<Problem>> check_this_node();
+  Task<DoctorReport> check_this_node();
   // Runs a step on the node with this address, or on this node if the address is empty.
   Task<Result<DiagnoseResponse>> request(std::string address, DiagnoseRequest request);
 
  private:
-  Task<std::vector<Problem>> check_this_host();
+  Task<DoctorReport> check_this_host();
   // Returns the targets that accept no connection. It skips those whose host is not an IP address.
   Task<std::vector<std::string>> probe_tcp(std::vector<std::string> targets);
   Task<Result<DiagnoseResponse>> run_step(DiagnoseRequest request);

@@ -137,6 +137,7 @@ class Survey {
     auto response = co_await request(member, std::move(step));
     if (!response) co_return;
     member.result.problems = std::move(response->problems);
+    member.result.hints = std::move(response->hints);
     member.result.filters = std::move(response->filters);
     for (const auto& target : response->closed_tcp_targets) {
       const auto address = parse_host_port(target, /*default_port=*/0);

@@ -3,6 +3,8 @@
 
 #include <cstdio>
 
+#include "base/fd.h"
+#include "base/host_tools.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "cli/format/problems.h"
@@ -33,14 +35,14 @@ Result<> ping(const Session& session) {
 }
 
 // Returns the shell command that undoes whatever selects another daemon: a flag, a variable or a context. If
-// nothing does, the command starts the default daemon.
+// nothing does, the command starts the default daemon, or is empty on a host without a service manager.
 std::string command_to_select_default(const Session& session) {
   if (!session.connection.host.empty() || !session.connection.context.empty()) return "panal doctor";
   if (!client::get_env("DOCKER_HOST").empty()) return "unset DOCKER_HOST";
   if (!client::get_env("DOCKER_CONTEXT").empty()) return "unset DOCKER_CONTEXT";
   if (client::current_context(session.config, session.connection) != "default")
     return "panal context use default";
-  return "systemctl start panal";
+  return choose_host_tools(exists).start_daemon;
 }
 
 // Describes why the client could not reach the daemon, with the fix for the most likely cause.
@@ -63,11 +65,12 @@ Problem connection_problem(const Session& session, const Error& error) {
                 std::string(kDefaultSocket) + ".",
             "Select the local daemon.",
             {command_to_select_default(session)}};
+  const HostTools tools = choose_host_tools(exists);
   return {
       ProblemKind::kDaemon,
       "The daemon at " + host + (error.code == Code::kTimeout ? " does not respond." : " is not running."),
       "Fix the other problems, and start it. If it fails again, its log gives the cause.",
-      {"systemctl restart panal", "journalctl -u panal -n 20"}};
+      {tools.restart_daemon, tools.show_daemon_log}};
 }
 
 // Describes a daemon that responds but has no /panal/doctor route.
@@ -77,8 +80,8 @@ Problem foreign_daemon_problem(Session& session) {
   if (version && string_at(*version, {"Platform", "Name"}).starts_with("Panal"))
     return {ProblemKind::kUpgrade,
             "The daemon at " + host + " runs an older release of Panal, which has no checks.",
-            "Upgrade the package on that host, and restart the daemon.",
-            {"systemctl restart panal"}};
+            "Upgrade Panal on that host, and restart the daemon.",
+            {is_local(session) ? choose_host_tools(exists).restart_daemon : ""}};
   return {ProblemKind::kDaemon,
           "The daemon at " + host + " is not Panal.",
           "Start Panal's daemon and select it.",
@@ -125,6 +128,7 @@ Result<DoctorReport> diagnose(Session& session) {
 void complete_problems(DoctorReport& report) {
   for (Problem& problem : report.problems) {
     if (problem.since != WallTime{}) continue;
+    std::erase(problem.commands, "");  // The host lacks that tool.
     problem.since = std::chrono::floor<std::chrono::seconds>(wall_time_now());
     problem.object = problem.object.empty() ? "host" : "host/" + problem.object;
   }

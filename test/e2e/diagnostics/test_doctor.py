@@ -177,6 +177,12 @@ class DaemonDoctorTest(DoctorAssertions, OwnHostCase):
         self.break_host(self.host, f"fallocate -l 58M {self.host.data_root}/filler")
         self.assertNamed(self.host, "disk", "% full")
 
+    def test_a_mistyped_advertised_address_gets_a_hint(self):
+        self.host.docker("swarm", "init", "--advertise-addr", lab.OTHER_CLIENT_ADDRESS).check()
+        result = doctor(self.host).check()
+        self.assertRegex(result.out, rf"(?s)\A\[hint\] .*--advertise-addr {lab.HOST_ADDRESS}\n")
+        self.assertIn("No problems found.", result.err)
+
     def test_the_clock_was_reset(self):
         shift_clock(self.host, -20 * 365 * 86400)
         self.assertNamed(self.host, "clock", "before this version of Panal was built")

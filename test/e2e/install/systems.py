@@ -130,7 +130,7 @@ class System(lab.Host):
         result = self.sh("panal doctor")
         kinds = set(re.findall(r"^\[([a-z-]+)\]", result.out, re.M))
         assert kinds or result.code == 0, result
-        return kinds - {"dns"} - ({"cgroup"} if lab.cgroup_controllers() else set())
+        return kinds - {"dns", "hint"} - ({"cgroup"} if lab.cgroup_controllers() else set())
 
     def install(self, *options):
         return self.sh(f"{UNPACK} && ./panal install {' '.join(options)}")
