@@ -5,6 +5,7 @@
 #include "alerts/channels.h"
 #include "alerts/redaction.h"
 #include "base/log.h"
+#include "doctor/node_checks.h"
 #include "model/cluster_state.h"
 
 namespace panal {
@@ -62,10 +63,7 @@ static std::set<std::string> find_roaming_nodes(const Store* store) {
   std::set<std::string> names;
   if (!store) return names;
   for (const auto& [id, node] : store->nodes)
-    if (const auto label = node.spec.labels.find(kRoamingLabel);
-        label != node.spec.labels.end() &&
-        (lower(label->second) == "yes" || parse_bool(label->second) == true))
-      names.insert(display_name(node));
+    if (has_roaming_label(node)) names.insert(display_name(node));
   return names;
 }
 

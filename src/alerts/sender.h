@@ -12,9 +12,6 @@
 
 namespace panal {
 
-// On a node, with the value "yes". Its absence raises no alert.
-inline constexpr const char* kRoamingLabel = "panal.roaming";
-
 struct AlertContext {
   Loop& loop;
   Entropy& entropy;

@@ -3,6 +3,7 @@
 #include "api/doctor/problem_monitor.h"
 #include "base/log.h"
 #include "base/shell_words.h"
+#include "doctor/volume_backup_check.h"
 #include "recovery/backups/problems.h"
 #include "recovery/backups/setup.h"
 #include "recovery/document_repair.h"
@@ -58,6 +59,9 @@ void RecoveryServices::add_problems(DoctorReport& report) const {
     report.problems.push_back(std::move(problem));
   const auto status = read_backup_status(backups_.context());
   if (status) check_backup_status(*status, documents_.store(), deps_.loop.wall_now(), report);
+  if (const Store* store = documents_.store(); status && store)
+    check_volumes_have_backups(
+        *store, status->target.empty() ? BackupsConfigured::kNo : BackupsConfigured::kYes, report);
   alerts_.add_problems(report);
   const auto dormant = read_document<BackupSettings>(documents_.dormant_texts());
   if (status && status->target.empty() && (!dormant || !dormant->target.url.empty()))

@@ -368,6 +368,16 @@ class ServiceCheck {
     problem.fix = "Change the service's requirements, or make a node meet them.";
     problem.commands = {"panal" + command.substr(command.find(' '))};
     problem.remedy = Remedy::kRun;
+    const auto& unmet = pending->unmet_constraint;
+    if (!unmet) return;
+    const std::string& removal = unmet->removal_command;
+    if (command == removal) {
+      problem.fix = unmet->explanation + " Remove the constraint, or replace it with --constraint-add.";
+      problem.remedy = Remedy::kManual;
+    } else {
+      problem.fix = fmt::format("{} Make a node meet it, or remove it with `panal{}`.", unmet->explanation,
+                                removal.substr(removal.find(' ')));
+    }
   }
 
   const Store& store_;

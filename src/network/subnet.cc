@@ -56,8 +56,19 @@ std::vector<SubnetPool> default_subnet_pools() {
   for (const char* base :
        {"172.17.0.0/16", "172.18.0.0/16", "172.19.0.0/16", "172.20.0.0/14", "172.24.0.0/14", "172.28.0.0/14"})
     pools.push_back({*parse_subnet(base), 16});
-  pools.push_back({*parse_subnet("192.168.0.0/16"), 20});
+  // Docker makes one network of each /20, and so runs out after about 30.
+  pools.push_back({*parse_subnet("192.168.0.0/16"), /*prefix=*/24, /*block_prefix=*/20});
   return pools;
+}
+
+std::vector<IpSubnet> find_blocks_around(const std::vector<SubnetPool>& pools,
+                                         const std::vector<IpSubnet>& foreign) {
+  std::vector<IpSubnet> blocks;
+  for (const SubnetPool& pool : pools)
+    for (const IpSubnet& subnet : foreign)
+      if (pool.block_prefix != 0 && pool.base.contains(subnet))
+        blocks.push_back({subnet.base, pool.block_prefix});
+  return blocks;
 }
 
 std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, bool ipv6,

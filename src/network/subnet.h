@@ -42,9 +42,13 @@ std::string format_subnet(const IpSubnet& subnet);
 struct SubnetPool {
   IpSubnet base;
   int prefix = 0;
+  int block_prefix = 0;  // If set, a block of this size is left alone if another network uses a part of it.
 };
-// Returns Docker's default address pools for local networks.
+// Returns Docker's default address pools for local networks, with smaller subnets in the last one.
 std::vector<SubnetPool> default_subnet_pools();
+// Returns the blocks of the pools that contain the `foreign` subnets. Their neighbors may be in use, too.
+std::vector<IpSubnet> find_blocks_around(const std::vector<SubnetPool>& pools,
+                                         const std::vector<IpSubnet>& foreign);
 // Returns the first subnet of the IP version in `pools` that overlaps no subnet in `used`.
 std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, bool ipv6,
                                          const std::vector<IpSubnet>& used);

@@ -37,7 +37,8 @@ ProblemMonitor::Membership ProblemMonitor::membership() const {
           .is_manager = swarm.manager() != nullptr,
           .is_connected = swarm.is_connected(),
           .is_locked = swarm.is_locked(),
-          .uses_tunnel = swarm.transport_settings().uses_tunnel()};
+          .uses_tunnel = swarm.transport_settings().uses_tunnel(),
+          .has_pending_join = deps_.swarm.driver().pending_join().has_value()};
 }
 
 Duration ProblemMonitor::scaled(Duration minimum, Duration per_node) const {
@@ -102,8 +103,11 @@ Task<ProblemMonitor::Probes> ProblemMonitor::probe() {
     probes.nodes = co_await survey_nodes(deps_, inspector_, manager->store());
   // A worker may not send diagnostic requests to other nodes. A manager that restarts without a quorum may
   // have no nodes in its store yet.
-  if (!probes.nodes.contains(probes.membership.node_id))
-    probes.own_problems = co_await inspector_.check_this_node();
+  if (!probes.nodes.contains(probes.membership.node_id)) {
+    DoctorReport own = co_await inspector_.check_this_node();
+    probes.own_problems = std::move(own.problems);
+    probes.own_hints = std::move(own.hints);
+  }
   probes.finished_at = deps_.loop.now();
   co_return probes;
 }
@@ -184,6 +188,7 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
         "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
   }
   report.problems.insert(report.problems.begin(), probes.own_problems.begin(), probes.own_problems.end());
+  report.hints.insert(report.hints.begin(), probes.own_hints.begin(), probes.own_hints.end());
   // A worker without a connection does not know which of its peers are merely down, so its probes say more.
   if (manager || deps_.swarm.is_connected() || probes.own_problems.empty())
     check_paths(reports.paths, probes.nodes, report);

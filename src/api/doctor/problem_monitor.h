@@ -56,13 +56,14 @@ class ProblemMonitor {
   struct Membership {
     std::string node_id;
     bool is_manager = false, is_connected = false, is_locked = false, uses_tunnel = false;
+    bool has_pending_join = false;
     bool operator==(const Membership&) const = default;
   };
   struct Probes {
     Membership membership;
     MonoTime finished_at;
-    std::map<std::string, NodeSurvey> nodes;  // on a manager, by node ID
-    std::vector<Problem> own_problems;        // of a node that is not among `nodes`
+    std::map<std::string, NodeSurvey> nodes;       // on a manager, by node ID
+    std::vector<Problem> own_problems, own_hints;  // of a node that is not among `nodes`
   };
   template <class T>
   struct Cached {

@@ -19,6 +19,12 @@ inline constexpr ErrorReason kUnknownAccount{"unknown ACME account"};
 // The CA does not know the URL. A CA that reads from replicas may know a new one moments later.
 inline constexpr ErrorReason kUnknownResource{"unknown ACME resource"};
 
+// These four say why a challenge has failed. The order is lost.
+inline constexpr ErrorReason kHttpChallengeFailed{"HTTP-01 challenge failed"};
+inline constexpr ErrorReason kDnsChallengeFailed{"DNS-01 challenge failed"};
+inline constexpr ErrorReason kHostNotResolved{"the CA cannot resolve the host"};
+inline constexpr ErrorReason kValidatorFailed{"internal error in the CA's validation"};
+
 // Returns the JWK thumbprint of an account key (RFC 7638), which is part of every challenge response.
 Result<std::string> account_thumbprint(WebCrypto& crypto, const std::string& key);
 

@@ -59,10 +59,12 @@ Task<Result<bool>> Issuer::do_next() {
   if (agenda.next_due) wake_at(*agenda.next_due);
   if (!agenda.explanations.empty()) {
     std::vector<std::string> hosts;
-    for (const auto& [host, text] : agenda.explanations)
+    for (const auto& [host, error] : agenda.explanations)
       if (hosts.size() < kMaxHostsPerEdit) hosts.push_back(host);
     CO_TRYV(co_await edit_hosts(deps_.store, hosts, [&agenda](HostCertificate& host, AcmeAccount&) {
-      host.acme.error = agenda.explanations.at(host.meta.id);
+      const HostError& error = agenda.explanations.at(host.meta.id);
+      host.acme.error = error.text;
+      host.acme.error_cause = error.cause;
     }));
   } else if (!agenda.finished.empty()) {
     CO_TRYV(co_await clean_up(agenda.finished.front()));

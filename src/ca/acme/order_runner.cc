@@ -240,7 +240,7 @@ Task<Result<>> OrderRunner::create_dns_record(DnsRecord record) {
   // A failed job gets no cleanup step, which would replace its logs.
   record = {};
   CO_TRYV(co_await edit(store_record));
-  co_return created;
+  co_return fail(with_reason(kDnsChallengeFailed, created.error()));
 }
 
 // Sends the CSR, which makes the CA issue the certificate. The rate limits are charged first.
@@ -280,13 +280,23 @@ Task<Result<>> OrderRunner::store_certificate(std::string url) {
   co_return Result<>{};
 }
 
+// Returns null if a CAA record forbids the certificate, which the CA's message explains.
+static const ErrorReason* reason_of_challenge(const Challenge& challenge) {
+  const std::string& type = challenge.error->type;
+  if (type == "serverInternal") return &kValidatorFailed;
+  if (type == "caa") return nullptr;
+  if (challenge.type == kDnsChallenge) return &kDnsChallengeFailed;
+  return type == "dns" ? &kHostNotResolved : &kHttpChallengeFailed;
+}
+
 // The order itself rarely says why it is invalid; its challenge does.
 Task<Error> OrderRunner::explain_failure(Order order) {
   if (!order.authorization.empty())
     if (const auto authorization = co_await client_.get_authorization(order.authorization))
       for (const Challenge& challenge : authorization->challenges)
         if (challenge.error)
-          co_return Error{Code::kForbidden, "the CA could not validate the host: " + challenge.error->text()};
+          co_return Error{Code::kForbidden, "the CA could not validate the host: " + challenge.error->text(),
+                          reason_of_challenge(challenge)};
   co_return Error{Code::kForbidden,
                   "the CA has rejected the order" + (order.error ? ": " + order.error->text() : "")};
 }

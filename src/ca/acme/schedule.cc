@@ -75,18 +75,20 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
     }
     if (!requests_acme(host)) continue;
     if (std::string error = settings_error(account.settings, name); !error.empty()) {
-      if (error != host.acme.error) agenda.explanations[name] = std::move(error);
+      if (error != host.acme.error)
+        agenda.explanations[name] = {std::move(error), CertificateFailure::kSettings};
       continue;
     }
 
     WallTime time = needed_time(account, host, now);
     // A failure from before the import no longer matters.
-    if (!host.imported.empty() && time > now && !host.acme.error.empty()) agenda.explanations[name] = "";
+    if (!host.imported.empty() && time > now && !host.acme.error.empty()) agenda.explanations[name] = {};
     if (is_backing_off(account.settings, host.acme, proxy_count, now))
       time = std::max(time, host.acme.retry_at);
     const bool lacks_proxy = time <= now && account.settings.dns_job.empty() && proxy_count == 0;
     if (lacks_proxy != (host.acme.error == kWaitingForProxy))
-      agenda.explanations[name] = lacks_proxy ? kWaitingForProxy : "";
+      agenda.explanations[name] =
+          lacks_proxy ? HostError{kWaitingForProxy, CertificateFailure::kNoProxy} : HostError{};
     if (lacks_proxy) continue;
 
     // An order with a URL already exists at the CA, so other limits apply to it than to a new one.
@@ -96,7 +98,8 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
     if (time <= now)
       if (const auto delay = (is_resuming ? resume_delay : order_delay)(account, host, now)) {
         time = delay->until;
-        if (host.acme.error.empty()) agenda.explanations[name] = delay->reason;
+        if (host.acme.error.empty())
+          agenda.explanations[name] = {delay->reason, CertificateFailure::kRateLimit};
       }
     if (time <= now)
       due.push_back(&host);
@@ -145,6 +148,16 @@ static Duration doubled_backoff(Duration first, uint64_t failures, Duration limi
   return std::min(backoff, limit);
 }
 
+static CertificateFailure certificate_failure_of(const Error& error) {
+  if (error.is(kHttpChallengeFailed)) return CertificateFailure::kHttpChallenge;
+  if (error.is(kDnsChallengeFailed)) return CertificateFailure::kDnsChallenge;
+  if (error.is(kHostNotResolved)) return CertificateFailure::kHostName;
+  if (error.is(kRateLimited)) return CertificateFailure::kRateLimit;
+  if (error.is(kTransient) || error.is(kUnknownResource) || error.is(kValidatorFailed))
+    return CertificateFailure::kCaUnavailable;
+  return CertificateFailure::kUnknown;
+}
+
 void record_failure(HostCertificate& host, const FailedAttempt& attempt, WallTime now) {
   AcmeState& state = host.acme;
   const Error& error = attempt.error;
@@ -161,6 +174,7 @@ void record_failure(HostCertificate& host, const FailedAttempt& attempt, WallTim
   state.retry_at = now + backoff;
   state.proxy_count = attempt.proxy_count;
   state.error = error.message;
+  state.error_cause = certificate_failure_of(error);
   // After a transient error or a rate limit, a recent order is resumed instead of replaced. It may already
   // have its certificate, which counts against the CA's limits.
   const bool is_usable = state.order && (error.is(kTransient) || error.is(kRateLimited)) &&

@@ -11,11 +11,16 @@ bool is_wanted(const AcmeSettings& settings, const HostCertificate& host);
 // Returns why the settings cannot provide a certificate for the host, or an empty string.
 std::string settings_error(const AcmeSettings& settings, const std::string& host);
 
+struct HostError {
+  std::string text = {};  // empty: the host has no error
+  CertificateFailure cause = CertificateFailure::kUnknown;
+};
+
 struct Agenda {
   std::vector<std::string> finished;  // hosts whose order is over or no longer wanted, and must be cleaned up
   std::vector<std::string> due;       // hosts whose order may start or resume now, the most urgent first
-  // The hosts whose error must change: to the reason why they cannot proceed, or to an empty string.
-  std::map<std::string, std::string> explanations;
+  // The hosts whose error must change: to the reason why they cannot proceed, or to none.
+  std::map<std::string, HostError> explanations;
   std::optional<WallTime> next_due;  // when the first of the other hosts becomes due
 };
 // `proxy_count` is the number of proxies that serve port 80.

@@ -205,10 +205,13 @@ Result<TopView> collect_view(const client::Client& daemon, UsageSampler& sampler
   TRY(const client::LocalNodeInfo node, daemon.swarm().local_node());
   if (node.is_manager) return collect_swarm_view(daemon, sampler);
   TRY(const TopSection containers, collect_containers(daemon, sampler));
+  const char* membership = node.state == "pending"  ? "is still trying to join a swarm"
+                           : node.state == "locked" ? "is a locked manager"
+                                                    : "is not part of a swarm";
   const std::string summary =
       node.state == "active"
           ? " is a worker; run this command on a manager to see the whole swarm"
-          : ": " + format_count(containers.rows.size(), "container") + " (this node is not part of a swarm)";
+          : ": " + format_count(containers.rows.size(), "container") + " (this node " + membership + ")";
   TopView view{.summary = node.hostname + summary, .sections = {containers}};
   add_problems(daemon, view);
   return view;

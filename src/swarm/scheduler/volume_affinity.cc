@@ -69,8 +69,12 @@ const Node* LocalVolumePlacement::preferred_node() const {
 
 // Whether the node is down for only a few minutes, and will then accept the task.
 bool LocalVolumePlacement::is_returning(const Node& node) const {
-  return node.state == NodeState::kDown && (node.is_in_boot_grace || is_node_serving(node)) &&
-         node.spec.availability == Availability::kActive && satisfies_placement(task_.spec, node);
+  // After a swarm restore, a node is unknown until it connects or times out.
+  const bool is_expected =
+      node.state == NodeState::kUnknown ||
+      (node.state == NodeState::kDown && (node.is_in_boot_grace || is_node_serving(node)));
+  return is_expected && node.spec.availability == Availability::kActive &&
+         satisfies_placement(task_.spec, node);
 }
 
 // Whether the node lacks only resources, ports or devices, and a task that holds some is about to stop.
