@@ -44,6 +44,7 @@ void add_task_stats_routes(Api&);
 void add_node_resource_routes(Api&);
 void add_build_routes(Api&);
 void add_doctor_routes(Api&);
+void add_status_routes(Api&);
 void add_import_routes(Api&);
 void add_offsite_backup_routes(Api&);
 void add_alert_routes(Api&);

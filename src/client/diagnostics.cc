@@ -23,4 +23,9 @@ Result<DoctorReport> fetch_problems(const Client& client, Probing probing) {
   return from_json<DoctorReport>(response);
 }
 
+Result<StatusReport> fetch_status(const Client& client, ProbeAge probes) {
+  TRY(const Json response, client.get(probes == ProbeAge::kNew ? "/panal/status?probe=1" : "/panal/status"));
+  return from_json<StatusReport>(response);
+}
+
 }  // namespace panal::client

@@ -2,6 +2,7 @@
 #pragma once
 #include "client/client.h"
 #include "model/doctor_report.h"
+#include "model/status_report.h"
 #include "model/swarm_paths.h"
 
 namespace panal::client {
@@ -25,5 +26,10 @@ class PathApi {
 enum class Probing { kNone, kKeepCurrent };
 // Lists the problems without waiting for probes. Releases before 0.9.0 fail with kNotFound.
 Result<DoctorReport> fetch_problems(const Client& client, Probing probing);
+
+// With kNew, the daemon first probes all nodes, as for `panal doctor`.
+enum class ProbeAge { kRecent, kNew };
+// Releases before 0.13.0 fail with kNotFound.
+Result<StatusReport> fetch_status(const Client& client, ProbeAge probes);
 
 }  // namespace panal::client

@@ -12,6 +12,7 @@ constexpr size_t kMaxStatusNodes = 200, kMaxStatusWorkloads = 2000, kMaxStatusSi
 struct HostUsage {
   double cpu_percent = 0;  // of all CPUs together
   uint64_t memory_bytes = 0, used_memory_bytes = 0, disk_bytes = 0, used_disk_bytes = 0;
+  int64_t cpu_count = 0;
 };
 
 struct NodeStatus {
@@ -25,7 +26,7 @@ struct SiteStatus {
   std::string route;     // the host and the path
   std::string workload;  // the name of the service or container
   WorkloadState state = WorkloadState::kUnknown;
-  std::string message;  // why it does not work
+  std::string message;  // why it does not work, or soon will not
 };
 
 // One way in which data is protected, or a lack of it.
@@ -42,11 +43,20 @@ struct StatusReport {
   std::vector<ProtectionStatus> protection;
   uint64_t omitted_nodes = 0, omitted_workloads = 0, omitted_sites = 0;
   DoctorReport report;
+  bool is_this_node_only = false;  // The node is in a swarm, but does not know the state of the others.
 };
+
+inline bool needs_attention(WorkloadState state) {
+  return state != WorkloadState::kWorking && state != WorkloadState::kStopped;
+}
+inline bool needs_attention(const NodeStatus& node) {
+  return node.state == "down" || node.state == "unknown";
+}
 
 template <class A>
 void fields(A& a, HostUsage& usage) {
   a("CPUPercent", usage.cpu_percent);
+  a("CPUs", usage.cpu_count);
   a("MemoryBytes", usage.memory_bytes);
   a("UsedMemoryBytes", usage.used_memory_bytes);
   a("DiskBytes", usage.disk_bytes);
@@ -82,6 +92,7 @@ void fields(A& a, StatusReport& status) {
   a("Sites", status.sites);
   a("OmittedSites", status.omitted_sites);
   a("Protection", status.protection);
+  a("ThisNodeOnly", status.is_this_node_only);
   fields(a, status.report);
 }
 

@@ -49,6 +49,7 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_node_resource_routes(*this);
   add_build_routes(*this);
   add_doctor_routes(*this);
+  add_status_routes(*this);
   add_import_routes(*this);
   add_offsite_backup_routes(*this);
   add_alert_routes(*this);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json.h"
+#include "engine/disk/disk_space.h"
 #include "model/swarm_ports.h"
 #include "node/swarm_node.h"
 #include "swarm/transport.h"
@@ -10,8 +11,6 @@
 namespace panal {
 
 static constexpr const char* kQueryMethod = "/panal.Node/Look";
-static constexpr Duration kQueryTimeout = 3s;
-static constexpr size_t kMaxConcurrentQueries = 32;
 
 // ---- Wire format
 
@@ -23,6 +22,7 @@ void fields(A& a, NodeQuery& query) {
   a.opt("volumes", query.volumes);
   a.opt("volume", query.volume);
   a.opt("volumeSize", query.volume_size);
+  a.opt("host", query.host);
 }
 template <class A>
 void fields(A& a, TaskStats& stats) {
@@ -55,6 +55,7 @@ void fields(A& a, NodeQueryResponse& response) {
   a.opt("usage", response.usage);
   a.opt("images", response.images);
   a.opt("volumes", response.volumes);
+  a.opt("host", response.host);
 }
 
 // ---- Responding to a query
@@ -95,6 +96,19 @@ static NodeVolume describe_volume(ApiDeps& deps, const Volume& volume) {
           volume.created.time_since_epoch() / 1s};
 }
 
+// It reads /proc rather than a cgroup, because a daemon in a container or a lab competes with everything else
+// on its host, and reports that host's CPUs and memory to the scheduler.
+static std::optional<HostSample> sample_this_host(HostFiles& files, const std::string& data_root) {
+  auto sample = parse_host_sample(files.read_file("/proc/stat").value_or(""),
+                                  files.read_file("/proc/meminfo").value_or(""));
+  const auto disk = disk_space(data_root);
+  if (!sample || !disk) return std::nullopt;
+  // As in `df`, the size excludes the free blocks that are reserved for root.
+  sample->disk_bytes = static_cast<uint64_t>(disk->used_bytes + disk->available_bytes);
+  sample->used_disk_bytes = static_cast<uint64_t>(disk->used_bytes);
+  return sample;
+}
+
 static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) {
   NodeQueryResponse out{.at_ns = deps.loop.now().time_since_epoch().count(),
                         .usage = collect_task_stats(deps, query)};
@@ -111,6 +125,12 @@ static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) 
     if (query.volume_size && !deps.volumes.is_plugin(volume.driver) && !volume.options.contains("device"))
       out.volumes.back().size_bytes = co_await deps.layers.disk_usage(volume.mountpoint);
   }
+  if (query.host) {
+    HostFiles& files = deps.containers.host_files();
+    const std::string data_root = deps.system_info.data_root;
+    out.host = co_await blocking(deps.loop, [&] { return sample_this_host(files, data_root); });
+    if (out.host) out.host->cpu_count = deps.system_info.cpus;
+  }
   co_return out;
 }
 
@@ -124,31 +144,33 @@ void serve_node_queries(ApiDeps& deps) {
 
 // ---- Sending queries
 
-static Task<Result<NodeQueryResponse>> query_node(ApiDeps& deps, std::string node_id, NodeQuery query) {
+static Task<Result<NodeQueryResponse>> query_node(ApiDeps& deps, std::string node_id, NodeQuery query,
+                                                  Duration timeout) {
   if (node_id == deps.swarm.node_id()) co_return co_await query_local_node(deps, std::move(query));
   const ManagerPtr manager = deps.swarm.manager();
   const Node* node = manager ? manager->store().node(node_id) : nullptr;
   if (!node) co_return fail(Code::kNotFound, "no such node");
   const std::string address = peer_address(manager->store().cluster.transport, *node);
   CO_TRY(const std::string response,
-         co_await deps.swarm.transport().call(address, kQueryMethod, encode_json(query), kQueryTimeout));
+         co_await deps.swarm.transport().call(address, kQueryMethod, encode_json(query), timeout));
   co_return decode_json<NodeQueryResponse>(response);
 }
 
 Task<std::map<std::string, NodeQueryResponse>> query_nodes(ApiDeps& deps,
-                                                           std::map<std::string, NodeQuery> queries) {
+                                                           std::map<std::string, NodeQuery> queries,
+                                                           NodeQueryLimits limits) {
   std::map<std::string, NodeQueryResponse> responses;
   auto next = queries.begin();
   const auto run_worker = [&]() -> Task<void> {
     while (next != queries.end()) {
       const auto& [node_id, query] = *next++;
-      auto response = co_await query_node(deps, node_id, query);
+      auto response = co_await query_node(deps, node_id, query, limits.timeout);
       if (response) responses[node_id] = std::move(*response);
     }
   };
 
   Scope workers;
-  for (size_t i = 0; i < std::min(kMaxConcurrentQueries, queries.size()); ++i) workers.spawn(run_worker());
+  for (size_t i = 0; i < std::min(limits.concurrency, queries.size()); ++i) workers.spawn(run_worker());
   co_await workers.join();
   co_return responses;
 }

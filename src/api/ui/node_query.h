@@ -1,8 +1,9 @@
-// Queries nodes for the data that the web UI shows but the store does not have: task statistics, images and
-// volumes. A manager sends these queries only while a client requests the data. The JSON keys of the messages
-// are frozen.
+// Queries nodes for the data that the web UI shows but the store does not have: task statistics, images,
+// volumes and the usage of hosts. A manager sends these queries only while a client requests the data. The
+// JSON keys of the messages are frozen.
 #pragma once
 #include "api/api.h"
+#include "doctor/host_usage.h"
 
 namespace panal {
 
@@ -15,6 +16,7 @@ struct NodeQuery {
   // before 0.8.0 ignore it.
   std::string volume = {};
   bool volume_size = false;  // Also measure that volume, which may take longer than a query is allowed to.
+  bool host = false;         // Nodes before 0.13.0 ignore it.
 };
 
 struct TaskStats {
@@ -40,12 +42,19 @@ struct NodeQueryResponse {
   std::vector<TaskStats> usage;
   std::vector<NodeImage> images;
   std::vector<NodeVolume> volumes;
+  std::optional<HostSample> host = {};
+};
+
+struct NodeQueryLimits {
+  size_t concurrency = 32;
+  Duration timeout = 3s;  // for each node
 };
 
 // Returns the responses by node ID, without the nodes that failed to respond in time. A worker or a
 // standalone engine can query only itself.
 Task<std::map<std::string, NodeQueryResponse>> query_nodes(ApiDeps& deps,
-                                                           std::map<std::string, NodeQuery> queries);
+                                                           std::map<std::string, NodeQuery> queries,
+                                                           NodeQueryLimits limits = {});
 // Returns the same query for this node and every ready node.
 std::map<std::string, NodeQuery> query_for_all_nodes(ApiDeps& deps, const NodeQuery& query);
 
