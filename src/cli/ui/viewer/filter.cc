@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <span>
+#include <utility>
 
 #include "base/json.h"
 
@@ -35,6 +36,17 @@ constexpr AllowedField kCluster[] = {{"id"}, {"name"}};
 constexpr AllowedField kPathProblem[] = {{"receiver"}, {"sender"}, {"port"}};
 constexpr AllowedField kPaths[] = {{"problems", kPathProblem}};
 constexpr AllowedField kListedProblem[] = {{"check"}, {"kind"}, {"node"}, {"service"}, {"since"}, {"hint"}};
+constexpr AllowedField kHostUsage[] = {{"CPUPercent"},      {"CPUs"},      {"MemoryBytes"},
+                                       {"UsedMemoryBytes"}, {"DiskBytes"}, {"UsedDiskBytes"}};
+constexpr AllowedField kStatusNode[] = {{"ID"}, {"Name"}, {"Role"}, {"State"}, {"Usage", kHostUsage}};
+constexpr AllowedField kStatusWorkload[] = {{"Type"},  {"ID"},     {"Name"},    {"Image"},   {"Group"},
+                                            {"State"}, {"Reason"}, {"Working"}, {"Desired"}, {"NodeID"},
+                                            {"Node"},  {"TaskID"}, {"ExitCode"}};
+// The name of a site comes from a label, so viewers see only its workload.
+constexpr AllowedField kStatusSite[] = {{"Workload"}, {"State"}};
+constexpr AllowedField kStatusProtection[] = {{"Name"}, {"State"}};
+constexpr AllowedField kStatusProblem[] = {{"Check"}, {"Kind"}, {"Node"}, {"Since"}};
+// The lowercase fields are those of GET /panal/changes, and the others those of GET /panal/status.
 constexpr AllowedField kLine[] = {{"all"},
                                   {"now"},
                                   {"me"},
@@ -47,7 +59,17 @@ constexpr AllowedField kLine[] = {{"all"},
                                   {"networks", kNetwork},
                                   {"paths", kPaths},
                                   {"problems", kListedProblem},
-                                  {"gone", kRemoved}};
+                                  {"gone", kRemoved},
+                                  {"Nodes", kStatusNode},
+                                  {"OmittedNodes"},
+                                  {"Workloads", kStatusWorkload},
+                                  {"OmittedWorkloads"},
+                                  {"Sites", kStatusSite},
+                                  {"OmittedSites"},
+                                  {"Protection", kStatusProtection},
+                                  {"ThisNodeOnly"},
+                                  {"Problems", kStatusProblem},
+                                  {"Hints", kStatusProblem}};
 
 bool is_scalar(const Json& value) { return !value.is_object() && !value.is_array(); }
 
@@ -119,5 +141,7 @@ std::string ViewerFilter::feed(std::string_view chunk) {
   partial_line_.erase(0, begin);
   return out;
 }
+
+std::string ViewerFilter::finish() { return filter_viewer_line(std::exchange(partial_line_, {})); }
 
 }  // namespace panal::cli

@@ -56,6 +56,20 @@ TEST_CASE("viewers: a task error is reduced to its well-known phrase") {
         "{\"tasks\":[{\"error\":\"out of memory\"}]}\n");
 }
 
+TEST_CASE("viewers: the status keeps its states, but not its texts or the names of sites") {
+  ViewerFilter filter;
+  CHECK(filter
+            .feed(R"({"Workloads":[{"Name":"web","State":"failing","Message":"HIDDEN"}],)"
+                  R"("Sites":[{"Route":"HIDDEN","State":"failing","Message":"HIDDEN"}],)"
+                  R"("Protection":[{"Name":"Backups","Message":"HIDDEN"}],"Notes":["HIDDEN"],)"
+                  R"("Problems":[{"Kind":"route","Object":"HIDDEN","Fix":"HIDDEN","Commands":["HIDDEN"]}]})")
+            .empty());
+  CHECK(filter.finish() == R"({"Workloads":[{"Name":"web","State":"failing"}],"Sites":[{"State":"failing"}],)"
+                           R"("Protection":[{"Name":"Backups"}],"Problems":[{"Kind":"route"}]})"
+                           "\n");
+  CHECK(filter.finish().empty());
+}
+
 TEST_CASE("viewers: a chunked response is filtered line by line") {
   ViewerFilter filter;
   CHECK(filter.feed("{\"now\":1}\n{\"no").compare("{\"now\":1}\n") == 0);

@@ -27,6 +27,8 @@ static ViewerRequest match_viewer_route(const HttpRequest& request) {
   // streams the resource usage of tasks.
   if (request.path == "/engine/panal/changes") return {.target = "/panal/changes", .needs_filter = true};
   if (request.path == "/engine/panal/figures") return {.target = stats_target(request)};
+  // The query is dropped, so that viewers cannot make all nodes probe each other.
+  if (request.path == "/engine/panal/status") return {.target = "/panal/status", .needs_filter = true};
   return {};
 }
 

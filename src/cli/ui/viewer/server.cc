@@ -136,6 +136,8 @@ Task<void> ViewerServer::stream(HttpExchange& http, const ViewerRequest& allowed
   };
   ++streams_;
   co_await relay_stream(loop_, http, daemon_, allowed.target, apply_filter);
+  // A viewer that has left needs no last line.
+  if (const std::string last = filter.finish(); !last.empty()) (void)co_await http.write(last);
   --streams_;
 }
 

@@ -1,5 +1,5 @@
 // Serves the read-only view of `panal ui --show` over plain HTTP. It is separate from the UI server and
-// reaches only two streaming routes of the daemon.
+// reaches only three routes of the daemon.
 #pragma once
 #include <memory>
 #include <string>
