@@ -32,6 +32,7 @@ std::span<const CommandTable> all_commands() {
       user_commands(),
       ui_commands(),
       doctor_commands(),
+      status_commands(),
       ingress_commands(),
       ingress_settings_commands(),
       ingress_traefik_commands(),

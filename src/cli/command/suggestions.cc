@@ -12,19 +12,15 @@ namespace panal::cli {
 
 std::string suggest_equivalent_command(std::string_view command, const std::string& program) {
   constexpr std::pair<std::string_view, std::string_view> kEquivalents[] = {
-      {"status", "doctor"},
-      {"status", "top"},
       {"restore", "backup restore"},
       {"service restart", "service update --force SERVICE"},
       {"service start", "service scale SERVICE=1"},
       {"service stop", "service scale SERVICE=0"},
       {"node drain", "node update --availability drain NODE"},
   };
-  std::string out;
   for (const auto& [expected, equivalent] : kEquivalents)
-    if (expected == command)
-      out += (out.empty() ? "\nDid you mean '" : " or '") + program + " " + std::string(equivalent) + "'";
-  return out.empty() ? "" : out + "?";
+    if (expected == command) return "\nDid you mean '" + program + " " + std::string(equivalent) + "'?";
+  return "";
 }
 
 static bool has_name_in_stack(const client::ServiceInfo& service, const std::string& name) {

@@ -16,7 +16,6 @@ static client::ServiceInfo service_to_suggest(const std::string& name, const std
 }
 
 TEST_CASE("suggestions: a command that users expect leads to its equivalent") {
-  CHECK(suggest_equivalent_command("status", "panal") == "\nDid you mean 'panal doctor' or 'panal top'?");
   CHECK(suggest_equivalent_command("service stop", "docker") ==
         "\nDid you mean 'docker service scale SERVICE=0'?");
   CHECK(suggest_equivalent_command("service", "panal").empty());

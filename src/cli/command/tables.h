@@ -76,6 +76,7 @@ CommandTable alert_commands();
 CommandTable user_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
+CommandTable status_commands();
 CommandTable ingress_commands();
 CommandTable ingress_settings_commands();
 CommandTable ingress_traefik_commands();
