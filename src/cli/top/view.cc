@@ -7,6 +7,7 @@
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
 #include "cli/format/values.h"
+#include "cli/system/status_screen.h"
 #include "client/diagnostics.h"
 #include "client/swarm.h"
 
@@ -24,7 +25,49 @@ using client::NodeInfo;
 using client::ServiceInfo;
 using client::TaskInfo;
 
+// What GET /panal/status adds to the tables. Docker and releases before 0.13.0 lack that route, and a user
+// may lack the right to it. The tables then have no columns for it.
+class TopStatus {
+ public:
+  explicit TopStatus(const client::Client& daemon)
+      : report_(client::fetch_status(daemon, client::ProbeAge::kRecent)) {
+    if (!report_) return;
+    for (const WorkloadVerdict& workload : report_->workloads) verdicts_[workload.id] = &workload;
+    for (const NodeStatus& node : report_->nodes)
+      if (node.usage) hosts_[node.id] = *node.usage;
+  }
+  TopStatus(const TopStatus&) = delete;
+  TopStatus& operator=(const TopStatus&) = delete;
+
+  const Result<StatusReport>& report() const { return report_; }
+  std::optional<HostUsage> host(const std::string& node_id) const {
+    const auto found = hosts_.find(node_id);
+    return found == hosts_.end() ? std::nullopt : std::optional(found->second);
+  }
+  std::string verdict(const std::string& workload_id) const {
+    const auto found = verdicts_.find(workload_id);
+    if (found == verdicts_.end()) return "-";
+    const std::string& message = found->second->message;
+    return std::string(name_of(found->second->state)) + (message.empty() ? "" : ": " + problem_line(message));
+  }
+  // Returns the standalone containers, except those that are meant to be stopped.
+  std::vector<WorkloadVerdict> containers() const {
+    std::vector<WorkloadVerdict> out;
+    if (!report_) return out;
+    for (const WorkloadVerdict& workload : report_->workloads)
+      if (workload.type == WorkloadType::kContainer && workload.state != WorkloadState::kStopped)
+        out.push_back(workload);
+    return out;
+  }
+
+ private:
+  const Result<StatusReport> report_;
+  std::map<std::string, const WorkloadVerdict*> verdicts_;
+  std::map<std::string, HostUsage> hosts_;
+};
+
 struct SwarmObjects {
+  std::string own_node_id;
   std::vector<NodeInfo> nodes;
   std::vector<ServiceInfo> services;
   std::vector<TaskInfo> tasks;  // those that should be running
@@ -32,12 +75,14 @@ struct SwarmObjects {
 
 class SwarmViewBuilder {
  public:
-  SwarmViewBuilder(const SwarmObjects& swarm, const UsageSampler& sampler)
-      : swarm_(swarm), sampler_(sampler) {}
+  SwarmViewBuilder(const SwarmObjects& swarm, const TopStatus& status, const UsageSampler& sampler)
+      : swarm_(swarm), status_(status), sampler_(sampler) {}
 
   TopView build() {
     for (const TaskInfo& task : swarm_.tasks) add_task(task);
     TopView out{.summary = summary(), .sections = {node_section(), service_section()}};
+    if (TopSection containers = container_section(); !containers.rows.empty())
+      out.sections.push_back(std::move(containers));
     if (!not_running_.rows.empty()) out.sections.push_back(std::move(not_running_));
     return out;
   }
@@ -87,28 +132,55 @@ class SwarmViewBuilder {
 
   TopSection node_section() {
     TopSection out{"NODE", {"TASKS", "ROLE", "STATE"}, {}};
+    if (status_.report()) out.headings.emplace_back("DISK");
     for (const NodeInfo& node : swarm_.nodes) {
       const Totals& totals = by_node_[node.id];
       const std::string state = node.state + (node.availability == "active" ? "" : ", " + node.availability);
       out.rows.push_back({node.hostname,
                           {std::to_string(totals.tasks), node.is_leader ? "leader" : node.role, state},
                           totals.usage});
+      if (status_.report()) show_host_usage(node, out.rows.back());
     }
+    return out;
+  }
+
+  // A node that reports no usage keeps the sums of its tasks.
+  void show_host_usage(const NodeInfo& node, TopRow& row) const {
+    const std::optional<HostUsage> host = status_.host(node.id);
+    row.cells.push_back(host ? format_share(host->used_disk_bytes, host->disk_bytes) : "-");
+    if (host)
+      row.usage = {host->cpu_percent / 100 * static_cast<double>(host->cpu_count),
+                   static_cast<double>(host->used_memory_bytes)};
+  }
+
+  // Managers have no access to the statistics of other nodes' standalone containers.
+  TopSection container_section() const {
+    TopSection out{"CONTAINER", {"NODE", "IMAGE", "VERDICT"}, {}};
+    for (const WorkloadVerdict& container : status_.containers())
+      out.rows.push_back(
+          {problem_line(container.name),
+           {problem_line(container.node), problem_line(container.image), status_.verdict(container.id)},
+           sampler_.usage_of(container.id),
+           container.node_id == swarm_.own_node_id});
     return out;
   }
 
   TopSection service_section() {
     TopSection out{"SERVICE", {"TASKS", "IMAGE", "UPDATE"}, {}};
-    for (const ServiceInfo& service : swarm_.services)
+    if (status_.report()) out.headings.emplace_back("VERDICT");
+    for (const ServiceInfo& service : swarm_.services) {
       out.rows.push_back({service.name,
                           {fmt::format("{}/{}", service.running_tasks, service.desired_tasks),
                            service.image().substr(0, service.image().find('@')),
                            std::string(client::update_state_name(service.update_state))},
                           by_service_[service.id].usage});
+      if (status_.report()) out.rows.back().cells.push_back(status_.verdict(service.id));
+    }
     return out;
   }
 
   const SwarmObjects& swarm_;
+  const TopStatus& status_;
   const UsageSampler& sampler_;
   std::map<std::string, Totals> by_node_;
   std::map<std::string, Totals> by_service_;
@@ -117,9 +189,14 @@ class SwarmViewBuilder {
 
 // Adds a section with the daemon's list of problems, unless it is empty. A daemon before release 0.9.0 lists
 // only the problems of the paths between nodes.
-void add_problems(const client::Client& daemon, TopView& view) {
+void add_problems(const client::Client& daemon, const TopStatus& status, TopView& view) {
+  // The other routes need the same right, and the audit log would record each denial.
+  if (!status.report() && status.report().error().code == Code::kForbidden) return;
+  const Result<DoctorReport> report = status.report()
+                                          ? Result<DoctorReport>(status.report()->report)
+                                          : client::fetch_problems(daemon, client::Probing::kKeepCurrent);
   TopSection section{.title = "PROBLEM", .headings = {"NODE", "SINCE", "MESSAGE"}, .has_usage = false};
-  if (const auto report = client::fetch_problems(daemon, client::Probing::kKeepCurrent)) {
+  if (report) {
     for (const Problem& problem : report->problems)
       section.rows.push_back(
           {problem_line(problem.kind.check()),
@@ -131,21 +208,26 @@ void add_problems(const client::Client& daemon, TopView& view) {
   if (!section.rows.empty()) view.sections.push_back(std::move(section));
 }
 
-Result<TopView> collect_swarm_view(const client::Client& daemon, UsageSampler& sampler) {
+Result<TopView> collect_swarm_view(const client::Client& daemon, const std::string& node_id,
+                                   const TopStatus& status, UsageSampler& sampler) {
   SwarmObjects swarm;
+  swarm.own_node_id = node_id;
   TRY(swarm.nodes, daemon.nodes().list());
   TRY(swarm.services, daemon.services().list_with_status());
   TRY(swarm.tasks, daemon.tasks().list(client::Filters().add("desired-state", "running")));
   std::vector<std::string> containers;
   for (const TaskInfo& task : swarm.tasks)
     if (task.state == TaskInfo::State::kRunning) containers.push_back(task.container_id);
+  for (const WorkloadVerdict& container : status.containers())
+    if (container.node_id == node_id) containers.push_back(container.id);
   sampler.sample(containers);
-  TopView view = SwarmViewBuilder(swarm, sampler).build();
-  add_problems(daemon, view);
+  TopView view = SwarmViewBuilder(swarm, status, sampler).build();
+  add_problems(daemon, status, view);
   return view;
 }
 
-Result<TopSection> collect_containers(const client::Client& daemon, UsageSampler& sampler) {
+Result<TopSection> collect_containers(const client::Client& daemon, const TopStatus& status,
+                                      UsageSampler& sampler) {
   TRY(const auto containers, daemon.containers().list({}));
   std::vector<std::string> ids;
   for (const client::ContainerSummary& container : containers) ids.push_back(container.id);
@@ -155,6 +237,16 @@ Result<TopSection> collect_containers(const client::Client& daemon, UsageSampler
     out.rows.push_back({container.names.empty() ? container.id : container.names.front(),
                         {container.image, container.status},
                         sampler.usage_of(container.id)});
+  if (!status.report()) return out;
+
+  out.headings.emplace_back("VERDICT");
+  for (size_t i = 0; i < ids.size(); ++i) out.rows[i].cells.push_back(status.verdict(ids[i]));
+  // The list lacks a container that has failed and does not run.
+  for (const WorkloadVerdict& container : status.containers())
+    if (std::ranges::count(ids, container.id) == 0)
+      out.rows.push_back({problem_line(container.name),
+                          {problem_line(container.image), "Not running", status.verdict(container.id)},
+                          {}});
   return out;
 }
 
@@ -172,7 +264,9 @@ std::string render_section(const TopSection& section, size_t max_rows) {
   for (size_t i = 0; i < std::min(section.rows.size(), max_rows); ++i) {
     const TopRow& row = section.rows[i];
     out += "\n" + row.name;
-    if (section.has_usage)
+    if (section.has_usage && !row.knows_usage)
+      out += "\t-\t-";
+    else if (section.has_usage)
       out += fmt::format("\t{:.1f}%\t{}", row.usage.cpus * 100, format_binary_size(row.usage.memory));
     for (const auto& cell : row.cells) out += "\t" + cell;
   }
@@ -203,8 +297,9 @@ std::vector<size_t> allocate_rows(const std::vector<TopSection>& sections, size_
 
 Result<TopView> collect_view(const client::Client& daemon, UsageSampler& sampler) {
   TRY(const client::LocalNodeInfo node, daemon.swarm().local_node());
-  if (node.is_manager) return collect_swarm_view(daemon, sampler);
-  TRY(const TopSection containers, collect_containers(daemon, sampler));
+  const TopStatus status(daemon);
+  if (node.is_manager) return collect_swarm_view(daemon, node.node_id, status, sampler);
+  TRY(const TopSection containers, collect_containers(daemon, status, sampler));
   const char* membership = node.state == "pending"  ? "is still trying to join a swarm"
                            : node.state == "locked" ? "is a locked manager"
                                                     : "is not part of a swarm";
@@ -213,7 +308,7 @@ Result<TopView> collect_view(const client::Client& daemon, UsageSampler& sampler
           ? " is a worker; run this command on a manager to see the whole swarm"
           : ": " + format_count(containers.rows.size(), "container") + " (this node " + membership + ")";
   TopView view{.summary = node.hostname + summary, .sections = {containers}};
-  add_problems(daemon, view);
+  add_problems(daemon, status, view);
   return view;
 }
 

@@ -1,5 +1,5 @@
-// Collects and renders the tables of `panal top`. On a manager they show the swarm's nodes and services, and
-// elsewhere the local containers.
+// Collects and renders the tables of `panal top`. On a manager they show the swarm's nodes, services and
+// standalone containers, and elsewhere the local containers.
 #pragma once
 #include <string>
 #include <vector>
@@ -12,6 +12,7 @@ struct TopRow {
   std::string name;
   std::vector<std::string> cells;
   ResourceUsage usage;
+  bool knows_usage = true;
 };
 
 struct TopSection {

@@ -23,6 +23,8 @@ class TopTest(SwarmCase):
         self.assertRegex(text, r"^5 of 5 nodes ready, 4 of 5 tasks running, 2 services\n")
         self.assertRegex(text, r"(?m)^busy +[1-9][\d.]*% +[\d.]+\wi?B +4/4 ")
         self.assertRegex(text, r"(?m)^node\d +[1-9][\d.]*% .* ready")
+        self.assertRegex(text, r"(?m)^node\d .* ready +\d+% of ")
+        self.assertRegex(text, r"(?m)^broken +.* 0/1 .* (starting|waiting)")
         self.assertRegex(text, r"(?m)^broken\.1 .* pending +no suitable node")
         screen = Terminal([PANAL, "top"], host.environment(), 30, 100)
         self.cluster.hosts[1].streams.append(screen)
