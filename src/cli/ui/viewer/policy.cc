@@ -22,13 +22,13 @@ static ViewerRequest match_viewer_route(const HttpRequest& request) {
   if (request.path == "/") return {.file = "index.html"};
   const std::string name = request.path.substr(std::min<size_t>(1, request.path.size()));
   if (std::ranges::find(kViewerFiles, name) != kViewerFiles.end()) return {.file = name};
+  // The query is dropped, so that viewers cannot make all nodes probe each other.
+  if (request.path == "/engine/panal/status") return {.target = "/panal/status", .needs_filter = true};
   if (!is_websocket(request)) return {};
   // /panal/changes streams the cluster state, which contains private text such as labels. /panal/figures
   // streams the resource usage of tasks.
   if (request.path == "/engine/panal/changes") return {.target = "/panal/changes", .needs_filter = true};
   if (request.path == "/engine/panal/figures") return {.target = stats_target(request)};
-  // The query is dropped, so that viewers cannot make all nodes probe each other.
-  if (request.path == "/engine/panal/status") return {.target = "/panal/status", .needs_filter = true};
   return {};
 }
 

@@ -32,10 +32,12 @@ TEST_CASE("viewers: static files need no key, but streams do") {
   const auto changes = authorize_viewer(make_websocket_request("/engine/panal/changes"), kAccess);
   CHECK(changes->target == "/panal/changes");
   CHECK(changes->needs_filter);
-  HttpRequest status = make_websocket_request("/engine/panal/status");
+  HttpRequest status = make_request("/engine/panal/status");
   status.query = {{"probe", "1"}};
   CHECK(authorize_viewer(status, kAccess)->target == "/panal/status");
   CHECK(authorize_viewer(status, kAccess)->needs_filter);
+  status.headers.erase("x-panal-session");
+  CHECK(rejection_code(status) == Code::kUnauthorized);
   HttpRequest stats = make_websocket_request("/engine/panal/figures");
   stats.query = {{"service", "a b&node=c"}};
   CHECK(authorize_viewer(stats, kAccess)->target == "/panal/figures?service=a%20b%26node%3dc");

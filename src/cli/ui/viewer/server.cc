@@ -113,16 +113,15 @@ Task<void> ViewerServer::handle(HttpExchange& http) {
   const auto allowed = authorize_viewer(request, access_);
   // A script cannot see why a WebSocket handshake failed. To report a wrong key, the server accepts the
   // handshake and sends the error in the close frame.
-  const bool lacks_key = !allowed && allowed.error().code == Code::kUnauthorized;
+  const bool lacks_key = !allowed && allowed.error().code == Code::kUnauthorized && is_websocket(request);
   if (!allowed && !lacks_key) co_return co_await reply_error(http, allowed.error());
   if (allowed && !allowed->file.empty()) co_return co_await send_file(http, allowed->file);
-  // Only stream requests remain. They are WebSockets that send the key as a subprotocol next to "panal".
+  if (!is_websocket(request)) co_return co_await stream(http, *allowed);
+  // A WebSocket sends the key as a subprotocol next to "panal".
   http.add_header("Sec-WebSocket-Protocol", "panal");
   WebSocketExchange socket(loop_, http);
   if (lacks_key)
     co_await reply_error(socket, allowed.error());
-  else if (streams_ >= kMaxStreams)
-    co_await reply_error(socket, {Code::kUnavailable, "too many viewers are connected; try again later"});
   else
     co_await stream(socket, *allowed);
   co_await socket.close();
@@ -130,6 +129,9 @@ Task<void> ViewerServer::handle(HttpExchange& http) {
 
 // Relays the daemon's stream that authorize_viewer() has allowed, through a ViewerFilter if it needs one.
 Task<void> ViewerServer::stream(HttpExchange& http, const ViewerRequest& allowed) {
+  if (streams_ >= kMaxStreams)
+    co_return co_await reply_error(http,
+                                   {Code::kUnavailable, "too many viewers are connected; try again later"});
   ViewerFilter filter;
   const ChunkFilter apply_filter = [&filter, needs_filter = allowed.needs_filter](std::string chunk) {
     return needs_filter ? filter.feed(chunk) : chunk;
