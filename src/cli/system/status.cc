@@ -10,6 +10,7 @@
 #include "cli/system/status_screen.h"
 #include "cli/terminal/terminal.h"
 #include "client/diagnostics.h"
+#include "client/errors.h"
 
 namespace panal::cli {
 namespace {
@@ -21,9 +22,9 @@ Result<StatusReport> fetch_status_or_problems(Session& session) {
     auto status = client::fetch_status(session.client, client::ProbeAge::kNew);
     if (status) return status;
     const Code code = status.error().code;
-    // A local daemon has responded to the ping, and a denial is a response, too.
+    // A local daemon has responded to the ping, so its error is not about the connection.
     const bool has_responded =
-        session.client.address().host.starts_with("unix://") || code == Code::kForbidden;
+        session.client.address().host.starts_with("unix://") || client::is_daemon_response(status.error());
     if (code != Code::kNotFound && has_responded) return status;
     if (code != Code::kNotFound) reachable = fail(status.error());
   }

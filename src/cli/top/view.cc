@@ -9,6 +9,7 @@
 #include "cli/format/values.h"
 #include "cli/system/status_screen.h"
 #include "client/diagnostics.h"
+#include "client/errors.h"
 #include "client/swarm.h"
 
 namespace panal::cli {
@@ -190,8 +191,11 @@ class SwarmViewBuilder {
 // Adds a section with the daemon's list of problems, unless it is empty. A daemon before release 0.9.0 lists
 // only the problems of the paths between nodes.
 void add_problems(const client::Client& daemon, const TopStatus& status, TopView& view) {
-  // The other routes need the same right, and the audit log would record each denial.
-  if (!status.report() && status.report().error().code == Code::kForbidden) return;
+  // The client reports a denial as kInvalid. The other routes need the same right, and the audit log would
+  // record each attempt.
+  if (!status.report() && status.report().error().code == Code::kInvalid &&
+      client::is_daemon_response(status.report().error()))
+    return;
   const Result<DoctorReport> report = status.report()
                                           ? Result<DoctorReport>(status.report()->report)
                                           : client::fetch_problems(daemon, client::Probing::kKeepCurrent);
