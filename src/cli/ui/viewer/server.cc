@@ -133,13 +133,19 @@ Task<void> ViewerServer::stream(HttpExchange& http, const ViewerRequest& allowed
     co_return co_await reply_error(http,
                                    {Code::kUnavailable, "too many viewers are connected; try again later"});
   ViewerFilter filter;
-  const ChunkFilter apply_filter = [&filter, needs_filter = allowed.needs_filter](std::string chunk) {
+  bool has_chunks = false;  // An error response is sent whole.
+  const ChunkFilter apply_filter = [&filter, &has_chunks,
+                                    needs_filter = allowed.needs_filter](std::string chunk) {
+    has_chunks = true;
     return needs_filter ? filter.feed(chunk) : chunk;
   };
   ++streams_;
   co_await relay_stream(loop_, http, daemon_, allowed.target, apply_filter);
-  // A viewer that has left needs no last line.
-  if (const std::string last = filter.finish(); !last.empty()) (void)co_await http.write(last);
+  if (has_chunks) {
+    // These fail only if the viewer has left.
+    (void)co_await http.write(filter.finish());
+    (void)co_await http.end_chunked();
+  }
   --streams_;
 }
 
