@@ -13,9 +13,7 @@ static std::string compose_label(const Container& container, const std::string& 
   return label == container.config.labels.end() ? "" : label->second;
 }
 
-// Returns PROJECT/SERVICE for a Compose container, and otherwise the container's name. Names stay the same
-// when a container is recreated, so its routes do too, and the proxy needs no reload.
-static std::string source_name_of(const Container& container) {
+std::string source_name_of(const Container& container) {
   const std::string project = compose_label(container, "project");
   const std::string service = compose_label(container, "service");
   // Any container can inherit those two from an image that Compose has built, but not "oneoff".

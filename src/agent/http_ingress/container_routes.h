@@ -16,6 +16,9 @@ struct ContainerRoutes {
   std::map<std::string, std::string> container_sources;
 };
 
+// Returns PROJECT/SERVICE for a Compose container, and otherwise the container's name. Names stay the same
+// when a container is recreated, so its routes do too, and the proxy needs no reload.
+std::string source_name_of(const Container& container);
 // Returns whether the container is a standalone one with routing labels.
 bool has_container_routes(const Container& container, const IngressSettings& settings);
 ContainerRoutes collect_container_routes(Containers& containers, const Networks& networks,

@@ -44,7 +44,6 @@ class ProblemMonitor {
   // Adds the problems of backups and alerts to each list.
   std::vector<std::function<void(DoctorReport&)>> more_checks;
 
- private:
   struct Reports {
     SwarmPaths paths;
     std::vector<VolumeSummary> volumes;
@@ -52,6 +51,10 @@ class ProblemMonitor {
     std::vector<ImageShortage> images;
     size_t size() const { return volumes.size() + ingress.routes.size(); }
   };
+  // Returns the reports that list() uses. It waits for no other node.
+  Task<Reports> known_reports();
+
+ private:
   // The results of probes apply only while this stays the same.
   struct Membership {
     std::string node_id;
@@ -77,7 +80,6 @@ class ProblemMonitor {
   MonoTime cache_expiry(const Reports& reports) const;
 
   Task<Reports> fetch_reports();
-  Task<Reports> known_reports();
   void follow_leader();
   Task<void> poll_reports();
 

@@ -1,4 +1,6 @@
 // Implements `panal doctor`, which prints the problems of the host and the swarm, each with its fix.
+#include "cli/system/doctor.h"
+
 #include <poll.h>
 
 #include <cstdio>
@@ -21,18 +23,6 @@ constexpr int kPingTimeoutMs = 10'000;
 constexpr std::string_view kDefaultSocket = "/var/run/panal.sock";
 
 bool is_local(const Session& session) { return session.client.address().host.starts_with("unix://"); }
-
-// Checks that a local daemon responds within the timeout; a remote one is not checked. With socket
-// activation, a connection succeeds even if the daemon fails to start, and an ordinary request would hang.
-Result<> ping(const Session& session) {
-  if (!is_local(session)) return {};
-  TRY(const Fd fd, session.client.connect());
-  TRYV(write_all(fd.get(),
-                 RequestHead("GET", "/_ping").add("Host", "docker").add("Connection", "close").text()));
-  pollfd response{fd.get(), POLLIN, 0};
-  if (::poll(&response, 1, kPingTimeoutMs) == 0) return fail(Code::kTimeout, "no response");
-  return {};
-}
 
 // Returns the shell command that undoes whatever selects another daemon: a flag, a variable or a context. If
 // nothing does, the command starts the default daemon, or is empty on a host without a service manager.
@@ -100,8 +90,7 @@ Result<DoctorReport> diagnose_without_daemon(const Session& session) {
 
 // Returns the daemon's report. If the daemon is unreachable or has no checks, the client builds a report that
 // says so.
-Result<DoctorReport> diagnose(Session& session) {
-  const auto reachable = ping(session);
+Result<DoctorReport> diagnose(Session& session, const Result<>& reachable) {
   const auto response =
       reachable ? session.client.get("/panal/doctor") : Result<Json>(fail(reachable.error()));
   if (response) return from_json<DoctorReport>(*response);
@@ -156,8 +145,7 @@ Result<int> run_doctor(Session& session) {
   const std::string format = session.args.get("format");
   if (format != "text" && format != "json")
     return fail(Code::kInvalid, "invalid format \"" + format + "\": use text or json");
-  TRY(DoctorReport report, diagnose(session));
-  complete_problems(report);
+  TRY(const DoctorReport report, fetch_doctor_report(session, ping_local_daemon(session)));
   if (format == "json")
     std::puts(encode_json(report).c_str());
   else
@@ -172,6 +160,24 @@ constexpr Flag kDoctorFlags[] = {
 };
 
 }  // namespace
+
+// With socket activation, a connection succeeds even if the daemon fails to start, and an ordinary request
+// would hang.
+Result<> ping_local_daemon(const Session& session) {
+  if (!is_local(session)) return {};
+  TRY(const Fd fd, session.client.connect());
+  TRYV(write_all(fd.get(),
+                 RequestHead("GET", "/_ping").add("Host", "docker").add("Connection", "close").text()));
+  pollfd response{fd.get(), POLLIN, 0};
+  if (::poll(&response, 1, kPingTimeoutMs) == 0) return fail(Code::kTimeout, "no response");
+  return {};
+}
+
+Result<DoctorReport> fetch_doctor_report(Session& session, const Result<>& reachable) {
+  TRY(DoctorReport report, diagnose(session, reachable));
+  complete_problems(report);
+  return report;
+}
 
 CommandTable doctor_commands() {
   static const Command kCommands[] = {

@@ -15,7 +15,7 @@ OPEN_ROUTES = {
         /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/volume-problems
         /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
         /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
-    "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/volumes",
+    "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/status /panal/volumes",
     "logs": "GET /containers/{}/logs /services/{}/logs /tasks/{}/logs",
     "deploy": """GET /distribution/{*}/json /images/get /images/search /images/{*}/attestations /images/{*}/get
         POST /auth /build /build/cancel /configs/create /configs/{}/update /grpc /images/create /images/load /images/{*}/push /images/{*}/tag /networks/create
