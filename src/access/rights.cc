@@ -6,7 +6,6 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
-#include "store/document_codec.h"
 #include "swarm/control/lookup.h"
 
 namespace panal::access {
@@ -77,11 +76,6 @@ std::unexpected<Error> Rights::deny_without_admin(std::string_view what) const {
 std::unexpected<Error> Rights::deny(std::string_view reason) const {
   return fail(Code::kForbidden, kAccessDenied,
               fmt::format("access denied for user {}: {}", user_->name, reason));
-}
-
-UserDocument read_users(const std::map<std::string, std::string>& documents) {
-  // A document that cannot be read lets no user in.
-  return read_document<UserDocument>(documents).value_or(UserDocument{});
 }
 
 }  // namespace panal::access

@@ -59,7 +59,4 @@ class Rights {
   const Store& store_;
 };
 
-// Returns the users in the settings of a swarm, or in those of a daemon in no swarm.
-UserDocument read_users(const std::map<std::string, std::string>& documents);
-
 }  // namespace panal::access

@@ -20,10 +20,6 @@ TEST_CASE("access: a name belongs to the stack with the longest prefix") {
   CHECK(!rights.sees({{kStackLabel, "bank"}}, "shop_db"));
 }
 
-TEST_CASE("access: users that cannot be read let no one in") {
-  CHECK(read_users({{UserDocument::kDocument, R"({"Users": {"ci": {"Role": "owner"}}})"}}).users.empty());
-}
-
 TEST_CASE("access: grants are normalized or rejected") {
   ApiUser user{"ci",
                UserRole::kDeploy,
@@ -42,10 +38,11 @@ TEST_CASE("access: grants are normalized or rejected") {
 TEST_CASE("access: a granted directory must not lie below another") {
   UserDocument users;
   users.users["a"].grants.binds = {"/srv/shop", "/srv/shop-2"};
-  users.users["b"].grants.binds = {"/srv/shop"};
-  CHECK(check_bind_grants(users));
-  users.users["b"].grants.binds = {"/srv/shop/uploads"};
-  CHECK(!check_bind_grants(users));
+  CHECK(check_bind_grants(users, "b", {"/srv/shop", "/srv:ro"}));
+  CHECK(check_bind_grants(users, "a", {"/srv/shop/uploads"}));
+  CHECK(!check_bind_grants(users, "b", {"/srv"}));
+  CHECK(!check_bind_grants(users, "b", {"/data", "/data/a:ro"}));
+  CHECK(!check_bind_grants(users, "b", {"/srv/shop/uploads"}));
 }
 
 TEST_CASE("access: redaction keeps names and removes values") {

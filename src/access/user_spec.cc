@@ -109,21 +109,38 @@ Result<> normalize_user(ApiUser& user, const std::set<std::string>& stored_binds
   return {};
 }
 
-Result<> check_bind_grants(const UserDocument& users) {
-  std::map<std::string, std::string> owners, writers;
-  for (const auto& [name, user] : users.users)
-    for (const std::string& text : user.grants.binds) {
-      const BindGrant grant = BindGrant::parse(text);
-      owners.emplace(grant.path + "/", name);
-      if (grant.access == PathAccess::kWrite) writers.emplace(grant.path + "/", name);
-    }
+Result<> check_bind_grants(const UserDocument& users, const std::string& name,
+                           const std::set<std::string>& binds) {
+  if (binds.empty()) return {};
   // In sorted order, a directory is followed by those below it.
-  for (const auto& [outer, writer] : writers)
-    if (const auto inner = owners.upper_bound(outer);
-        inner != owners.end() && inner->first.starts_with(outer))
-      return fail(Code::kConflict, "the directory " + inner->first + " of user " + inner->second +
-                                       " lies below " + outer + " of user " + writer +
-                                       ": grant separate directories, or the same one");
+  std::set<std::string> directories, writable;
+  for (const std::string& text : binds) {
+    const BindGrant grant = BindGrant::parse(text);
+    directories.insert(grant.path + "/");
+    if (grant.access == PathAccess::kWrite) writable.insert(grant.path + "/");
+  }
+  const auto conflict = [](const std::string& inner, const std::string& owner, const std::string& outer,
+                           const std::string& writer) {
+    return fail(Code::kConflict, "the directory " + inner + " of user " + owner + " lies below " + outer +
+                                     " of user " + writer + ": grant separate directories, or the same one");
+  };
+  const auto check_against = [&](const std::string& other, const std::set<std::string>& texts) -> Result<> {
+    for (const std::string& text : texts) {
+      const BindGrant grant = BindGrant::parse(text);
+      const std::string path = grant.path + "/";
+      if (const auto inner = directories.upper_bound(path);
+          grant.access == PathAccess::kWrite && inner != directories.end() && inner->starts_with(path))
+        return conflict(*inner, name, path, other);
+      // No writable directory lies below another, so only the nearest one can contain the path.
+      if (const auto next = writable.lower_bound(path);
+          next != writable.begin() && path.starts_with(*std::prev(next)))
+        return conflict(path, other, *std::prev(next), name);
+    }
+    return {};
+  };
+  TRYV(check_against(name, binds));
+  for (const auto& [other, user] : users.users)
+    if (other != name) TRYV(check_against(other, user.grants.binds));
   return {};
 }
 

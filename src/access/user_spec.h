@@ -13,6 +13,8 @@ constexpr const char* kContainerUser = "panal.api";
 // that a grant from an earlier release does not prevent other changes.
 Result<> normalize_user(ApiUser& user, const std::set<std::string>& stored_binds = {});
 // Fails if a granted path lies below a writable one, whose user could replace it with a symbolic link.
-Result<> check_bind_grants(const UserDocument& users);
+// `binds` take the place of those that the user `name` has in `users`.
+Result<> check_bind_grants(const UserDocument& users, const std::string& name,
+                           const std::set<std::string>& binds);
 
 }  // namespace panal::access

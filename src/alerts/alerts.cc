@@ -20,9 +20,9 @@ static AlertChannel without_secrets(AlertChannel channel) {
 }
 
 Result<AlertStatus> Alerts::read_status() const {
-  TRY(const auto settings, context_.documents.get<AlertSettings>());
+  TRY(const auto settings, context_.objects.get<AlertSettings>());
   // The sender replaces a state that cannot be read.
-  auto state = context_.documents.get<AlertState>().value_or(AlertState{});
+  auto state = context_.objects.get<AlertState>().value_or(AlertState{});
   AlertStatus status{.heartbeat = public_part_of(settings.heartbeat),
                      .heartbeat_error = settings.heartbeat.empty() ? "" : state.heartbeat_error,
                      .is_heartbeat_paused = settings.is_heartbeat_paused,
@@ -37,7 +37,7 @@ Result<AlertStatus> Alerts::read_status() const {
 }
 
 Task<Result<AlertStatus>> Alerts::status() {
-  CO_TRYV(co_await context_.documents.catch_up());
+  CO_TRYV(co_await context_.objects.catch_up());
   co_return read_status();
 }
 
@@ -54,11 +54,11 @@ Task<Result<>> Alerts::send_test(AlertChannel channel) {
 
 Task<Result<AlertChannel>> Alerts::add(AlertChannel request) {
   CO_TRY(AlertChannel channel, parse_alert_channel(std::move(request)));
-  CO_TRYV(co_await context_.documents.catch_up());
+  CO_TRYV(co_await context_.objects.catch_up());
   if (const auto sent = co_await send_test(channel); !sent)
     co_return fail(Code::kInvalid, fmt::format("the test message to {} has failed, so nothing was added: {}",
                                                public_part_of(channel.url), sent.error().message));
-  CO_TRYV(co_await context_.documents.edit<AlertSettings>([&](AlertSettings& settings) -> Result<> {
+  CO_TRYV(co_await context_.objects.edit<AlertSettings>([&](AlertSettings& settings) -> Result<> {
     const auto same = std::ranges::find_if(settings.channels, [&channel](const AlertChannel& other) {
       return other.url == channel.url && other.to == channel.to;
     });
@@ -72,8 +72,8 @@ Task<Result<AlertChannel>> Alerts::add(AlertChannel request) {
 }
 
 Task<Result<>> Alerts::remove(std::string id) {
-  CO_TRYV(co_await context_.documents.catch_up());
-  co_return co_await context_.documents.edit<AlertSettings>([&id](AlertSettings& settings) -> Result<> {
+  CO_TRYV(co_await context_.objects.catch_up());
+  co_return co_await context_.objects.edit<AlertSettings>([&id](AlertSettings& settings) -> Result<> {
     if (std::erase_if(settings.channels, [&id](const AlertChannel& channel) { return channel.id == id; }) > 0)
       return {};
     return fail(Code::kNotFound, "no channel has this ID: \"panal alerts ls\" lists them");
@@ -101,8 +101,8 @@ Task<Result<>> Alerts::wait_for_queued_alerts(AlertStatus& tested) {
 
 Task<Result<AlertStatus>> Alerts::test() {
   CO_TRY(AlertStatus result, co_await status());
-  CO_TRY(const auto settings, context_.documents.get<AlertSettings>());
-  if (settings.channels.empty() && settings.heartbeat.empty())
+  CO_TRY(const auto settings, context_.objects.get<AlertSettings>());
+  if (!settings.is_set_up())
     co_return fail(Code::kConflict, "alerts are not set up: run \"panal alerts add\"");
   for (size_t i = 0; i < settings.channels.size(); ++i) {
     const auto sent = co_await send_test(settings.channels[i]);
@@ -113,7 +113,7 @@ Task<Result<AlertStatus>> Alerts::test() {
         co_await send_request(context_.http, {.url = settings.heartbeat, .response_timeout = 20s});
     result.heartbeat_error = sent ? "" : sent.error().message;
   }
-  CO_TRYV(co_await context_.documents.edit<AlertSettings>([](AlertSettings& stored) -> Result<> {
+  CO_TRYV(co_await context_.objects.edit<AlertSettings>([](AlertSettings& stored) -> Result<> {
     ++stored.test_count;
     return {};
   }));
@@ -122,14 +122,14 @@ Task<Result<AlertStatus>> Alerts::test() {
 }
 
 Task<Result<>> Alerts::set_heartbeat(std::string url) {
-  CO_TRYV(co_await context_.documents.catch_up());
+  CO_TRYV(co_await context_.objects.catch_up());
   if (!url.empty()) {
     CO_TRY(url, parse_heartbeat_url(url));
     if (const auto sent = co_await send_request(context_.http, {.url = url, .response_timeout = 20s}); !sent)
       co_return fail(Code::kInvalid, fmt::format("the request to {} has failed, so nothing was changed: {}",
                                                  public_part_of(url), sent.error().message));
   }
-  co_return co_await context_.documents.edit<AlertSettings>([&url](AlertSettings& settings) -> Result<> {
+  co_return co_await context_.objects.edit<AlertSettings>([&url](AlertSettings& settings) -> Result<> {
     settings.heartbeat = url;
     settings.is_heartbeat_paused = false;
     return {};
@@ -139,8 +139,8 @@ Task<Result<>> Alerts::set_heartbeat(std::string url) {
 Task<Result<>> Alerts::set_delay(Duration delay) {
   if (delay < kMinAlertDelay || delay > kMaxAlertDelay)
     co_return fail(Code::kInvalid, "the delay must be from 1s to 24h");
-  CO_TRYV(co_await context_.documents.catch_up());
-  co_return co_await context_.documents.edit<AlertSettings>([delay](AlertSettings& settings) -> Result<> {
+  CO_TRYV(co_await context_.objects.catch_up());
+  co_return co_await context_.objects.edit<AlertSettings>([delay](AlertSettings& settings) -> Result<> {
     settings.delay_ns = delay.count();
     return {};
   });

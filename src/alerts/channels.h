@@ -1,8 +1,8 @@
 // Validates the destinations of alerts, and writes a message in the format of each. Names in a message stay
 // text in every format. It does no I/O.
 #pragma once
-#include "alerts/settings.h"
 #include "io/http_client.h"
+#include "model/alert_settings.h"
 
 namespace panal {
 

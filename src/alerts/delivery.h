@@ -1,7 +1,7 @@
 // Sends one message or heartbeat, and explains a failure in the server's own words. It stores nothing.
 #pragma once
-#include "alerts/settings.h"
 #include "io/http_client.h"
+#include "model/alert_settings.h"
 
 namespace panal {
 

@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "alerts/settings.h"
+#include "model/alert_settings.h"
 
 namespace panal {
 

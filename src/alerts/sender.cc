@@ -15,17 +15,17 @@ static constexpr Duration kAlertInterval = 5s, kHeartbeatUrlInterval = 1min;
 static constexpr Duration kFailedSaveDelay = 1min;
 static constexpr size_t kMaxProblemsInMessage = 10, kMaxQueuedMessages = 20, kMaxTitleBytes = 200;
 
-static std::string state_text(const DocumentTexts& texts) {
-  const auto text = texts.find(AlertState::kDocument);
-  return text == texts.end() ? "" : text->second;
+static std::string state_text(const ObjectTable& objects) {
+  const auto state = objects.find(AlertState::kObjectId);
+  return state == objects.end() ? "" : state->second.text;
 }
 
 Task<void> AlertSender::run(CancelToken& stop) {
-  Documents& documents = context_.documents;
+  ObjectStore& objects = context_.objects;
   for (bool is_current = false; !stop.is_cancelled();) {
-    const bool is_set_up = documents.is_leader() && documents.texts().contains(AlertSettings::kDocument);
+    const bool is_set_up = objects.is_leader() && objects.table().contains(AlertSettings::kObjectId);
     // A new leader must know what its predecessor has sent.
-    is_current = is_set_up && (is_current || co_await documents.catch_up());
+    is_current = is_set_up && (is_current || co_await objects.catch_up());
     if (is_current) co_await step();
     (void)co_await sleep_unless_cancelled(context_.loop,
                                           std::min(kAlertInterval, Duration(settings_.delay_ns) / 8), stop);
@@ -33,18 +33,18 @@ Task<void> AlertSender::run(CancelToken& stop) {
 }
 
 void AlertSender::load(AlertSettings settings) {
-  const Documents& documents = context_.documents;
+  const ObjectStore& objects = context_.objects;
   if (settings != settings_) {
     settings_ = std::move(settings);
     retries_.clear();
     next_heartbeat_ = {};
   }
   // This daemon's own writes may be committed late, and are then older than its memory.
-  if (auto stored = documents.get<AlertState>();
-      (!stored || stored->author != author_) && state_text(documents.texts()) != loaded_state_) {
+  if (auto stored = objects.get<AlertState>();
+      (!stored || stored->author != author_) && state_text(objects.table()) != loaded_state_) {
     if (!stored) log::error("the stored state of the alerts cannot be read, so open alerts are sent again");
     state_ = std::move(stored).value_or(AlertState{});
-    loaded_state_ = state_text(documents.texts());
+    loaded_state_ = state_text(objects.table());
     tracker_ = {};
   }
   state_.author = author_;
@@ -69,14 +69,14 @@ static std::set<std::string> find_roaming_nodes(const Store* store) {
 
 Task<void> AlertSender::step() {
   // Without the settings, the queued messages stay, and the missing heartbeat tells the user.
-  auto settings = context_.documents.get<AlertSettings>();
+  auto settings = context_.objects.get<AlertSettings>();
   if (!settings) co_return;
   load(std::move(*settings));
   if (!settings_.channels.empty()) {
     DoctorReport report = co_await context_.list_problems();
-    if (!context_.documents.is_leader()) co_return;
+    if (!context_.objects.is_leader()) co_return;
     const IncidentTracker::Input input{std::move(report.problems),
-                                       find_roaming_nodes(context_.documents.store()), context_.loop.now(),
+                                       find_roaming_nodes(context_.objects.store()), context_.loop.now(),
                                        Duration(settings_.delay_ns)};
     IncidentTracker::Changes changes = tracker_.step(input, state_.incidents);
     for (const Incident& incident : changes.resolved)
@@ -84,7 +84,7 @@ Task<void> AlertSender::step() {
     for (std::vector<Problem>& problems : changes.opened) open_incident(std::move(problems));
   }
   co_await save();
-  if (!context_.documents.is_leader()) co_return;
+  if (!context_.objects.is_leader()) co_return;
 
   Scope scope;
   for (const AlertChannel& channel : settings_.channels) scope.spawn(deliver(channel));
@@ -94,7 +94,7 @@ Task<void> AlertSender::step() {
 }
 
 void AlertSender::open_incident(std::vector<Problem> problems) {
-  const Store* store = context_.documents.store();
+  const Store* store = context_.objects.store();
   const std::vector<std::string> confidential =
       store ? find_confidential_values(*store) : std::vector<std::string>();
   Incident incident{.id = context_.entropy.swarm_id(), .since = problems.front().since};
@@ -139,7 +139,7 @@ void AlertSender::enqueue(const AlertMessage& content, const Incident& incident)
 Task<void> AlertSender::deliver(AlertChannel channel) {
   AlertState::Outbox& outbox = state_.outboxes[channel.id];
   Retry& retry = retries_[channel.id];
-  while (!outbox.messages.empty() && context_.loop.now() >= retry.at && context_.documents.is_leader()) {
+  while (!outbox.messages.empty() && context_.loop.now() >= retry.at && context_.objects.is_leader()) {
     const auto sent =
         co_await deliver_message(context_.http, channel, outbox.messages.front(), retry.backoff.failures());
     outbox.error = sent ? "" : to_utf8(sent.error().message.substr(0, 300));
@@ -165,12 +165,12 @@ Task<void> AlertSender::send_heartbeat() {
 
 Task<void> AlertSender::save() {
   if (context_.loop.now() < next_save_) co_return;
-  Documents& documents = context_.documents;
-  const auto saved = co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) {
-    write_document(texts, state_);
-    return documents.check_is_leader();
+  ObjectStore& objects = context_.objects;
+  const auto saved = co_await objects.edit_all([&](ObjectEdit& edit) {
+    edit.put(state_);
+    return objects.check_is_leader();
   });
-  if (!saved && documents.is_leader()) next_save_ = context_.loop.now() + kFailedSaveDelay;
+  if (!saved && objects.is_leader()) next_save_ = context_.loop.now() + kFailedSaveDelay;
 }
 
 }  // namespace panal

@@ -8,7 +8,7 @@
 #include "alerts/incidents.h"
 #include "base/backoff.h"
 #include "io/http_client.h"
-#include "node/documents.h"
+#include "node/object_store.h"
 
 namespace panal {
 
@@ -16,7 +16,7 @@ struct AlertContext {
   Loop& loop;
   Entropy& entropy;
   HttpClient& http;
-  Documents& documents;
+  ObjectStore& objects;
   std::function<Task<DoctorReport>()> list_problems;
   std::string hostname;
 };

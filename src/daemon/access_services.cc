@@ -14,9 +14,9 @@ static std::vector<std::string> sockets_with_full_access(const DaemonOptions& op
   return paths;
 }
 
-AccessServices::AccessServices(AsioLoop& loop, const DaemonOptions& options, Documents& documents, Api& api)
+AccessServices::AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api)
     : deps_(api.deps()),
-      users_(loop, documents),
+      users_(loop, objects),
       audit_(loop, options.data_root + "/audit"),
       certificates_(make_openssl_user_certificates()),
       listener_(loop, options, api),

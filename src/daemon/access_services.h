@@ -11,11 +11,11 @@ namespace panal {
 // Must live until the process exits.
 class AccessServices {
  public:
-  AccessServices(AsioLoop& loop, const DaemonOptions& options, Documents& documents, Api& api);
+  AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api);
 
   // Call it before any container can start.
   void restore_read_socket();
-  // Call it once the documents are loaded.
+  // Call it once the users are loaded.
   void start();
   void stop();
 

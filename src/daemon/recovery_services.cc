@@ -7,6 +7,7 @@
 #include "recovery/backups/problems.h"
 #include "recovery/backups/setup.h"
 #include "recovery/document_repair.h"
+#include "recovery/dormant_objects.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal {
@@ -18,32 +19,47 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
       restic_{loop, host_, deps.containers.host_files(), options.data_root + "/backup-cache", sha256_hex},
       engine_{restic_,     db,          deps.containers,   deps.volumes,     trees,
               deps.images, deps.layers, options.data_root, options.exec_root},
-      documents_(loop, db, deps.swarm),
-      backups_({loop, deps.entropy, deps.swarm, documents_, engine_, deps.system_info.node_name}),
-      alerts_({loop, deps.entropy, deps.http, documents_, [this] { return list_problems(); },
+      objects_(loop, deps.swarm),
+      backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name}),
+      alerts_({loop, deps.entropy, deps.http, objects_, [this] { return list_problems(); },
                deps.system_info.node_name}) {
   deps_.backups = &backups_;
   deps_.alerts = &alerts_;
 }
 
-static std::vector<Problem> find_document_problems(const Documents& documents, const ApiDeps& deps) {
+static std::vector<Problem> find_document_problems(const ObjectStore& objects, const ApiDeps& deps) {
   // The list ends with this daemon's own socket.
   const std::vector<std::string>& sockets = deps.containers.read_api().full_sockets;
-  return check_documents(documents.texts(), sockets.empty() ? "SOCKET" : shell_quote(sockets.back()));
+  return check_documents(objects.table(), sockets.empty() ? "SOCKET" : shell_quote(sockets.back()));
 }
 
-static Task<void> log_document_problems(const Documents& documents, const ApiDeps& deps, CancelToken& stop) {
+static Task<void> log_document_problems(const ObjectStore& objects, const ApiDeps& deps, CancelToken& stop) {
   do {
-    for (const Problem& problem : find_document_problems(documents, deps))
+    for (const Problem& problem : find_document_problems(objects, deps))
       log::error("failed to read a stored document", {{"error", problem.message}});
   } while (co_await sleep_unless_cancelled(deps.loop, 10min, stop));
 }
 
+// Logs once after each join or start.
+static Task<void> log_dormant_objects(const ObjectStore& objects, const ApiDeps& deps, CancelToken& stop) {
+  bool has_logged = false;
+  do {
+    if (!deps.swarm.is_member()) has_logged = false;
+    if (has_logged || !deps.swarm.is_connected() || objects.dormant_table().empty()) continue;
+    has_logged = true;
+    DoctorReport report;
+    check_dormant_objects(objects.dormant_table(), objects.table(), report);
+    for (const Problem& hint : report.hints)
+      log::warn("this node's own settings do not apply in a swarm", {{"detail", hint.message}});
+  } while (co_await sleep_unless_cancelled(deps.loop, 5s, stop));
+}
+
 Result<> RecoveryServices::start() {
-  TRYV(documents_.load(restore_document_names));
+  TRYV(objects_.load_local(engine_.db));
   deps_.problems->more_checks.emplace_back([this](DoctorReport& report) { add_problems(report); });
-  scope_.spawn(documents_.hand_over_to_swarm(stop_));
-  scope_.spawn(log_document_problems(documents_, deps_, stop_));
+  scope_.spawn(objects_.run(stop_));
+  scope_.spawn(log_document_problems(objects_, deps_, stop_));
+  scope_.spawn(log_dormant_objects(objects_, deps_, stop_));
   backups_.start(scope_, stop_);
   alerts_.start(scope_, stop_);
   return {};
@@ -55,22 +71,15 @@ Task<DoctorReport> RecoveryServices::list_problems() {
 }
 
 void RecoveryServices::add_problems(DoctorReport& report) const {
-  for (Problem& problem : find_document_problems(documents_, deps_))
+  for (Problem& problem : find_document_problems(objects_, deps_))
     report.problems.push_back(std::move(problem));
   const auto status = read_backup_status(backups_.context());
-  if (status) check_backup_status(*status, documents_.store(), deps_.loop.wall_now(), report);
-  if (const Store* store = documents_.store(); status && store)
+  if (status) check_backup_status(*status, objects_.store(), deps_.loop.wall_now(), report);
+  if (const Store* store = objects_.store(); status && store)
     check_volumes_have_backups(
         *store, status->target.empty() ? BackupsConfigured::kNo : BackupsConfigured::kYes, report);
   alerts_.add_problems(report);
-  const auto dormant = read_document<BackupSettings>(documents_.dormant_texts());
-  if (status && status->target.empty() && (!dormant || !dormant->target.url.empty()))
-    report.hints.push_back(
-        {.kind = ProblemKind::kBackupDormant,
-         .message = "This machine's own backups and alerts have stopped since it joined a swarm.",
-         .fix = "Make sure that the swarm has its own, which cover all nodes.",
-         .commands = {"panal backup status"},
-         .object = "host"});
+  check_dormant_objects(objects_.dormant_table(), objects_.table(), report);
 }
 
 }  // namespace panal

@@ -18,7 +18,7 @@ class RecoveryServices {
   Result<> start();
   // Interrupts all work, which the next leader repeats.
   void stop() { stop_.cancel(); }
-  Documents& documents() { return documents_; }
+  ObjectStore& objects() { return objects_; }
 
  private:
   Task<DoctorReport> list_problems();
@@ -28,7 +28,7 @@ class RecoveryServices {
   LinuxBackupHost host_;
   const ResticHost restic_;
   const BackupEngine engine_;
-  Documents documents_;
+  ObjectStore objects_;
   Backups backups_;
   Alerts alerts_;
   CancelToken stop_;

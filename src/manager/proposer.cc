@@ -5,7 +5,6 @@
 #include "access/command_policy.h"
 #include "io/dial_error.h"
 #include "manager/leader_errors.h"
-#include "store/document_codec.h"
 #include "store/rules.h"
 #include "swarm/control/http_routes.h"
 #include "swarm/control/networks.h"
@@ -112,22 +111,21 @@ static bool needs_grants(const Store& store, const Change& change) {
 }
 
 // The manager that has built the command may not have known the latest grants.
-static Result<> reauthorize(const Store& store, Command& command) {
-  const auto& documents = store.cluster.documents;
-  const bool depends_on_users = documents.contains(UserDocument::kDocument) &&
+static Result<> reauthorize(const Store& store, UserCache& users, Command& command) {
+  const bool depends_on_users = has_user_objects(store.object_table()) &&
                                 std::ranges::count(command.changes, Kind::kService, &Change::kind) > 0;
   if (command.author.user.empty() && !depends_on_users) return {};
-  auto users = read_document<UserDocument>(documents);
-  if (!users && std::ranges::any_of(command.changes,
-                                    [&store](const Change& change) { return needs_grants(store, change); }))
-    return fail(users.error());
-  return access::authorize_command(store, std::move(users).value_or(UserDocument{}), command);
+  const Result<> read = users.update(store.object_table());
+  if (!read && std::ranges::any_of(command.changes,
+                                   [&store](const Change& change) { return needs_grants(store, change); }))
+    return fail(read.error());
+  return access::authorize_command(store, users.users(), command);
 }
 
 // The reference check is valid only after all conflicting writes are applied, including those of the previous
 // leader, so this first waits for them.
 Task<Result<>> Proposer::commit(Command command) {
-  CO_TRYV(reauthorize(raft_.store(), command));
+  CO_TRYV(reauthorize(raft_.store(), users_, command));
   References references = references_of(raft_.store(), command);
   // A command that both adds and removes a reference conflicts with all others that have it.
   const auto claim_exclusively = [&references](const char* reference) {

@@ -6,6 +6,7 @@
 
 #include "manager/raft_node.h"
 #include "store/references.h"
+#include "store/user_objects.h"
 
 namespace panal {
 
@@ -48,6 +49,7 @@ class Proposer {
   Loop& loop_;
   Transport& transport_;
   RaftNode& raft_;
+  UserCache users_;
   bool paused_ = false;
   Event resumed_;
   std::list<References> in_flight_;  // Of the writes that are proposed but not applied yet.

@@ -88,7 +88,7 @@ struct BackupAttempt {
 
 // What the leader has done at the current target.
 struct BackupState {
-  static constexpr const char* kDocument = "backup-state";
+  static constexpr const char* kObjectId = "backup-state";
   std::string target;
   std::string activity;  // empty if nothing runs
   BackupAttempt last;
@@ -118,7 +118,7 @@ struct RestoreItem {
 
 // The restore of a whole backup. It exists until the user resumes the backups.
 struct RestoreState {
-  static constexpr const char* kDocument = "restore";
+  static constexpr const char* kObjectId = "restore";
   std::string backup_id;  // empty if there is no restore
   WallTime backup_time;
   bool has_swarm = false;

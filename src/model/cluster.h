@@ -471,6 +471,14 @@ struct ExternalCa {
   bool operator==(const ExternalCa&) const = default;
 };
 
+// A user, or the settings or the state of backups or alerts. store/objects.h reads and writes its value.
+struct StoredObject {
+  Meta meta;
+  std::string text;      // JSON, unless it is damaged
+  std::string checksum;  // of the ID and the text
+};
+using ObjectTable = std::map<std::string, StoredObject>;
+
 struct ClusterSettings {
   PANAL_RECORD(ClusterSettings);
   Meta meta;
@@ -502,7 +510,7 @@ struct ClusterSettings {
   TransportSettings transport;
   std::vector<LocalVolumeUse> lost_volumes;  // the `local` volumes of removed nodes, oldest first
   IngressSettings ingress;
-  // The users, and the settings and progress of backups and alerts, as JSON by name.
+  // The stored objects in their older form. See store/document_form.h.
   std::map<std::string, std::string> documents;
   RestoreHolds restore_holds;
 };

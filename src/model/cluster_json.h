@@ -553,6 +553,17 @@ void fields(A& a, SecretObject& s) {
   a.opt("Templating", s.templating);
 }
 template <class A>
+void fields(A& a, StoredObject& o) {
+  a("Meta", o.meta);
+  a("Checksum", o.checksum);
+  // A JSON string cannot hold a damaged text that is not UTF-8.
+  std::string encoded;
+  if (!A::kReading && to_utf8(o.text) != o.text) encoded = base64_encode(o.text);
+  if (encoded.empty()) a("Text", o.text);
+  a.opt("Base64", encoded);
+  if (A::kReading && !encoded.empty()) o.text = base64_decode(encoded).value_or("");
+}
+template <class A>
 void fields(A& a, ExternalCa& c) {
   a("Protocol", c.protocol);
   a("URL", c.url);

@@ -61,9 +61,9 @@ void fields(A& a, ApiUser& user) {
   a.opt("ServerNames", user.server_names);
 }
 
-// A document of the swarm's settings, or of a daemon in no swarm. It exists only while there are users.
+// The users of a swarm, or of a daemon in no swarm. store/user_objects.h stores them.
 struct UserDocument {
-  static constexpr const char* kDocument = "users";
+  static constexpr const char* kObjectId = "users";
   std::map<std::string, ApiUser> users;  // by name
   // The CA that signs the certificates of the users and of the managers' listeners, as PEM.
   std::string ca_certificate, ca_key;

@@ -11,13 +11,15 @@ class Backups {
     Loop& loop;
     Entropy& entropy;
     SwarmNode& swarm;
-    Documents& documents;
+    ObjectStore& objects;
     const BackupEngine& engine;
     std::string hostname;
   };
   explicit Backups(const Deps& deps)
       : nodes_(deps.engine, deps.swarm),
-        context_{deps.loop, deps.entropy, deps.swarm, deps.documents, nodes_, deps.engine, deps.hostname},
+        progress_(deps.swarm),
+        context_{deps.loop, deps.entropy, deps.swarm,  deps.objects,
+                 nodes_,    progress_,    deps.engine, deps.hostname},
         scheduler_(context_),
         restorer_(context_) {}
 
@@ -31,6 +33,7 @@ class Backups {
 
  private:
   BackupNodes nodes_;
+  BackupProgress progress_;
   const BackupContext context_;
   BackupScheduler scheduler_;
   Restorer restorer_;

@@ -1,13 +1,11 @@
-// Reads and writes the JSON documents in the settings of a swarm, or of a daemon in no swarm. A document is a
-// type with a JSON codec and a name in `kDocument`.
+// Decodes a JSON document that has no checksum, and detects damage to the names of its members. That applies
+// to the older form of stored objects, and to the file with which an administrator repairs one.
 #pragma once
 #include <algorithm>
 
 #include "base/json.h"
 
 namespace panal {
-
-using DocumentTexts = std::map<std::string, std::string>;
 
 // The decoder would give a member whose name is damaged its default. An older release only omits members, and
 // a newer one only adds some, so an object that does both is damaged.
@@ -95,21 +93,6 @@ Result<T> decode_document(std::string_view text) {
   if (OptionalMemberCheck::is_damaged<T>(json))
     return fail(Code::kInvalid, "the name of a member is damaged");
   return document;
-}
-
-// A missing document has its default values. The error omits the cause, which could quote a secret.
-template <class T>
-Result<T> read_document(const DocumentTexts& texts) {
-  const auto text = texts.find(T::kDocument);
-  if (text == texts.end()) return T{};
-  if (auto document = decode_document<T>(text->second)) return document;
-  return fail(Code::kInternal,
-              "the stored document " + text->first + " cannot be read: run \"panal doctor\"");
-}
-
-template <class T>
-void write_document(DocumentTexts& texts, const T& document) {
-  texts[T::kDocument] = encode_json(document);
 }
 
 }  // namespace panal

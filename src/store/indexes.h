@@ -25,6 +25,7 @@ enum class Kind {
   kIssuer,
   kVolume,
   kStack,  // Derived from other changes, and never part of a command.
+  kObject,
   kCluster
 };
 
@@ -94,6 +95,7 @@ struct Indexes {
   void for_each_key(Kind kind, const StackHistory& history, const Visit& visit);
   void for_each_key(Kind, const HostCertificate&, const Visit&) {}
   void for_each_key(Kind, const CertificateIssuer&, const Visit&) {}
+  void for_each_key(Kind, const StoredObject&, const Visit&) {}
 };
 
 }  // namespace panal

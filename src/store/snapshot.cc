@@ -5,6 +5,7 @@
 #include "model/cluster_json.h"
 #include "model/cluster_volume_json.h"
 #include "model/stack_json.h"
+#include "store/document_form.h"
 
 namespace panal {
 
@@ -26,6 +27,7 @@ void fields(A& a, StoreFields& t) {
   a.opt("issuers", t.s.issuers);
   a.opt("volumes", t.s.volumes);
   a.opt("stacks", t.s.stacks);
+  a.opt("objects", t.s.objects);
   a("cluster", t.s.cluster);
 }
 
@@ -70,6 +72,7 @@ Result<> Store::restore(const std::string& data) {
   fields(target, tables);
   if (error) return fail(wrap("snapshot", *error));
   index_all(restored);
+  restored.objects_in_documents = documents_to_objects(restored.cluster.documents);
   // Loading the first state reports no changes.
   if (index != 0) restored.replaced = differences(*this, restored);
   *this = std::move(restored);
@@ -87,6 +90,8 @@ template <class T>
 static size_t estimate_size(const T& object) {
   if constexpr (std::is_same_v<T, SecretObject>)
     return 500 + object.data.size();
+  else if constexpr (std::is_same_v<T, StoredObject>)
+    return 500 + object.text.size();
   else if constexpr (std::is_same_v<T, StackHistory>)
     return 2000 * (1 + object.specs.size());
   else
@@ -125,6 +130,8 @@ std::optional<Object> StoreSnapshotSource::find_object(Kind kind, const std::str
       return find_in(store_.volumes);
     case Kind::kStack:
       return find_in(store_.stacks);
+    case Kind::kObject:
+      return find_in(store_.objects);
     case Kind::kCluster:
       return store_.cluster;
   }
@@ -189,6 +196,8 @@ bool StoreSnapshotSource::copy_current_table(Store& out) {
       return copy_table(store_.volumes, out.volumes);
     case Kind::kStack:
       return copy_table(store_.stacks, out.stacks);
+    case Kind::kObject:
+      return copy_table(store_.objects, out.objects);
     case Kind::kCluster: {
       const auto& preserved = preserved_[current_kind_];
       out.cluster =
@@ -229,6 +238,8 @@ Result<> StoreSnapshotBuilder::add_chunk(const std::string& chunk) {
   store_.issuers.merge(decoded.issuers);
   store_.volumes.merge(decoded.volumes);
   store_.stacks.merge(decoded.stacks);
+  store_.objects.merge(decoded.objects);
+  store_.objects_in_documents.merge(decoded.objects_in_documents);
   // Only the last chunk has the cluster settings.
   if (!decoded.cluster.meta.id.empty()) store_.cluster = std::move(decoded.cluster);
   return {};

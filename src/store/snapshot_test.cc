@@ -51,6 +51,8 @@ class RandomWriter {
         history.specs.push_back({ServiceSpec(), "", /*first_revision=*/1});
         return with_id(history);
       }
+      case Kind::kObject:
+        return with_id(StoredObject());
       case Kind::kCluster: {
         ClusterSettings settings;
         settings.name = id;

@@ -1,11 +1,13 @@
 #include "store/store.h"
 
+#include <algorithm>
 #include <array>
 
 #include "model/certificates_json.h"
 #include "model/cluster_json.h"
 #include "model/cluster_volume_json.h"
 #include "model/stack_json.h"
+#include "store/document_form.h"
 #include "store/rules.h"
 #include "store/snapshot.h"
 #include "store/stack_recorder.h"
@@ -14,7 +16,7 @@ namespace panal {
 
 static constexpr auto kKinds =
     std::to_array<std::string_view>({"node", "service", "task", "network", "secret", "config", "certificate",
-                                     "issuer", "volume", "stack", "cluster"});
+                                     "issuer", "volume", "stack", "object", "cluster"});
 std::string_view name_of(Kind kind) { return kKinds[static_cast<size_t>(kind)]; }
 bool from_name(std::string_view name, Kind& out) {
   for (size_t i = 0; i < kKinds.size(); ++i)
@@ -70,6 +72,8 @@ static void object_field(JsonReader& reader, Change& change) {
       return read_object<ClusterVolume>(reader, change);
     case Kind::kStack:
       return read_object<StackHistory>(reader, change);
+    case Kind::kObject:
+      return read_object<StoredObject>(reader, change);
     case Kind::kCluster:
       return read_object<ClusterSettings>(reader, change);
   }
@@ -86,10 +90,28 @@ void fields(A& a, Change& c) {
   object_field(a, c);
   a.opt("base", c.base_version);
 }
+
+// The changes of stored objects have a member of their own, which a manager before 0.13.0 ignores. Such a
+// manager can join once all objects are removed, and must then be able to decode the whole log.
+static void changes_field(JsonReader& reader, std::vector<Change>& changes) {
+  std::vector<Change> objects;
+  reader("changes", changes);
+  reader("objects", objects);
+  for (Change& change : objects) changes.push_back(std::move(change));
+}
+
+static void changes_field(JsonWriter& writer, std::vector<Change>& changes) {
+  if (std::ranges::count(changes, Kind::kObject, &Change::kind) == 0) return writer("changes", changes);
+  std::vector<Change> objects, others;
+  for (const Change& change : changes) (change.kind == Kind::kObject ? objects : others).push_back(change);
+  writer("changes", others);
+  writer("objects", objects);
+}
+
 template <class A>
 void fields(A& a, Command& c) {
   time_field(a, "time", c.time);
-  a("changes", c.changes);
+  changes_field(a, c.changes);
   a.opt("base", c.base_index);
   a.opt("user", c.author.user);
   a.opt("deployment", c.author.deployment);
@@ -125,6 +147,8 @@ static void visit_table(Store& store, Kind kind, const Visit& visit) {
       return visit(store.volumes);
     case Kind::kStack:
       return visit(store.stacks);
+    case Kind::kObject:
+      return visit(store.objects);
     case Kind::kCluster:
       return;
   }
@@ -162,6 +186,7 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
     if (version != *c.base_version) return out_of_sequence();
     TRYV(check_change(*this, c));
   }
+  TRYV(check_stored_form(*this, command));
   replaced_by = command.author.user;
   record_stack_changes(*this, command);
   for (const auto& c : command.changes) {
@@ -194,7 +219,10 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
     // The cluster settings are in no table, so visit_table() has not written them.
     if (c.kind == Kind::kCluster && c.object) {
       const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
-      cluster = std::get<ClusterSettings>(*c.object);
+      const auto& settings = std::get<ClusterSettings>(*c.object);
+      if (settings.documents != cluster.documents)
+        objects_in_documents = documents_to_objects(settings.documents);
+      cluster = settings;
       cluster.meta.created = created;
       cluster.meta.updated = command.time;
       // Unlike for other objects, every write of the settings counts as a user's, even without a base
@@ -229,13 +257,14 @@ std::vector<Replaced> differences(const Store& before, const Store& after) {
   compare(Kind::kConfig, before.configs, after.configs, out);
   compare(Kind::kVolume, before.volumes, after.volumes, out);
   compare(Kind::kService, before.services, after.services, out);
+  compare(Kind::kObject, before.objects, after.objects, out);
   return out;
 }
 
 void Store::touch_all() {
   for (const Kind kind :
        {Kind::kNode, Kind::kService, Kind::kTask, Kind::kNetwork, Kind::kSecret, Kind::kConfig,
-        Kind::kCertificate, Kind::kIssuer, Kind::kVolume, Kind::kStack, Kind::kCluster})
+        Kind::kCertificate, Kind::kIssuer, Kind::kVolume, Kind::kStack, Kind::kObject, Kind::kCluster})
     touched[kind].insert("*");
   if (observer.target) observer.target->on_replaced();
 }

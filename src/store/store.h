@@ -16,7 +16,7 @@
 namespace panal {
 
 using Object = std::variant<Node, Service, ClusterTask, ClusterNetwork, SecretObject, HostCertificate,
-                            CertificateIssuer, ClusterVolume, StackHistory, ClusterSettings>;
+                            CertificateIssuer, ClusterVolume, StackHistory, StoredObject, ClusterSettings>;
 std::string_view name_of(Kind);
 bool from_name(std::string_view, Kind&);
 
@@ -84,6 +84,7 @@ class Store {
   std::map<std::string, CertificateIssuer> issuers;  // Empty, or only kCertificateIssuerId.
   std::map<std::string, ClusterVolume> volumes;
   std::map<std::string, StackHistory> stacks;  // By name. See stack_recorder.h.
+  ObjectTable objects;                         // Read them with object_table().
   ClusterSettings cluster;
   uint64_t index = 0;
 
@@ -94,7 +95,8 @@ class Store {
   // Replaces the whole state with the result of snapshot(), and rebuilds the indexes. On an error, the store
   // is unchanged.
   Result<> restore(const std::string& data);
-  // Returns a copy on which commands can be tried. It lacks the tasks, which are most of a large store.
+  // Returns a copy on which commands can be tried. It lacks the tasks, which are most of a large store, and
+  // the table `objects`.
   Store copy_without_tasks() const;
   // Marks all tables as replaced in `touched`, and notifies the observer.
   void touch_all();
@@ -103,6 +105,7 @@ class Store {
 
   // Maintained by apply() and restore().
   Indexes indexes;
+  ObjectTable objects_in_documents;
 
   NonCopiedPointer<StoreSnapshotSource> snapshot_source;
   NonCopiedPointer<StoreObserver> observer;
@@ -127,6 +130,8 @@ class Store {
   }
   const HostCertificate* certificate(const std::string& host) const { return find(certificates, host); }
   const CertificateIssuer* issuer() const { return find(issuers, kCertificateIssuerId); }
+  // Returns the users and the objects of backups and alerts, in whichever form the swarm stores them.
+  const ObjectTable& object_table() const { return objects.empty() ? objects_in_documents : objects; }
 
  private:
   template <class T>
@@ -139,7 +144,8 @@ class Store {
   void record_replaced(const std::map<std::string, T>& table, const Change& change, WallTime time);
 };
 
-// Returns the nodes, networks, secrets, configs, volumes and services that differ between the two stores.
+// Returns the nodes, networks, secrets, configs, volumes, services and stored objects that differ between
+// the two stores.
 std::vector<Replaced> differences(const Store& before, const Store& after);
 
 }  // namespace panal

@@ -6,55 +6,58 @@
 
 namespace panal {
 
-// A change of the node's role or addresses, and the expiry of a certificate, change no document.
+// A change of the node's role or addresses, and the expiry of a certificate, change no object.
 static constexpr Duration kUserPollInterval = 2s;
 
 Task<void> UserDirectory::watch(CancelToken& stop, std::function<void()> on_change) {
-  for (; !stop.is_cancelled(); co_await documents_.wait(kUserPollInterval, stop)) {
+  for (; !stop.is_cancelled(); co_await objects_.wait(kUserPollInterval, stop)) {
     abort_outdated_sessions();
     on_change();
   }
 }
 
 const UserDocument& UserDirectory::current() {
-  const auto stored = documents_.texts().find(UserDocument::kDocument);
-  const std::string_view text = stored == documents_.texts().end() ? std::string_view() : stored->second;
-  if (text != text_) {
-    text_ = text;
-    users_ = access::read_users(documents_.texts());
-  }
-  return users_;
+  (void)users_.update(objects_.table());  // Users that cannot be read let no one in.
+  return users_.users();
 }
 
 Task<Result<>> UserDirectory::catch_up() {
-  CO_TRYV(co_await documents_.catch_up());
-  CO_TRYV(documents_.get<UserDocument>());
-  co_return Result<>{};
+  CO_TRYV(co_await objects_.catch_up());
+  co_return users_.update(objects_.table());
 }
 
-Task<Result<>> UserDirectory::edit(std::function<Result<>(UserDocument&)> change) {
-  CO_TRYV(co_await documents_.catch_up());
-  co_return co_await documents_.edit_all([&](DocumentTexts& texts, RestoreHolds&) -> Result<> {
-    if (documents_.store()) TRYV(check_managers_support(*documents_.store(), kUsersFeature, kRelease11));
-    TRY(UserDocument document, read_document<UserDocument>(texts));
-    TRYV(change(document));
-    TRYV(access::check_bind_grants(document));
-    write_document(texts, document);
-    if (document.users.empty()) texts.erase(UserDocument::kDocument);
+Task<Result<>> UserDirectory::edit(std::string name, std::function<Result<>(UserDocument&)> change) {
+  CO_TRYV(co_await objects_.catch_up());
+  co_return co_await objects_.edit_all([&](ObjectEdit& changes) -> Result<> {
+    if (objects_.store()) TRYV(check_managers_support(*objects_.store(), kUsersFeature, kRelease11));
+    TRYV(users_.update(objects_.table()));
+    const UserDocument& all = users_.users();
+    const ApiUser* before = all.find(name);
+    UserDocument edited{.users = {}, .ca_certificate = all.ca_certificate, .ca_key = all.ca_key};
+    if (before) edited.users[name] = *before;
+    TRYV(change(edited));
+
+    const ApiUser* after = edited.find(name);
+    if (!after) remove_user_object(changes, name);
+    if (!after || (before && *before == *after)) return {};
+    if (!before && all.users.size() >= kMaxUsers)
+      return fail(Code::kConflict, "there can be at most " + std::to_string(kMaxUsers) + " users");
+    TRYV(access::check_bind_grants(all, name, after->grants.binds));
+    put_users(changes, std::move(edited));
     return {};
   });
 }
 
 Task<Result<ApiUser>> UserDirectory::authenticate(Credential credential) {
-  CO_TRYV(co_await documents_.catch_up());
+  CO_TRYV(co_await objects_.catch_up());
   const auto refuse = [&credential](const std::string& reason) {
     return fail(Code::kUnauthorized, access::kAccessDenied,
                 "access denied for user " + credential.user + ": " + reason);
   };
   const ApiUser* user = current().find(credential.user);
   if (!user)
-    co_return refuse(documents_.get<UserDocument>() ? "there is no such user"
-                                                    : "the stored users cannot be read");
+    co_return refuse(users_.update(objects_.table()) ? "there is no such user"
+                                                     : "the stored users cannot be read");
   if (!credential.certificate_id) co_return *user;
   if (user->certificate_id.empty() || user->certificate_id != credential.certificate_id)
     co_return refuse("the certificate was replaced, so import the user's current context");

@@ -1,26 +1,28 @@
-// Knows the current users, and ends the requests of one who has been removed or changed. The users are a
-// document, so the swarm replicates them, and a daemon in no swarm keeps them in its database.
+// Knows the current users, and ends the requests of one who has been removed or changed. The swarm
+// replicates the users, and a daemon in no swarm keeps them in its database.
 #pragma once
 #include <list>
 
 #include "api/api.h"
-#include "node/documents.h"
+#include "node/object_store.h"
+#include "store/user_objects.h"
 
 namespace panal {
 
 class UserDirectory {
  public:
-  UserDirectory(Loop& loop, Documents& documents) : loop_(loop), documents_(documents) {}
+  UserDirectory(Loop& loop, ObjectStore& objects) : loop_(loop), objects_(objects) {}
   // Runs until `stop`, and calls `on_change` at once, after each change, and every few seconds.
   Task<void> watch(CancelToken& stop, std::function<void()> on_change);
 
-  bool has_users() const { return documents_.texts().contains(UserDocument::kDocument); }
+  bool has_users() const { return has_user_objects(objects_.table()); }
   // Do not keep the result across a co_await.
   const UserDocument& current();
   // Also fails if the users cannot be read, in which case current() has none.
   Task<Result<>> catch_up();
-  // The edit is repeated if another write comes first.
-  Task<Result<>> edit(std::function<Result<>(UserDocument&)> change);
+  // `change` receives the CA and, if it exists, the named user, whom it may add, change or remove. It is
+  // repeated if another write comes first.
+  Task<Result<>> edit(std::string name, std::function<Result<>(UserDocument&)> change);
 
   // It first waits for all acknowledged writes, so a manager that is cut off from the others lets no user in.
   Task<Result<ApiUser>> authenticate(Credential credential);
@@ -45,9 +47,8 @@ class UserDirectory {
   void abort_outdated_sessions();
 
   Loop& loop_;
-  Documents& documents_;
-  std::string text_;  // from which `users_` was read
-  UserDocument users_;
+  ObjectStore& objects_;
+  UserCache users_;
   std::list<Session*> sessions_;
 };
 

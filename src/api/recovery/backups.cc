@@ -17,14 +17,17 @@ static Task<Result<>> reply_with(Call& call, Task<Result<T>> work) {
 }
 
 // Without a quorum, a manager's own store is the best answer.
-static Task<Result<>> catch_up_if_possible(Documents& documents) {
-  const auto current = co_await documents.catch_up();
-  co_return documents.store() ? Result<>{} : current;
+static Task<Result<>> catch_up_if_possible(ObjectStore& objects) {
+  const auto current = co_await objects.catch_up();
+  co_return objects.store() ? Result<>{} : current;
 }
 
 static Task<Result<>> handle_backup_status(const BackupContext& context, Call& call) {
-  CO_TRYV(co_await catch_up_if_possible(context.documents));
-  CO_TRY(const BackupStatus status, read_backup_status(context));
+  CO_TRYV(co_await catch_up_if_possible(context.objects));
+  CO_TRY(BackupStatus status, read_backup_status(context));
+  if (!status.state.activity.empty())
+    if (std::string activity = co_await context.progress.leader_activity(); !activity.empty())
+      status.state.activity = std::move(activity);
   co_return co_await call.reply(200, encode_json(status));
 }
 
@@ -39,8 +42,8 @@ static Task<Result<>> handle_remove_target(const BackupContext& context, Call&) 
 }
 
 static Task<Result<>> handle_recovery_key(const BackupContext& context, Call& call) {
-  CO_TRYV(co_await catch_up_if_possible(context.documents));
-  CO_TRY(const auto settings, context.documents.get<BackupSettings>());
+  CO_TRYV(co_await catch_up_if_possible(context.objects));
+  CO_TRY(const auto settings, context.objects.get<BackupSettings>());
   if (settings.key.empty())
     co_return fail(Code::kNotFound, "there is no recovery key yet: run \"panal backup target\"");
   co_return co_await call.reply_json(200, Json(settings.key));

@@ -7,17 +7,17 @@
 namespace panal {
 
 static Task<Result<>> handle_export_document(ApiDeps& deps, Call& call) {
-  Documents& documents = deps.backups->context().documents;
-  CO_TRYV(co_await documents.catch_up());
-  CO_TRY(std::string text, export_unreadable_document(documents.texts(), call.arg()));
+  ObjectStore& objects = deps.backups->context().objects;
+  CO_TRYV(co_await objects.catch_up());
+  CO_TRY(std::string text, export_unreadable_document(objects.table(), call.arg()));
   co_return co_await call.reply(200, std::move(text), "application/octet-stream");
 }
 
 static Task<Result<>> replace_document(ApiDeps& deps, std::string name, std::optional<std::string> text) {
-  Documents& documents = deps.backups->context().documents;
-  CO_TRYV(co_await documents.catch_up());
-  co_return co_await documents.edit_all(
-      [&](DocumentTexts& texts, RestoreHolds&) { return replace_unreadable_document(texts, name, text); });
+  ObjectStore& objects = deps.backups->context().objects;
+  CO_TRYV(co_await objects.catch_up());
+  co_return co_await objects.edit_all(
+      [&](ObjectEdit& edit) { return replace_unreadable_document(edit, name, text); });
 }
 
 static Task<Result<>> handle_repair_document(ApiDeps& deps, Call& call) {

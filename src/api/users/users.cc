@@ -137,11 +137,9 @@ static Task<Result<>> handle_create_user(ApiDeps& deps, Call& call) {
   CO_TRYV(access::normalize_user(user));
   CO_TRYV(check_new_binds(deps, user, /*stored_binds=*/{}));
   JsonObject response;
-  CO_TRYV(co_await deps.users->edit([&](UserDocument& document) -> Result<> {
+  CO_TRYV(co_await deps.users->edit(user.name, [&](UserDocument& document) -> Result<> {
     if (document.users.contains(user.name))
       return fail(Code::kConflict, "user " + user.name + " already exists");
-    if (document.users.size() >= kMaxUsers)
-      return fail(Code::kConflict, "there can be at most " + std::to_string(kMaxUsers) + " users");
     ApiUser& stored = document.users[user.name] = user;
     if (!bool_at(request, {"Certificate"})) return {};
     TRY(response, issue_certificate(deps, document, stored, request));
@@ -154,7 +152,7 @@ static Task<Result<>> handle_create_user(ApiDeps& deps, Call& call) {
 // The request has the role and all grants, which replace the current ones.
 static Task<Result<>> handle_update_user(ApiDeps& deps, Call& call) {
   CO_TRY(const auto decoded, co_await read_body_as<ApiUser>(call));
-  CO_TRYV(co_await deps.users->edit([&](UserDocument& document) -> Result<> {
+  CO_TRYV(co_await deps.users->edit(call.arg(), [&](UserDocument& document) -> Result<> {
     TRY(ApiUser * user, find_user(document, call.arg()));
     user->role = decoded.role;
     const UserGrants stored = std::exchange(user->grants, decoded.grants);
@@ -169,7 +167,7 @@ static Task<Result<>> handle_renew_user(ApiDeps& deps, Call& call) {
   // The renewal must not close the connection that brings its only copy of the key.
   call.session.reset();
   JsonObject response;
-  CO_TRYV(co_await deps.users->edit([&](UserDocument& document) -> Result<> {
+  CO_TRYV(co_await deps.users->edit(call.arg(), [&](UserDocument& document) -> Result<> {
     TRY(ApiUser * user, find_user(document, call.arg()));
     if (const auto names = strings_at(request, {"ServerNames"}); !names.empty()) user->server_names = names;
     const UserGrants stored = user->grants;
@@ -183,7 +181,7 @@ static Task<Result<>> handle_renew_user(ApiDeps& deps, Call& call) {
 
 static Task<Result<>> handle_remove_user(ApiDeps& deps, Call& call) {
   call.session.reset();
-  co_return co_await deps.users->edit([&call](UserDocument& document) -> Result<> {
+  co_return co_await deps.users->edit(call.arg(), [&call](UserDocument& document) -> Result<> {
     TRYV(find_user(document, call.arg()));
     document.users.erase(call.arg());
     return {};

@@ -8,6 +8,7 @@
 #include "node/image_gc/copy_plan.h"
 #include "recovery/backups/plan.h"
 #include "recovery/state/swarm_backup.h"
+#include "store/document_form.h"
 
 namespace panal {
 namespace {
@@ -46,12 +47,12 @@ class BackupRun {
     const std::vector<NodeSurveyResult> nodes = co_await survey_nodes();
     CO_TRYV(check_not_cancelled());
 
-    const Store* store = context_.documents.store();
+    const Store* store = context_.objects.store();
     std::string swarm = store ? encode_swarm_backup(*store, context_.swarm.membership(), time) : "";
     plan_ = plan_backup(store, nodes, previous);
     plan_.manifest.time = time;
     plan_.manifest.has_swarm = store != nullptr;
-    if (!store) plan_.manifest.documents = context_.documents.texts();
+    if (!store) plan_.manifest.documents = objects_to_documents(context_.objects.table());
     plan_.manifest.retired_repositories = previous.retired_repositories;
     for (std::string& name : damaged_repositories)
       if (!is_retired(name)) plan_.manifest.retired_repositories.push_back(std::move(name));
@@ -75,7 +76,7 @@ class BackupRun {
  private:
   Result<> check_not_cancelled() const {
     if (archive_.cancel()->is_cancelled()) return fail(Code::kCancelled, "the backup was interrupted");
-    return context_.documents.check_is_leader();
+    return context_.objects.check_is_leader();
   }
 
   Task<Result<BackupManifest>> read_previous(BackupSettings settings) {
@@ -88,7 +89,7 @@ class BackupRun {
   Task<std::vector<NodeSurveyResult>> survey_nodes() {
     std::vector<NodeSurveyResult> nodes;
     NodeRequest request{.operation = "list"};
-    if (const Store* store = context_.documents.store()) {
+    if (const Store* store = context_.objects.store()) {
       service_labels_ = request.service_labels = find_service_labels(*store);
       for (const auto& [reference, image] : spec_images(*store)) request.images.push_back(reference);
       for (const auto& [id, node] : store->nodes) nodes.push_back({id, display_name(node)});
@@ -106,7 +107,7 @@ class BackupRun {
   }
 
   bool is_down(const std::string& node_id) const {
-    const Store* store = context_.documents.store();
+    const Store* store = context_.objects.store();
     return store && store->node(node_id) && store->node(node_id)->state == NodeState::kDown;
   }
 

@@ -1,6 +1,7 @@
 // What the leader's side of backups and restores works with. All of it lives as long as the daemon.
 #pragma once
-#include "node/documents.h"
+#include "node/object_store.h"
+#include "recovery/backups/progress.h"
 #include "recovery/backups/settings.h"
 #include "recovery/node/backup_nodes.h"
 #include "recovery/storage/archive.h"
@@ -11,8 +12,9 @@ struct BackupContext {
   Loop& loop;
   Entropy& entropy;
   SwarmNode& swarm;
-  Documents& documents;
+  ObjectStore& objects;
   BackupNodes& nodes;
+  BackupProgress& progress;
   const BackupEngine& engine;
   std::string hostname;
 
@@ -22,9 +24,9 @@ struct BackupContext {
 };
 
 // Returns the state of the current target. Only the requests outlast a change of the target.
-inline BackupState read_backup_state(const DocumentTexts& texts, const std::string& target) {
+inline BackupState read_backup_state(const ObjectTable& objects, const std::string& target) {
   // The backups go on without their state. It may have had a failed check, which must still prevent expiry.
-  BackupState state = read_document<BackupState>(texts).value_or(
+  BackupState state = read_stored<BackupState>(objects).value_or(
       BackupState{.target = target, .check_error = "its stored result cannot be read"});
   if (state.target == target) return state;
   return {.target = target, .served_backup = state.served_backup, .served_check = state.served_check};

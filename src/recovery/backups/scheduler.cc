@@ -6,6 +6,7 @@
 #include "ca/rotation_status.h"
 #include "recovery/backups/backup_run.h"
 #include "recovery/backups/maintenance.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -15,72 +16,79 @@ static constexpr Duration kUnrecordedJobDelay = 1min;
 static constexpr size_t kMaxStatusEntries = 50;
 
 BackupScheduler::Job BackupScheduler::find_due_job() const {
-  const Documents& documents = context_.documents;
-  if (!documents.is_leader() || context_.loop.now() < idle_until_) return Job::kNone;
-  const auto stored = documents.get<BackupSettings>();
+  const ObjectStore& objects = context_.objects;
+  if (!objects.is_leader() || context_.loop.now() < idle_until_) return Job::kNone;
+  const auto stored = objects.get<BackupSettings>();
   if (!stored || !stored->is_active()) return Job::kNone;
   const BackupSettings& settings = *stored;
-  const BackupState state = read_backup_state(documents.texts(), settings.target.url);
+  const BackupState state = read_backup_state(objects.table(), settings.target.url);
   const WallTime now = context_.loop.wall_now();
   if (state.served_backup < settings.requested_backup) return Job::kBackup;
   if (state.served_check < settings.requested_check) return Job::kCheck;
-  if (next_backup_time(settings, state, documents.store(), now) <= now) return Job::kBackup;
+  if (next_backup_time(settings, state, objects.store(), now) <= now) return Job::kBackup;
   return is_check_due(state, now) && state.last.error.empty() ? Job::kCheck : Job::kNone;
 }
 
 Task<void> BackupScheduler::run(CancelToken& stop) {
-  Documents& documents = context_.documents;
+  ObjectStore& objects = context_.objects;
   while (!stop.is_cancelled()) {
     // A new leader may not have applied its predecessor's last writes yet.
-    const Job job =
-        find_due_job() != Job::kNone && co_await documents.catch_up() ? find_due_job() : Job::kNone;
-    const auto settings = documents.get<BackupSettings>();
+    const Job job = find_due_job() != Job::kNone && co_await objects.catch_up() ? find_due_job() : Job::kNone;
+    const auto settings = objects.get<BackupSettings>();
     if (job == Job::kNone) {
-      if (settings && documents.is_leader() &&
-          !read_backup_state(documents.texts(), settings->target.url).activity.empty())
+      if (settings && objects.is_leader() &&
+          !read_backup_state(objects.table(), settings->target.url).activity.empty())
         co_await edit_state(settings->target.url, [](BackupState& state) { state.activity.clear(); });
-      co_await documents.wait(kScheduleInterval, stop);
+      co_await objects.wait(kScheduleInterval, stop);
       continue;
     }
     const auto cancel = std::make_shared<CancelToken>();
     BackupArchive archive = context_.open(*settings, cancel);
-    activity_ = job == Job::kBackup ? "starting a backup" : "starting a check";
+    phase_ = job == Job::kBackup ? "taking a backup" : "checking the backups";
+    context_.progress.report(job == Job::kBackup ? "starting a backup" : "starting a check");
     Scope scope;
     scope.spawn(supervise(*settings, cancel, stop));
     co_await (job == Job::kBackup ? back_up(*settings, archive) : check(*settings, archive));
     cancel->cancel();
     co_await scope.join();
+    context_.progress.report("");
   }
 }
 
-// Publishes the job's progress until it ends, and cancels it if it is no longer this node's to do.
+// Stores the job's phase until it ends, and cancels it if it is no longer this node's to do.
 Task<void> BackupScheduler::supervise(BackupSettings settings, Cancel cancel, CancelToken& stop) {
-  const Documents& documents = context_.documents;
+  const ObjectStore& objects = context_.objects;
   const std::string cluster_id = context_.swarm.membership().cluster_id;
   stop.on_cancel(this, [cancel] { cancel->cancel(); });
+  const auto store_activity = [this, &objects](BackupState& state) {
+    // An older manager cannot ask for the progress.
+    const bool has_older_manager =
+        objects.store() && !check_managers_support(*objects.store(), kRecoveryFeature, kRelease13);
+    state.activity = has_older_manager ? context_.progress.own_activity() : phase_;
+  };
   do {
-    const auto current = documents.get<BackupSettings>();
-    if (!documents.is_leader() || !current || !current->is_active() || current->target != settings.target ||
+    const auto current = objects.get<BackupSettings>();
+    if (!objects.is_leader() || !current || !current->is_active() || current->target != settings.target ||
         context_.swarm.membership().cluster_id != cluster_id)
       cancel->cancel();
     else
-      co_await edit_state(settings.target.url, [this](BackupState& state) { state.activity = activity_; });
+      co_await edit_state(settings.target.url, store_activity);
   } while (co_await sleep_unless_cancelled(context_.loop, kSupervisionInterval, *cancel));
   stop.remove_callback(this);
 }
 
 Task<void> BackupScheduler::edit_state(std::string target, std::function<void(BackupState&)> change) {
-  Documents& documents = context_.documents;
-  const auto edited = co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) -> Result<> {
-    TRYV(documents.check_is_leader());
-    TRY(const auto settings, read_document<BackupSettings>(texts));
+  ObjectStore& objects = context_.objects;
+  const auto edited = co_await objects.edit_all([&](ObjectEdit& edit) -> Result<> {
+    TRYV(objects.check_is_leader());
+    TRY(const auto settings, edit.get<BackupSettings>());
     if (settings.target.url != target) return {};
-    BackupState state = read_backup_state(texts, target);
+    BackupState state = read_backup_state(objects.table(), target);
     change(state);
-    write_document(texts, state);
+    edit.put(state);
     return {};
   });
-  if (edited || !documents.is_leader() || context_.loop.now() < idle_until_) co_return;
+  if (edited || !objects.is_leader() || context_.loop.now() < idle_until_) co_return;
   log::warn("failed to store the state of the backups", {{"error", edited.error().message}});
   idle_until_ = context_.loop.now() + kUnrecordedJobDelay;
 }
@@ -117,23 +125,24 @@ static void log_backup(const BackupAttempt& attempt) {
 }
 
 Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& archive) {
-  const Store* store = context_.documents.store();
+  const Store* store = context_.objects.store();
   const std::string ca_certificate = store ? store->cluster.ca_certificate : "";
-  const BackupState before = read_backup_state(context_.documents.texts(), settings.target.url);
+  const BackupState before = read_backup_state(context_.objects.table(), settings.target.url);
   BackupAttempt attempt{.started = context_.loop.wall_now()};
   const auto manifest =
       co_await take_backup(context_, settings, archive, before.damaged_repositories,
-                           [this](std::string activity) { activity_ = std::move(activity); });
-  if (archive.cancel()->is_cancelled() || !context_.documents.is_leader()) co_return;
+                           [this](std::string activity) { context_.progress.report(std::move(activity)); });
+  if (archive.cancel()->is_cancelled() || !context_.objects.is_leader()) co_return;
   attempt.finished = context_.loop.wall_now();
   if (manifest) summarize_backup(*manifest, attempt);
   if (!manifest) attempt.error = manifest.error().message;
   log_backup(attempt);
 
   if (manifest) co_await record_ca_backup(ca_certificate);
-  activity_ = manifest ? "expiring old backups" : "";
+  phase_ = manifest ? "expiring old backups" : "";
+  context_.progress.report(phase_);
   co_await edit_state(settings.target.url, [&](BackupState& state) {
-    state.activity = activity_;
+    state.activity = phase_;
     state.last = attempt;
     state.failures = attempt.is_complete() ? 0 : state.failures + 1;
     state.served_backup = settings.requested_backup;
@@ -146,7 +155,7 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
   if (!manifest || !before.check_error.empty()) co_return;
 
   // The user may have asked to keep more in the meantime.
-  const auto current = context_.documents.get<BackupSettings>();
+  const auto current = context_.objects.get<BackupSettings>();
   if (!current) co_return;
   settings.keep = current->keep;
   const auto expired = co_await expire_backups(archive, settings, *manifest);
@@ -165,13 +174,13 @@ Task<void> BackupScheduler::record_ca_backup(std::string ca_certificate) {
 }
 
 Task<void> BackupScheduler::check(BackupSettings settings, BackupArchive& archive) {
-  const BackupState before = read_backup_state(context_.documents.texts(), settings.target.url);
+  const BackupState before = read_backup_state(context_.objects.table(), settings.target.url);
   const bool is_requested = before.served_check < settings.requested_check;
   // A sample could miss the damage that an earlier check has found.
   const bool is_sound = before.check_error.empty();
   const int percent = !is_sound ? 100 : is_requested ? settings.check_percent : kDefaultCheckPercent;
   const auto checked = co_await check_backups(
-      archive, percent, [this](std::string activity) { activity_ = std::move(activity); });
+      archive, percent, [this](std::string activity) { context_.progress.report(std::move(activity)); });
   if (archive.cancel()->is_cancelled()) co_return;
   if (!checked.error.empty()) log::error("the check of the backups has failed", {{"error", checked.error}});
   co_await edit_state(settings.target.url, [&](BackupState& state) {

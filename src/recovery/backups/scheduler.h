@@ -20,7 +20,7 @@ class BackupScheduler {
   Task<void> edit_state(std::string target, std::function<void(BackupState&)> change);
 
   const BackupContext& context_;
-  std::string activity_;
+  std::string phase_;  // of the current job
   MonoTime idle_until_;
 };
 

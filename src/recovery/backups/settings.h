@@ -1,49 +1,11 @@
-// What the user has set up for backups, and the decisions that follow from it: when a backup is due, and
-// which backups have expired. It does no I/O.
+// The decisions that follow from the settings of backups: when a backup is due, and which backups have
+// expired. It does no I/O.
 #pragma once
-#include "model/backups_json.h"
+#include "model/backup_settings.h"
 #include "recovery/storage/target.h"
 #include "store/store.h"
 
 namespace panal {
-
-inline constexpr const char* kDefaultKeep = "daily:7,weekly:4,monthly:6";
-inline constexpr int kDefaultCheckPercent = 10;
-
-struct BackupSettings {
-  static constexpr const char* kDocument = "backup-settings";
-  BackupTarget target;
-  std::string key;  // It outlives the target.
-  std::string keep = kDefaultKeep;
-  std::string schedule, time_zone;  // An empty schedule follows from `keep`.
-  // Identifies this swarm's backups. A restored swarm has a new one, because the original may still run.
-  std::string writer;
-  WallTime restored_at;  // The backups before this time also count as this swarm's.
-  bool is_paused = false;
-  // A user's request increments one of these. BackupState has those that were carried out.
-  uint64_t requested_backup = 0, requested_check = 0;
-  int check_percent = kDefaultCheckPercent;  // of the requested check
-
-  bool is_active() const { return !target.url.empty() && !is_paused; }
-  bool owns(const BackupSummary& backup) const {
-    return backup.writer == writer || backup.time < restored_at;
-  }
-};
-
-template <class A>
-void fields(A& a, BackupSettings& s) {
-  a("Target", s.target);
-  a("Key", s.key);
-  a("Keep", s.keep);
-  a.opt("Schedule", s.schedule);
-  a.opt("TimeZone", s.time_zone);
-  a("Writer", s.writer);
-  optional_time_field(a, "RestoredAt", s.restored_at);
-  a.opt("Paused", s.is_paused);
-  a.opt("RequestedBackup", s.requested_backup);
-  a.opt("RequestedCheck", s.requested_check);
-  a("CheckPercent", s.check_percent);
-}
 
 std::string generate_writer(Entropy& entropy);
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "alerts/settings.h"
+#include "model/alert_settings.h"
 
 namespace panal {
 
@@ -13,25 +13,25 @@ static std::unexpected<Error> not_set_up() {
 }
 
 Result<BackupStatus> read_backup_status(const BackupContext& context) {
-  const Documents& documents = context.documents;
-  TRY(const auto settings, documents.get<BackupSettings>());
+  const ObjectStore& objects = context.objects;
+  TRY(const auto settings, objects.get<BackupSettings>());
   if (settings.target.url.empty()) return BackupStatus{};
-  TRY(auto restore, documents.get<RestoreState>());
+  TRY(auto restore, objects.get<RestoreState>());
   BackupStatus status{.target = settings.target.url,
                       .keep = settings.keep,
                       .schedule = effective_schedule(settings),
                       .time_zone = settings.time_zone.empty() ? "UTC" : settings.time_zone,
                       .is_paused = settings.is_paused,
-                      .state = read_backup_state(documents.texts(), settings.target.url),
+                      .state = read_backup_state(objects.table(), settings.target.url),
                       .restore = std::move(restore)};
   if (!settings.is_paused)
-    status.next = next_backup_time(settings, status.state, documents.store(), context.loop.wall_now());
+    status.next = next_backup_time(settings, status.state, objects.store(), context.loop.wall_now());
   return status;
 }
 
 Task<Result<BackupSettings>> require_backup_settings(const BackupContext& context) {
-  CO_TRYV(co_await context.documents.catch_up());
-  CO_TRY(auto settings, context.documents.get<BackupSettings>());
+  CO_TRYV(co_await context.objects.catch_up());
+  CO_TRY(auto settings, context.objects.get<BackupSettings>());
   if (settings.target.url.empty()) co_return not_set_up();
   co_return settings;
 }
@@ -62,7 +62,7 @@ static Task<Result<std::vector<std::string>>> check_directory(const BackupContex
   if (co_await context.engine.restic.host.share_file_system(dir, data_root))
     warnings.push_back(
         dir + " is on the same file system as Panal's data, so it does not survive the loss of that disk.");
-  if (const Store* store = context.documents.store(); store && store->nodes.size() > 1)
+  if (const Store* store = context.objects.store(); store && store->nodes.size() > 1)
     warnings.push_back("Each node uploads its own data, so all of them must have the same share mounted at " +
                        dir + ".");
   co_return warnings;
@@ -81,10 +81,10 @@ static Task<Result<>> check_index_exists(BackupArchive& archive) {
 
 Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
                                                   Cancel cancel) {
-  Documents& documents = context.documents;
-  CO_TRYV(co_await documents.catch_up());
-  CO_TRY(auto settings, documents.get<BackupSettings>());
-  CO_TRY(const auto restore, documents.get<RestoreState>());
+  ObjectStore& objects = context.objects;
+  CO_TRYV(co_await objects.catch_up());
+  CO_TRY(auto settings, objects.get<BackupSettings>());
+  CO_TRY(const auto restore, objects.get<RestoreState>());
   CO_TRY(BackupTarget target, choose_target(settings.target, setup.location));
   CO_TRYV(apply_schedule(setup, settings));
   if (target.url != settings.target.url && !restore.backup_id.empty())
@@ -96,7 +96,7 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
   }
 
   // The key is stored before anything is encrypted with it.
-  CO_TRYV(co_await documents.edit<BackupSettings>([&](BackupSettings& stored) -> Result<> {
+  CO_TRYV(co_await objects.edit<BackupSettings>([&](BackupSettings& stored) -> Result<> {
     if (stored.key.empty()) stored.key = generate_recovery_key(context.entropy);
     if (stored.writer.empty()) stored.writer = generate_writer(context.entropy);
     settings = stored;
@@ -114,7 +114,7 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
                     settings.target.url));
   CO_TRYV(Result(created));
 
-  CO_TRYV(co_await documents.edit<BackupSettings>([&](BackupSettings& stored) {
+  CO_TRYV(co_await objects.edit<BackupSettings>([&](BackupSettings& stored) {
     result.key = stored.target.url.empty() ? stored.key : "";
     // A backup shows whether new credentials work on all nodes.
     if (stored.target != archive.target()) ++stored.requested_backup;
@@ -126,10 +126,10 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
 
 Task<Result<>> remove_backup_target(const BackupContext& context) {
   CO_TRYV(co_await require_backup_settings(context));
-  CO_TRY(const auto restore, context.documents.get<RestoreState>());
+  CO_TRY(const auto restore, context.objects.get<RestoreState>());
   if (!restore.backup_id.empty())
     co_return fail(Code::kConflict, "a restore reads the target: end it with \"panal backup resume\" first");
-  co_return co_await context.documents.edit<BackupSettings>([](BackupSettings& settings) -> Result<> {
+  co_return co_await context.objects.edit<BackupSettings>([](BackupSettings& settings) -> Result<> {
     settings.target = {};
     settings.is_paused = false;
     return {};
@@ -140,7 +140,7 @@ Task<Result<BackupArchive>> open_backups(const BackupContext& context, BackupLoc
                                          Cancel cancel) {
   // Another target can be read on any node, even without a quorum.
   if (location.target.empty()) CO_TRYV(co_await require_backup_settings(context));
-  auto stored = context.documents.get<BackupSettings>();
+  auto stored = context.objects.get<BackupSettings>();
   if (!stored && location.key.empty()) co_return fail(stored.error());
   BackupSettings settings = std::move(stored).value_or(BackupSettings{});
   CO_TRY(settings.target, choose_target(settings.target, location));
@@ -155,7 +155,7 @@ Task<Result<BackupArchive>> open_backups(const BackupContext& context, BackupLoc
 
 Task<Result<>> pause_backups(const BackupContext& context) {
   CO_TRYV(co_await require_backup_settings(context));
-  co_return co_await context.documents.edit<BackupSettings>([](BackupSettings& settings) -> Result<> {
+  co_return co_await context.objects.edit<BackupSettings>([](BackupSettings& settings) -> Result<> {
     settings.is_paused = true;
     return {};
   });
@@ -163,34 +163,32 @@ Task<Result<>> pause_backups(const BackupContext& context) {
 
 Task<Result<>> resume_backups(const BackupContext& context, UnrestoredItems unrestored) {
   CO_TRYV(co_await require_backup_settings(context));
-  co_return co_await context.documents.edit_all(
-      [unrestored](DocumentTexts& texts, RestoreHolds& holds) -> Result<> {
-        if (unrestored == UnrestoredItems::kAbandon) texts.erase(RestoreState::kDocument);
-        TRY(const auto restore, read_document<RestoreState>(texts));
-        const auto left = std::ranges::find_if_not(restore.items, &RestoreItem::has_ended);
-        if (left != restore.items.end())
-          return fail(Code::kConflict,
-                      left->item.description() +
-                          " is not restored yet: see \"panal backup status\"; with --force, services "
-                          "start without such data, and its copies expire with their backups");
-        texts.erase(RestoreState::kDocument);
-        holds.clear();
+  co_return co_await context.objects.edit_all([unrestored](ObjectEdit& edit) -> Result<> {
+    if (unrestored == UnrestoredItems::kAbandon) edit.remove(RestoreState::kObjectId);
+    TRY(const auto restore, edit.get<RestoreState>());
+    const auto left = std::ranges::find_if_not(restore.items, &RestoreItem::has_ended);
+    if (left != restore.items.end())
+      return fail(Code::kConflict,
+                  left->item.description() +
+                      " is not restored yet: see \"panal backup status\"; with --force, services "
+                      "start without such data, and its copies expire with their backups");
+    edit.remove(RestoreState::kObjectId);
+    edit.restore_holds = RestoreHolds{};
 
-        TRY(auto settings, read_document<BackupSettings>(texts));
-        settings.is_paused = false;
-        write_document(texts, settings);
-        if (auto alerts = read_document<AlertSettings>(texts);
-            alerts && std::exchange(alerts->is_heartbeat_paused, false))
-          write_document(texts, *alerts);
-        return {};
-      });
+    TRY(auto settings, edit.get<BackupSettings>());
+    settings.is_paused = false;
+    edit.put(settings);
+    if (auto alerts = edit.get<AlertSettings>(); alerts && std::exchange(alerts->is_heartbeat_paused, false))
+      edit.put(*alerts);
+    return {};
+  });
 }
 
 static Task<Result<uint64_t>> request_job(const BackupContext& context,
                                           std::function<uint64_t(BackupSettings&)> increment) {
   CO_TRYV(co_await require_backup_settings(context));
   uint64_t number = 0;
-  CO_TRYV(co_await context.documents.edit<BackupSettings>([&](BackupSettings& settings) -> Result<> {
+  CO_TRYV(co_await context.objects.edit<BackupSettings>([&](BackupSettings& settings) -> Result<> {
     if (settings.is_paused) return fail(Code::kConflict, "backups are paused: run \"panal backup resume\"");
     number = increment(settings);
     return {};

@@ -4,13 +4,15 @@
 
 #include <algorithm>
 
-#include "alerts/settings.h"
 #include "base/path.h"
+#include "model/alert_settings.h"
 #include "model/cluster_state.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/plan.h"
 #include "recovery/restore/restorer.h"
 #include "recovery/state/swarm_backup.h"
+#include "store/document_form.h"
+#include "store/user_objects.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -19,22 +21,22 @@ namespace panal {
 
 // The backups and the heartbeat stay paused, so that a test restore neither harms nor hides the original.
 static void write_restore(const BackupContext& context, const BackupArchive& archive,
-                          const RestoreState& restore, DocumentTexts& texts) {
+                          const RestoreState& restore, ObjectEdit& edit) {
   // If the rules for expiry are unknown, nothing expires.
-  auto settings = read_document<BackupSettings>(texts).value_or(BackupSettings{.keep = "all"});
+  auto settings = edit.get<BackupSettings>().value_or(BackupSettings{.keep = "all"});
   settings.target = archive.target();
   settings.key = archive.key();
   settings.writer = generate_writer(context.entropy);
   settings.restored_at = std::max(context.loop.wall_now(), restore.backup_time + 1ms);
   settings.is_paused = true;
   settings.requested_backup = settings.requested_check = 0;
-  write_document(texts, settings);
-  write_document(texts, restore);
-  texts.erase(BackupState::kDocument);
-  texts.erase(AlertState::kDocument);
-  if (auto alerts = read_document<AlertSettings>(texts); alerts && !alerts->heartbeat.empty()) {
+  edit.put(settings);
+  edit.put(restore);
+  edit.remove(BackupState::kObjectId);
+  edit.remove(AlertState::kObjectId);
+  if (auto alerts = edit.get<AlertSettings>(); alerts && !alerts->heartbeat.empty()) {
     alerts->is_heartbeat_paused = true;
-    write_document(texts, *alerts);
+    edit.put(*alerts);
   }
 }
 
@@ -46,7 +48,9 @@ static Task<Result<>> restore_swarm_state(const BackupContext& context, BackupAr
   CO_TRYV(store.restore(backup.snapshot));
   const RestoreState restore = begin_restore(manifest, &store);
   forget_nodes(store, context.entropy);
-  write_restore(context, archive, restore, store.cluster.documents);
+  ObjectEdit edit(store.object_table());
+  write_restore(context, archive, restore, edit);
+  replace_objects(store, edit.result());
   store.cluster.restore_holds = find_restore_holds(restore);
 
   options.data_port = backup.data_port;
@@ -58,8 +62,8 @@ static Task<Result<>> restore_swarm_state(const BackupContext& context, BackupAr
 
 // Returns true if the restore has begun already.
 static Result<bool> check_can_restore(const BackupContext& context, const BackupSelection& selection) {
-  TRY(const auto settings, context.documents.get<BackupSettings>());
-  TRY(const auto restore, context.documents.get<RestoreState>());
+  TRY(const auto settings, context.objects.get<BackupSettings>());
+  TRY(const auto restore, context.objects.get<RestoreState>());
   TRY(const std::string url, parse_target_url(selection.location.target));
   const bool has_begun = !restore.backup_id.empty() && settings.target.url == url;
   const bool is_same = selection.id.empty()
@@ -88,12 +92,14 @@ Task<Result<>> start_restore(const BackupContext& context, BackupSelection selec
     co_return co_await restore_swarm_state(context, archive, manifest, std::move(options));
 
   CO_TRYV(check_can_restore(context, selection));
-  co_return co_await context.documents.edit_all([&](DocumentTexts& texts, RestoreHolds&) -> Result<> {
-    TRY(const auto earlier, read_document<RestoreState>(texts));
+  co_return co_await context.objects.edit_all([&](ObjectEdit& edit) -> Result<> {
+    TRY(const auto earlier, edit.get<RestoreState>());
     if (!std::ranges::all_of(earlier.items, &RestoreItem::has_ended))
       return fail(Code::kConflict, "another restore has not ended: see \"panal backup status\"");
-    for (const auto& [name, text] : manifest.documents) texts[name] = text;
-    write_restore(context, archive, begin_restore(manifest, /*backup=*/nullptr), texts);
+    const ObjectTable restored = documents_to_objects(manifest.documents);
+    if (has_user_objects(restored)) remove_all_users(edit);
+    for (const auto& [id, object] : restored) edit.put_object(object);
+    write_restore(context, archive, begin_restore(manifest, /*backup=*/nullptr), edit);
     return {};
   });
 }
@@ -127,7 +133,7 @@ static Result<BackupItem> find_item(const BackupManifest& manifest, const Backup
 
 // Returns the node on which the item is restored, and gives it the kind of the volume that it replaces.
 static Result<std::string> choose_node(const BackupContext& context, BackupItem& item, bool keeps_name) {
-  const Store* store = context.documents.store();
+  const Store* store = context.objects.store();
   const std::string& own_id = context.swarm.node_id();
   if (const ClusterVolume* volume = store ? store->volume_by_name(item.name) : nullptr) {
     item.kind = BackupKind::kClusterVolume;
@@ -147,7 +153,7 @@ static Result<std::string> choose_node(const BackupContext& context, BackupItem&
 
 Task<Result<VolumeRestoreResult>> restore_volume(const BackupContext& context, BackupSelection selection,
                                                  Cancel cancel) {
-  CO_TRYV(co_await context.documents.catch_up());
+  CO_TRYV(co_await context.objects.catch_up());
   CO_TRY(BackupArchive archive, co_await open_backups(context, selection.location, std::move(cancel)));
   CO_TRY(const BackupManifest manifest, co_await archive.select(selection));
   CO_TRY(BackupItem item, find_item(manifest, selection));
@@ -165,7 +171,7 @@ Task<Result<VolumeRestoreResult>> restore_volume(const BackupContext& context, B
   }
 
   CO_TRY(const std::string node_id, choose_node(context, item, selection.new_name.empty()));
-  const Store* store = context.documents.store();
+  const Store* store = context.objects.store();
   VolumeRestoreResult result{item.name, store ? node_name(*store, node_id) : context.hostname,
                              item.copy.time};
   const auto reply = co_await restore_item_on(context, archive, node_id, item);

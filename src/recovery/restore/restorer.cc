@@ -10,6 +10,9 @@
 namespace panal {
 
 static constexpr Duration kIdleRestoreInterval = 5s, kRestoreStepInterval = 500ms;
+// Each write has all items, so the time between two grows with their number. That limits the writes to about
+// 50 KB per second, however quickly the items finish.
+static constexpr Duration kRestoreWriteDelayPerItem = 10ms;
 static constexpr size_t kMaxRestoreMessageBytes = 1000;
 
 Task<Result<NodeReply>> restore_item_on(const BackupContext& context, const BackupArchive& archive,
@@ -23,15 +26,15 @@ Task<Result<NodeReply>> restore_item_on(const BackupContext& context, const Back
 }
 
 bool Restorer::has_work() const {
-  if (!context_.documents.is_leader() || !context_.documents.get<BackupSettings>()) return false;
-  const auto restore = context_.documents.get<RestoreState>();
+  if (!context_.objects.is_leader() || !context_.objects.get<BackupSettings>()) return false;
+  const auto restore = context_.objects.get<RestoreState>();
   return restore && !std::ranges::all_of(restore->items, &RestoreItem::has_ended);
 }
 
 Task<void> Restorer::run(CancelToken& stop) {
-  Documents& documents = context_.documents;
-  for (; !stop.is_cancelled(); co_await documents.wait(kIdleRestoreInterval, stop)) {
-    if (!has_work() || !co_await documents.catch_up()) continue;
+  ObjectStore& objects = context_.objects;
+  for (; !stop.is_cancelled(); co_await objects.wait(kIdleRestoreInterval, stop)) {
+    if (!has_work() || !co_await objects.catch_up()) continue;
     const auto cancel = std::make_shared<CancelToken>();
     Scope downloads;
     while (has_work() && !stop.is_cancelled()) {
@@ -45,9 +48,9 @@ Task<void> Restorer::run(CancelToken& stop) {
 }
 
 Task<void> Restorer::step(Scope& downloads, const Cancel& cancel) {
-  Documents& documents = context_.documents;
-  const auto settings = documents.get<BackupSettings>();
-  auto stored = documents.get<RestoreState>();
+  ObjectStore& objects = context_.objects;
+  const auto settings = objects.get<BackupSettings>();
+  auto stored = objects.get<RestoreState>();
   if (!settings || !stored) co_return;
   RestoreState& restore = *stored;
   std::set<std::string> busy_nodes;
@@ -57,7 +60,7 @@ Task<void> Restorer::step(Scope& downloads, const Cancel& cancel) {
     restore.items.at(index) = attempt.outcome;
     if (attempt.outcome.step == RestoreStep::kRunning) busy_nodes.insert(attempt.outcome.node_id);
   }
-  place_items(documents.store(), context_.swarm.node_id(), context_.hostname, restore);
+  place_items(objects.store(), context_.swarm.node_id(), context_.hostname, restore);
 
   for (size_t index = 0; index < restore.items.size(); ++index) {
     RestoreItem& entry = restore.items[index];
@@ -73,12 +76,16 @@ Task<void> Restorer::step(Scope& downloads, const Cancel& cancel) {
     downloads.spawn(download(index, context_.open(*settings, cancel)));
   }
 
-  // After a failure, the next step writes the same.
-  (void)co_await documents.edit_all([&](DocumentTexts& texts, RestoreHolds& holds) -> Result<> {
-    TRYV(documents.check_is_leader());
-    if (!texts.contains(RestoreState::kDocument)) return {};
-    write_document(texts, restore);
-    holds = find_restore_holds(restore);
+  // An item's tasks wait for this write, so a new leader may safely repeat an item that it lacks.
+  if (!busy_nodes.empty() && context_.loop.now() < next_write_) co_return;
+  // After a failure, a later step writes the same.
+  (void)co_await objects.edit_all([&](ObjectEdit& edit) -> Result<> {
+    TRYV(objects.check_is_leader());
+    if (!edit.find(RestoreState::kObjectId)) return {};
+    edit.put(restore);
+    edit.restore_holds = find_restore_holds(restore);
+    if (!edit.changes().empty())
+      next_write_ = context_.loop.now() + kRestoreWriteDelayPerItem * std::ssize(restore.items);
     return {};
   });
 }

@@ -30,6 +30,7 @@ class Restorer {
 
   const BackupContext& context_;
   std::map<size_t, Attempt> attempts_;  // by the item's index
+  MonoTime next_write_;
   Event progress_;
 };
 

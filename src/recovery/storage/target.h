@@ -1,33 +1,15 @@
 // Parses what a user types for a backup target: its address, its credentials and the recovery key. It does no
 // I/O, and no error repeats a secret.
 #pragma once
-#include <map>
 #include <string>
 
 #include "base/result.h"
 #include "io/entropy.h"
+#include "model/backup_settings.h"
 
 namespace panal {
 
 inline constexpr size_t kMaxCredentialsBytes = 64 << 10;
-
-struct BackupTarget {
-  std::string url;  // as restic takes it, without a final slash; empty if there is no target
-  std::map<std::string, std::string> env;
-  std::string ssh_key, known_hosts;
-
-  bool is_directory() const { return url.starts_with('/'); }
-  bool is_sftp() const { return url.starts_with("sftp:"); }
-  bool operator==(const BackupTarget&) const = default;
-};
-
-template <class A>
-void fields(A& a, BackupTarget& target) {
-  a("URL", target.url);
-  a.opt("Env", target.env);
-  a.opt("SSHKey", target.ssh_key);
-  a.opt("KnownHosts", target.known_hosts);
-}
 
 Result<std::string> parse_target_url(std::string_view text);
 // `credentials` is the content of a file: an SSH private key, or lines such as AWS_ACCESS_KEY_ID=VALUE.

@@ -12,14 +12,6 @@
 
 namespace panal {
 
-static Release parse_release(const std::string& version) {
-  Release number{};
-  const auto components = split(version, '.');
-  for (size_t i = 0; i < number.size() && i < components.size(); ++i)
-    number[i] = parse_int(components[i]).value_or(0);
-  return number;
-}
-
 bool is_newer_release(const std::string& version) { return parse_release(version) > parse_release(kVersion); }
 
 // A development build carries the previous release's number, but supports everything that this daemon does.
@@ -124,7 +116,7 @@ static std::string release9_feature(const Store& store) {
 }
 
 static std::string release11_feature(const Store& store) {
-  if (store.cluster.documents.contains(UserDocument::kDocument)) return kUsersFeature;
+  if (store.cluster.documents.contains(UserDocument::kObjectId)) return kUsersFeature;
   for (const auto& [id, service] : store.services)
     if (service.spec.task.has_read_api || (service.previous && service.previous->task.has_read_api))
       return kReadApiFeature;
@@ -148,7 +140,7 @@ static std::string feature_in_use(const Store& store, const Release& release) {
   if (release == kRelease11) return release11_feature(store);
   if (release == kRelease10) {
     const auto& documents = store.cluster.documents;
-    return documents.size() > documents.count(UserDocument::kDocument) ? kRecoveryFeature : "";
+    return documents.size() > documents.count(UserDocument::kObjectId) ? kRecoveryFeature : "";
   }
   if (release == kRelease9) return release9_feature(store);
   if (release == kRelease8) {
@@ -204,6 +196,8 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
     if (parse_release(version) < release)
       if (const std::string feature = feature_in_use(store, release); !feature.empty())
         return unsupported_error(hostname, version, feature);
+  if (parse_release(version) < kRelease13 && !store.objects.empty())
+    return unsupported_error(hostname, version, "the current format of users, backups and alerts");
   return {};
 }
 

@@ -2,16 +2,11 @@
 // receive an object that it would reject forever or misinterpret, so the features that it lacks are rejected
 // by name until it is upgraded.
 #pragma once
-#include <array>
-
+#include "model/release.h"
 #include "store/store.h"
 
 namespace panal {
 
-using Release = std::array<int64_t, 3>;
-constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0}, kRelease7 = {0, 7, 0},
-                  kRelease8 = {0, 8, 0}, kRelease9 = {0, 9, 0}, kRelease10 = {0, 10, 0},
-                  kRelease11 = {0, 11, 0}, kRelease12 = {0, 12, 0}, kRelease13 = {0, 13, 0};
 constexpr const char* kIngressMtuFeature = "the MTU option of the ingress network";
 constexpr const char* kClusterVolumesFeature = "cluster volumes";
 constexpr const char* kVolumeSizeFeature = "the volume option size";

@@ -59,6 +59,15 @@ TEST_CASE("an older node gets no task that it would run with more access") {
         "old runs Panal 0.10.0, which does not support users: upgrade it first");
 }
 
+TEST_CASE("an older node cannot become a manager once the swarm has stored objects") {
+  test::Cluster c;
+  c.store.cluster.documents["users"] = "{}";
+  CHECK(check_manager_release(c.store, "old", "0.12.0").has_value());
+  c.store.cluster.documents.clear();
+  c.store.objects["users"] = {};
+  CHECK(!check_manager_release(c.store, "old", "0.12.0"));
+}
+
 TEST_CASE("loopback ports stay away from nodes that would publish them on all addresses") {
   test::Cluster c;
   add_node_with_release(c, "old", NodeRole::kWorker, "0.11.0");

@@ -9,13 +9,14 @@ namespace panal {
 inline constexpr Duration kDefaultAlertDelay = 2min;
 
 struct AlertSettings {
-  static constexpr const char* kDocument = "alert-settings";
+  static constexpr const char* kObjectId = "alert-settings";
   std::vector<AlertChannel> channels;
   std::string heartbeat;
   bool is_heartbeat_paused = false;  // by a restore
   int64_t delay_ns = kDefaultAlertDelay.count();
   uint64_t test_count = 0;  // A change makes the leader retry failed deliveries at once.
 
+  bool is_set_up() const { return !channels.empty() || !heartbeat.empty(); }
   bool operator==(const AlertSettings&) const = default;
 };
 
@@ -45,7 +46,7 @@ inline bool from_name(std::string_view name, AlertMessage::Status& status) {
 }
 
 struct AlertState {
-  static constexpr const char* kDocument = "alert-state";
+  static constexpr const char* kObjectId = "alert-state";
   struct Outbox {
     std::vector<AlertMessage> messages;
     std::string error;  // of the last attempt

@@ -1,0 +1,135 @@
+#include "node/object_store.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "store/document_form.h"
+#include "store/rules.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal {
+
+static constexpr int kMaxObjectConflicts = 20;
+static constexpr Duration kObjectMaintenanceInterval = 5s;
+static const ObjectTable kNoObjects;
+
+ObjectStore::ObjectStore(Loop& loop, SwarmNode& swarm) : loop_(loop), swarm_(swarm) {
+  store_subscription_ = swarm_.hooks().store_applied.subscribe([this](const Store& store) {
+    if (std::exchange(settings_version_, store.cluster.meta.version) != store.cluster.meta.version ||
+        std::ranges::count(store.replaced, Kind::kObject, &Replaced::kind) > 0)
+      changed_.notify(loop_);
+  });
+}
+
+Result<> ObjectStore::load_local(Database& db) { return local_.emplace(db).load(); }
+
+Task<void> ObjectStore::run(CancelToken& stop) {
+  for (; !stop.is_cancelled(); co_await wait(kObjectMaintenanceInterval, stop)) {
+    co_await convert_documents();
+    // A swarm without nodes is still being created, which may fail.
+    if (!is_leader() || !is_hand_over_due() || store()->nodes.empty()) continue;
+    if (const auto moved = co_await hand_over(); !moved)
+      log::warn("failed to move the users, backups and alerts to the swarm",
+                {{"error", moved.error().message}});
+  }
+}
+
+// A swarm that has other nodes or other objects is not this node's creation.
+bool ObjectStore::is_hand_over_due() const {
+  if (local_table().empty() || !store() || store()->nodes.size() > 1) return false;
+  const auto is_same = [](const auto& a, const auto& b) {
+    return a.first == b.first && a.second.text == b.second.text;
+  };
+  return table().empty() || std::ranges::equal(table(), local_table(), is_same);
+}
+
+Task<Result<>> ObjectStore::hand_over() {
+  CO_TRYV(co_await edit_all([this](ObjectEdit& objects) {
+    for (const auto& [id, object] : local_table())
+      if (!objects.find(id)) objects.put_object(object);
+    return store() ? check_is_leader() : Result<>(fail(swarm_.not_manager_error()));
+  }));
+  ObjectChanges removals;
+  for (const auto& [id, object] : local_table()) removals.try_emplace(id);
+  co_return co_await write_locally(std::move(removals));
+}
+
+// After a failure, the documents still work, and run() tries again.
+Task<void> ObjectStore::convert_documents() {
+  const ManagerPtr manager = swarm_.manager();
+  if (!manager || !manager->is_leader()) co_return;
+  Command command = make_conversion_command(manager->store());
+  if (command.empty()) co_return;
+  command.time = loop_.wall_now();
+  if (co_await manager->propose(std::move(command)))
+    log::info("converted the stored users, backups and alerts, so managers now need release 0.13.0");
+}
+
+bool ObjectStore::is_leader() const {
+  const ManagerPtr manager = swarm_.manager();
+  return manager ? manager->is_leader() : !swarm_.is_member();
+}
+
+Result<> ObjectStore::check_is_leader() const {
+  if (is_leader()) return {};
+  return fail(Code::kUnavailable, "this node is no longer the leader");
+}
+
+const Store* ObjectStore::store() const {
+  const ManagerPtr manager = swarm_.manager();
+  return manager ? &manager->store() : nullptr;
+}
+
+Task<Result<>> ObjectStore::catch_up() {
+  if (!swarm_.is_member()) co_return Result<>{};
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
+  co_return co_await manager->catch_up();
+}
+
+Task<void> ObjectStore::wait(Duration timeout, CancelToken& stop) {
+  (void)co_await changed_.wait(loop_, timeout, &stop);  // The caller looks at the state either way.
+}
+
+const ObjectTable& ObjectStore::local_table() const { return local_ ? local_->table() : kNoObjects; }
+
+const ObjectTable& ObjectStore::table() const {
+  if (!swarm_.is_member()) return local_table();
+  return store() ? store()->object_table() : kNoObjects;
+}
+
+const ObjectTable& ObjectStore::dormant_table() const {
+  return swarm_.is_member() && !is_hand_over_due() ? local_table() : kNoObjects;
+}
+
+Task<Result<>> ObjectStore::write_locally(ObjectChanges changes) {
+  if (changes.empty()) co_return Result<>{};
+  if (!local_) co_return fail(Code::kUnavailable, "the node's database is not loaded yet");
+  // A failed sync leaves the changes in effect.
+  const Result<> written = co_await local_->write(std::move(changes));
+  changed_.notify(loop_);
+  co_return written;
+}
+
+Task<Result<>> ObjectStore::edit_all(Edit change) {
+  if (!swarm_.is_member()) {
+    ObjectEdit objects(local_table());
+    CO_TRYV(change(objects));
+    co_return co_await write_locally(objects.changes());
+  }
+
+  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
+  for (int conflicts = 0;; ++conflicts) {
+    const Store& store = manager->store();
+    if (store.objects.empty()) CO_TRYV(check_managers_support(store, kRecoveryFeature, kRelease10));
+    ObjectEdit objects(store.object_table());
+    CO_TRYV(change(objects));
+    Command command = make_object_command(store, objects);
+    command.time = loop_.wall_now();
+    auto proposed = co_await manager->propose(std::move(command));
+    if (proposed || !proposed.error().is(kOutOfSequence) || conflicts == kMaxObjectConflicts)
+      co_return proposed;
+    CO_TRYV(co_await manager->catch_up());
+  }
+}
+
+}  // namespace panal
