@@ -1,4 +1,4 @@
-"""Settings survive an absent target, and damage to the documents that store them."""
+"""Settings survive an absent target, and damage to the objects or the older documents that store them."""
 
 import contextlib
 import json
@@ -14,16 +14,25 @@ class SettingsTest(RecoveryCase):
     managers, workers = 1, 0
     images = ()
 
-    def damage(self, replacements, renamed=None):
-        """Replaces a text in each named document and the last letter of the name `renamed`, and returns the documents as they were."""
+    @contextlib.contextmanager
+    def database(self):
         host = self.cluster.host(1)
         host.stop()
         with contextlib.closing(sqlite3.connect(host.data_root + "/node.db")) as database, database:
-            intact = json.loads(database.execute("SELECT json FROM rows WHERE kind = 'documents'").fetchone()[0])
+            yield database
+        host.start()
+
+    def damage(self, replacements, renamed=None):
+        """Stores the objects as the documents of release 0.12.0. Replaces a text in each named document and the last letter of the name
+        `renamed`, and returns the documents as they were."""
+        with self.database() as database:
+            intact = {name: row.partition('"Value":')[2][:-1] for name, row in database.execute("SELECT id, json FROM rows WHERE kind = 'object'")}
+            if users := {name.removeprefix("user."): json.loads(intact.pop(name)) for name in list(intact) if name.startswith("user.")}:
+                intact["users"] = json.dumps(json.loads(intact["users"]) | {"Users": users})
             damaged = {name: intact[name].replace(old, new, 1) for name, (old, new) in replacements.items()}
             documents = {name[:-1] + "z" if name == renamed else name: text for name, text in (intact | damaged).items()}
-            database.execute("UPDATE rows SET json = ? WHERE kind = 'documents'", [json.dumps(documents)])
-        host.start()
+            database.execute("DELETE FROM rows WHERE kind = 'object'")
+            database.execute("INSERT INTO rows VALUES ('documents', 'all', ?)", [json.dumps(documents)])
         return intact
 
     def unreadable(self):
@@ -92,3 +101,44 @@ class SettingsTest(RecoveryCase):
         host.api("DELETE", "/panal/documents/alert-settings").expect(204)
         self.assertEqual((self.unreadable(), host.api("GET", "/panal/users/ana").expect().json["Stacks"]), ({}, ["shop"]))
         self.panal("alerts", "add", receiver.url + "/other").check()
+
+    def test_the_checksum_finds_a_damaged_value(self):
+        host = self.cluster.host(1)
+        self.set_target(self.storage.directory(), "--keep", "daily:7")
+        for name in ("ana", "ben"):
+            host.api("POST", "/panal/users/create", {"Name": name, "Role": "read", "Stacks": ["shop"]}).expect(201)
+        with self.database() as database:
+            for name, old, new in (("backup-settings", "daily:7", "daily:1"), ("user.ana", "shop", "shoq")):
+                database.execute("UPDATE rows SET json = replace(json, ?, ?) WHERE kind = 'object' AND id = ?", [old, new, name])
+        self.assertFails(self.panal("backup", "now"), "backup-settings cannot be read")
+        self.assertFails(self.panal("system", "dial-stdio", "--user", "ben"), "users cannot be read")
+        self.form_swarm()
+        self.wait(lambda: set(self.unreadable()) == {"backup-settings", "user.ana"}, "the swarm has the objects")
+
+        export, store = self.unreadable()["backup-settings"]["Commands"]
+        host.run_in("sh", "-ec", f"cd {host.scratch}; {export}; sed -i 's/daily:1/daily:7/' backup-settings.json; {store}").check()
+        host.api("DELETE", "/panal/documents/user.ana").expect(204)
+        self.assertEqual((self.unreadable(), self.status()["Keep"], self.panal("user", "ls", "-q").lines), ({}, "daily:7", ["ben"]))
+
+
+class JoinedSettingsTest(RecoveryCase):
+    managers, workers = 2, 0
+    images = ()
+
+    def test_own_users_are_dormant_and_writes_keep_the_version_of_the_swarm(self):
+        follower, user = self.cluster.host(2), {"Name": "ana", "Role": "read"}
+
+        def hints():
+            return {hint["Kind"] for hint in follower.api("GET", "/panal/problems").expect().json.get("Hints", ())}
+
+        follower.api("POST", "/panal/users/create", user).expect(201)
+        self.form_swarm(managers=(2,))
+        self.wait(lambda: "dormant-users" in hints(), "doctor has the hint")
+        self.wait(lambda: "own users have had no access" in follower.engine_log(200), "the daemon warns")
+
+        self.set_target(self.storage.directory())
+        version = follower.api("GET", "/swarm").expect().json["Version"]
+        follower.api("POST", "/panal/users/create", user).expect(201)
+        self.back_up(node=2)
+        self.assertEqual(follower.api("GET", "/swarm").expect().json["Version"], version)
+        self.wait(lambda: "dormant-users" not in hints(), "the swarm has the user, too")
