@@ -85,6 +85,8 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   command.time = loop_.wall_now();
   if (request.node_id.empty()) command.put(Kind::kNode, node);
   CO_TRYV(co_await manager->propose(std::move(command)));
+  // The leader may have converted the stored documents meanwhile. The node's entry now prevents that.
+  if (role == NodeRole::kManager) CO_TRYV(check_manager_release(store, "this node", version));
 
   JoinResponse response = make_join_response(store, node.meta.id, role, certificate);
   // A node without --advertise-addr may advertise the address from which its request came.
