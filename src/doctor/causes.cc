@@ -33,12 +33,6 @@ ProblemCauses find_volume_causes(const Store& store, const TaskSpec& spec) {
   return causes;
 }
 
-bool has_eligible_node(const Store& store, const TaskSpec& spec) {
-  return std::ranges::any_of(store.nodes, [&spec](const auto& entry) {
-    return is_schedulable(entry.second) && satisfies_placement(spec, entry.second);
-  });
-}
-
 ProblemCauses find_absent_nodes(const Store& store, const TaskSpec& spec) {
   ProblemCauses causes;
   for (const auto& [id, node] : store.nodes) {

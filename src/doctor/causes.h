@@ -21,9 +21,6 @@ ProblemCauses causes_on_node(const std::string& node_id);
 // Returns the cluster volumes that the spec mounts.
 ProblemCauses find_volume_causes(const Store& store, const TaskSpec& spec);
 
-// Whether a node that accepts tasks satisfies the spec's placement.
-bool has_eligible_node(const Store& store, const TaskSpec& spec);
-
 // Returns the nodes that are down, and could otherwise run the spec.
 ProblemCauses find_absent_nodes(const Store& store, const TaskSpec& spec);
 

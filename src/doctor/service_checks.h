@@ -1,5 +1,6 @@
-// The checks that concern services: tasks that are missing or keep failing, updates that do not finish, and
-// jobs that fail. They are pure functions, and take time in proportion to the tasks.
+// Turns the verdicts on services into problems with fixes and causes: tasks that are missing or keep failing,
+// updates that do not finish, and jobs that fail. This code does no I/O, and takes time in proportion to the
+// tasks. workload_checks.h has the closed ports.
 #pragma once
 #include "model/doctor_report.h"
 #include "store/store.h"

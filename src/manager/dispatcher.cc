@@ -8,7 +8,7 @@
 #include "manager/leader_errors.h"
 #include "manager/path_collector.h"
 #include "network/tunnel_address.h"
-#include "swarm/verdict/reported_facts.h"
+#include "swarm/verdict/service_ports.h"
 #include "swarm/volumes/observations.h"
 #include "wire.pb.h"
 
@@ -71,6 +71,7 @@ void Dispatcher::begin_term() {
 void Dispatcher::end_term() {
   in_term_ = false;
   deps_.facts.clear();
+  deps_.served_ports.clear();
   // The agents then reconnect and are redirected to the new leader.
   for (const auto& [id, session] : sessions_) session->stream->cancel();
 }
@@ -208,8 +209,10 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
   if (message.volumes && in_term_ && deps_.volumes.record_report(node_id, std::move(*message.volumes), now))
     deps_.wake_leader.notify(deps_.loop);
   // The session of a removed node stays open for a few seconds.
-  if (message.facts && in_term_ && store().node(node_id))
+  if (message.facts && in_term_ && store().node(node_id)) {
     deps_.facts.record(node_id, std::move(*message.facts));
+    deps_.served_ports.record(store(), deps_.facts, node_id);
+  }
   if (message.ack) {
     session.acked_index = std::max(session.acked_index, message.ack);
     record_ack(session);
@@ -249,6 +252,9 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
       // The write may have marked the node down or removed it, which ends the wait for its acknowledgement.
       if (!sessions_.contains(id)) track_disconnected(id);
     }
+  if (const auto services = touched.find(Kind::kService); services != touched.end())
+    for (const auto& id : services->second)
+      if (!store().service(id)) deps_.served_ports.forget(id);
   if (const auto volumes = touched.find(Kind::kVolume); volumes != touched.end())
     for (const auto& id : volumes->second) deps_.volumes.on_volume_written(id, deps_.loop.now());
 

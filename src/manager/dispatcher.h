@@ -15,6 +15,7 @@ namespace panal {
 class IngressStatuses;
 class PathCollector;
 class ReportedFacts;
+class ServedPorts;
 class VolumeObservations;
 
 class Dispatcher {
@@ -31,6 +32,7 @@ class Dispatcher {
     IngressStatuses& ingress;
     VolumeObservations& volumes;
     ReportedFacts& facts;
+    ServedPorts& served_ports;
     Event& wake_leader;  // Notified when the leader loop has new input.
   };
   explicit Dispatcher(Deps deps) : deps_(deps) {}

@@ -219,7 +219,8 @@ Command LeaderLoop::plan_policies(WallTime now, const AgentProgress& agents) {
   if (deps_.loop.now() < next_policy_run_) return {};
   next_policy_run_ = deps_.loop.now() + kPolicyInterval;
   scope_.spawn(resolve_followed_tag());
-  if (Command ending = atomic_watcher_.next_command({store(), deps_.entropy, now}); !ending.empty())
+  const LeaderFacts facts{deps_.facts, deps_.served_ports};
+  if (Command ending = atomic_watcher_.next_command({store(), deps_.entropy, now}, facts); !ending.empty())
     return ending;
 
   Plan plan = planner_->plan_policies(now, deps_.entropy, [&](Draft& draft) {

@@ -42,6 +42,7 @@ class LeaderLoop {
     PolicyState& policies;
     VolumeObservations& volumes;
     const ReportedFacts& facts;
+    const ServedPorts& served_ports;
     Event& wake;  // Starts the next iteration.
     std::string node_id;
     DigestResolver resolve_digest;  // Null if this node cannot resolve tags.

@@ -29,6 +29,7 @@ Manager::Manager(Deps deps)
                    .ingress = ingress_statuses_,
                    .volumes = volume_observations_,
                    .facts = facts_,
+                   .served_ports = served_ports_,
                    .wake_leader = wake_leader_}),
       leader_loop_({.loop = loop_,
                     .entropy = deps.entropy,
@@ -43,10 +44,12 @@ Manager::Manager(Deps deps)
                     .policies = policies_,
                     .volumes = volume_observations_,
                     .facts = facts_,
+                    .served_ports = served_ports_,
                     .wake = wake_leader_,
                     .node_id = std::move(deps.node_id),
                     .resolve_digest = std::move(deps.resolve_digest)}),
       attachments_(loop_, transport_, raft_, wake_leader_),
+      findings_(loop_, queries_, raft_, {facts_, served_ports_}),
       volume_server_(loop_, queries_, raft_, volume_observations_),
       volume_leases_({loop_, transport_, raft_, proposer_, volume_observations_, wake_leader_}) {}
 

@@ -5,6 +5,7 @@
 // runs; a remaining ManagerPtr sees the last state, and every write fails.
 #pragma once
 #include "manager/attachment_server.h"
+#include "manager/finding_server.h"
 #include "manager/image_shortages.h"
 #include "manager/ingress_statuses.h"
 #include "manager/leader_loop.h"
@@ -78,6 +79,7 @@ class Manager {
   PathCollector& paths() { return paths_; }
   // What the nodes observe about their workloads. It is empty unless this manager is the leader.
   const ReportedFacts& facts() const { return facts_; }
+  FindingServer& findings() { return findings_; }
   IngressStatuses& ingress_statuses() { return ingress_statuses_; }
   ImageShortages& image_shortages() { return image_shortages_; }
   VolumeServer& volumes() { return volume_server_; }
@@ -104,11 +106,13 @@ class Manager {
   ImageShortages image_shortages_;
   VolumeObservations volume_observations_;
   ReportedFacts facts_;
+  ServedPorts served_ports_;
   Event wake_leader_;
 
   Dispatcher dispatcher_;
   LeaderLoop leader_loop_;
   AttachmentServer attachments_;
+  FindingServer findings_;
   VolumeServer volume_server_;
   VolumeLeaseServer volume_leases_;
 };

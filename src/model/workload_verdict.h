@@ -2,6 +2,7 @@
 #pragma once
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -80,6 +81,14 @@ struct WorkloadVerdict {
   std::optional<int> exit_code;
   bool operator==(const WorkloadVerdict&) const = default;
 };
+
+// Those that need attention come first.
+struct WorkloadList {
+  std::vector<WorkloadVerdict> workloads = {};
+  uint64_t omitted = 0;
+};
+
+using WorkloadCounts = std::map<std::pair<WorkloadType, WorkloadState>, uint64_t>;
 
 template <class A>
 void fields(A& a, WorkloadVerdict& workload) {

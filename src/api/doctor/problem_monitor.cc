@@ -1,5 +1,7 @@
 #include "api/doctor/problem_monitor.h"
 
+#include "agent/fact_source.h"
+#include "api/cluster/common.h"
 #include "api/cluster/paths.h"
 #include "api/doctor/swarm_survey.h"
 #include "api/http_ingress/report.h"
@@ -7,7 +9,9 @@
 #include "doctor/ingress_checks.h"
 #include "doctor/path_checks.h"
 #include "doctor/volume_checks.h"
+#include "doctor/workload_checks.h"
 #include "node/swarm_node.h"
+#include "swarm/control/lookup.h"
 
 namespace panal {
 
@@ -56,6 +60,29 @@ MonoTime ProblemMonitor::cache_expiry(const Reports& reports) const {
 
 // ---- The nodes' reports
 
+size_t ProblemMonitor::Reports::size() const {
+  size_t count = volumes.size() + ingress.routes.size();
+  for (const auto& [state, containers] : findings.container_counts) count += containers;
+  return count;
+}
+
+Task<WorkloadFindings> ProblemMonitor::fetch_findings(FindingQuery query) {
+  const ManagerPtr manager = deps_.swarm.manager();
+  if (!manager) co_return WorkloadFindings{};
+  query.asking_node_id = deps_.swarm.node_id();
+  co_return co_await manager->findings().find(std::move(query));
+}
+
+static const NodeFacts* own_node_facts(SwarmNode& swarm) {
+  return swarm.facts() ? swarm.facts()->current() : nullptr;
+}
+
+WorkloadFindings ProblemMonitor::with_own_containers(WorkloadFindings findings) const {
+  if (const NodeFacts* facts = own_node_facts(deps_.swarm))
+    add_own_containers(deps_.swarm.node_id(), deps_.system_info.node_name, *facts, findings);
+  return findings;
+}
+
 // Only a follower sends requests for this. Any other node reads its own memory.
 Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
   Reports reports;
@@ -65,6 +92,7 @@ Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
   // A leader before release 0.9.0 fails the request, and knows of no shortages.
   if (const ManagerPtr manager = deps_.swarm.manager())
     if (auto shortages = co_await manager->image_shortages().list()) reports.images = std::move(*shortages);
+  reports.findings = co_await fetch_findings({});
   co_return reports;
 }
 
@@ -197,6 +225,7 @@ DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& prob
   else if (!reports.volumes.empty())
     check_volumes(Store(), reports.volumes, report);
   if (manager) check_images(manager->store(), reports.images, report);
+  check_workloads(manager ? &manager->store() : nullptr, with_own_containers(reports.findings), report);
   check_http_ingress(reports.ingress, report);
   for (const auto& check : more_checks) check(report);
   return report;
@@ -206,6 +235,7 @@ Task<DoctorReport> ProblemMonitor::diagnose() {
   bool has_leader = true;
   if (const ManagerPtr manager = deps_.swarm.manager())
     has_leader = (co_await manager->catch_up()).has_value();
+  if (FactSource* facts = deps_.swarm.facts()) co_await facts->refresh();
   Probes probes = co_await probe();
   const Reports reports = co_await fetch_reports();
   DoctorReport report = evaluate(reports, probes, has_leader);
@@ -233,6 +263,28 @@ Task<std::vector<std::string>> ProblemMonitor::warnings() {
   co_return warnings_.value;
 }
 
+// ---- Workloads
+
+Task<WorkloadList> ProblemMonitor::workloads() {
+  WorkloadFindings findings = co_await fetch_findings({.lists_all_containers = true});
+  if (const NodeFacts* facts = own_node_facts(deps_.swarm))
+    findings.omitted_containers += facts->omitted_containers;
+  const ManagerPtr manager = deps_.swarm.manager();
+  co_return list_workloads(manager ? &manager->store() : nullptr, with_own_containers(std::move(findings)),
+                           deps_.loop.wall_now());
+}
+
+Task<WorkloadCounts> ProblemMonitor::workload_counts() {
+  WorkloadFindings findings;
+  if (is_follower())
+    findings = leader_reports_.findings;
+  else
+    findings = co_await fetch_findings({});
+  const ManagerPtr manager = deps_.swarm.manager();
+  co_return count_workloads(manager ? &manager->store() : nullptr, with_own_containers(std::move(findings)),
+                            deps_.loop.wall_now());
+}
+
 // ---- Routes
 
 static Task<Result<>> handle_doctor(ApiDeps& deps, Call& call) {
@@ -247,7 +299,21 @@ static Task<Result<>> handle_problems(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200, encode_json(report));
 }
 
+static Task<Result<>> handle_service_verdict(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(const Service* service, control::find_service(manager->store(), call.arg()));
+  const FindingQuery query{.service_id = service->meta.id};
+  WorkloadFindings findings;
+  findings.source = WorkloadFindings::Source::kLeader;
+  if (has_checked_ports(manager->store(), *service)) findings = co_await manager->findings().find(query);
+
+  CO_TRY(const Service* current, control::find_service(manager->store(), query.service_id));
+  const WorkloadVerdict verdict = judge_workload(manager->store(), *current, findings, deps.loop.wall_now());
+  co_return co_await call.reply(200, encode_json(verdict));
+}
+
 void add_doctor_routes(Api& api) {
+  api.route("GET", "/panal/services/{}/verdict", {Access::kRead, Subject::kService}, handle_service_verdict);
   api.route("GET", "/panal/doctor", Access::kOverview, handle_doctor);
   api.route("GET", "/panal/problems", Access::kOverview, handle_problems);
 }

@@ -3,8 +3,8 @@
 //
 // The list has three sources, which differ in cost:
 // - The store and this node's own state are read whenever the list is computed.
-// - Only the leader has the nodes' reports on paths, volumes, proxies and images. The other managers fetch
-//   them in the background, so that no reader has to wait for the leader.
+// - Only the leader has the nodes' reports on paths, volumes, proxies, images and workloads. The other
+//   managers fetch them in the background, so that no reader has to wait for the leader.
 // - Probes make every node check its host and its ports. They run for `panal doctor`, and otherwise only
 //   while something watches the list.
 #pragma once
@@ -14,6 +14,7 @@
 #include "doctor/swarm_checks.h"
 #include "model/ingress_report.h"
 #include "model/swarm_paths.h"
+#include "swarm/verdict/findings.h"
 #include "swarm/volumes/summary.h"
 
 namespace panal {
@@ -35,6 +36,12 @@ class ProblemMonitor {
   // node.
   Task<std::vector<std::string>> warnings();
 
+  // Returns the verdicts on all services, jobs and containers that this node knows. A follower asks the
+  // leader.
+  Task<WorkloadList> workloads();
+  // Counts them without a limit. It waits for no other node.
+  Task<WorkloadCounts> workload_counts();
+
   // Starts probes in the background if they are due. A watcher calls this before each list().
   void probe_if_due();
   // Makes a manager fetch the leader's reports now, instead of within the next few seconds.
@@ -49,7 +56,8 @@ class ProblemMonitor {
     std::vector<VolumeSummary> volumes;
     IngressReport ingress;
     std::vector<ImageShortage> images;
-    size_t size() const { return volumes.size() + ingress.routes.size(); }
+    WorkloadFindings findings;  // without this node's own containers
+    size_t size() const;
   };
   // Returns the reports that list() uses. It waits for no other node.
   Task<Reports> known_reports();
@@ -79,6 +87,8 @@ class ProblemMonitor {
   Duration scaled(Duration minimum, Duration per_node) const;
   MonoTime cache_expiry(const Reports& reports) const;
 
+  Task<WorkloadFindings> fetch_findings(FindingQuery query);
+  WorkloadFindings with_own_containers(WorkloadFindings findings) const;
   Task<Reports> fetch_reports();
   void follow_leader();
   Task<void> poll_reports();

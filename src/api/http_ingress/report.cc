@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/fact_source.h"
 #include "agent/http_ingress/container_routes.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "api/body.h"
@@ -11,6 +12,7 @@
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
+#include "swarm/verdict/findings.h"
 
 namespace panal {
 
@@ -54,6 +56,8 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
                        .is_rejected = has_problem};
     for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
       if (!has_problem && ingress.server_count(auth.id) == 0) common.error = kAuthServiceNotReady;
+    if (route.has_servers && common.tasks == 0 && common.error.empty())
+      common.caused_by = {container_subject(deps.swarm.node_id(), route.source_name)};
     add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), deps.loop.wall_now(),
                       report);
   }
@@ -71,10 +75,51 @@ Task<IngressReport> collect_ingress_report(ApiDeps& deps) {
   co_return report;
 }
 
+// Returns why the routes of this node's containers reach no listener, by their source and label.
+static std::map<std::pair<std::string, std::string>, std::string> find_closed_local_routes(SwarmNode& swarm) {
+  std::map<std::pair<std::string, std::string>, std::string> errors;
+  NodeIngress* ingress = swarm.executor().ingress;
+  const NodeFacts* facts = swarm.facts() ? swarm.facts()->current() : nullptr;
+  if (!ingress || !facts) return errors;
+  for (const ContainerFacts& container : facts->containers) {
+    const std::optional<PortFault> fault = find_port_fault(container);
+    if (!fault || !fault->is_overdue || container.routed_ports.empty()) continue;
+    const std::string source = route_source_name(container);
+    for (const HttpRoute& route : ingress->routes().routes()) {
+      if (!ingress->routes().is_local(route) || route.source_name != source || !route.has_servers) continue;
+      // The facts do not say which of several routed ports is the image's own.
+      const bool uses_only_port = route.port == 0 && container.routed_ports.size() == 1;
+      if (std::ranges::count(fault->closed, uses_only_port ? container.routed_ports.front() : route.port) > 0)
+        errors[{source, route.label}] = describe_port_fault(*fault, "container");
+    }
+  }
+  return errors;
+}
+
+// collect_ingress_report() leaves these errors out, because the list of problems has them as the workload's.
+static Task<void> add_closed_port_errors(ApiDeps& deps, IngressReport& report) {
+  WorkloadFindings findings;
+  if (const ManagerPtr manager = deps.swarm.manager(); manager && !report.routes.empty())
+    findings = co_await manager->findings().find({});
+  const auto local_errors = find_closed_local_routes(deps.swarm);
+  for (RouteReport& route : report.routes) {
+    if (!route.error.empty()) continue;
+    if (const auto found = findings.ports.find(route.service_id); found != findings.ports.end()) {
+      const ServicePorts& ports = found->second;
+      if (ports.is_failing() && std::ranges::count(ports.routes, route.label) > 0)
+        route.error = describe_port_fault(*ports.fault, "task");
+    } else if (const auto local = local_errors.find({route.service, route.label});
+               route.service_id.empty() && local != local_errors.end()) {
+      route.error = local->second;
+    }
+  }
+}
+
 static Task<Result<>> handle_ingress_report(ApiDeps& deps, Call& call) {
   // A manager without a leader still reports the routes that it knows.
   if (const ManagerPtr manager = deps.swarm.manager()) (void)co_await manager->catch_up();
-  const IngressReport report = co_await collect_ingress_report(deps);
+  IngressReport report = co_await collect_ingress_report(deps);
+  co_await add_closed_port_errors(deps, report);
   co_return co_await call.reply(200, encode_json(report));
 }
 

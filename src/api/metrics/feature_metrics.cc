@@ -148,6 +148,12 @@ void write_backup_metrics(Exposition& out, const BackupStatus& status) {
             {{"result", last.result()}});
 }
 
+void write_workload_metrics(Exposition& out, const WorkloadCounts& counts) {
+  out.metric("panal_workloads", MetricType::kGauge, "Number of services, jobs and containers by state.");
+  for (const auto& [key, count] : counts)
+    out.sample(static_cast<double>(count), {{"type", name_of(key.first)}, {"state", name_of(key.second)}});
+}
+
 // The message is no label, because each change of it would start a new series and reset an alert.
 static MetricLabels problem_labels(const Problem& problem) {
   return {{"kind", problem.kind.name()},

@@ -6,6 +6,7 @@
 #include "model/certificates.h"
 #include "model/doctor_report.h"
 #include "model/swarm_paths.h"
+#include "model/workload_verdict.h"
 #include "swarm/volumes/summary.h"
 
 namespace panal {
@@ -16,6 +17,7 @@ void write_path_metrics(Exposition& out, const SwarmPaths& paths);
 // Writes nothing unless backups are set up.
 void write_backup_metrics(Exposition& out, const BackupStatus& status);
 void write_problem_metrics(Exposition& out, const DoctorReport& report);
+void write_workload_metrics(Exposition& out, const WorkloadCounts& counts);
 
 // These functions write nothing if their list is empty.
 void write_volume_metrics(Exposition& out, const std::vector<VolumeSummary>& volumes);

@@ -109,6 +109,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   const auto routes = co_await deps_.swarm.executor().ingress->metrics();
   deps_.problems->probe_if_due();
   const DoctorReport problems = co_await deps_.problems->list();
+  const WorkloadCounts workloads = co_await deps_.problems->workload_counts();
 
   Exposition out;
   write_engine(out);
@@ -126,6 +127,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   write_certificate_metrics(out, known_certificates(deps_.swarm));
   write_volume_metrics(out, volumes);
   if (const auto status = read_backup_status(deps_.backups->context())) write_backup_metrics(out, *status);
+  write_workload_metrics(out, workloads);
   write_problem_metrics(out, problems);
   co_await http.reply(200, out.take(), kExpositionContentType);
 }

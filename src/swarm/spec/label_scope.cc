@@ -5,6 +5,7 @@
 
 #include "base/suggest.h"
 #include "base/text.h"
+#include "model/workload_verdict.h"
 #include "swarm/spec/closed_ports.h"
 #include "swarm/spec/policies.h"
 #include "swarm/volumes/mounts.h"
@@ -22,16 +23,15 @@ struct ScopeLabels {
 
 static constexpr const char* kRouteLabel = "panal.ingress";
 
-// Adds the route label to the labels of services. service_labels() omits it, because the labels in that list
-// are rejected on containers, where a route's label may also be.
-static std::vector<std::string> with_route_label(std::vector<std::string> labels) {
-  labels.emplace_back(kRouteLabel);
+// service_labels() omits these, because the labels in that list are rejected on containers.
+static std::vector<std::string> with_container_labels(std::vector<std::string> labels) {
+  labels.insert(labels.end(), {kRouteLabel, kCheckPortsLabel});
   return labels;
 }
 
 static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
   static const std::map<LabelScope, ScopeLabels> kScopes = {
-      {LabelScope::kService, {"services", with_route_label(service_labels())}},
+      {LabelScope::kService, {"services", with_container_labels(service_labels())}},
       {LabelScope::kNode,
        {"nodes", {kManagerCandidateLabel, kRouteLabel, kPublishLabel, kVolumeReplicasLabel}}},
       {LabelScope::kSecret, {"secrets and configs", {kVersionsLabel, kVersionOfLabel}}},

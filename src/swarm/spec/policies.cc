@@ -7,6 +7,7 @@
 #include "container/devices/devices.h"
 #include "model/container.h"
 #include "model/device_labels.h"
+#include "model/port_check_label.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 #include "swarm/spec/local_volumes.h"
@@ -277,6 +278,8 @@ static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec)
   TRYV(wants_read_api(spec.labels));
   TRYV(check_label_names(spec));
   TRYV(parse_policies(spec));
+  TRYV(validate_port_check_label(spec.labels));
+  TRYV(validate_port_check_label(spec.task.container.labels));
   TRYV(check_volume_affinity(store, spec.labels));
   TRYV(check_api_label_spelling(spec.labels));
   if (!spec.labels.contains(kApiLabel)) TRYV(check_api_label_spelling(spec.task.container.labels));

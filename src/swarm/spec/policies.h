@@ -15,8 +15,8 @@ constexpr const char *kRebalanceLabel = "panal.rebalance", *kAutoscaleLabel = "p
                      *kScheduleLabel = "panal.schedule", *kFollowTagLabel = "panal.follow-tag";
 
 const std::vector<std::string>& policy_labels();
-// Returns the "panal.*" labels of services, except those of HTTP routes: the policies, the device labels, the
-// volume affinity and the snapshot hooks.
+// Returns the "panal.*" labels of services, except those that containers may have too: the policies, the
+// device labels, the volume affinity and the snapshot hooks.
 const std::vector<std::string>& service_labels();
 
 // Moves tasks to less loaded nodes, one at a time.

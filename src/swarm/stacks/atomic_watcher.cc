@@ -9,6 +9,7 @@
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
 #include "swarm/stacks/rollback.h"
+#include "swarm/verdict/slot_faults.h"
 
 namespace panal {
 
@@ -16,46 +17,36 @@ namespace {
 
 // A new service may exit a few times while a service that it needs is starting.
 constexpr uint64_t kMaxEarlyFailures = 3;
-constexpr Duration kUnschedulableTimeout = 30s;
 
 // The tasks of one service, as far as they concern a deployment.
 struct TaskTally {
   uint64_t failed = 0;  // the most consecutive failures in one slot
   uint64_t live = 0, stable = 0;
   std::string error;  // of a failed task
-  std::string unschedulable_error;
 };
-
-bool is_unschedulable(const ClusterTask& task, WallTime since, WallTime now) {
-  const WaitReason reason = task.status.wait_reason;
-  return task.status.state == TaskState::kPending &&
-         (reason == WaitReason::kNoNode || reason == WaitReason::kDevice) &&
-         has_elapsed(now, std::max(since, task.meta.created), kUnschedulableTimeout);
-}
 
 TaskTally tally_tasks(const Store& store, const Service& service, WallTime since, WallTime now) {
   const Duration monitor = clamped_duration(effective_update_config(service).monitor);
   TaskTally tally;
   for (const std::string& id : store.indexes.tasks_by_service(service.meta.id)) {
     const ClusterTask& task = *store.task(id);
-    const bool is_new = task.spec_version == service.spec_version && task.meta.created >= since;
-    if (is_new && (task.status.state == TaskState::kFailed || task.status.state == TaskState::kRejected)) {
+    if (is_current_task(service, task) && task.meta.created >= since && has_task_failed(&task)) {
       tally.failed = std::max(tally.failed, task.failures + 1);
       tally.error = task.status.error;
     }
     if (!should_run(task) || is_terminal(task.status.state) || is_stranded(store, task)) continue;
     ++tally.live;
     tally.stable += is_running_healthy(task) && has_elapsed(now, task.started_at, monitor);
-    if (is_unschedulable(task, since, now)) tally.unschedulable_error = task.status.error;
   }
   return tally;
 }
 
 // Returns true once the service works, false while that is open, and an error if it has failed.
-Result<bool> has_settled(const Store& store, const Service& service, WallTime since, WallTime now) {
-  if (has_schedule(service.spec)) return true;
+Result<bool> has_settled(const Store& store, const LeaderFacts& facts, const Service& service, WallTime since,
+                         WallTime now) {
+  const ServicePorts ports = judge_service_ports(store, facts, service, now);
+  if (ports.is_failing()) return fail(Code::kConflict, describe_port_fault(*ports.fault, "task"));
   const TaskTally tally = tally_tasks(store, service, since, now);
-  if (!tally.unschedulable_error.empty()) return fail(Code::kConflict, tally.unschedulable_error);
   const auto failure = fail(Code::kConflict, "its tasks fail: " + tally.error);
   if (is_job(service.spec.mode)) {
     if (tally.live > 0) return tally.failed < kMaxEarlyFailures ? Result<bool>(false) : failure;
@@ -67,31 +58,11 @@ Result<bool> has_settled(const Store& store, const Service& service, WallTime si
   }
   if (tally.stable < tally.live) return tally.failed < kMaxEarlyFailures ? Result<bool>(false) : failure;
   if (tally.failed > 0 && tally.live < count_replicas(store, service).desired) return failure;
-  return !is_rollout_active(service);
-}
 
-// Like has_settled(), for all services that the deployment has changed.
-Result<bool> has_settled(const Store& store, const StackHistory& history, WallTime now) {
-  const AtomicDeployment& atomic = *history.atomic;
-  bool is_settled = true;
-  for (const RecordedSpec& recorded : history.specs) {
-    const auto service = control::find_service(store, recorded.spec.name);
-    const Revision* origin = history.find(recorded.first_revision);
-    if (!service || !origin || origin->number <= atomic.base_revision) continue;
-    if (std::ranges::count(atomic.pruned, (*service)->meta.id) > 0) continue;
-    const std::string name = "service " + recorded.spec.name;
-    if (recorded.has_failed && origin->deployment == atomic.id) {
-      const auto& update = (*service)->update;
-      const std::string error = tally_tasks(store, **service, atomic.started, now).error;
-      return fail(Code::kConflict, name + ": " + (update ? update->message : "its update failed") +
-                                       (error.empty() ? "" : ": " + error));
-    }
-    if (recorded.last_revision != 0) continue;
-    const auto settled = has_settled(store, **service, atomic.started, now);
-    if (!settled) return fail(wrap(name, settled.error()));
-    is_settled &= *settled;
-  }
-  return is_settled;
+  // A task that listens on nothing, and has no predecessor that did, may need minutes or never listen.
+  if (ports.unreported_tasks > 0 || (ports.fault && ports.fault->is_suspect)) return false;
+  // A task whose node is down still has the status that the node last reported.
+  return !is_rollout_active(service) && count_replicas(store, service).running >= tally.live;
 }
 
 Command transition(const StackHistory& history, AtomicState state, std::string message, WallTime now) {
@@ -123,20 +94,50 @@ Command undo(const control::Context& context, const StackHistory& history, std::
 
 }  // namespace
 
+// Like has_settled(), for all services that the deployment has changed.
+Result<bool> AtomicWatcher::has_stack_settled(const Store& store, const LeaderFacts& facts,
+                                              const StackHistory& history, WallTime now) {
+  const AtomicDeployment& atomic = *history.atomic;
+  bool is_settled = true;
+  for (const RecordedSpec& recorded : history.specs) {
+    const auto service = control::find_service(store, recorded.spec.name);
+    const Revision* origin = history.find(recorded.first_revision);
+    if (!service || !origin || origin->number <= atomic.base_revision) continue;
+    if (std::ranges::count(atomic.pruned, (*service)->meta.id) > 0) continue;
+    const std::string name = "service " + recorded.spec.name;
+    if (recorded.has_failed && origin->deployment == atomic.id) {
+      const auto& update = (*service)->update;
+      const std::string error = tally_tasks(store, **service, atomic.started, now).error;
+      return fail(Code::kConflict, name + ": " + (update ? update->message : "its update failed") +
+                                       (error.empty() ? "" : ": " + error));
+    }
+    if (recorded.last_revision != 0 || has_schedule((*service)->spec)) continue;
+    if (const auto waits = deadlines_.check(store, **service, now); !waits)
+      return fail(wrap(name, waits.error()));
+    const auto settled = has_settled(store, facts, **service, atomic.started, now);
+    if (!settled) return fail(wrap(name, settled.error()));
+    is_settled &= *settled;
+  }
+  return is_settled;
+}
+
 bool AtomicWatcher::is_abandoned(const AtomicDeployment& atomic, WallTime now) {
   const WallTime since = settled_since_.try_emplace(atomic.id, now).first->second;
   return has_elapsed(now, std::max(since, atomic.last_request), kAbandonedDeploymentTimeout);
 }
 
-Command AtomicWatcher::next_command(const control::Context& context) {
+Command AtomicWatcher::next_command(const control::Context& context, const LeaderFacts& facts) {
   const Index::Ids& stacks = context.store.indexes.atomic_stacks.members();
-  if (stacks.empty()) settled_since_.clear();
+  if (stacks.empty()) {
+    settled_since_.clear();
+    deadlines_.clear();
+  }
   for (const std::string& stack : stacks) {
     const StackHistory& history = context.store.stacks.at(stack);
     const AtomicDeployment& atomic = *history.atomic;
     if (atomic.state == AtomicState::kFailed) return undo(context, history, atomic.message);
 
-    const auto settled = has_settled(context.store, history, context.now);
+    const auto settled = has_stack_settled(context.store, facts, history, context.now);
     if (!settled) return undo(context, history, settled.error().message);
     if (!*settled)
       settled_since_.erase(atomic.id);

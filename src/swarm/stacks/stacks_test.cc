@@ -58,8 +58,26 @@ struct StackCluster : Cluster {
   void watch(Duration time) {
     for (const WallTime end = now + time; now < end;) {
       advance(1s);
-      if (Command command = watcher.next_command(context()); !command.empty()) apply(std::move(command));
+      report_listeners();
+      if (Command command = watcher.next_command(context(), {facts, served}); !command.empty())
+        apply(std::move(command));
     }
+  }
+
+  void report_listeners() {
+    NodeFacts report;
+    for (const ClusterTask& task : running("")) {
+      const auto found = listeners.find(task.spec.container.image);
+      if (found == listeners.end()) continue;
+      const Duration uptime = now - task.started_at;
+      report.tasks[task.meta.id] = {.reachable = found->second,
+                                    .loopback = {},
+                                    .uptime = uptime >= kLongUptime      ? Uptime::kLong
+                                              : uptime >= kSettledUptime ? Uptime::kSettled
+                                                                         : Uptime::kShort};
+    }
+    facts.record("node", std::move(report));
+    served.record(store, facts, "node");
   }
 
   Images images() const {
@@ -69,6 +87,9 @@ struct StackCluster : Cluster {
     return out;
   }
 
+  std::map<std::string, std::vector<uint16_t>> listeners;  // by image; those of the others are unknown
+  ReportedFacts facts;
+  ServedPorts served;
   AtomicWatcher watcher;
 };
 
@@ -204,6 +225,13 @@ TEST_CASE("atomic deployment: the leader decides how it ends") {
     cluster.write(spec, "second");
     cluster.announce("second", AtomicState::kWatching);
   }
+  SUBCASE("a network has no free address") {
+    ServiceSpec spec = cluster.spec_of("c", "image:1");
+    spec.replicas = 7;
+    spec.task.networks = {{.target = cluster.add_network("small", "10.9.0.0/29"), .aliases = {}}};
+    cluster.write(spec, "second");
+    cluster.announce("second", AtomicState::kWatching);
+  }
   SUBCASE("a job fails") {
     ServiceSpec spec = cluster.spec_of("c", "bad");
     spec.mode = ServiceMode::kReplicatedJob;
@@ -231,6 +259,38 @@ TEST_CASE("atomic deployment: the leader decides how it ends") {
   CHECK(cluster.history().atomic->state == outcome);
   CHECK(cluster.images() == expected);
   CHECK(cluster.store.indexes.atomic_stacks.members().empty());
+}
+
+TEST_CASE("atomic deployment: it waits for a port that is likely to stay closed, and for no other") {
+  StackCluster cluster;
+  cluster.listeners = {{"right", {3000}}, {"wrong", {80}}, {"silent", {}}};
+  const auto deploy = [&cluster](const std::string& image, Duration time) {
+    ServiceSpec spec = cluster.spec_of("web", image);
+    spec.ports = {{.target = 3000, .published = 8080}};
+    cluster.announce(image, AtomicState::kSending);
+    cluster.write(spec, image);
+    cluster.announce(image, AtomicState::kWatching);
+    cluster.watch(time);
+    return cluster.history().atomic->state;
+  };
+
+  SUBCASE("a first deployment listens on nothing") {
+    CHECK(deploy("silent", 20s) == AtomicState::kSucceeded);
+  }
+  SUBCASE("the listeners are unknown") { CHECK(deploy("hidden", 20s) == AtomicState::kSucceeded); }
+  SUBCASE("an update listens elsewhere") {
+    REQUIRE(deploy("right", 20s) == AtomicState::kSucceeded);
+    CHECK(deploy("wrong", 1min) == AtomicState::kRolledBack);
+    CHECK(cluster.history().atomic->message ==
+          "service shop_web: nothing listens on port 3000; the task listens on 80");
+  }
+  SUBCASE("an update needs three minutes to listen") {
+    REQUIRE(deploy("right", 20s) == AtomicState::kSucceeded);
+    CHECK(deploy("silent", 3min) == AtomicState::kWatching);
+    cluster.listeners["silent"] = {3000};
+    cluster.watch(2s);
+    CHECK(cluster.history().atomic->state == AtomicState::kSucceeded);
+  }
 }
 
 TEST_CASE("deployment tracker: a deployment writes each service once, after its removals") {

@@ -1,0 +1,148 @@
+#include "doctor/workload_checks.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/shell_words.h"
+#include "base/text.h"
+#include "doctor/causes.h"
+#include "model/loopback_ports.h"
+
+namespace panal {
+
+// Returns the port that was probably meant, if there is only one candidate.
+static std::optional<uint16_t> find_intended_port(const PortFault& fault) {
+  const bool is_obvious = fault.closed.size() == 1 && !is_on_loopback(fault, fault.closed.front()) &&
+                          fault.listeners.reachable.size() == 1;
+  return is_obvious ? std::optional(fault.listeners.reachable.front()) : std::nullopt;
+}
+
+// `route` names the route that uses a closed port, and is empty if there is none.
+static std::string closed_port_fix(const PortFault& fault, const std::string& route) {
+  const std::optional<uint16_t> port = find_intended_port(fault);
+  std::string fix = "Make the program listen on that port, or use the port on which it listens.";
+  if (std::ranges::any_of(fault.closed, [&fault](uint16_t closed) { return is_on_loopback(fault, closed); }))
+    fix = "Make the program listen on 0.0.0.0 instead of a loopback address.";
+  else if (port && !route.empty())
+    fix = fmt::format("Change the port of {} to {} (port={} in a panal.ingress label).", route, *port, *port);
+  else if (port)
+    fix = fmt::format("Publish port {} instead, or make the program listen on {}.", *port,
+                      fault.closed.front());
+  return fmt::format("{} If the port is meant to be closed, set the label {}=no.", fix, kCheckPortsLabel);
+}
+
+// Returns an empty string unless the correction is obvious.
+static std::string republish_command(const ServiceSpec& spec, const PortFault& fault) {
+  const std::optional<uint16_t> target = find_intended_port(fault);
+  if (!target) return {};
+  std::string additions;
+  for (const PortConfig& port : spec.ports) {
+    if (port.protocol != "tcp") continue;
+    // A published port that listens has a purpose of its own.
+    if (port.target == *target) return {};
+    if (port.target != fault.closed.front()) continue;
+    // The short syntax would publish these on every address of every node.
+    if (port.mode == PublishMode::kHost || is_loopback_port(port)) return {};
+    additions += port.published == 0 ? fmt::format(" --publish-add {}", *target)
+                                     : fmt::format(" --publish-add {}:{}", port.published, *target);
+  }
+  if (additions.empty()) return {};
+  return fmt::format("panal service update --publish-rm {}{} {}", fault.closed.front(), additions,
+                     shell_quote(spec.name));
+}
+
+static Problem service_port_problem(const Service& service, const ServicePorts& ports) {
+  const PortFault& fault = *ports.fault;
+  const std::string& name = service.spec.name;
+  std::string command = republish_command(service.spec, fault);
+  if (command.empty()) command = "panal service logs --tail 20 " + shell_quote(name);
+  return {.kind = ProblemKind::kServicePortClosed,
+          .message = fmt::format("The service {} refuses connections: {}.", name,
+                                 describe_port_fault(fault, "task")),
+          .fix = closed_port_fix(fault, ports.routes.empty() ? "" : "the route " + ports.routes.front()),
+          .commands = {command},
+          .object = "service/" + name,
+          .extent = ports.is_total ? ProblemExtent::kTotal : ProblemExtent::kPartial};
+}
+
+// While Compose replaces a container, one of the two has a short ID and an underscore before its name.
+static std::string lasting_container_name(const ContainerFacts& container) {
+  constexpr size_t kShortIdLength = 12;
+  const std::string& name = container.name;
+  const bool is_temporary = !container.service.empty() && name.size() > kShortIdLength + 1 &&
+                            name.find_first_not_of("0123456789abcdef") == kShortIdLength &&
+                            name[kShortIdLength] == '_';
+  return is_temporary ? name.substr(kShortIdLength + 1) : name;
+}
+
+// The problem stays while the node is down, because nothing has shown that it has ended.
+static Problem container_problem(const NodeContainer& container, const WorkloadVerdict& verdict) {
+  const ContainerFacts& facts = container.facts;
+  const std::string name = shell_quote(facts.name);
+  Problem problem{
+      .kind = ProblemKind::kContainer,
+      .message = fmt::format("The container {} on {} {}: {}.", facts.name, container.node,
+                             container.is_node_down ? "was failing when its node went down" : "is failing",
+                             verdict.message),
+      .fix = "Find the cause in its output, and fix it. If the container is not needed, stop or remove it.",
+      .commands = {"panal logs --tail 20 " + name},
+      .node = container.node,
+      .object = fmt::format("container/{}/{}", container.node_id.empty() ? "host" : container.node_id,
+                            lasting_container_name(facts)),
+      .run_on = container.node};
+  if (verdict.reason == WorkloadReason::kPortClosed) {
+    const PortFault fault = *find_port_fault(facts);
+    const bool is_routed = std::ranges::count(facts.routed_ports, fault.closed.front()) > 0;
+    problem.kind = ProblemKind::kContainerPortClosed;
+    problem.fix = closed_port_fix(fault, is_routed ? "its route" : "");
+    problem.caused_by = {ProblemSubject::node(container.node_id)};
+    return problem;
+  }
+
+  problem.subject = container_subject(container.node_id, route_source_name(facts));
+  problem.caused_by = causes_on_node(container.node_id);
+  if (verdict.reason == WorkloadReason::kUnhealthy) {
+    problem.commands.push_back("panal inspect --format '{{json .State.Health}}' " + name);
+  } else if (verdict.reason != WorkloadReason::kCrashLoop) {
+    problem.fix = "Fix the cause and start it again. If the container is not needed, remove it.";
+    problem.commands.push_back("panal start " + name);
+  }
+  return problem;
+}
+
+static void note_unchecked_workloads(const WorkloadFindings& findings, DoctorReport& report) {
+  if (findings.source != WorkloadFindings::Source::kLeader)
+    report.notes.push_back(fmt::format(
+        "The ports of services and the containers on other nodes were not checked, because the leader {}.",
+        findings.source == WorkloadFindings::Source::kOlderLeader ? "runs a release before 0.13.0"
+                                                                  : "has not responded"));
+  if (const uint64_t count = findings.unreported_node_count; count > 0) {
+    const uint64_t unnamed = count - findings.unreported_nodes.size();
+    report.notes.push_back(fmt::format(
+        "The containers and the tasks' ports were not checked on nodes that run a release before 0.13.0, or "
+        "have not reported yet: {}{}.",
+        join(findings.unreported_nodes, ", "), unnamed == 0 ? "" : fmt::format(" and {} more", unnamed)));
+  }
+  if (findings.omitted_containers > 0)
+    report.notes.push_back(fmt::format("{} more containers are failing.", findings.omitted_containers));
+}
+
+void check_workloads(const Store* store, const WorkloadFindings& findings, DoctorReport& report) {
+  if (store) {
+    for (const auto& [id, ports] : findings.ports)
+      if (const Service* service = store->service(id); service && ports.is_failing())
+        report.problems.push_back(service_port_problem(*service, ports));
+    note_unchecked_workloads(findings, report);
+  }
+
+  std::set<std::string> objects;
+  for (const NodeContainer& container : findings.containers) {
+    const WorkloadVerdict verdict = judge_container_facts(container.facts);
+    if (verdict.state != WorkloadState::kFailing) continue;
+    Problem problem = container_problem(container, verdict);
+    if (objects.insert(problem.object).second) report.problems.push_back(std::move(problem));
+  }
+}
+
+}  // namespace panal

@@ -1,0 +1,47 @@
+#include "manager/finding_server.h"
+
+#include "base/json.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal {
+
+static constexpr const char* kFindingsMethod = "/panal.Manager/WorkloadFindings";
+
+FindingServer::FindingServer(Loop& loop, LeaderQueries& queries, const RaftNode& raft, LeaderFacts facts)
+    : loop_(loop), queries_(queries), raft_(raft), facts_(facts) {
+  queries_.add(kFindingsMethod, [this](const std::string& request) -> Result<std::string> {
+    TRY(const FindingQuery query, decode_json<FindingQuery>(request));
+    return encode_json(collect(query));
+  });
+}
+
+WorkloadFindings FindingServer::collect(const FindingQuery& query) const {
+  return collect_findings(raft_.store(), facts_, query, loop_.wall_now());
+}
+
+static bool is_led_by_release_without_facts(const RaftNode& raft) {
+  for (const auto& [key, node_ids] : raft.store().indexes.nodes_by_raft_id.all())
+    for (const std::string& id : node_ids)
+      if (const Node& node = *raft.store().node(id);
+          node.raft_id != 0 && node.raft_id == raft.replica().leader_id())
+        return is_older(node, kRelease13);
+  return false;
+}
+
+Task<WorkloadFindings> FindingServer::find(FindingQuery query) {
+  if (raft_.is_leader()) co_return collect(query);
+  WorkloadFindings findings;
+  if (is_led_by_release_without_facts(raft_)) {
+    findings.source = WorkloadFindings::Source::kOlderLeader;
+    co_return findings;
+  }
+  const auto response = co_await queries_.ask_leader(kFindingsMethod, encode_json(query));
+  if (!response) co_return findings;
+  if (auto decoded = decode_json<WorkloadFindings>(*response)) {
+    findings = std::move(*decoded);
+    findings.source = WorkloadFindings::Source::kLeader;
+  }
+  co_return findings;
+}
+
+}  // namespace panal

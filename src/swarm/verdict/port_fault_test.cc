@@ -1,0 +1,43 @@
+#include "swarm/verdict/port_fault.h"
+
+#include <doctest/doctest.h>
+
+namespace panal {
+
+// Returns the first uptime at which the fault is overdue, or "none" without a fault.
+static std::string overdue_uptime(const PortUse& use, std::vector<uint16_t> reachable,
+                                  std::vector<uint16_t> loopback = {}) {
+  for (const Uptime uptime : {Uptime::kShort, Uptime::kSettled, Uptime::kLong})
+    if (const auto fault = find_port_fault(use, {reachable, loopback, uptime}); fault && fault->is_overdue)
+      return std::string(name_of(uptime));
+  return "none";
+}
+
+TEST_CASE("port fault: only a port that something needs matters") {
+  CHECK(overdue_uptime({.published = {80, 443}}, {80}) == "none");
+  CHECK(overdue_uptime({.published = {53}, .publishes_other_protocols = true}, {}) == "none");
+  CHECK(overdue_uptime({.published = {80}, .served = {80, 81}}, {80}) == "none");
+  CHECK(overdue_uptime({.published = {80, 443}, .served = {443}}, {80}) == "long");
+  CHECK(overdue_uptime({.routed = {80}, .publishes_other_protocols = true}, {}) == "long");
+}
+
+TEST_CASE("port fault: a server that listens elsewhere has a short grace period, and a slow one a long") {
+  CHECK(overdue_uptime({.published = {80}}, {3000}) == "settled");
+  CHECK(overdue_uptime({.published = {80}}, {}, {80}) == "settled");
+  CHECK(overdue_uptime({.published = {80}}, {}) == "long");
+  CHECK(overdue_uptime({.published = {80}}, {}, {2019}) == "long");
+  CHECK(overdue_uptime({.published = {9090}, .routed = {80}}, {9090}) == "long");
+  CHECK_FALSE(find_port_fault({.published = {80}}, PortFacts{}).value().is_suspect);
+  CHECK(find_port_fault({.published = {80}, .served = {80}}, PortFacts{}).value().is_suspect);
+}
+
+TEST_CASE("port fault: the message says where the process listens") {
+  const auto describe = [](const PortFacts& listeners) {
+    return describe_port_fault(find_port_fault({.published = {80}}, listeners).value(), "task");
+  };
+  CHECK(describe({{}, {}}) == "nothing listens on port 80");
+  CHECK(describe({{3000}, {}}) == "nothing listens on port 80; the task listens on 3000");
+  CHECK(describe({{}, {80}}) == "the task listens on port 80 only on a loopback address");
+}
+
+}  // namespace panal

@@ -1,0 +1,36 @@
+// Decides whether a service or a job works. This code does no I/O, and takes time in proportion to the
+// service's tasks.
+#pragma once
+#include "swarm/verdict/service_ports.h"
+#include "swarm/verdict/slot_faults.h"
+
+namespace panal {
+
+// All members are unset unless a rollout is active, or is paused and has not converged.
+struct UpdateFault {
+  bool is_paused = false;
+  bool is_stalled = false;  // It has made no progress for much longer than its settings explain.
+  WallTime since = {};      // of the pause, or of the last progress
+  // The tasks of the new spec that get no node, while older tasks run in their place.
+  std::vector<const ClusterTask*> blocked = {};
+};
+
+// The verdict with its evidence, which points into the store.
+struct ServiceVerdict {
+  WorkloadVerdict workload;
+  std::vector<SlotState> slots;
+  SlotFault fault;  // the most serious one of the slots
+  UpdateFault update;
+  uint64_t running = 0;     // slots with a running task
+  uint64_t outdated = 0;    // those of them whose task has an earlier spec
+  bool is_serving = false;  // A task runs that is not in a crash loop.
+};
+
+// `ports` is empty if all ports are open, or if that is unknown.
+ServiceVerdict judge_service(const Store& store, const Service& service, const ServicePorts& ports,
+                             WallTime now);
+
+// Whether a node that accepts tasks satisfies the spec's placement.
+bool has_eligible_node(const Store& store, const TaskSpec& spec);
+
+}  // namespace panal
