@@ -77,8 +77,7 @@ class Manager {
   NodeMonitor& node_monitor() { return nodes_; }
   // The nodes' reports about their network paths to each other.
   PathCollector& paths() { return paths_; }
-  // What the nodes observe about their workloads. It is empty unless this manager is the leader.
-  const ReportedFacts& facts() const { return facts_; }
+  // What follows from the facts that the nodes observe about their workloads.
   FindingServer& findings() { return findings_; }
   IngressStatuses& ingress_statuses() { return ingress_statuses_; }
   ImageShortages& image_shortages() { return image_shortages_; }
