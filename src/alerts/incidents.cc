@@ -82,9 +82,10 @@ void IncidentTracker::observe(const Input& input, const std::vector<Incident>& o
       if (!reported_.contains(identity_of(problem)))
         sightings_.try_emplace(identity_of(problem), first_sighting(problem));
       // A node that is down no longer reports its own problems, which does not resolve them.
-      if (const auto sighting = sightings_.find(identity_of(problem)); sighting != sightings_.end() &&
-                                                                       problem.object.starts_with("node/") &&
-                                                                       down_nodes.contains(problem.node))
+      const bool is_reported_by_node =
+          problem.object.starts_with("node/") || problem.kind.has_check_of(ProblemKind::kContainer);
+      if (const auto sighting = sightings_.find(identity_of(problem));
+          sighting != sightings_.end() && is_reported_by_node && down_nodes.contains(problem.node))
         sighting->second.last = input.now;
     }
   reported_ = std::move(reported);

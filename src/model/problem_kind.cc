@@ -67,7 +67,6 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kServiceTasks, "service-tasks", "service"},
     {ProblemKind::kJob, "job", "service"},
     {ProblemKind::kServicePortClosed, "service-port-closed", "service"},
-    {ProblemKind::kServiceUnknown, "service-unknown", "service"},
     {ProblemKind::kUpdatePaused, "update-paused", "update"},
     {ProblemKind::kUpdateStuck, "update-stuck", "update"},
     {ProblemKind::kContainer, "container", "containers"},

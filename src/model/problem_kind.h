@@ -70,7 +70,6 @@ enum class ProblemKind {
   kServiceTasks,
   kJob,
   kServicePortClosed,
-  kServiceUnknown,
   kUpdatePaused,
   kUpdateStuck,
   kContainer,

@@ -329,4 +329,22 @@ TEST_CASE_FIXTURE(AlertedSwarm, "incidents: an open alert of an earlier release 
   CHECK((sent.empty() && resolved_count == 0));
 }
 
+TEST_CASE("incidents: a container's crash loop is one, also for a new leader that lacks its facts") {
+  const Problem loop = {.kind = ProblemKind::kContainer,
+                        .node = "laptop",
+                        .object = "container/laptop/web",
+                        .caused_by = causes_on_node("laptop")};
+  IncidentFixture alerts;
+  alerts.roaming_nodes = {"laptop"};
+  alerts.pass(10min, {loop});
+  alerts.restart();
+  alerts.pass(10s, {});
+  alerts.pass(10min, {loop});
+  alerts.restart();
+  alerts.pass(1h, {node_down_problem("laptop")});
+  alerts.pass(10min, {loop});
+  CHECK(alerts.sent.size() == 1);
+  CHECK(alerts.resolved_count == 0);
+}
+
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include "agent/facts/container_facts.h"
 #include "agent/facts/task_ports.h"
 #include "agent/task_container.h"
+#include "model/port_check_label.h"
 #include "swarm/verdict/fact_limits.h"
 
 namespace panal {
@@ -155,6 +156,8 @@ void FactObserver::update_port_watch(const LiveContainer& live, Entry& entry) {
   if (live.state() != lifecycle::State::kRunning || entry.history.is_in_crash_loop() ||
       !(container.managed_by_swarm || is_standalone_workload(container)) || !has_visible_sockets(container))
     return entry.ports.reset();
+  // The leader reads the labels of a service itself, but receives none of a standalone container.
+  if (!wants_port_check(container.config.labels)) return entry.ports.reset();
 
   ExpectedPorts expected{host_published_ports(container), routed_ports(container), entry.ready_since};
   if (const auto task = task_ports_.find(task_id_of(container)); task != task_ports_.end())

@@ -12,7 +12,7 @@ PERMITTED = {"shared": set(ROLES), "read": set(ROLES), "overview": {"reader"}, "
 OPEN_ROUTES = {
     "shared": "GET /_ping /info /nodes /nodes/{} /panal/page/{*} /panal/whoami /plugins /plugins/{*}/json /swarm /version",
     "read": """GET /configs /configs/{} /containers/json /containers/{*}/json /containers/{}/stats /events /images/json /images/{*}/history /images/{*}/json
-        /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/volume-problems
+        /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/services/{}/verdict /panal/volume-problems
         /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
         /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
     "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/status /panal/volumes",
