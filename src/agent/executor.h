@@ -78,6 +78,8 @@ class Executor {
   // Returns the only TCP port that the container's image exposes, or 0. The HTTP ingress uses it for a route
   // that names no port.
   virtual uint16_t exposed_port(const std::string&) { return 0; }
+  // Returns the `local` volumes that have other options than the container's mounts specify.
+  virtual std::vector<OutdatedTaskVolume> outdated_volumes(const std::string&) { return {}; }
   // Returns the container's resource usage for autoscaling and the web UI, or nullopt if it is unknown.
   virtual std::optional<TaskUsage> usage(const std::string&) { return std::nullopt; }
   // Returns how many requests the container has served since the first call, or nullopt if that is not known

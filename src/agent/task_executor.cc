@@ -15,6 +15,7 @@
 #include "network/tunnel_address.h"
 #include "swarm/http_ingress/route.h"
 #include "swarm/path_summary.h"
+#include "swarm/spec/volume_changes.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -329,22 +330,23 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
   co_return exit_of(container);
 }
 
+// Stores the outcome in `result`, and wakes TaskExecutor::stop().
+static Task<void> stop_task_container(Loop& loop, Containers& containers, LivePtr live,
+                                      std::shared_ptr<std::optional<Result<>>> result) {
+  // Without a timeout and a signal, the container's own settings apply.
+  *result = co_await containers.lifecycle().stop(live, std::nullopt, "");
+  live->changed.notify(loop);
+}
+
 // A grace period can last minutes, so an agent that is stopping does not wait for it. The stop continues in
 // the background.
 Task<Result<>> TaskExecutor::stop(std::string container_id) {
   CO_TRY(const LivePtr live, deps_.containers.find(container_id));
   const auto result = std::make_shared<std::optional<Result<>>>();
-  stops_.spawn(run_stop(live, result));
+  stops_.spawn(stop_task_container(deps_.loop, deps_.containers, live, result));
   while (!*result && !interrupted_) (void)co_await live->changed.wait(deps_.loop);
   if (!*result) co_return agent_is_stopping();
   co_return **result;
-}
-
-// Stops the container in the background, stores the outcome in `result`, and wakes stop().
-Task<void> TaskExecutor::run_stop(LivePtr live, std::shared_ptr<std::optional<Result<>>> result) {
-  // Without a timeout and a signal, the container's own settings apply.
-  *result = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
-  live->changed.notify(deps_.loop);
 }
 
 Task<Result<>> TaskExecutor::remove(std::string container_id) {
@@ -397,6 +399,18 @@ uint16_t TaskExecutor::exposed_port(const std::string& container_id) {
 bool TaskExecutor::serves_ipv6(const std::string& container_id) {
   const auto live = deps_.containers.find(container_id);
   return live && listens_on_ipv6((*live)->record, tables_.assignments);
+}
+
+std::vector<OutdatedTaskVolume> TaskExecutor::outdated_volumes(const std::string& container_id) {
+  std::vector<OutdatedTaskVolume> outdated;
+  const auto live = deps_.containers.find(container_id);
+  if (!live) return outdated;
+  const auto& volumes = deps_.containers.volumes().all();
+  for (const Mount& mount : (*live)->record.host.mounts)
+    if (const auto it = volumes.find(mount.source);
+        it != volumes.end() && is_volume_outdated(it->second, mount))
+      outdated.push_back(make_outdated_volume(it->second));
+  return outdated;
 }
 
 }  // namespace panal

@@ -49,6 +49,7 @@ class TaskExecutor final : public Executor {
   std::vector<PortConfig> host_ports(const std::string& container_id) override;
   uint16_t exposed_port(const std::string& container_id) override;
   bool serves_ipv6(const std::string& container_id) override;
+  std::vector<OutdatedTaskVolume> outdated_volumes(const std::string& container_id) override;
   std::optional<TaskUsage> usage(const std::string& container_id) override {
     return meter_.usage(container_id);
   }
@@ -66,7 +67,6 @@ class TaskExecutor final : public Executor {
   Task<Result<>> apply_routed_tables(const Assignments& assignments, std::string data_address);
   Task<Result<std::string>> create_container(const ClusterTask& task);
   Task<Result<std::map<std::string, Endpoint>>> make_endpoints(const ClusterTask& task, HostConfig& host);
-  Task<void> run_stop(LivePtr live, std::shared_ptr<std::optional<Result<>>> result);
 
   Deps deps_;
   // An outer address is one of the host itself, as opposed to the node's address inside the WireGuard tunnel.

@@ -223,7 +223,11 @@ Task<void> Worker::wait_for_exit(TaskPtr local) {
 void Worker::on_health(LocalTask& local, bool healthy, int pid) {
   TaskStatus& status = local.status;
   const bool is_running = status.state == TaskState::kRunning;
-  if (is_terminal(status.state) || (is_running && status.healthy == healthy)) return;
+  if (is_terminal(status.state)) return;
+  // A task that an earlier release has started lacks this list, although its health is unchanged.
+  std::vector<OutdatedTaskVolume> outdated = executor_.outdated_volumes(local.container_id);
+  if (is_running && status.healthy == healthy && status.outdated_volumes == outdated) return;
+  status.outdated_volumes = std::move(outdated);
   status.healthy = healthy;
   status.pid = pid;
   status.ports = executor_.host_ports(local.container_id);

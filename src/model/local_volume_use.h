@@ -1,5 +1,6 @@
-// The swarm's record of which node has the data of a `local` named volume. The leader writes these records
-// (swarm/scheduler/volume_affinity.h). They are members of existing objects, so older managers ignore them.
+// What the swarm stores about `local` named volumes: which node has the data
+// (swarm/scheduler/volume_affinity.h), and which have outdated options. Both are members of existing objects,
+// so older managers ignore them.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -29,6 +30,20 @@ void fields(A& a, LocalVolumeUse& use) {
   a.opt("PreviousHostname", use.previous_hostname);
   a.opt("Hostname", use.hostname);
   a.opt("LeftOn", use.left_on);
+}
+
+// A volume of a running task that has other options than the task's mount. The node reports it.
+struct OutdatedTaskVolume {
+  std::string name;
+  bool has_device = false;  // Its data is on a device, such as an NFS server, and survives its removal.
+  bool operator==(const OutdatedTaskVolume&) const = default;
+};
+constexpr size_t kMaxOutdatedVolumes = 32, kMaxOutdatedVolumeNameBytes = 256;  // for one task
+
+template <class A>
+void fields(A& a, OutdatedTaskVolume& volume) {
+  a("Name", volume.name);
+  a.opt("HasDevice", volume.has_device);
 }
 
 }  // namespace panal

@@ -4,6 +4,7 @@
 
 #include "access/service_policy.h"
 #include "agent/volumes/operations.h"
+#include "api/cluster/edited_volumes.h"
 #include "api/cluster/service_image.h"
 #include "api/cluster/spec_view.h"
 #include "base/text.h"
@@ -63,6 +64,7 @@ static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store,
   std::vector<std::string> warnings = control::ignored_options(spec);
   warnings.push_back(control::device_warning(store, spec));
   warnings.push_back(local_volume_warning(store, spec));
+  warnings.push_back(start_first_warning(store, spec, deps.volumes.all()));
   warnings.push_back(control::replica_warning(store, spec));
   for (auto& warning : port_warnings(deps, spec)) warnings.push_back(std::move(warning));
   return warnings;
@@ -134,6 +136,8 @@ Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequ
   warnings.push_back(deps.swarm.images().warning_for(image));
   service.spec.task.placement.image_platforms =
       co_await find_image_platforms(deps, image, service.registry_auth);
+  const auto edited = co_await edited_volume_warnings(writer, service.spec, /*service_id=*/"");
+  warnings.insert(warnings.end(), edited.begin(), edited.end());
 
   CO_TRYV(co_await writer.propose(control::create_service, service));
   co_return write_result(service.meta.id, std::move(warnings));
@@ -198,6 +202,8 @@ Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpR
     // This adds the image's platforms. If the update starts new tasks and keeps the image, it also follows a
     // tag that has moved since it was pinned.
     update.spec->task = co_await with_current_image(deps, before, *update.spec, auth);
+    const auto edited = co_await edited_volume_warnings(writer, *update.spec, before.meta.id);
+    warnings.insert(warnings.end(), edited.begin(), edited.end());
   } else {
     CO_TRYV(co_await check_rollback_image(deps, writer.store(), before));
   }

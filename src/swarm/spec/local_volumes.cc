@@ -1,7 +1,10 @@
 #include "swarm/spec/local_volumes.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
+#include "base/text.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/task_template.h"
@@ -37,12 +40,16 @@ bool uses_required_affinity(const Store& store) {
              });
 }
 
+VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& spec) {
+  return affinity_in(spec.labels)
+      .value_or(affinity_in(store.cluster.labels).value_or(VolumeAffinity::kPreferred));
+}
+
 VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec) {
   // An autoscaled service may get more replicas, whatever its spec says.
   if (spec.mode != ServiceMode::kReplicated || spec.replicas != 1 || spec.labels.contains(kAutoscaleLabel))
     return VolumeAffinity::kNone;
-  return affinity_in(spec.labels)
-      .value_or(affinity_in(store.cluster.labels).value_or(VolumeAffinity::kPreferred));
+  return labelled_volume_affinity(store, spec);
 }
 
 // Expands the template in a volume's name. Returns nullopt if the name depends on the task's ID or on its
@@ -72,6 +79,59 @@ std::vector<std::string> local_volume_names(const Store& store, const ClusterTas
     if (std::ranges::find(names, name) == names.end()) names.push_back(name);
   }
   return names;
+}
+
+static bool is_network_share(const std::map<std::string, std::string>& options) {
+  static constexpr std::string_view kTypePrefixes[] = {"9p",        "ceph", "cifs", "davfs",  "fuse",
+                                                       "glusterfs", "nfs",  "smb",  "lustre", "virtiofs"};
+  const auto type = options.find("type");
+  const auto is_type = [&type](std::string_view prefix) { return type->second.starts_with(prefix); };
+  return type != options.end() && std::ranges::any_of(kTypePrefixes, is_type);
+}
+
+// Returns the name of the volume if two tasks of one slot on one node would share it, or an empty string.
+static std::string name_within_slot(const std::string& source, const ServiceSpec& spec) {
+  ClusterTask task = make_sample_task(spec);
+  const NodeDescription node{.hostname = "NODE", .architecture = "ARCHITECTURE"};
+  const auto first = expand_template(source, {task, "NODE", node});
+  task.meta.id = "next";
+  const auto second = expand_template(source, {task, "NODE", node});
+  return first && second && *first == *second ? *first : "";
+}
+
+std::string start_first_warning(const Store& store, const ServiceSpec& spec,
+                                const std::map<std::string, Volume>& own_volumes) {
+  std::vector<std::string> flags, fields;
+  if (spec.update && spec.update->order == UpdateOrder::kStartFirst) {
+    flags.emplace_back("--update-order stop-first");
+    fields.emplace_back("update_config");
+  }
+  if (spec.rollback && spec.rollback->order == UpdateOrder::kStartFirst) {
+    flags.emplace_back("--rollback-order stop-first");
+    fields.emplace_back("rollback_config");
+  }
+  if (flags.empty() || is_job(spec.mode) || labelled_volume_affinity(store, spec) == VolumeAffinity::kNone)
+    return {};
+
+  std::vector<std::string> names;
+  for (const Mount& mount : spec.task.container.mounts) {
+    if (mount.type != "volume" || mount.read_only) continue;
+    const std::string name = name_within_slot(mount.source, spec);
+    if (name.empty() || store.volume_by_name(name) || std::ranges::count(names, name) > 0) continue;
+    const auto own = mount.driver_options.empty() ? own_volumes.find(name) : own_volumes.end();
+    const bool is_known = own != own_volumes.end();
+    const std::string& driver =
+        is_known && mount.driver_name.empty() ? own->second.driver : mount.driver_name;
+    if ((driver.empty() || driver == "local") &&
+        !is_network_share(is_known ? own->second.options : mount.driver_options))
+      names.push_back(name);
+  }
+  if (names.empty()) return {};
+  return fmt::format(
+      "service {} uses start-first, so its old and its new task both write to {} {} for a moment, which can "
+      "corrupt a database: use {} (in a stack file, order: stop-first in {}), or mount it read-only",
+      spec.name, names.size() == 1 ? "volume" : "volumes", join(names, ", "), join(flags, " "),
+      join(fields, " and "));
 }
 
 }  // namespace panal

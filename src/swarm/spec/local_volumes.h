@@ -1,6 +1,7 @@
 // Interprets the `local` named volumes of a service and the label panal.volume-affinity. The data of such a
 // volume exists on one node only, so the scheduler keeps a single-replica service on that node.
 #pragma once
+#include "model/volume.h"
 #include "store/store.h"
 
 namespace panal {
@@ -19,11 +20,18 @@ enum class VolumeAffinity {
 Result<> check_volume_affinity(const Store& store, const Labels& labels);
 // Whether the swarm or a service has the label with the value `required`.
 bool uses_required_affinity(const Store& store);
+// Returns the affinity that the labels of the service or the swarm select.
+VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& spec);
 // Returns the affinity that applies to the service. It is kNone unless the service has a single replica.
 VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec);
 
 // Returns the names of the task's `local` volumes that keep their data on its node, with templates expanded.
 // It omits a volume whose name differs for each task or node, because no other task would mount it.
 std::vector<std::string> local_volume_names(const Store& store, const ClusterTask& task);
+
+// Returns the warning for a service whose old and new task would both write to a `local` volume, or an empty
+// string. `own_volumes` are this node's, which tell what a mount without options refers to.
+std::string start_first_warning(const Store& store, const ServiceSpec& spec,
+                                const std::map<std::string, Volume>& own_volumes);
 
 }  // namespace panal

@@ -1,0 +1,107 @@
+#include "api/cluster/edited_volumes.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "api/ui/node_query.h"
+#include "base/text.h"
+#include "image/registry_message.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/volume_changes.h"
+#include "swarm/volumes/mounts.h"
+
+namespace panal {
+
+static constexpr size_t kMaxVolumeQueryNodes = 32;
+
+static bool defines_volume(const Mount& mount) {
+  return !mount.driver_options.empty() || (!mount.driver_name.empty() && mount.driver_name != "local");
+}
+
+// Returns the mounts whose volume may be outdated, by the volume's name. Only a task can expand templates, so
+// `doctor` alone reports such mounts.
+static std::map<std::string, Mount> find_defining_mounts(const Store& store, const ServiceSpec& spec,
+                                                         const Service* current) {
+  const auto has_template = [](const auto& option) { return option.second.contains("{{"); };
+  std::map<std::string, Mount> mounts;
+  for (const Mount& mount : spec.task.container.mounts) {
+    if (mount.type != "volume" || mount.source.empty() || mount.source.contains("{{") ||
+        is_cluster_mount(store, mount) || std::ranges::any_of(mount.driver_options, has_template))
+      continue;
+    const auto has_defined = [&mount](const Mount& old) {
+      return old.source == mount.source && defines_volume(old);
+    };
+    if (defines_volume(mount) ||
+        (current && std::ranges::any_of(current->spec.task.container.mounts, has_defined)))
+      mounts.emplace(mount.source, mount);
+  }
+  return mounts;
+}
+
+static std::map<std::string, NodeQuery> address_volume_query(const Store& store, const ServiceSpec& spec,
+                                                             const Service* current, const NodeQuery& query) {
+  std::map<std::string, NodeQuery> queries;
+  const auto add = [&](const Node* node) {
+    if (queries.size() < kMaxVolumeQueryNodes && node && node->state == NodeState::kReady &&
+        satisfies_placement(spec.task, *node))
+      queries.emplace(node->meta.id, query);
+  };
+  if (current)
+    for (const std::string& id : store.indexes.tasks_by_service(current->meta.id))
+      add(store.node(store.task(id)->node_id));
+  for (const std::string& name : query.definitions)
+    for (const std::string& id : store.indexes.nodes_by_local_volume(name)) add(store.node(id));
+  for (const auto& [id, node] : store.nodes) add(&node);
+  return queries;
+}
+
+// Returns the part of a warning that follows the names of the nodes. The volume may be an administrator's,
+// so a limited user does not see its options.
+static std::string describe_volume_edit(const Volume& volume, const Mount& mount, const std::string& service,
+                                        bool is_limited) {
+  const std::string before =
+      is_limited ? "its options" : printable_message(format_volume_options(volume.options));
+  std::string after = format_volume_options(mount.driver_options);
+  if (!mount.driver_name.empty() && mount.driver_name != "local")
+    return fmt::format(
+        "keeps the driver local ({}), so service {} cannot start there with the driver {} ({}): {}", before,
+        service, mount.driver_name, after, advise_on_outdated_volume(make_outdated_volume(volume)));
+  if (after == before) after = "other credentials";
+  return fmt::format("keeps {}, although service {} specifies {}: to apply the change, {}",
+                     volume.options.empty() ? "having no options" : before, service, after,
+                     advise_on_outdated_volume(make_outdated_volume(volume)));
+}
+
+Task<std::vector<std::string>> edited_volume_warnings(SwarmWriter& writer, ServiceSpec spec,
+                                                      std::string service_id) {
+  const Store& store = writer.manager().store();  // That of a dry run has no tasks.
+  const std::map<std::string, Mount> mounts = find_defining_mounts(store, spec, store.service(service_id));
+  std::vector<std::string> warnings;
+  if (mounts.empty()) co_return warnings;
+
+  NodeQuery query;
+  for (const auto& [name, mount] : mounts) query.definitions.push_back(name);
+  auto queries = address_volume_query(store, spec, store.service(service_id), query);
+  const auto responses = co_await query_nodes(writer.deps(), std::move(queries));
+
+  const bool is_limited = writer.rights().is_limited();
+  std::map<std::pair<std::string, std::string>, std::vector<std::string>> nodes;  // by volume and description
+  for (const auto& [id, response] : responses)
+    for (const NodeVolume& reported : response.volumes) {
+      Volume volume;
+      volume.name = reported.name;
+      volume.driver = reported.driver;
+      volume.labels = reported.labels;
+      volume.options = reported.options;
+      const auto mount = mounts.find(volume.name);
+      if (mount == mounts.end() || !is_volume_outdated(volume, mount->second)) continue;
+      const std::string description = describe_volume_edit(volume, mount->second, spec.name, is_limited);
+      nodes[{volume.name, description}].push_back(node_name(store, id));
+    }
+  for (const auto& [edit, names] : nodes)
+    warnings.push_back(fmt::format("volume {} on {} {}", edit.first, join(names, ", "), edit.second));
+  co_return warnings;
+}
+
+}  // namespace panal
