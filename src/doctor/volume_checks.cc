@@ -8,9 +8,13 @@
 #include "base/text.h"
 #include "doctor/causes.h"
 #include "model/cluster_state.h"
+#include "swarm/scheduler/left_data_advice.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/label_scope.h"
+#include "swarm/spec/local_volumes.h"
+#include "swarm/spec/task_template.h"
+#include "swarm/spec/volume_changes.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -319,18 +323,39 @@ static std::string describe_volume(const VolumeSummary& summary) {
 
 // ---- Local volumes
 
-static std::string advise_on_left_data(const Store& store, const LeftData& left) {
-  const std::string node = node_name(store, left.node_id);
+// Returns null if the service was removed, or no longer mounts the `local` volume.
+static const Service* find_returning_service(const Store& store, const LeftData& left) {
+  for (const std::string& id : store.indexes.services_by_name(left.service))
+    if (const Service* service = store.service(id);
+        std::ranges::count(local_volume_names(store, make_sample_task(service->spec)), left.volume) > 0)
+      return service;
+  return nullptr;
+}
+
+static void advise_on_left_data(const Store& store, const LeftData& left, Problem& problem) {
+  const std::string node = node_name(store, left.node_id), current = node_name(store, left.current_node_id);
   // A machine has a new node ID after a restore or another join, and may then use the very same volume.
-  if (node == node_name(store, left.current_node_id))
-    return "Both nodes have that name. If they are one machine that was restored or has joined again, the "
-           "service has its data: keep the volume, and dismiss this problem.";
-  const std::string way_back =
-      store.volume_by_name(left.volume)
-          ? "Copy what you need from it"
-          : "To return to that data, add the placement constraint node.hostname==" + node;
-  return fmt::format("{}. If you do not need it, remove the volume on {}, or dismiss this problem.", way_back,
-                     node);
+  if (node == current) {
+    problem.fix =
+        "Both nodes have that name. If they are one machine that was restored or has joined again, the "
+        "service has its data: keep the volume, and dismiss this problem.";
+  } else if (const Service* service = find_returning_service(store, left)) {
+    const Node& owner = *store.node(left.node_id);
+    problem.fix = fmt::format(
+        "To return to that data, {}run all commands but the last. What the service has written since stays "
+        "on "
+        "{}. If you do not need the data, remove the volume on {}, or dismiss this problem with the last "
+        "command.",
+        owner.state == NodeState::kDown ? "start " + node + " and " : "", current, node);
+    problem.commands = commands_to_return(store, *service, owner);
+  } else {
+    problem.fix = fmt::format(
+        "Copy what you need from it. If you do not need it, remove the volume on {}, or dismiss this "
+        "problem.",
+        node);
+  }
+  problem.commands.push_back("panal volume dismiss " + shell_quote(left.volume) + " " +
+                             shell_quote(node == current ? left.node_id : node));
 }
 
 // Reports the data that services have left on other nodes. Without such a record, as when the node was
@@ -345,15 +370,14 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     const std::string node = node_name(store, left.node_id);
     const std::string object = "volume/" + left.volume + "/" + left.node_id;
     if (!objects.insert(object).second) continue;
-    const bool is_ambiguous = node == node_name(store, left.current_node_id);
     report.problems.push_back({.kind = ProblemKind::kVolumeDataLeft,
                                .message = describe(left.service, describe_left_data(node, left.volume)),
-                               .fix = advise_on_left_data(store, left),
-                               .commands = {"panal volume dismiss " + shell_quote(left.volume) + " " +
-                                            shell_quote(is_ambiguous ? left.node_id : node)},
+                               .fix = {},
+                               .commands = {},
                                .node = node_name(store, left.current_node_id),
                                .object = object,
                                .caused_by = {ProblemSubject::node(left.node_id)}});
+    advise_on_left_data(store, left, report.problems.back());
   }
   for (const auto& [id, task] : store.tasks) {
     const Node* node = store.node(task.node_id);
@@ -372,6 +396,31 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
   }
 }
 
+// The message omits the options, which a user with the role `read` must not see.
+static void check_outdated_volumes(const Store& store, DoctorReport& report) {
+  std::set<std::string> objects;
+  for (const auto& [id, task] : store.tasks) {
+    if (task.status.state != TaskState::kRunning || !should_run(task)) continue;
+    for (const OutdatedTaskVolume& volume : task.status.outdated_volumes) {
+      const std::string object = "volume/" + volume.name + "/" + task.node_id;
+      if (!objects.insert(object).second) continue;
+      const std::string node = node_name(store, task.node_id);
+      report.problems.push_back(
+          {.kind = ProblemKind::kVolumeOptions,
+           .message =
+               fmt::format("Volume {} on {} has other options than service {} specifies, because a volume "
+                           "keeps the options that it was created with.",
+                           volume.name, node, task.service_name),
+           .fix = "To apply them, " + advise_on_outdated_volume(volume) + ".",
+           .commands = {(volume.has_device ? "panal volume rm " : "panal volume inspect ") +
+                        shell_quote(volume.name)},
+           .node = node,
+           .object = object,
+           .run_on = node});
+    }
+  }
+}
+
 void check_volumes(const Store& store, const std::vector<VolumeSummary>& volumes, DoctorReport& report) {
   for (const VolumeSummary& summary : volumes) {
     check_state(store, summary, report);
@@ -383,6 +432,7 @@ void check_volumes(const Store& store, const std::vector<VolumeSummary>& volumes
         fmt::format("`panal volume status` lists the {} cluster volumes.", volumes.size()));
   check_removed_volumes(store, report);
   check_local_volumes(store, report);
+  check_outdated_volumes(store, report);
 }
 
 }  // namespace panal

@@ -1,5 +1,5 @@
 // The checks of `panal doctor` that concern volumes: cluster volumes that are unavailable or unprotected, and
-// tasks that run without the data of their local volumes. They are pure functions.
+// tasks that run without the data or the options of their local volumes. They are pure functions.
 #pragma once
 #include "model/doctor_report.h"
 #include "swarm/volumes/summary.h"

@@ -143,7 +143,9 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   }
   REQUIRE(c.check().problems.size() == 1);
   CHECK(c.check().problems[0].message.contains("data left on a: volume data"));
-  CHECK(c.check().problems[0].commands.at(0) == "panal volume dismiss data a");
+  CHECK(c.check().problems[0].commands.at(0).starts_with("panal service update --constraint-add "));
+  CHECK(c.check().problems[0].commands.at(1) == "panal volume dismiss data a");
+  CHECK(c.check().problems[0].remedy == Remedy::kManual);
   CHECK(!control::dismiss_left_data(c.context(), "data", "c"));
   c.submit(control::dismiss_left_data(c.context(), "data", "a"));
   c.settle();
@@ -162,6 +164,19 @@ TEST_CASE("doctor: data that was left on a node of the same name may be in use")
   CHECK(problem.fix.contains("keep the volume"));
   CHECK(!problem.fix.contains("remove"));
   CHECK(problem.commands.at(0) == "panal volume dismiss data a");
+}
+
+TEST_CASE("doctor: a volume with outdated options is reported while a task runs with it") {
+  CheckedVolume c;
+  c.mount().driver_name.clear();
+  c.submit(c.create_command());
+  c.settle();
+  for (auto& [id, task] : c.store.tasks) task.status.outdated_volumes = {{"data", /*has_device=*/false}};
+  REQUIRE(c.check().problems.size() == 1);
+  CHECK(c.check().problems[0].kind.name() == "volume-options");
+  CHECK(c.check().problems[0].commands.at(0) == "panal volume inspect data");
+  for (auto& [id, task] : c.store.tasks) task.status.state = TaskState::kShutdown;
+  CHECK(c.check().problems.empty());
 }
 
 }  // namespace panal

@@ -12,6 +12,7 @@
 #include "model/cluster_json.h"
 #include "node/swarm_info.h"
 #include "swarm/control/lookup.h"
+#include "swarm/scheduler/left_data_advice.h"
 
 namespace panal {
 
@@ -145,11 +146,22 @@ static Task<Result<>> handle_remove_node(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200);
 }
 
+// Responds with what a drain and a removal of the node would leave behind. It changes nothing.
+static Task<Result<>> handle_node_volume_warnings(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const Store& store = manager->store();
+  CO_TRY(const Node* node, control::find_node(store, resolve_self(deps, call.arg())));
+  const JsonObject out{{"Drain", json_array(drain_warnings(store, *node))},
+                       {"Remove", json_array(node_removal_warnings(store, *node))}};
+  co_return co_await call.reply_json(200, out);
+}
+
 void add_node_routes(Api& api) {
   api.route("GET", "/nodes", Access::kShared, handle_list_nodes);
   api.route("GET", "/nodes/{}", Access::kShared, handle_inspect_node);
   api.route("POST", "/nodes/{}/update", Access::kAdmin, handle_update_node);
   api.route("DELETE", "/nodes/{}", Access::kAdmin, handle_remove_node);
+  api.route("GET", "/panal/nodes/{}/volume-warnings", Access::kAdmin, handle_node_volume_warnings);
 }
 
 }  // namespace panal

@@ -134,11 +134,23 @@ void warn_about_battery(const Session& session, const client::NodeInfo& node) {
   if (json && bool_at(*json, {"Description", "HasBattery"})) print_error(battery_warning(node.hostname));
 }
 
+// `action` is "Drain" or "Remove". Docker and releases before 0.13.0 have no such warnings, and a failed
+// request must not prevent the action.
+std::vector<std::string> find_volume_warnings(const Session& session, const std::string& node,
+                                              std::string_view action) {
+  const auto response = session.client.nodes().volume_warnings(node);
+  std::vector<std::string> warnings = response ? strings_at(*response, {action}) : std::vector<std::string>{};
+  for (std::string& warning : warnings) warning.insert(0, "WARNING: ");
+  return warnings;
+}
+
 Result<int> update_node(Session& session) {
   const std::string& name = session.args.positional[0];
   TRY(const client::NodeInfo node, find_node(session, name));
   JsonObject spec = node.spec;
   TRYV(apply_node_flags(session.args, spec));
+  if (lower(session.args.get("availability")) == "drain")
+    for (const std::string& warning : find_volume_warnings(session, node.id, "Drain")) print_error(warning);
   TRYV(session.client.nodes().update(node, spec));
   std::puts(name.c_str());
   if (node.role != "manager" && lower(session.args.get("role")) == "manager")
@@ -171,7 +183,9 @@ Result<int> demote_nodes(Session& session) { return set_role(session, "worker");
 Result<int> remove_nodes(Session& session) {
   return for_each_argument(session, [&](const std::string& name) -> Result<> {
     const bool force = session.args.get_bool("force");
-    const auto warnings = force ? describe_node_removal(session.client, name) : std::vector<std::string>{};
+    auto warnings = force ? describe_node_removal(session.client, name) : std::vector<std::string>{};
+    for (const std::string& warning : find_volume_warnings(session, name, "Remove"))
+      warnings.push_back(warning);
     TRYV(session.client.nodes().remove(name, force));
     for (const std::string& warning : warnings) print_error(warning);
     return {};

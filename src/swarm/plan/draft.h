@@ -32,6 +32,13 @@ struct AgentProgress {
   const ReportedFacts* facts = nullptr;
 };
 
+// What the scheduler reads of AgentProgress::facts.
+struct ReportedVolumes {
+  std::function<bool(const std::string& node_id)> has_reported;
+  // Returns the IDs of the nodes on which a `local` volume of this name has data.
+  std::function<std::set<std::string>(const std::string& name)> nodes_with_data;
+};
+
 // The longest time that a task waits for its successor's image.
 inline constexpr Duration kPrefetchTimeout = std::chrono::minutes(2);
 
@@ -41,7 +48,7 @@ struct WaitCondition {
   std::set<std::string> draining;     // tasks that are still in some node's endpoint tables
   std::set<std::string> prefetching;  // tasks that wait for their successor's image
   bool needs_allocation = false;      // waits for a free address or port
-  bool needs_node = false;            // waits for any node to change, because none is suitable
+  bool needs_node = false;            // waits for any node, or the volumes that it reports, to change
   bool needs_resources = false;       // waits for any task to release resources
   bool needs_every_pass = false;      // has an update step that any change of the cluster may allow
 };
@@ -66,6 +73,7 @@ class Draft {
   Inventory& inventory;  // includes the draft's changes
   const WallTime now;
   Entropy& entropy;
+  std::optional<ReportedVolumes> reported_volumes;  // unset: unknown, and no report is expected
 
   const ClusterTask* task(const std::string& id) const;
   const Service* service(const std::string& id) const;

@@ -179,4 +179,9 @@ std::string explain_shortage(const DeviceShortage& shortage) {
   std::unreachable();
 }
 
+void release_devices(const std::vector<NamedDevice>& devices, HeldDevices& held) {
+  for (const NamedDevice& device : devices)
+    if (const auto it = held.find(device); it != held.end()) held.erase(it);
+}
+
 }  // namespace panal

@@ -34,4 +34,7 @@ bool has_exclusive_device(const std::vector<NamedDevice>& devices);
 // (connect the hardware)".
 std::string explain_shortage(const DeviceShortage& shortage);
 
+// Removes one use of each device from `held`, as if their task had stopped.
+void release_devices(const std::vector<NamedDevice>& devices, HeldDevices& held);
+
 }  // namespace panal

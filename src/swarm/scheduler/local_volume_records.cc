@@ -54,6 +54,10 @@ bool has_run(const ClusterTask& task) {
          ran_longer_than(task, 0);
 }
 
+bool is_unused_record(const Store& store, const LocalVolumeUse& use) {
+  return store.indexes.services_by_name(use.service).empty();
+}
+
 // Collects the changed nodes of one command.
 class RecordWriter {
  public:
@@ -97,7 +101,7 @@ class RecordWriter {
         use.previous_hostname = before.hostname;
 
     const auto is_superseded = [&](const LocalVolumeUse& other) {
-      return other.volume == volume && (other.service == service || is_unused(other));
+      return other.volume == volume && (other.service == service || is_unused_record(store_, other));
     };
     std::set<std::string> left_on;
     for (const auto& id : store_.indexes.nodes_by_local_volume(volume))
@@ -105,29 +109,15 @@ class RecordWriter {
         if (!is_superseded(other)) continue;
         left_on.insert(other.left_on.begin(), other.left_on.end());
         if (other.service == service || !task.volume_warning.empty()) left_on.insert(id);
-        std::erase_if(records_on(id), is_superseded);
+        std::erase_if(edit_node(id).local_volumes, is_superseded);
       }
     for (const std::string& id : left_on)
       if (id != task.node_id && store_.node(id)) use.left_on.push_back(id);
-    records_on(task.node_id).push_back(std::move(use));
-    expire_records(records_on(task.node_id));
+    add_local_volume_record(store_, edit_node(task.node_id), std::move(use));
   }
 
-  bool is_unused(const LocalVolumeUse& use) const {
-    return store_.indexes.services_by_name(use.service).empty();
-  }
-
-  // Drops the oldest records of removed services beyond kMaxUnusedRecords. The records are in the order of
-  // their creation.
-  void expire_records(std::vector<LocalVolumeUse>& uses) const {
-    const auto unused = [this](const LocalVolumeUse& use) { return is_unused(use); };
-    for (auto count = static_cast<size_t>(std::ranges::count_if(uses, unused)); count > kMaxUnusedRecords;
-         --count)
-      uses.erase(std::ranges::find_if(uses, unused));
-  }
-
-  std::vector<LocalVolumeUse>& records_on(const std::string& node_id) {
-    return changed_.try_emplace(node_id, *store_.node(node_id)).first->second.local_volumes;
+  Node& edit_node(const std::string& node_id) {
+    return changed_.try_emplace(node_id, *store_.node(node_id)).first->second;
   }
 
   const Store& store_;
@@ -206,6 +196,15 @@ Command record_local_volumes(const Store& store, const std::set<std::string>& se
   for (const auto& id : service_ids)
     if (const Service* service = store.service(id); service && !writer.is_full()) writer.update(*service);
   return writer.command(now);
+}
+
+void add_local_volume_record(const Store& store, Node& node, LocalVolumeUse use) {
+  std::vector<LocalVolumeUse>& uses = node.local_volumes;  // in the order of their creation
+  uses.push_back(std::move(use));
+  const auto is_unused = [&store](const LocalVolumeUse& other) { return is_unused_record(store, other); };
+  for (auto count = static_cast<size_t>(std::ranges::count_if(uses, is_unused)); count > kMaxUnusedRecords;
+       --count)
+    uses.erase(std::ranges::find_if(uses, is_unused));
 }
 
 void keep_local_volume_records(const Store& store, const Node& removed, Command& command) {

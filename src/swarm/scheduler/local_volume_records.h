@@ -1,6 +1,7 @@
 // Maintains and reads the records of which node last used each `local` volume (model/local_volume_use.h).
 // The records follow from the tasks that have run, so they also cover services that an older release created.
-// They outlive both the service and the node. Nothing here does I/O.
+// The scheduler adds one for data that was there before the service. They outlive both the service and the
+// node. Nothing here does I/O.
 #pragma once
 #include "store/store.h"
 
@@ -38,6 +39,9 @@ std::string describe_left_data(const std::string& hostname, const std::string& v
 // Returns the writes that bring the records of these services up to date. IDs of other objects are ignored.
 // A command has a limited size, so call it until it returns an empty one.
 Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now);
+
+// Adds a record to the node, and drops the oldest ones of removed services if it has too many.
+void add_local_volume_record(const Store& store, Node& node, LocalVolumeUse use);
 
 // Adds the write that keeps the node's records to a command that removes the node.
 void keep_local_volume_records(const Store& store, const Node& removed, Command& command);

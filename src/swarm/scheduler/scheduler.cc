@@ -52,12 +52,6 @@ DeviceClaim select_devices_on(const Node& node, const ClusterTask& task, const H
   return select_devices(node.description.device_offer, task.spec.devices, held);
 }
 
-// Removes one use of each of the task's devices from `held`, as if the task had stopped.
-void release_devices(const ClusterTask& task, HeldDevices& held) {
-  for (const NamedDevice& device : task.devices)
-    if (const auto it = held.find(device); it != held.end()) held.erase(it);
-}
-
 // Returns a stand-in for the slot's next task, with only the fields that the filters read.
 ClusterTask make_next_task(const Service& service, uint64_t slot) {
   ClusterTask next;
@@ -83,6 +77,7 @@ class Scheduler {
           {WaitReason::kPreviousTask, "waiting for the previous task to stop on " + display_name(*node)});
     }
     cache_requirements(task);
+    if (waits_for_volume_reports(draft_, task, local_volumes_of(task))) return;
     // A task that mounts cluster volumes can run only on their primary node.
     if (auto placement = find_volume_placement(draft_, task.spec))
       return schedule_on_primary(std::move(task), std::move(*placement));
@@ -204,7 +199,7 @@ class Scheduler {
       Reservations remaining = draft_.inventory.reservations_on(old.node_id);
       for (const auto& port : old.ports)
         if (port.mode == PublishMode::kHost) remaining.host_ports.erase({port.protocol, port.published});
-      release_devices(old, remaining.devices);
+      release_devices(old.devices, remaining.devices);
       if (select_devices_on(*node, next, remaining.devices) && !has_port_conflict(next, remaining))
         return true;
     }
@@ -230,7 +225,7 @@ class Scheduler {
             service && task->spec_version != service->spec_version &&
             (is_rollout_active(*service) || is_paused_without_failures(*service)) &&
             service->meta.user_version < version;
-        if (is_being_replaced || id == old.meta.id) release_devices(*task, remaining);
+        if (is_being_replaced || id == old.meta.id) release_devices(task->devices, remaining);
       }
       return select_devices_on(node, next, remaining).has_value();
     });
@@ -249,7 +244,9 @@ class Scheduler {
   }
 
   void assign(ClusterTask task, const Node& node) {
-    task.volume_warning = local_volumes_of(task).warning_on(node);
+    const LocalVolumePlacement volumes = local_volumes_of(task);
+    task.volume_warning = volumes.warning_on(node);
+    found_volumes_.record(draft_, volumes);
     claim_node(task, node);
     task_counts_of(task.service_id).add(task.node_id, task.slot);
     if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
@@ -321,8 +318,7 @@ class Scheduler {
                             task.spec.reservations.generic);
   }
 
-  // Returns how the task's `local` volumes affect its placement. Call cache_requirements() before asking the
-  // result which nodes are eligible.
+  // Returns how the task's `local` volumes affect its placement. Call cache_requirements() first.
   LocalVolumePlacement local_volumes_of(const ClusterTask& task) {
     return {draft_, task, [this, &task](const Node& node) { return failed_filter(task, node); }};
   }
@@ -530,6 +526,7 @@ class Scheduler {
   Draft& draft_;
   std::map<std::string, ServiceTaskCounts> task_counts_;  // by service
   std::map<std::string, SpreadTree> spread_trees_;        // by service
+  FoundVolumeRecorder found_volumes_;
   std::optional<Requirements> requirements_;
 };
 

@@ -2,9 +2,11 @@
 // that node, and what the user is told if it starts without its data. It does no I/O.
 //
 // A location is the node that has the data of one volume. It is eligible if the scheduler's filters accept
-// that node for the task.
+// that node for the task. It comes from a record, or else it is "found": a node reports data under the
+// volume's name that no task of the service has written, such as that of a Compose project.
 #pragma once
 #include <functional>
+#include <span>
 
 #include "swarm/plan/draft.h"
 #include "swarm/scheduler/local_volume_records.h"
@@ -21,6 +23,10 @@ class LocalVolumePlacement {
 
   LocalVolumePlacement(const Draft& draft, const ClusterTask& task, Filter failed_filter);
 
+  // Returns for how long after its creation the task waits for the nodes to report their volumes, or zero.
+  Duration report_timeout() const;
+  std::span<const VolumeLocation> found_locations() const { return std::span(locations_).last(found_count_); }
+
   // Returns an eligible node that has data of the task, or null.
   const Node* preferred_node() const;
   // Returns the location that the task must wait for instead of starting on another node, or null.
@@ -33,6 +39,7 @@ class LocalVolumePlacement {
   std::string warning_on(const Node& node) const;
 
  private:
+  void add_found_locations(std::vector<std::string> volumes, const std::string& service_name);
   bool is_eligible(const VolumeLocation& location) const;
   bool is_returning(const Node& node) const;
   bool is_about_to_have_room(const Node& node) const;
@@ -41,8 +48,25 @@ class LocalVolumePlacement {
   const ClusterTask& task_;
   Filter failed_filter_;
   VolumeAffinity affinity_ = VolumeAffinity::kNone;
-  std::vector<VolumeLocation> locations_;  // of the volumes that were used before, in the order of the mounts
-  bool follows_bind_mount_ = false;        // The only location is that of a bind mount.
+  std::vector<VolumeLocation>
+      locations_;  // the recorded ones in the order of the mounts, then the found ones
+  size_t found_count_ = 0;
+  bool needs_reports_ = false;       // A volume has no record, and was not found on an eligible node.
+  bool follows_bind_mount_ = false;  // The only location is that of a bind mount.
+};
+
+// Whether the task stays pending until the nodes have reported their volumes. If so, this schedules another
+// pass. The wait is too short to explain in the task's status.
+bool waits_for_volume_reports(Draft& draft, const ClusterTask& task, const LocalVolumePlacement& volumes);
+
+// Turns found locations into records when a task is assigned, because afterwards its own data would look the
+// same. Use one recorder for a whole draft.
+class FoundVolumeRecorder {
+ public:
+  void record(Draft& draft, const LocalVolumePlacement& volumes);
+
+ private:
+  std::map<std::string, Node> written_nodes_;  // by ID; Draft::node() does not see them
 };
 
 // Returns the warning for a service that may start with an empty volume on another node, or an empty string.

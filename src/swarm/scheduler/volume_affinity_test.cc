@@ -2,7 +2,9 @@
 // them.
 #include "swarm/scheduler/volume_affinity.h"
 
+#include "swarm/scheduler/left_data_advice.h"
 #include "swarm/testing/fake_cluster_test.h"
+#include "swarm/verdict/reported_facts.h"
 
 namespace panal {
 namespace {
@@ -57,6 +59,29 @@ struct Fixture : test::Cluster {
     command.remove(Kind::kNode, node_id);
     keep_local_volume_records(store, store.nodes.at(node_id), command);
     apply(std::move(command));
+  }
+};
+
+// Three nodes that have not reported yet, and the spec of a service that does not exist yet.
+struct ReportingCluster : test::Cluster {
+  ReportedFacts reports;
+  ServiceSpec spec = make_spec("db", 1);
+
+  ReportingCluster() {
+    facts = &reports;
+    for (const char* node : {"a", "b", "c"}) add_node(node);
+    spec.task.container.mounts = {volume_mount("data")};
+    settle();
+  }
+  void report(const std::string& node, std::vector<std::string> volumes) {
+    NodeFacts reported;
+    reported.volumes = std::move(volumes);
+    reports.record(node, std::move(reported));
+  }
+  ClusterTask deploy() {
+    const std::string id = add_service(spec);
+    advance(10s);
+    return running(id).at(0);
   }
 };
 
@@ -335,6 +360,72 @@ TEST_CASE("volume affinity: the label is validated") {
   });
   CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, "required"}}));
   CHECK(check_volume_affinity(f.store, {{kVolumeAffinityLabel, "preferred"}}).has_value());
+}
+
+TEST_CASE("volume affinity: a new service starts on the node that reports its data") {
+  ReportingCluster c;
+  c.report("c", {"data", "logs-1"});
+  SUBCASE("one volume") {}
+  SUBCASE("another node has only some of its volumes") {
+    c.report("a", {"data"});
+    c.spec.task.container.mounts.push_back(volume_mount("logs-{{.Task.Slot}}"));
+  }
+  SUBCASE("another node with the data is drained") {
+    c.report("a", {"data"});
+    c.set_availability("a", Availability::kDrain);
+  }
+  const ClusterTask task = c.deploy();
+  CHECK(task.node_id == "c");
+  CHECK(task.volume_warning.empty());
+  CHECK(find_left_data(c.store).empty());
+}
+
+TEST_CASE("volume affinity: a new task waits for a late report") {
+  ReportingCluster c;
+  const std::string id = c.add_service(c.spec);
+  c.advance(3s);
+  CHECK(c.running(id).empty());
+  c.report("b", {"data"});
+  c.settle();
+  CHECK(c.running(id).at(0).node_id == "b");
+}
+
+TEST_CASE("volume affinity: reported data that a new service cannot use is left data") {
+  ReportingCluster c;
+  c.report("c", {"data"});
+  SUBCASE("a constraint") { c.spec.task.placement.constraints = {"node.hostname==a"}; }
+  SUBCASE("a drain") { c.set_availability("c", Availability::kDrain); }
+  SUBCASE("two volumes on different nodes") {
+    c.report("a", {"logs"});
+    c.spec.task.container.mounts.push_back(volume_mount("logs"));
+  }
+  CHECK(c.deploy().volume_warning == describe_left_data("c", "data"));
+  CHECK(find_left_data(c.store).at(0).node_id == "c");
+}
+
+TEST_CASE("volume affinity: the reported data of a service with several replicas is not left data") {
+  ReportingCluster c;
+  c.report("c", {"data"});
+  c.spec.replicas = 2;
+  c.spec.task.placement.constraints = {"node.hostname!=a"};
+  CHECK(c.deploy().volume_warning.empty());
+  c.spec.name = "other";
+  c.spec.replicas = 1;
+  c.spec.task.placement.constraints = {"node.hostname==a"};
+  CHECK(c.deploy().volume_warning.empty());
+  CHECK(find_left_data(c.store).empty());
+}
+
+TEST_CASE("volume affinity: a drain and a removal name the data that stays") {
+  Fixture f;
+  const auto warning = [&f] { return drain_warnings(f.store, f.store.nodes.at("a")).at(0); };
+  CHECK(warning().starts_with("the data of volume data stays on a, and service db restarts on another node"));
+  CHECK(warning().ends_with("panal volume adopt --node a data"));
+  CHECK(drain_warnings(f.store, f.store.nodes.at("b")).empty());
+  CHECK(node_removal_warnings(f.store, f.store.nodes.at("a")).size() == 1);
+  require_node(f.spec);
+  f.update(f.id, f.spec);
+  CHECK(warning().contains("has to wait"));
 }
 
 }  // namespace panal

@@ -72,7 +72,8 @@ class VolumeAffinityTest(SwarmCase, Database):
     def test_a_start_without_the_data_is_reported(self):
         start = time.time()
         self.assertEqual(self.create_database().err, "", "a pinned service needs no warning")
-        self.docker("node", "update", "--availability", "drain", "node2").check()
+        drained = panal(self.cluster.host(1), "node", "update", "--availability", "drain", "node2").check()
+        self.assertIn("the data of volume data stays on node2", drained.err)
         task = self.wait_on("node1")
         warning = "data left on node2: volume data is empty or outdated on this node"
         self.assertIn(warning, self.docker("service", "ps", "--no-trunc", "db").out)
@@ -94,6 +95,22 @@ class VolumeAffinityTest(SwarmCase, Database):
         self.docker("container", "prune", "--force", node=2).check()
         until(lambda: self.docker("volume", "rm", "data", node=2).code == 0, "the left copy is removed", PATIENCE)
         self.assertEqual(panal(manager, "volume", "status").check().err, "")
+
+    def test_a_new_service_finds_the_data_of_a_container(self):
+        self.docker("run", "--rm", "-v", "earlier:/data", "alpine", "sh", "-c", "echo kept > /data/row", node=2).check()
+        self.create("ballast", "--constraint", "node.hostname==node2", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
+        self.create("db", "--mount", "src=earlier,dst=/data", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
+        self.assert_has_data(self.wait_on(None))
+
+    def test_an_edited_volume_and_start_first_get_warnings(self):
+        manager = self.cluster.host(1)
+        mount = "src=scratch,dst=/data,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size={}"
+        self.create("db", "--mount", mount.format("1m"), "--constraint", "node.hostname==node2", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
+        self.wait_on("node2")
+        updated = self.docker("service", "update", "-d", "--mount-add", mount.format("2m"), "--rollback-order", "start-first", "db").check()
+        self.assertRegex(updated.err, "volume scratch on node2 keeps .*size=1m.* specifies .*size=2m")
+        self.assertIn("--rollback-order stop-first", updated.err)
+        until(lambda: "Volume scratch on node2 has other options" in panal(manager, "volume", "status").err, "the volume is reported")
 
     def test_a_required_node_is_awaited(self):
         self.create_database("--label", REQUIRED)

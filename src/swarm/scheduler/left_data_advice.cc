@@ -1,0 +1,135 @@
+#include "swarm/scheduler/left_data_advice.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/shell_words.h"
+#include "base/text.h"
+#include "model/cluster_state.h"
+#include "swarm/scheduler/constraint.h"
+#include "swarm/scheduler/local_volume_records.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/local_volumes.h"
+
+namespace panal {
+
+static bool has_unique_hostname(const Store& store, const Node& node) {
+  const std::string& hostname = node.description.hostname;
+  return !hostname.empty() && std::ranges::none_of(store.nodes, [&](const auto& entry) {
+    const Node& other = entry.second;
+    return &other != &node && (other.description.hostname == hostname || other.spec.name == hostname);
+  });
+}
+
+static std::string node_argument(const Store& store, const Node& node) {
+  return shell_quote(has_unique_hostname(store, node) ? node.description.hostname : node.meta.id);
+}
+
+static std::string activate_node_command(const Store& store, const Node& node) {
+  return "panal node update --availability active " + node_argument(store, node);
+}
+
+static std::string pin_service_command(const Store& store, const Service& service, const Node& node) {
+  std::string command = "panal service update";
+  for (const std::string& expression : service.spec.task.placement.constraints)
+    if (const auto parsed = parse_constraints({expression}); !parsed || !matches(parsed->front(), node))
+      command += " --constraint-rm " + shell_quote(expression);
+  // With `required`, the task would wait for the node that it is on now.
+  if (volume_affinity(store, service.spec) == VolumeAffinity::kRequired)
+    command += fmt::format(" --label-add {}=preferred", kVolumeAffinityLabel);
+  const std::string constraint = has_unique_hostname(store, node)
+                                     ? "node.hostname==" + node.description.hostname
+                                     : "node.id==" + node.meta.id;
+  return command + " --constraint-add " + shell_quote(constraint) + " " + shell_quote(service.spec.name);
+}
+
+std::vector<std::string> commands_to_return(const Store& store, const Service& service, const Node& node) {
+  std::vector<std::string> commands;
+  if (node.spec.availability != Availability::kActive) commands.push_back(activate_node_command(store, node));
+  commands.push_back(pin_service_command(store, service, node));
+  return commands;
+}
+
+using VolumesByService = std::map<std::string, std::set<std::string>>;  // all by name
+
+static std::string describe_staying_data(const std::set<std::string>& volumes, const Node& node) {
+  return fmt::format("the data of {} {} stays on {}", volumes.size() == 1 ? "volume" : "volumes",
+                     join(std::vector(volumes.begin(), volumes.end()), ", "), display_name(node));
+}
+
+static const Service* find_service_named(const Store& store, const std::string& name) {
+  const auto& ids = store.indexes.services_by_name(name);
+  return ids.empty() ? nullptr : store.service(*ids.begin());
+}
+
+static bool can_restart_elsewhere(const Store& store, const Service& service, const Node& node) {
+  return volume_affinity(store, service.spec) != VolumeAffinity::kRequired &&
+         std::ranges::any_of(store.nodes, [&](const auto& entry) {
+           const Node& other = entry.second;
+           return &other != &node && is_schedulable(other) && satisfies_placement(service.spec.task, other);
+         });
+}
+
+static std::string describe_drain(const Store& store, const Node& node, const Service& service,
+                                  const std::set<std::string>& volumes) {
+  const std::string start = describe_staying_data(volumes, node) + ", and service " + service.spec.name;
+  const std::string activate = "\n    " + activate_node_command(store, node);
+  const bool is_single = volume_affinity(store, service.spec) != VolumeAffinity::kNone;
+  std::string text;
+  if (!can_restart_elsewhere(store, service, node))
+    text = start + " has to wait for that node.\n  To let it continue:" + activate;
+  else if (is_single)
+    text = start + " restarts on another node without it.\n  To return to the data:" + activate + "\n    " +
+           pin_service_command(store, service, node);
+  else
+    text = start + " restarts its tasks from there on other nodes without it.";
+  // Only a service with a single replica can use a cluster volume.
+  if (!is_single) return text;
+
+  text += "\n  After that, to let the data move with the service:";
+  for (const std::string& volume : volumes)
+    text +=
+        fmt::format("\n    panal volume adopt --node {} {}", node_argument(store, node), shell_quote(volume));
+  return text;
+}
+
+std::vector<std::string> drain_warnings(const Store& store, const Node& node) {
+  VolumesByService affected;
+  for (const std::string& id : store.indexes.tasks_by_node(node.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    const Service* service = should_run(task) && is_placed(task) ? store.service(task.service_id) : nullptr;
+    // The task of a global service only stops, and finds its data again when the node returns.
+    if (!service || service->spec.mode != ServiceMode::kReplicated ||
+        labelled_volume_affinity(store, service->spec) == VolumeAffinity::kNone)
+      continue;
+    for (const std::string& volume : local_volume_names(store, task))
+      affected[service->spec.name].insert(volume);
+  }
+  std::vector<std::string> warnings;
+  for (const auto& [name, volumes] : affected)
+    if (const Service* service = find_service_named(store, name))
+      warnings.push_back(describe_drain(store, node, *service, volumes));
+  return warnings;
+}
+
+std::vector<std::string> node_removal_warnings(const Store& store, const Node& node) {
+  VolumesByService affected;
+  for (const LocalVolumeUse& use : node.local_volumes)
+    if (!store.volume_by_name(use.volume)) affected[use.service].insert(use.volume);
+  // The reports of left data end with the node.
+  for (const LeftData& left : find_left_data(store))
+    if (left.node_id == node.meta.id) affected[left.service].insert(left.volume);
+
+  std::vector<std::string> warnings;
+  for (const auto& [name, volumes] : affected)
+    if (find_service_named(store, name))
+      warnings.push_back(
+          fmt::format("{}, where service {} cannot reach it any more. If you need it, keep that machine's "
+                      "disk, and copy the "
+                      "data with \"panal volume backup\" on that machine.",
+                      describe_staying_data(volumes, node), name));
+  return warnings;
+}
+
+}  // namespace panal

@@ -1,0 +1,15 @@
+// Tells users which data of `local` volumes stays behind when a node is drained or removed, and how a service
+// returns to it. It does no I/O.
+#pragma once
+#include "store/store.h"
+
+namespace panal {
+
+// Returns the commands that move the service to the node.
+std::vector<std::string> commands_to_return(const Store& store, const Service& service, const Node& node);
+
+// Each returns one warning for each affected service, ordered by its name.
+std::vector<std::string> drain_warnings(const Store& store, const Node& node);
+std::vector<std::string> node_removal_warnings(const Store& store, const Node& node);
+
+}  // namespace panal
