@@ -1,4 +1,4 @@
-// Tells users which data of `local` volumes stays behind when a node is drained or removed, and how a service
+// Explains which data of `local` volumes stays behind when a node is drained or removed, and how a service
 // returns to it. It does no I/O.
 #pragma once
 #include "store/store.h"

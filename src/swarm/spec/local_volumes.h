@@ -30,7 +30,7 @@ VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec);
 std::vector<std::string> local_volume_names(const Store& store, const ClusterTask& task);
 
 // Returns the warning for a service whose old and new task would both write to a `local` volume, or an empty
-// string. `own_volumes` are this node's, which tell what a mount without options refers to.
+// string. `own_volumes` are this node's, which show what a mount without options refers to.
 std::string start_first_warning(const Store& store, const ServiceSpec& spec,
                                 const std::map<std::string, Volume>& own_volumes);
 
