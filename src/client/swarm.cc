@@ -131,6 +131,10 @@ Result<> NodeApi::remove(const std::string& name, bool force) const {
   return client_.remove(Query(object_path("nodes", name)).add_flag("force", force).target());
 }
 
+Result<Json> NodeApi::volume_warnings(const std::string& name) const {
+  return client_.get("/panal/nodes/" + url_encode(name) + "/volume-warnings");
+}
+
 Result<NodeUpgradeInfo> NodeApi::inspect_upgrade(const std::string& id) const {
   return decode_response<NodeUpgradeInfo>(client_.get("/panal/nodes/" + url_encode(id) + "/upgrade"));
 }

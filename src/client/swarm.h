@@ -64,6 +64,9 @@ class NodeApi {
   Result<> update(const SwarmObject& node, const JsonObject& spec) const;
   Result<> remove(const std::string& name, bool force = false) const;
 
+  // Returns {Drain, Remove}, the warnings about the data that would stay on the node. Since 0.13.0.
+  Result<Json> volume_warnings(const std::string& name) const;
+
   // Upgrades are a Panal extension.
   Result<NodeUpgradeInfo> inspect_upgrade(const std::string& id) const;
   // Returns when the node has verified the archive or package.

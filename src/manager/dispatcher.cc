@@ -210,8 +210,11 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
     deps_.wake_leader.notify(deps_.loop);
   // The session of a removed node stays open for a few seconds.
   if (message.facts && in_term_ && store().node(node_id)) {
+    const uint64_t version = deps_.facts.volumes_version();
     deps_.facts.record(node_id, std::move(*message.facts));
     deps_.served_ports.record(store(), deps_.facts, node_id);
+    // A new task may be waiting for these volumes.
+    if (deps_.facts.volumes_version() != version) deps_.wake_leader.notify(deps_.loop);
   }
   if (message.ack) {
     session.acked_index = std::max(session.acked_index, message.ack);

@@ -21,6 +21,11 @@ void TaskStatusBuffer::record(const Store& store, const std::string& node_id, co
   if (status.ports.size() > kMaxStatusPorts || status.container_id.size() > kMaxStatusTextBytes) return;
   truncate_status_text(status.message);
   truncate_status_text(status.error);
+  std::erase_if(status.outdated_volumes, [](const OutdatedTaskVolume& volume) {
+    return volume.name.size() > kMaxOutdatedVolumeNameBytes;
+  });
+  if (status.outdated_volumes.size() > kMaxOutdatedVolumes)
+    status.outdated_volumes.resize(kMaxOutdatedVolumes);
   statuses_[node_id][task_id] = std::move(status);
 }
 

@@ -365,6 +365,7 @@ struct TaskStatus {
   // device, in `message`.
   WaitReason wait_reason = WaitReason::kNone;
   FailureCause failure_cause = FailureCause::kNone;  // `error` is its text
+  std::vector<OutdatedTaskVolume> outdated_volumes = {};
   bool operator==(const TaskStatus&) const = default;
 };
 

@@ -475,6 +475,7 @@ void fields(A& a, TaskStatus& s) {
   a.opt("Ports", s.ports);
   a.opt("IPv6", s.ipv6);
   a.opt("ExposedPort", s.exposed_port);
+  a.opt("OutdatedVolumes", s.outdated_volumes);
   derived_field(a, "WaitReason", s.wait_reason, derive_wait_reason(s));
   derived_field(a, "FailureCause", s.failure_cause, derive_failure_cause(s));
 }

@@ -81,7 +81,6 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kVolumeDiverged, "volume-diverged", "volumes"},
     {ProblemKind::kVolumeDataLeft, "volume-data-left", "volumes"},
     {ProblemKind::kVolumeOptions, "volume-options", "volumes"},
-    {ProblemKind::kVolumeTwoWriters, "volume-two-writers", "volumes"},
     {ProblemKind::kVolumeHint, "volume-hint", "volumes"},
     {ProblemKind::kVolumeBackup, "volume-backup", "volumes"},
     {ProblemKind::kVolumeScheduledSnapshot, "volume-scheduled-snapshot", "volumes"},

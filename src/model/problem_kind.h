@@ -85,7 +85,6 @@ enum class ProblemKind {
   kVolumeDiverged,
   kVolumeDataLeft,
   kVolumeOptions,
-  kVolumeTwoWriters,
   kVolumeHint,
   // What the primary of a volume reports; see VolumeProblem
   kVolumeBackup,

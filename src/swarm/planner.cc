@@ -9,6 +9,7 @@
 #include "swarm/orchestrator/volumes/reconciler.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/verdict/reported_facts.h"
 
 namespace panal {
 
@@ -152,7 +153,7 @@ void Planner::on_volumes_observed(const VolumeObservations::Changes& changes) {
 }
 
 // Enqueues the subjects whose deadline has passed, or one of whose drains or image prefetches has ended, and
-// those whose update waits.
+// those whose update waits. If the nodes report other volumes, it adds those that wait for a node.
 void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
   const auto is_drained = [&](const std::string& id) {
     const auto* task = store_.task(id);
@@ -162,8 +163,11 @@ void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
     const auto* task = store_.task(id);
     return !task || agents.is_image_prefetched(*task);
   };
+  const uint64_t version = agents.facts ? agents.facts->volumes_version() : 0;
+  const bool has_new_volumes = std::exchange(reported_volumes_version_, version) != version;
   for (const auto& [id, condition] : wait_conditions_)
-    if (condition.needs_every_pass || (condition.deadline && *condition.deadline <= now) ||
+    if (condition.needs_every_pass || (has_new_volumes && condition.needs_node) ||
+        (condition.deadline && *condition.deadline <= now) ||
         std::ranges::any_of(condition.draining, is_drained) ||
         std::ranges::any_of(condition.prefetching, is_prefetched))
       queue_.insert(id);
@@ -185,6 +189,10 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   bool is_full = false;
   {
     Draft draft(store_, inventory_, wait_conditions_, now, entropy);
+    if (const ReportedFacts* facts = agents.facts)
+      draft.reported_volumes =
+          ReportedVolumes{[facts](const std::string& node_id) { return facts->of(node_id) != nullptr; },
+                          [facts](const std::string& name) { return facts->nodes_with_volume(name); }};
     for (const auto& id : queue_) draft.add_subject(id);
     if (agents.volumes) reconcile_volumes(draft, *agents.volumes);
     orchestrate(draft, agents);

@@ -56,6 +56,7 @@ class Planner final : public StoreObserver {
   std::map<std::string, Node> nodes_before_;
   bool needs_rebuild_ = true, needs_full_pass_ = true;
   WallTime last_pass_time_;
+  uint64_t reported_volumes_version_ = 0;  // of the facts in the last pass
   WaitConditions wait_conditions_;
   std::set<std::string> queue_;              // the subjects of the next pass
   std::set<std::string> unallocated_nodes_;  // may still lack a mesh index or address

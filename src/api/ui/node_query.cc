@@ -23,6 +23,7 @@ void fields(A& a, NodeQuery& query) {
   a.opt("volume", query.volume);
   a.opt("volumeSize", query.volume_size);
   a.opt("host", query.host);
+  a.opt("definitions", query.definitions);
 }
 template <class A>
 void fields(A& a, TaskStats& stats) {
@@ -48,6 +49,7 @@ void fields(A& a, NodeVolume& volume) {
   a.opt("standalone", volume.has_standalone_container);
   a.opt("created", volume.created);
   a.opt("size", volume.size_bytes);
+  a.opt("options", volume.options);
 }
 template <class A>
 void fields(A& a, NodeQueryResponse& response) {
@@ -118,6 +120,12 @@ static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) 
   if (query.volumes)
     for (const auto& [name, volume] : deps.volumes.all())
       if (!volume.anonymous) out.volumes.push_back({name, volume.driver});
+  for (const std::string& name : query.definitions)
+    if (const auto it = deps.volumes.all().find(name); it != deps.volumes.all().end())
+      out.volumes.push_back({.name = name,
+                             .driver = it->second.driver,
+                             .labels = it->second.labels,
+                             .options = it->second.options});
   if (const auto found = deps.volumes.all().find(query.volume); found != deps.volumes.all().end()) {
     const Volume volume = found->second;
     out.volumes.push_back(describe_volume(deps, volume));

@@ -17,6 +17,8 @@ struct NodeQuery {
   std::string volume = {};
   bool volume_size = false;  // Also measure that volume, which may take longer than a query is allowed to.
   bool host = false;         // Nodes before 0.13.0 ignore it.
+  // The names of volumes whose labels and options are needed. Nodes before 0.13.0 ignore it.
+  std::vector<std::string> definitions = {};
 };
 
 struct TaskStats {
@@ -36,6 +38,8 @@ struct NodeVolume {
   bool has_standalone_container = false;  // blocks the removal of a cluster volume
   int64_t created = 0;                    // in Unix seconds; 0 from nodes before 0.9.0
   std::optional<int64_t> size_bytes = {};
+  std::map<std::string, std::string> options =
+      {};  // only for NodeQuery::definitions, which also gets `labels`
 };
 struct NodeQueryResponse {
   int64_t at_ns = 0;  // on the node's monotonic clock; used to turn the counters into rates

@@ -34,12 +34,13 @@ class Cluster {
   // Whether the next node of a task has the image. If this is unset, images are not prefetched.
   std::function<bool(const ClusterTask&)> is_image_prefetched;
   std::function<std::string(const ClusterTask&)> prefetch_error;
+  const ReportedFacts* facts = nullptr;
 
   AgentProgress agent_progress() {
     return {[this](const ClusterTask& task) {
               return task.meta.version <= acknowledged_index || now - task.meta.updated > 5s;
             },
-            is_image_prefetched, nullptr, prefetch_error};
+            is_image_prefetched, nullptr, prefetch_error, facts};
   }
   // Plans incrementally, and fails the test if a new planner would produce a different plan.
   Plan make_plan() {

@@ -6,6 +6,7 @@ namespace panal {
 
 void ReportedFacts::record(const std::string& node_id, NodeFacts facts) {
   facts = limit_facts(std::move(facts));
+  if (const NodeFacts* known = of(node_id); !known || known->volumes != facts.volumes) ++volumes_version_;
   Report& report = reports_[node_id];
   if (facts.volumes != report.facts.volumes) {
     remove_from_index(node_id, report.facts);
@@ -21,10 +22,11 @@ void ReportedFacts::mark_stale(const std::string& node_id) {
 
 void ReportedFacts::forget(const std::string& node_id) {
   if (const NodeFacts* facts = of(node_id)) remove_from_index(node_id, *facts);
-  reports_.erase(node_id);
+  volumes_version_ += reports_.erase(node_id);
 }
 
 void ReportedFacts::clear() {
+  ++volumes_version_;
   reports_.clear();
   nodes_by_volume_.clear();
 }

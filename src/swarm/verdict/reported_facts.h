@@ -27,6 +27,8 @@ class ReportedFacts {
   const PortFacts* of_task(const ClusterTask& task) const;
   // Returns the IDs of the nodes on which a `local` volume of this name has data.
   const std::set<std::string>& nodes_with_volume(const std::string& name) const;
+  // Changes when a node becomes known or unknown, and when a result of nodes_with_volume() changes.
+  uint64_t volumes_version() const { return volumes_version_; }
 
  private:
   struct Report {
@@ -37,6 +39,7 @@ class ReportedFacts {
 
   std::map<std::string, Report> reports_;                         // by node ID
   std::map<std::string, std::set<std::string>> nodes_by_volume_;  // has no empty sets
+  uint64_t volumes_version_ = 0;
 };
 
 }  // namespace panal

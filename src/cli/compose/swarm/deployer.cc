@@ -287,7 +287,7 @@ class StackDeployer {
     if (!local || label_value(local->labels, label::kProject) != project_.name) return "";
     return "\n" + project_.name + " is a Compose project on this node. First run 'panal compose -p " +
            project_.name +
-           " down'. Its volumes stay on this node, so constrain the services that use them to it.";
+           " down'. Its volumes stay on this node, and a service with one replica starts where they are.";
   }
 
   RecreatePolicy recreate_policy(const std::string& service) const {
