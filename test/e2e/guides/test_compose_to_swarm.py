@@ -32,10 +32,11 @@ class FirstStackTest(OwnClusterCase, PageRunner):
         self.assertIn("Welcome to nginx", self.run_blocks(block))
 
     def test_the_database_keeps_its_data_in_the_swarm_and_after_a_drain(self):
-        project, *steps = self.blocks(GUIDE)
+        project, deployment, *conversion = self.blocks(GUIDE)
         self.run_blocks(project)
         self.cluster.form_swarm()
-        self.assertEqual(self.run_blocks(*steps), steps[-1]["output"])
+        self.assertEqual(self.run_blocks(deployment), deployment["output"], "the scheduler finds the project's volume")
+        self.run_blocks(*conversion)
         self.docker("node", "update", "--availability", "drain", "node1").check()
         self.cluster.wait_tasks("shop_db", 1, where=lambda row: row["Node"] == "node2")
         until(lambda: self.docker("exec", "shop_db.1", "redis-cli", "get", "order").out.strip() == "apples", "the data has moved to node2")
