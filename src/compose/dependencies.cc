@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "base/text.h"
 #include "compose/spec/map_index.h"
 
 namespace panal::compose {
@@ -65,17 +66,43 @@ class DependencySearch {
   ServiceOrder order_;
 };
 
+Condition parse_dependency_condition(std::string_view text) {
+  if (text == "service_healthy") return Condition::kHealthy;
+  return text == "service_completed_successfully" ? Condition::kCompleted : Condition::kStarted;
+}
+
 }  // namespace
 
 std::vector<Dependency> dependencies_of(const YamlNode& service) {
   std::vector<Dependency> out;
   for (const YamlEntry& entry : field_or_empty(service, "depends_on").entries) {
-    const std::string condition = entry.value.text_of("condition");
     Dependency& dependency = out.emplace_back(entry.key);
-    if (condition == "service_healthy") dependency.condition = Condition::kHealthy;
-    if (condition == "service_completed_successfully") dependency.condition = Condition::kCompleted;
+    dependency.condition = parse_dependency_condition(entry.value.text_of("condition"));
     dependency.is_required = entry.value.text_of("required") != "false";
     dependency.restart = entry.value.text_of("restart") == "true";
+  }
+  return out;
+}
+
+std::vector<Dependency> parse_depends_on_label(std::string_view text) {
+  std::vector<Dependency> out;
+  for (const std::string& item : split(text, ',')) {
+    std::vector<std::string> parts = split(item, ':');
+    // Early releases of Compose 2 wrote fewer parts, and always restarted dependent services.
+    parts.resize(3);
+    if (parts[0].empty()) continue;
+    out.push_back({.service = parts[0],
+                   .condition = parse_dependency_condition(parts[1]),
+                   .restart = parts[2] != "false"});
+  }
+  return out;
+}
+
+std::vector<std::string> namespace_owners(const YamlNode& service) {
+  std::vector<std::string> out;
+  for (const std::string_view field : {"network_mode", "ipc", "pid"}) {
+    const std::string mode = service.text_of(field);
+    if (mode.starts_with("service:")) out.push_back(mode.substr(8));
   }
   return out;
 }

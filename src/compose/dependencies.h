@@ -24,6 +24,10 @@ struct Dependency {
 };
 
 std::vector<Dependency> dependencies_of(const YamlNode& service);
+// Parses a container's `depends_on` label, which lists "SERVICE:CONDITION:RESTART" separated by commas.
+std::vector<Dependency> parse_depends_on_label(std::string_view text);
+// Returns the services whose network, IPC or PID namespace the service runs in.
+std::vector<std::string> namespace_owners(const YamlNode& service);
 
 enum class DependencyEdges {
   kAll,

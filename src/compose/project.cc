@@ -1,5 +1,6 @@
 #include "compose/project.h"
 
+#include "base/text.h"
 #include "compose/spec/map_index.h"
 
 namespace panal::compose {
@@ -16,6 +17,30 @@ const YamlNode* Project::find_service(std::string_view name) const {
 
 bool Project::defines_service(std::string_view name) const {
   return find_service(name) || disabled_services.find(name);
+}
+
+std::string Project::variable(const std::string& variable_name) const {
+  const auto found = variables.find(variable_name);
+  return found == variables.end() ? "" : found->second;
+}
+
+bool Project::is_variable_true(const std::string& variable_name) const {
+  const std::string value = lower(trim(variable(variable_name)));
+  return value == "y" || parse_bool(value).value_or(false);
+}
+
+std::optional<std::string> Project::environment_value(std::string_view section_name,
+                                                      const std::string& key) const {
+  const YamlNode& definition = field_or_empty(section(section_name), key);
+  if (const auto own = variables.find(definition.text_of("environment")); own != variables.end())
+    return own->second;
+  const auto included = included_values.find(included_value_key(section_name, key, definition));
+  if (included == included_values.end()) return std::nullopt;
+  return included->second;
+}
+
+std::string included_value_key(std::string_view section, const std::string& key, const YamlNode& definition) {
+  return std::string(section) + "/" + key + "/" + definition.text_of("environment");
 }
 
 std::string home_dir_of(const Variables& variables) {

@@ -3,6 +3,7 @@
 #pragma once
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,6 +21,7 @@ struct Project {
   std::vector<std::string> files;      // absolute paths, or "-" for standard input
   std::vector<std::string> env_files;  // absolute paths of the --env-file files
   Variables variables;                 // the process environment and the env files
+  Variables included_values;           // see included_value_key()
   YamlNode model;                      // the top-level map: name, services, networks and so on
   YamlNode disabled_services;          // services whose profiles are not enabled
   std::vector<std::string> warnings;
@@ -35,6 +37,8 @@ struct Project {
   // Loads the same file contents by other merge rules, and returns the `services` section. The function is
   // unset if the project was not loaded from files.
   std::function<Result<YamlNode>(MergeRules)> reload_services;
+  // Loads the same file contents again, with these services as `LoadOptions::env_file_services`.
+  std::function<Result<Project>(std::set<std::string>)> reload_with_env_files;
 
   // Returns a top-level section such as "services", or an empty map if the project has none.
   const YamlNode& section(std::string_view name) const;
@@ -43,7 +47,17 @@ struct Project {
   // Whether the files define the service, even in a profile that is not enabled. The containers of any other
   // service are orphans.
   bool defines_service(std::string_view name) const;
+  // Returns "" if the variable is not set.
+  std::string variable(const std::string& variable_name) const;
+  // Whether a setting such as COMPOSE_REMOVE_ORPHANS is turned on, in the environment or in an env file.
+  bool is_variable_true(const std::string& variable_name) const;
+  // Returns the value of the variable that a secret or config names with `environment`, if it is set.
+  std::optional<std::string> environment_value(std::string_view section_name, const std::string& key) const;
 };
+
+// The env files of an `include` entry apply only to its own secrets and configs. Their values are therefore
+// stored under a key that names the secret or config as well as its variable.
+std::string included_value_key(std::string_view section, const std::string& key, const YamlNode& definition);
 
 // Returns the directory that "~" stands for.
 std::string home_dir_of(const Variables& variables);

@@ -16,12 +16,13 @@ class EnvironmentResolver {
       : context_(context), variables_(context.variables), read_(read), sources_(sources) {}
 
   // Merges the service's env files into `environment`, whose own entries take precedence.
-  Result<> resolve_variables(YamlNode& service) {
+  Result<> resolve_variables(const std::string& name, YamlNode& service) {
+    const bool reads_files = !context_.env_file_services || context_.env_file_services->contains(name);
     YamlNode declared =
         service.find("environment") ? *service.find("environment") : YamlNode::map(service.mark);
     inherit_values(declared);
     YamlNode merged = YamlNode::map(service.mark);
-    if (const YamlNode* files = service.find("env_file"); files && !context_.skip_env_resolution) {
+    if (const YamlNode* files = service.find("env_file"); files && reads_files) {
       Variables from_files;
       for (const YamlNode& file : files->items) TRYV(add_file(from_files, file, declared));
       merged = to_yaml_map(std::move(from_files), files->mark);
@@ -150,7 +151,7 @@ Result<> resolve_environment(YamlNode& model, const EnvContext& context, const R
   if (!services) return {};
   EnvironmentResolver environment(context, read, sources);
   for (YamlEntry& entry : services->entries) {
-    TRYV(environment.resolve_variables(entry.value));
+    TRYV(environment.resolve_variables(entry.key, entry.value));
     TRYV(environment.resolve_labels(entry.value));
     YamlNode* build = entry.value.find("build");
     YamlNode* args = build ? build->find("args") : nullptr;
@@ -175,7 +176,7 @@ Result<> resolve_stack_environment(YamlNode& document, const EnvContext& context
     // Profiles and tags decide whether a file is needed at all, so these services are resolved after the
     // merge.
     if (entry.value.find("profiles") || has_tag("environment") || has_tag("env_file")) continue;
-    TRYV(environment.resolve_variables(entry.value));
+    TRYV(environment.resolve_variables(entry.key, entry.value));
   }
   return {};
 }

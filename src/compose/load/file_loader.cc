@@ -39,6 +39,32 @@ Result<> interpolate_tree(YamlNode& node, const std::string& path, const Variabl
                                         text.error().message);
 }
 
+// Gives the bare names in an included file's `environment` lists their values, while the variables of its env
+// files are known. As in Docker Compose, a name in a map sees only the variables of the whole project.
+void resolve_listed_variables(YamlNode& document, const Variables& variables) {
+  YamlNode* services = document.find("services");
+  if (!services) return;
+  for (YamlEntry& service : services->entries) {
+    YamlNode* environment = service.value.find("environment");
+    if (!environment) continue;
+    for (YamlNode& item : environment->items) {
+      const auto value = variables.find(item.text);
+      if (item.is_string() && value != variables.end()) item.text += "=" + value->second;
+    }
+  }
+}
+
+// Records the variables that the secrets and configs of an included model take their content from.
+void record_included_values(const YamlNode& model, const LoadScope& scope) {
+  for (const std::string_view section : {"secrets", "configs"}) {
+    for (const YamlEntry& entry : field_or_empty(model, section).entries) {
+      const auto value = scope.variables.find(entry.value.text_of("environment"));
+      if (value != scope.variables.end())
+        scope.included_values->emplace(included_value_key(section, entry.key, entry.value), value->second);
+    }
+  }
+}
+
 class FileLoader {
  public:
   FileLoader(const LoadScope& scope, const ReadFile& read, SourceFiles& sources,
@@ -72,7 +98,7 @@ class FileLoader {
     if (!is_stack()) return merge_by_compose_rules(model, std::move(document), scope_.dir);
     // `docker stack deploy` resolves each file's environment before the merge, so a later `env_file`
     // overrides an earlier `environment`.
-    const EnvContext env_context{scope_.variables, scope_.dir, false, scope_.dialect};
+    const EnvContext env_context{scope_.variables, scope_.dir, std::nullopt, scope_.dialect};
     if (!scope_.skip_interpolation) TRYV(resolve_stack_environment(document, env_context, read_, sources_));
     merge_stack_files(model, std::move(document));
     return {};
@@ -130,6 +156,8 @@ class FileLoader {
     VariableLookup lookup = make_lookup(scope_.variables, sources_);
     lookup.has_literal_defaults = is_stack();
     if (!scope_.skip_interpolation) TRYV(interpolate_tree(document, "", lookup, sources_));
+    if (!scope_.skip_interpolation && !include_chain_.empty())
+      resolve_listed_variables(document, scope_.variables);
     NormalizeContext paths = partial_context(dir);
     // Only Compose 5 compares list items by the way that they are written.
     paths.records_spellings = scope_.merge_rules == MergeRules::kCompose5;
@@ -278,6 +306,7 @@ class FileLoader {
     drop_resets(model);
     model.erase("name");
     rebase_written_paths(model, include_scope.dir);
+    record_included_values(model, include_scope);
     return model;
   }
 

@@ -15,6 +15,7 @@ struct LoadScope {
   bool skip_path_resolution = false;  // applies only to paths relative to `dir`
   Dialect dialect = Dialect::kCompose;
   MergeRules merge_rules = MergeRules::kCompose2;
+  Variables* included_values = nullptr;  // receives `Project::included_values`; all scopes share it
 };
 
 // `include_chain` lists the files that led to this call through `include`, and is used to detect cycles.

@@ -9,8 +9,8 @@ namespace panal::compose {
 // The inputs for resolving `env_file`, `label_file` and variables that have no value.
 struct EnvContext {
   const Variables& variables;
-  const std::string& dir;  // base of relative paths
-  bool skip_env_resolution = false;
+  const std::string& dir;                                  // base of relative paths
+  std::optional<std::set<std::string>> env_file_services;  // whose `env_file` is read; nullopt selects all
   Dialect dialect = Dialect::kCompose;
 };
 // Reads each service's `env_file` and `label_file` into `environment` and `labels`. A variable without a

@@ -128,7 +128,10 @@ Result<> finalize_model(Project& project, const LoadOptions& options, const Read
   if (!is_stack && !options.skip_normalization) apply_default_platform(model, project.variables);
   if (!options.skip_consistency_check)
     TRYV(check_consistency(model, project.disabled_services, options.dialect, sources));
-  const EnvContext env_context{project.variables, project.dir, options.skip_env_resolution, options.dialect};
+  const EnvContext env_context{
+      project.variables, project.dir,
+      options.skip_env_resolution ? std::optional(std::set<std::string>()) : options.env_file_services,
+      options.dialect};
   if (!options.skip_interpolation) TRYV(resolve_environment(model, env_context, read, sources));
   if (!options.keep_unused_resources) drop_unused(model, options.dialect, read);
   // Normalize again to sort the fields that the steps above have added.
@@ -164,8 +167,8 @@ Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
   SourceFiles sources;
   for (const std::string& warning : files.warnings) sources.warn(warning);
   const LoadScope scope{
-      out.dir,         out.variables,      options.skip_interpolation, options.skip_path_resolution,
-      options.dialect, options.merge_rules};
+      out.dir,         out.variables,       options.skip_interpolation, options.skip_path_resolution,
+      options.dialect, options.merge_rules, &out.included_values};
   TRY(out.model, load_files(out.files, scope, read_once, sources));
   TRYV(finalize_model(out, options, read_once, sources));
   out.warnings = sources.warnings();
@@ -176,6 +179,11 @@ Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
     other_options.merge_rules = rules;
     TRY(const Project other, load_project(other_options, read_once));
     return other.section("services");
+  };
+  out.reload_with_env_files = [options, read_once](std::set<std::string> services) {
+    LoadOptions other_options = options;
+    other_options.env_file_services = std::move(services);
+    return load_project(other_options, read_once);
   };
   return out;
 }

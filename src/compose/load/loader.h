@@ -26,6 +26,8 @@ struct LoadOptions {
   bool is_stack_name = false;           // skips the validation of `name`, since stacks allow upper case
   Dialect dialect = Dialect::kCompose;
   MergeRules merge_rules = MergeRules::kCompose2;
+  // If this is set, only these services' `env_file` entries are read. The other services keep the field.
+  std::optional<std::set<std::string>> env_file_services = {};
 };
 
 // Returns a file's content; "-" is standard input. Fails with `kNotFound` if the file does not exist, and
@@ -34,7 +36,7 @@ using ReadFile = std::function<Result<std::string>(const std::string& path)>;
 // Wraps `read` so that it reads each file once, which standard input and pipes need.
 ReadFile with_cache(ReadFile read);
 
-// The project keeps a copy of `read` for `Project::reload_services`.
+// The project keeps a copy of `read` for its reload functions.
 Result<Project> load_project(const LoadOptions& options, const ReadFile& read);
 
 }  // namespace panal::compose

@@ -126,19 +126,30 @@ Result<> normalize_extra_hosts(YamlNode& node, const FieldContext& ctx) {
   return {};
 }
 
+// Makes the paths in "ID=PATH[,PATH...]" absolute.
+std::string resolve_ssh_paths(const std::string& item, const NormalizeContext& context) {
+  const size_t equals = item.find('=');
+  if (equals == std::string::npos || (context.skip_interpolation && item.contains('$'))) return item;
+  std::vector<std::string> paths = split(item.substr(equals + 1), ',');
+  for (std::string& path : paths)
+    if (!path.empty()) path = context.resolve(path);
+  return item.substr(0, equals + 1) + join(paths, ",");
+}
+
 // Converts `build.ssh` to a list of "default" or "id=path" items.
 Result<> normalize_ssh_keys(YamlNode& node, const FieldContext& ctx) {
-  if (!node.is_map()) {
-    TRYV(wrap_in_list(node, ctx));
-    return check_string_items(node, ctx);
+  if (node.is_map()) {
+    YamlNode list = YamlNode::list(node.mark);
+    list.tag = node.tag;
+    for (const YamlEntry& entry : node.entries) {
+      const std::string path = entry.value.text.empty() ? "" : "=" + entry.value.text;
+      list.items.push_back(YamlNode::string(entry.key + path, entry.mark));
+    }
+    node = std::move(list);
   }
-  YamlNode list = YamlNode::list(node.mark);
-  list.tag = node.tag;
-  for (const YamlEntry& entry : node.entries) {
-    const std::string path = entry.value.text.empty() ? "" : "=" + entry.value.text;
-    list.items.push_back(YamlNode::string(entry.key + path, entry.mark));
-  }
-  node = std::move(list);
+  TRYV(wrap_in_list(node, ctx));
+  TRYV(check_string_items(node, ctx));
+  for (YamlNode& item : node.items) item.text = resolve_ssh_paths(item.text, ctx.paths);
   return {};
 }
 

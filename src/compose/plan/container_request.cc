@@ -15,6 +15,8 @@ namespace {
 constexpr std::pair<std::string_view, std::string_view> kUnsupportedServiceFields[] = {
     {"provider", "provider services are not supported"},
     {"models", "AI models are not supported"},
+    {"pre_start",
+     "this hook is not supported; use a service that this one awaits with service_completed_successfully"},
     {"use_api_socket", "this option is not supported; mount the API socket as a volume instead"}};
 
 // Returns "SERVICE:CONDITION:RESTART" for each dependency, separated by commas.
@@ -35,6 +37,7 @@ JsonObject container_labels(const Project& project, const YamlNode& service, con
   // Only a one-off container, which `compose run` creates, has a slug. It has no replica number.
   out[label::kOneOff] = params.slug.empty() ? "False" : "True";
   out[label::kImage] = params.image_id;
+  if (!params.mounted_images.empty()) out[label::kMountedImages] = params.mounted_images;
   out[label::kDependsOn] = depends_on_label(service);
   out[label::kWorkingDir] = project.dir;
   out[label::kConfigFiles] = join(project.files, ",");
@@ -215,14 +218,33 @@ YamlNode resolve_container_references(const YamlNode& service, const ContainerRe
   return out;
 }
 
-Result<JsonObject> make_container_request(const Project& project, const YamlNode& service,
-                                          const ContainerParams& params,
-                                          const ContainerRefsByService& running) {
+Result<> check_container_references(const YamlNode& service, const std::string& name,
+                                    const ContainerRefsByService& running) {
+  std::vector<std::string> owners = namespace_owners(service);
+  for (const std::string& source : texts_of(service.find("volumes_from")))
+    if (!source.starts_with("container:")) owners.push_back(source.substr(0, source.find(':')));
+  for (const std::string& owner : owners) {
+    const auto found = running.find(owner);
+    if (found == running.end() || found->second.empty())
+      return fail(Code::kNotFound, "service " + name + " cannot share a namespace or volumes with service " +
+                                       owner + ": container missing");
+  }
+  return {};
+}
+
+Result<> check_supported_fields(const YamlNode& service, const std::string& name) {
   for (const auto& [field, reason] : kUnsupportedServiceFields) {
     if (service.find(field))
       return fail(Code::kUnsupported,
-                  "services." + params.service + "." + std::string(field) + ": " + std::string(reason));
+                  "services." + name + "." + std::string(field) + ": " + std::string(reason));
   }
+  return {};
+}
+
+Result<JsonObject> make_container_request(const Project& project, const YamlNode& service,
+                                          const ContainerParams& params,
+                                          const ContainerRefsByService& running) {
+  TRYV(check_supported_fields(service, params.service));
   JsonObject out = container_config(project, service, params);
   JsonObject host;
   TRYV(add_host_fields(host, service));

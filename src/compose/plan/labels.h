@@ -13,6 +13,7 @@ inline const std::string kConfigHash = kPrefix + "config-hash";
 inline const std::string kContainerNumber = kPrefix + "container-number";
 inline const std::string kOneOff = kPrefix + "oneoff";
 inline const std::string kImage = kPrefix + "image";
+inline const std::string kMountedImages = kPrefix + "image-volume-digest";  // since Compose 5
 inline const std::string kDependsOn = kPrefix + "depends_on";
 inline const std::string kWorkingDir = kPrefix + "project.working_dir";
 inline const std::string kConfigFiles = kPrefix + "project.config_files";

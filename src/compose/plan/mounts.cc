@@ -5,6 +5,7 @@
 #include <charconv>
 #include <set>
 
+#include "base/path.h"
 #include "base/text.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/host_config.h"
@@ -14,6 +15,13 @@
 namespace panal::compose {
 
 namespace {
+
+// Returns the path of a secret or config in the container.
+std::string mounted_file_path(const YamlNode& reference, std::string_view section) {
+  const std::string target = reference.text_of(reference.find("target") ? "target" : "source");
+  if (target.starts_with('/')) return target;
+  return (section == "secrets" ? "/run/secrets/" : "/") + target;
+}
 
 class MountBuilder {
  public:
@@ -56,8 +64,7 @@ class MountBuilder {
                       ": external secrets and configs require a swarm; use \"file\", or deploy with --swarm");
     const std::string file = definition->text_of("file");
     if (file.empty()) return {};
-    std::string target = reference.find("target") ? reference.text_of("target") : source;
-    if (!target.starts_with('/')) target = (section == "secrets" ? "/run/secrets/" : "/") + target;
+    const std::string target = mounted_file_path(reference, section);
     // An earlier mount at the same path takes precedence.
     if (!targets_.insert(target).second) return {};
     mounts.push_back(JsonObject{{"Type", "bind"}, {"Source", file}, {"Target", target}, {"ReadOnly", true}});
@@ -174,6 +181,30 @@ Result<> add_mounts(JsonObject& host, const Project& project, const YamlNode& se
   return {};
 }
 
+Attachments expected_mounts(const Project& project, const YamlNode& service) {
+  Attachments out{.project_dir = project.dir};
+  std::set<std::string> paths;
+  for (const YamlNode& mount : field_or_empty(service, "volumes").items) {
+    const std::string path = clean_absolute_path(mount.text_of("target"));
+    paths.insert(path);
+    if (mount.text_of("type") != "volume") continue;
+    if (const YamlNode* volume = find_sorted(project.section("volumes"), mount.text_of("source")))
+      out.volumes[path] = volume->text_of("name");
+  }
+  for (const std::string_view section : {"secrets", "configs"}) {
+    for (const YamlNode& reference : field_or_empty(service, section).items) {
+      const std::string path = clean_absolute_path(mounted_file_path(reference, section));
+      // An earlier mount at the same path takes precedence.
+      if (paths.contains(path)) continue;
+      const std::string file =
+          field_or_empty(project.section(section), reference.text_of("source")).text_of("file");
+      out.files[path] = file.empty() ? "" : clean_absolute_path(file);
+      if (!file.empty()) paths.insert(path);
+    }
+  }
+  return out;
+}
+
 namespace {
 
 uint32_t parse_unsigned(const std::string& text, int base, uint32_t fallback) {
@@ -195,15 +226,14 @@ Result<std::vector<InjectedFile>> injected_files(const Project& project, const Y
       InjectedFile file;
       file.content = definition->text_of("content");
       if (const YamlNode* name = definition->find("environment")) {
-        const auto value = project.variables.find(name->text);
-        if (value == project.variables.end())
+        const std::optional<std::string> value = project.environment_value(section, source);
+        if (!value)
           return fail(Code::kInvalid, "environment variable \"" + name->text + "\" required by " +
                                           std::string(section.substr(0, section.size() - 1)) + " \"" +
                                           source + "\" is not set");
-        file.content = value->second;
+        file.content = *value;
       }
-      file.path = reference.find("target") ? reference.text_of("target") : source;
-      if (!file.path.starts_with('/')) file.path = (section == "secrets" ? "/run/secrets/" : "/") + file.path;
+      file.path = mounted_file_path(reference, section);
       file.mode = parse_unsigned(reference.text_of("mode"), /*base=*/8, /*fallback=*/0444);
       file.uid = parse_unsigned(reference.text_of("uid"), /*base=*/10, /*fallback=*/0);
       file.gid = parse_unsigned(reference.text_of("gid"), /*base=*/10, /*fallback=*/0);

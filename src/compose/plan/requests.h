@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/json.h"
+#include "compose/plan/convergence.h"
 #include "compose/project.h"
 
 namespace panal::compose {
@@ -21,6 +22,7 @@ struct ContainerParams {
   bool use_aliases = false;  // gives a one-off container the service's network aliases
   bool auto_remove = false;
   std::string image_id;
+  std::string mounted_images;  // see mounted_images_label()
   std::string hash;
   std::string replaces;  // SERVICE-NUMBER of the container that this one replaces
   // The anonymous volumes of the replaced container: volume names by mount path.
@@ -45,6 +47,14 @@ std::string service_container_name(const Project& project, const std::string& se
 // covers this form.
 YamlNode resolve_container_references(const YamlNode& service, const ContainerRefsByService& running);
 
+// Fails if a service whose namespace or volumes the service shares has no container in `running`.
+Result<> check_container_references(const YamlNode& service, const std::string& name,
+                                    const ContainerRefsByService& running);
+// Fails if the service has a field that Panal cannot honor on a single host.
+Result<> check_supported_fields(const YamlNode& service, const std::string& name);
+// Returns the volumes and files that a container of the service mounts. The caller adds networks and images.
+Attachments expected_mounts(const Project& project, const YamlNode& service);
+
 // Returns the body of POST /containers/create. `service` must come from resolve_container_references().
 Result<JsonObject> make_container_request(const Project& project, const YamlNode& service,
                                           const ContainerParams& params,
@@ -68,6 +78,7 @@ struct InjectedFile {
   uint32_t uid = 0;
   uint32_t gid = 0;
   int64_t mtime = 0;  // seconds since the Unix epoch
+  bool is_directory = false;
 };
 // Returns the service's secrets and configs that come from `environment` or `content`. Fails if such a
 // variable is not set, or if there are such files and the service is `read_only`.

@@ -212,6 +212,7 @@ inline constexpr Field kServiceFields[] = {
      .merge_key = "target"},
     {.name = "volumes_from", .type = FieldType::kStringSet},
     {.name = "working_dir"},
+    {.name = "pre_start", .type = FieldType::kAny},  // of Compose 5; it loads, but Panal cannot run it
     {.name = "post_start", .type = FieldType::kObjectList, .fields = kHook},
     {.name = "pre_stop", .type = FieldType::kObjectList, .fields = kHook},
 };
