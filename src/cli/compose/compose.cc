@@ -36,6 +36,7 @@ constexpr Flag kGlobalFlags[] = {
     {"parallel", 0, FlagType::kInt, "Maximum number of concurrent operations (default -1, unlimited)"},
     {"progress", 0, FlagType::kString,
      "Format of the progress output: auto, tty, plain, json or quiet (default auto)"},
+    {"verbose", 0, FlagType::kBool, "Has no effect; accepted for compatibility with Docker Compose"},
     {"help", 'h', FlagType::kBool, "Show this help"},
     {"version", 'v', FlagType::kBool, "Show the Compose version"},
 };
@@ -108,7 +109,9 @@ static int run_subcommand(const Subcommand& subcommand, const std::vector<std::s
   ctx.args = std::move(*args);
   if (dry_run || ctx.args.get_bool("dry-run")) return run_dry(subcommand, ctx);
   const auto result = subcommand.run(ctx);
-  return result ? *result : fail_with_message(result.error().message);
+  if (result) return *result;
+  const int code = fail_with_message(result.error().message);
+  return result.error().is(kBuildInterrupted) ? 130 : code;
 }
 
 // Applies the global flags that control output and concurrency, or their COMPOSE_* variables.
@@ -134,6 +137,7 @@ static Result<> apply_global_flags(const Args& global, CommandContext& ctx) {
     ::setenv("BUILDKIT_PROGRESS", progress == "json" ? "rawjson" : progress.c_str(), 1);
   const auto limit = parse_int(flag_or_variable("parallel", "COMPOSE_PARALLEL_LIMIT")).value_or(-1);
   ctx.all_resources = global.get_bool("all-resources");
+  ctx.has_parallel_flag = global.has("parallel");
   ctx.max_parallel = limit > 0 ? static_cast<size_t>(limit) : 0;
   if (global.get_bool("compatibility")) ctx.load_options.environment["COMPOSE_COMPATIBILITY"] = "true";
   return {};
@@ -206,7 +210,8 @@ std::vector<std::string> translate_standalone_args(std::span<const std::string> 
 // Returns the services of the project that the command line selects, or none if it cannot be loaded.
 static std::set<std::string> service_names(const Args& global, const std::string& subcommand) {
   std::set<std::string> out;
-  const LoadOptions options = load_options_from(global);
+  LoadOptions options = load_options_from(global);
+  options.skip_env_resolution = true;
   if (std::ranges::find(options.files, "-") != options.files.end())
     return out;  // Standard input is not available during completion.
   const auto project = load_project(options, read_project_file);

@@ -2,13 +2,10 @@
 
 #include <unistd.h>
 
-#include <algorithm>
-#include <set>
-
 #include "base/check.h"
+#include "base/text.h"
 #include "cli/compose/swarm/removal.h"
 #include "client/swarm.h"
-#include "compose/dependencies.h"
 #include "compose/load/discovery.h"
 
 namespace panal::compose {
@@ -24,9 +21,11 @@ LoadOptions load_options_from(const Args& global) {
   return out;
 }
 
-Result<Project> load_command_project(const CommandContext& ctx, std::vector<std::string> services) {
+Result<Project> load_command_project(CommandContext& ctx, std::vector<std::string> services,
+                                     EnvFiles env_files) {
   LoadOptions options = ctx.load_options;
   options.services = std::move(services);
+  if (env_files == EnvFiles::kSkip) options.env_file_services = std::set<std::string>();
   // Only `config` has these flags. Its --variables lists the references that interpolation would replace.
   options.skip_interpolation = ctx.args.get_bool("no-interpolate") || ctx.args.get_bool("variables");
   options.skip_path_resolution = ctx.args.get_bool("no-path-resolution");
@@ -43,6 +42,9 @@ Result<Project> load_command_project(const CommandContext& ctx, std::vector<std:
   TRY(Project project, load_local_project(options, warn));
   // Every container gets the proxy variables of config.json, unless its service sets them.
   project.default_environment = client::proxy_variables(ctx.config, ctx.client.address().host);
+  if (ctx.ansi.empty()) ctx.ansi = project.variable("COMPOSE_ANSI");
+  const int64_t limit = parse_int(project.variable("COMPOSE_PARALLEL_LIMIT")).value_or(0);
+  if (!ctx.has_parallel_flag && limit > 0) ctx.max_parallel = static_cast<size_t>(limit);
   return project;
 }
 
@@ -70,6 +72,20 @@ Result<ImageOptions> image_options(const Args& args) {
                       .quiet_build = args.get_bool("quiet-build")};
 }
 
+bool removes_orphans(const Args& args, const Project& project) {
+  if (args.has("remove-orphans")) return args.get_bool("remove-orphans");
+  // If the two variables contradict each other, the containers stay.
+  return project.is_variable_true("COMPOSE_REMOVE_ORPHANS") &&
+         !project.is_variable_true("COMPOSE_IGNORE_ORPHANS");
+}
+
+std::string with_env_file_value(const CommandContext& ctx, const Project& project,
+                                const std::string& argument) {
+  if (!project.variables.contains(argument) || ctx.load_options.environment.contains(argument))
+    return argument;
+  return argument + "=" + project.variable(argument);
+}
+
 std::vector<std::string> take_container_command(Args& args) {
   CHECK(!args.positional.empty());  // The parser has checked the argument count.
   std::vector<std::string> command(args.positional.begin() + 1, args.positional.end());
@@ -88,71 +104,68 @@ static void warn_if_deployed_as_stack(const Context& ctx, const std::string& nam
        "remove it");
 }
 
-Result<ProjectState> load_project_state(const CommandContext& ctx) {
+// Returns a state without a selection.
+static Result<ProjectState> load_project_or_name(CommandContext& ctx,
+                                                 const std::vector<std::string>& services) {
   ProjectState out;
-  auto project = load_command_project(ctx, ctx.args.positional);
+  auto project = load_command_project(ctx, services);
   if (project) {
     out.project = std::move(*project);
-  } else {
-    // Without a Compose file, a project that the user has named can still be managed through its labels.
-    const bool is_named =
-        !ctx.load_options.name.empty() || ctx.load_options.environment.contains("COMPOSE_PROJECT_NAME");
-    if (!is_named || project.error().code != Code::kNotFound || !ctx.load_options.files.empty())
-      return fail(project.error());
-    out.project.name = ctx.load_options.name.empty() ? ctx.load_options.environment.at("COMPOSE_PROJECT_NAME")
-                                                     : ctx.load_options.name;
-    out.has_files = false;
-    if (!project.error().is(kNoComposeFile)) out.load_error = project.error();
+    return out;
   }
-  TRY(out.containers, list_project_containers(ctx, out.project.name));
-  if (out.containers.empty() && !ctx.args.get_bool("swarm")) warn_if_deployed_as_stack(ctx, out.project.name);
+  // Without a Compose file, a project that the user has named can still be managed through its labels.
+  const LoadOptions& options = ctx.load_options;
+  const bool is_named = !options.name.empty() || options.environment.contains("COMPOSE_PROJECT_NAME");
+  if (!is_named || project.error().code != Code::kNotFound || !options.files.empty())
+    return fail(project.error());
+  out.project.name = options.name.empty() ? options.environment.at("COMPOSE_PROJECT_NAME") : options.name;
+  out.project.variables = options.environment;
+  if (!project.error().is(kNoComposeFile)) out.load_error = project.error();
+  return out;
+}
+
+Result<ProjectState> load_project_state(CommandContext& ctx, SelectionKind kind,
+                                        const std::vector<std::string>& services, ExistingVolumes volumes) {
+  TRY(ProjectState out, load_project_or_name(ctx, services));
+  const std::string name = out.project.name;
+  ActualState actual;
+  TRY(actual.containers, list_project_containers(ctx, name));
+  if (actual.containers.empty() && !ctx.args.get_bool("swarm")) warn_if_deployed_as_stack(ctx, name);
+  if (kind == SelectionKind::kDown) {
+    TRY(actual.networks, list_project_networks(ctx, name));
+  }
+  if (volumes == ExistingVolumes::kList) {
+    TRY(actual.volumes, list_project_volumes(ctx, name));
+  }
+  // With -p and without -f, Docker Compose reads no file.
+  const SelectionRequest request{
+      .kind = kind,
+      .services = services,
+      .follows_dependencies = !ctx.args.get_bool("no-deps"),
+      .includes_orphans = removes_orphans(ctx.args, out.project),
+      .selects_by_labels = !ctx.load_options.name.empty() && ctx.load_options.files.empty()};
+  TRY(out.selection, select_targets(out.project, request, actual));
   return out;
 }
 
 Result<std::vector<std::string>> select_services(const Project& project,
                                                  const std::vector<std::string>& names,
                                                  Dependencies dependencies) {
-  std::set<std::string> selected;
-  std::vector<std::string> pending = names;
-  while (!pending.empty()) {
-    const std::string name = pending.back();
-    pending.pop_back();
-    const YamlNode* service = project.find_service(name);
-    if (!service) return fail(Code::kNotFound, "no such service: " + name);
-    if (!selected.insert(name).second || dependencies == Dependencies::kExcluded) continue;
-    // A dependency that is disabled or undefined is skipped here.
-    for (const Dependency& dependency : dependencies_of(*service))
-      if (project.find_service(dependency.service)) pending.push_back(dependency.service);
-  }
-  std::vector<std::string> out = dependency_order(project.section("services"));
-  std::erase_if(out, [&](const std::string& name) { return !names.empty() && !selected.contains(name); });
-  return out;
-}
-
-Result<std::vector<ProjectContainer>> select_containers(const CommandContext& ctx,
-                                                        const ProjectState& state) {
-  const std::vector<std::string>& names = ctx.args.positional;
-  for (const std::string& name : names) {
-    const bool has_container =
-        std::ranges::find(state.containers, name, &ProjectContainer::service) != state.containers.end();
-    // A service that the files do not define is still valid if it has containers.
-    if (!has_container && !state.project.find_service(name))
-      return fail(Code::kNotFound, "no such service: " + name);
-  }
-  std::vector<ProjectContainer> out = state.containers;
-  std::erase_if(out, [&](const ProjectContainer& container) {
-    return container.is_one_off ||
-           (!names.empty() && std::ranges::find(names, container.service) == names.end());
-  });
-  return out;
+  const SelectionRequest request{.kind = SelectionKind::kDefinitions,
+                                 .services = names,
+                                 .follows_dependencies = dependencies == Dependencies::kIncluded};
+  TRY(const Selection selection, select_targets(project, request, ActualState{}));
+  return selection.service_names();
 }
 
 Result<ProjectContainer> select_one_container(const CommandContext& ctx, const ProjectState& state,
                                               const std::string& service) {
   const auto index = ctx.args.get_int("index");
-  for (const ProjectContainer& container : state.containers) {
-    if (container.service != service || container.is_one_off) continue;
-    if (index ? container.number == index : container.is_running()) return container;
+  for (const bool is_one_off : {false, true}) {
+    for (const ProjectContainer& container : state.selection.containers) {
+      if (container.service != service || container.is_one_off != is_one_off) continue;
+      if (index ? container.number == index : container.is_running()) return container;
+    }
   }
   return fail(Code::kNotFound, "service \"" + service + "\" is not running" +
                                    (index ? " container #" + std::to_string(index) : ""));

@@ -198,8 +198,13 @@ Result<std::string> render_config(const CommandContext& ctx, Project& project) {
 }  // namespace
 
 Result<int> config_command(CommandContext& ctx) {
-  TRY(Project project, load_command_project(ctx, ctx.args.positional));
   const Args& args = ctx.args;
+  constexpr std::string_view kNameLists[] = {"images",   "models",   "networks",
+                                             "profiles", "services", "volumes"};
+  const bool lists_names =
+      std::ranges::any_of(kNameLists, [&](std::string_view flag) { return args.get_bool(flag); });
+  TRY(Project project,
+      load_command_project(ctx, args.positional, lists_names ? EnvFiles::kSkip : EnvFiles::kRead));
   const YamlNode& services = project.section("services");
   // The check for duplicate container names needs interpolated names. --variables skips interpolation too.
   if (!args.get_bool("no-consistency") && !args.get_bool("no-interpolate") && !args.get_bool("variables"))

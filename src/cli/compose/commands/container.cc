@@ -17,9 +17,7 @@ Result<int> delegate_to_container_command(CommandContext& ctx, const std::string
                                           std::initializer_list<const char*> flags,
                                           const std::vector<std::string>& extra_args = {}) {
   const std::string service = ctx.args.positional[0];
-  // load_project_state() takes every positional argument as a service name.
-  ctx.args.positional = {service};
-  TRY(const ProjectState state, load_project_state(ctx));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, {}));
   TRY(const ProjectContainer container, select_one_container(ctx, state, service));
   // Only commit and export get here in a dry run, because attach rejects --dry-run.
   if (ctx.dry_run) {
@@ -52,15 +50,14 @@ Result<int> export_command(CommandContext& ctx) {
 }
 
 Result<int> stats_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, state));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, ctx.args.positional));
   std::vector<std::string> argv = {"stats"};
   for (const char* flag : {"format", "no-stream", "no-trunc"}) {
     if (ctx.args.has(flag)) argv.push_back("--" + std::string(flag) + "=" + ctx.args.get(flag));
   }
   // Without container arguments, `panal stats` would show the containers of other projects too.
   const size_t flags = argv.size();
-  for (const ProjectContainer& container : containers) {
+  for (const ProjectContainer& container : state.selection.containers) {
     if (container.is_running() || ctx.args.get_bool("all")) argv.push_back(container.name);
   }
   if (argv.size() == flags)
@@ -70,7 +67,7 @@ Result<int> stats_command(CommandContext& ctx) {
 
 Result<int> exec_command(CommandContext& ctx) {
   const std::vector<std::string> command = take_container_command(ctx.args);
-  TRY(const ProjectState state, load_project_state(ctx));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, {}));
   TRY(const ProjectContainer container, select_one_container(ctx, state, ctx.args.positional[0]));
   const Args& args = ctx.args;
   std::vector<std::string> argv = {"exec"};
@@ -85,7 +82,8 @@ Result<int> exec_command(CommandContext& ctx) {
   for (const char* flag : {"user", "workdir"}) {
     if (args.has(flag)) argv.insert(argv.end(), {std::string("--") + flag, args.get(flag)});
   }
-  for (const std::string& variable : args.get_list("env")) argv.insert(argv.end(), {"--env", variable});
+  for (const std::string& variable : args.get_list("env"))
+    argv.insert(argv.end(), {"--env", with_env_file_value(ctx, state.project, variable)});
   argv.push_back(container.id);
   argv.insert(argv.end(), command.begin(), command.end());
   return spawn_cli(ctx, argv);
@@ -103,7 +101,7 @@ static Result<std::vector<ProjectContainer>> select_copy_targets(const CommandCo
                                                                  const std::string& service, bool is_upload) {
   // Index 0 selects all replicas. One-off containers are included only with --all and without an index.
   const auto index = ctx.args.get_int("index");
-  std::vector<ProjectContainer> out = state.containers;
+  std::vector<ProjectContainer> out = state.selection.containers;
   std::erase_if(out, [&](const ProjectContainer& container) {
     return container.service != service || (index && container.number != index) ||
            (container.is_one_off && (index || !ctx.args.get_bool("all")));
@@ -122,9 +120,7 @@ Result<int> cp_command(CommandContext& ctx) {
   if (is_upload == is_container_path(paths[0]))
     return fail(Code::kInvalid,
                 "cp requires a source and a destination, exactly one of which has the form SERVICE:PATH");
-  // load_project_state() would take the paths as service names.
-  ctx.args.positional.clear();
-  TRY(const ProjectState state, load_project_state(ctx));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, {}));
   // The container path is the second argument of an upload and the first of a download.
   const std::string& container_path = paths[is_upload];
   const size_t colon = container_path.find(':');
@@ -150,9 +146,8 @@ Result<int> cp_command(CommandContext& ctx) {
 }
 
 Result<int> top_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, state));
-  for (const ProjectContainer& container : containers) {
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, ctx.args.positional));
+  for (const ProjectContainer& container : state.selection.containers) {
     if (!container.is_running()) continue;
     std::printf("%s\n", container.name.c_str());
     std::fflush(stdout);

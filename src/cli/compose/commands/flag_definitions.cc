@@ -40,7 +40,7 @@ constexpr Flag kUp[] = {
     {"always-recreate-deps", 0, FlagType::kBool,
      "Also recreate the containers of the services' dependencies"},
     {"renew-anon-volumes", 'V', FlagType::kBool,
-     "Give recreated containers new anonymous volumes instead of reusing the old ones"},
+     "Recreate the containers with new anonymous volumes instead of reusing the old ones"},
     {"timeout", 't', FlagType::kInt,
      "Seconds to wait for a container to stop before killing it (default: stop_grace_period, or 10)"},
     {"swarm", 0, FlagType::kBool, "Deploy the project to the swarm as a stack"},
@@ -162,7 +162,7 @@ constexpr Flag kProjects[] = {
 };
 constexpr Flag kPort[] = {{"protocol", 0, FlagType::kString, "Protocol of the port: tcp or udp", "tcp"}};
 constexpr Flag kContainers[] = {
-    {"all", 'a', FlagType::kBool, "Include stopped containers"},
+    {"all", 'a', FlagType::kBool, "Include stopped containers and those of \"compose run\""},
     {"filter", 0, FlagType::kFilter, "Show only containers in this state (status=STATE)"},
     {"no-trunc", 0, FlagType::kBool, "Show full commands instead of truncating them"},
     {"orphans", 0, FlagType::kBool, "Include containers of services that are no longer in the Compose file",
@@ -192,7 +192,7 @@ constexpr Flag kRemove[] = {
     {"volumes", 'v', FlagType::kBool, "Also remove the containers' anonymous volumes"},
 };
 constexpr Flag kRun[] = {
-    {"build", 0, FlagType::kBool, "Build the image before creating the container"},
+    {"build", 0, FlagType::kBool, "Build the images of the service and its dependencies first"},
     {"cap-add", 0, FlagType::kStringList, "Add a Linux capability, such as NET_ADMIN"},
     {"cap-drop", 0, FlagType::kStringList, "Drop a Linux capability, such as NET_RAW, or ALL"},
     {"detach", 'd', FlagType::kBool, "Run the container in the background and print its ID"},
@@ -201,6 +201,7 @@ constexpr Flag kRun[] = {
     {"env-from-file", 0, FlagType::kStringList, "Read environment variables from this file"},
     {"interactive", 'i', FlagType::kBool, "Forward stdin to the command", "true"},
     {"label", 'l', FlagType::kStringList, "Add a label to the container (KEY=VALUE)"},
+    {"labels", 0, FlagType::kStringList, "", {}, "label"},
     {"name", 0, FlagType::kString, "Name of the container (default: a generated name)"},
     {"no-deps", 0, FlagType::kBool, "Do not start the service's dependencies"},
     {"no-TTY", 'T', FlagType::kBool, "Do not allocate a terminal (TTY)"},
@@ -221,6 +222,7 @@ constexpr Flag kRun[] = {
     {"use-aliases", 0, FlagType::kBool, "Give the container the service's network aliases"},
     {"user", 'u', FlagType::kString, "Run the command as this user (USER[:GROUP], by name or ID)"},
     {"volume", 'v', FlagType::kStringList, "Mount a volume or host directory (SOURCE:TARGET[:OPTIONS])"},
+    {"volumes", 0, FlagType::kStringList, "", {}, "volume"},
     {"workdir", 'w', FlagType::kString, "Run the command in this directory of the container"},
 };
 constexpr Flag kScale[] = {{"no-deps", 0, FlagType::kBool, "Do not start the services' dependencies"}};

@@ -45,11 +45,11 @@ class KeyboardMenu {
 };
 
 // Reads --menu, then COMPOSE_MENU. The default is true.
-bool wants_menu(const cli::Args& args) {
+bool wants_menu(const cli::Args& args, const Project& project) {
   if (args.has("menu")) return args.get_bool("menu");
   // The parser sets this for spellings such as "yes", which are accepted here without a warning.
   bool is_legacy = false;
-  return parse_yaml_bool(client::get_env("COMPOSE_MENU"), is_legacy).value_or(true);
+  return parse_yaml_bool(project.variable("COMPOSE_MENU"), is_legacy).value_or(true);
 }
 
 KeyboardMenu::KeyboardMenu(bool enabled) {
@@ -84,21 +84,42 @@ void KeyboardMenu::restore_terminal() {
 
 std::atomic<int> interrupts = 0;
 
-// Returns the services whose logs are shown. --attach replaces the default selection, and --no-attach and
+// Whether the command stops the service when it ends. A mere dependency may serve others, so it keeps
+// running.
+bool is_in_foreground(const Args& args, const SelectedService& service) {
+  return service.is_named || service.name == args.get("exit-code-from");
+}
+
+// Whether the service's logs are shown. --attach replaces the default selection, and --no-attach and
 // `attach: false` remove services from it.
-std::set<std::string> attached_services(const Args& args, const Project& project,
+bool shows_logs_of(const Args& args, const Project& project, const SelectedService& service) {
+  const auto lists = [&](std::string_view flag) {
+    return std::ranges::count(args.get_list(flag), service.name) > 0;
+  };
+  if (lists("no-attach") || project.find_service(service.name)->text_of("attach") == "false") return false;
+  return args.has("attach") ? lists("attach") : service.is_named || args.get_bool("attach-dependencies");
+}
+
+// The command lasts as long as the services on the command line. Without any, it lasts as long as those whose
+// logs it shows, or else as all of them.
+FollowOptions foreground_follow_options(const Args& args, const Project& project,
                                         const Converger& converger) {
-  std::set<std::string> out;
-  for (const std::string& name : converger.services()) {
-    const bool is_named = args.positional.empty() || args.get_bool("attach-dependencies") ||
-                          std::ranges::find(args.positional, name) != args.positional.end();
-    const bool is_attached =
-        args.has("attach") ? std::ranges::find(args.get_list("attach"), name) != args.get_list("attach").end()
-                           : is_named;
-    const bool is_muted =
-        std::ranges::find(args.get_list("no-attach"), name) != args.get_list("no-attach").end() ||
-        project.find_service(name)->text_of("attach") == "false";
-    if (is_attached && !is_muted) out.insert(name);
+  std::set<std::string> shown;
+  for (const SelectedService& service : converger.services())
+    if (shows_logs_of(args, project, service)) shown.insert(service.name);
+  FollowOptions out{.project = project.name,
+                    .services = shown,
+                    .awaited = std::set<std::string>(),
+                    .follow = true,
+                    .show_timestamps = args.get_bool("timestamps")};
+  const bool awaits_only_shown = args.positional.empty() && !shown.empty();
+  for (const SelectedService& service : converger.services()) {
+    const bool is_shown = shown.contains(service.name);
+    if (!is_in_foreground(args, service)) continue;
+    if (awaits_only_shown && !is_shown && service.name != args.get("exit-code-from")) continue;
+    out.services->insert(service.name);
+    out.awaited->insert(service.name);
+    if (!is_shown) out.muted.insert(service.name);
   }
   return out;
 }
@@ -112,17 +133,13 @@ class ForegroundUp {
         project_(project),
         converger_(converger),
         printer_(!ctx.args.get_bool("no-log-prefix"), should_use_colors(ctx)),
-        follower_(ctx, printer_,
-                  {.project = project.name,
-                   .services = attached_services(ctx.args, project, converger),
-                   .follow = true,
-                   .show_timestamps = ctx.args.get_bool("timestamps")}),
+        follower_(ctx, printer_, foreground_follow_options(ctx.args, project, converger)),
         watch_(ctx, project, {.services = ctx.args.positional}) {}
 
   [[noreturn]] void run() {
     count_interrupts();
     if (const auto following = follower_.start_attached(); !following) exit_process(fail(following.error()));
-    menu_.emplace(wants_menu(ctx_.args) && ctx_.ansi != "never");
+    menu_.emplace(wants_menu(ctx_.args, project_) && ctx_.ansi != "never");
     startup_ = std::async(std::launch::async, [this] { return converger_.start(&is_cancelled_); });
     finish(run_until_exit());
   }
@@ -231,21 +248,23 @@ class ForegroundUp {
     return {};
   }
 
-  Result<std::vector<ProjectContainer>> selected_containers() const {
+  Result<std::vector<ProjectContainer>> foreground_containers() const {
     TRY(ContainersByService by_service, list_containers_by_service(ctx_, project_.name));
     std::vector<ProjectContainer> out;
-    for (const std::string& name : converger_.services())
-      out.insert(out.end(), by_service[name].begin(), by_service[name].end());
+    for (const SelectedService& service : converger_.services()) {
+      const std::vector<ProjectContainer>& containers = by_service[service.name];
+      if (is_in_foreground(ctx_.args, service)) out.insert(out.end(), containers.begin(), containers.end());
+    }
     return out;
   }
 
   Result<> stop() const {
-    TRY(const std::vector<ProjectContainer> containers, selected_containers());
+    TRY(const std::vector<ProjectContainer> containers, foreground_containers());
     return stop_dependents_first(ctx_, project_, containers, stop_options(ctx_.args));
   }
 
   Result<> kill() const {
-    TRY(std::vector<ProjectContainer> containers, selected_containers());
+    TRY(std::vector<ProjectContainer> containers, foreground_containers());
     std::erase_if(containers, [](const ProjectContainer& container) { return !container.is_running(); });
     return for_each_parallel(ctx_, containers, [&](const ProjectContainer& container) {
       return ctx_.client.containers().kill(container.id);

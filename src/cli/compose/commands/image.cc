@@ -93,10 +93,12 @@ Result<int> build_command(CommandContext& ctx) {
   for (const char* flag : {"check", "no-cache", "pull", "quiet"}) {
     if (args.get_bool(flag)) flags.push_back(std::string("--") + flag);
   }
-  for (const char* flag : {"build-arg", "builder", "memory", "progress", "provenance", "sbom", "ssh"}) {
+  for (const char* flag : {"builder", "memory", "progress", "provenance", "sbom", "ssh"}) {
     for (const std::string& value : args.get_list(flag))
       flags.insert(flags.end(), {std::string("--") + flag, value});
   }
+  for (const std::string& value : args.get_list("build-arg"))
+    flags.insert(flags.end(), {std::string("--build-arg"), with_env_file_value(ctx, project, value)});
   ImageBuilder builder(ctx, project, flags);
   bool has_built = false;
   for (const std::string& name : names) {

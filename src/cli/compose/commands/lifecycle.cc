@@ -14,42 +14,17 @@
 #include "client/images.h"
 #include "client/networks.h"
 #include "client/volumes.h"
-#include "compose/dependencies.h"
-#include "compose/plan/convert.h"
 
 namespace panal::compose {
 namespace {
 
-enum class Orphans { kSkip, kInclude };
-
-// Whether a command for the whole project leaves the container alone, because none of its service's profiles
-// is enabled. With -p and without -f, Docker Compose reads no file, and so acts on every profile.
-bool is_spared_by_profile(const CommandContext& ctx, const ProjectState& state,
-                          const ProjectContainer& container) {
-  if (!ctx.load_options.name.empty() && ctx.load_options.files.empty()) return false;
-  return state.project.defines_service(container.service) && !state.project.find_service(container.service);
-}
-
-// Returns the containers that a lifecycle command acts on. As in Compose, a command for the whole project
-// skips inactive profiles, and orphans, which are containers of services that the files no longer define,
-// unless `orphans` includes them.
-Result<std::vector<ProjectContainer>> select_targets(const CommandContext& ctx, const ProjectState& state,
-                                                     Orphans orphans = Orphans::kSkip) {
-  TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
-  if (orphans == Orphans::kSkip && ctx.args.positional.empty())
-    std::erase_if(containers, [&](const ProjectContainer& container) {
-      return state.is_orphan(container) || is_spared_by_profile(ctx, state, container);
-    });
-  return containers;
-}
-
 // Sends the same request for each selected container that is in one of `states`. `status` is the text that
 // reports each success, such as "Paused".
-Result<int> apply_to_containers(const CommandContext& ctx, std::initializer_list<std::string_view> states,
-                                Orphans orphans, const std::string& status,
+Result<int> apply_to_containers(CommandContext& ctx, SelectionKind kind,
+                                std::initializer_list<std::string_view> states, const std::string& status,
                                 const std::function<Result<>(const std::string& id)>& request) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRY(std::vector<ProjectContainer> containers, select_targets(ctx, state, orphans));
+  TRY(const ProjectState state, load_project_state(ctx, kind, ctx.args.positional));
+  std::vector<ProjectContainer> containers = state.selection.containers;
   std::erase_if(containers, [&](const ProjectContainer& container) {
     return std::ranges::find(states, container.state) == states.end();
   });
@@ -79,42 +54,25 @@ Result<> remove_images(const Context& ctx, const Project& project, const std::ve
   return {};
 }
 
-// Whether `section` of the active model defines a resource with this name, and no entry calls it external.
-bool manages_resource(const Project& project, std::string_view section, const std::string& name) {
-  bool is_defined = false;
-  for (const YamlEntry& resource : project.section(section).entries) {
-    if (resource.value.text_of("name") != name) continue;
-    if (is_enabled(resource.value, "external")) return false;
-    is_defined = true;
-  }
-  return is_defined;
-}
-
-// Removes the networks or volumes that the project has created and still manages. The label alone decides
-// only without a Compose file. A failed removal is only a warning.
+// Removes networks or volumes. A failed removal is only a warning.
 template <class Api>
-Result<> remove_resources(const Context& ctx, const ProjectState& state, const Api& api,
-                          const std::string& kind, std::string_view section) {
-  TRY(const auto resources, api.list(project_filter(state.project.name)));
-  for (const auto& resource : resources) {
-    if (state.has_files && !manages_resource(state.project, section, resource.name)) continue;
-    if (const auto removed = ignore_not_found(api.remove(resource.name)))
-      ctx.report(kind, resource.name, "Removed");
+void remove_resources(const Context& ctx, const Api& api, const std::string& kind,
+                      const std::set<std::string>& names) {
+  for (const std::string& name : names) {
+    if (const auto removed = ignore_not_found(api.remove(name)))
+      ctx.report(kind, name, "Removed");
     else
-      warn("failed to remove " + lower(kind) + " " + resource.name + ": " + removed.error().message);
+      warn("failed to remove " + lower(kind) + " " + name + ": " + removed.error().message);
   }
-  return {};
 }
 
-// --volumes deletes the anonymous volumes only of active services and of those on the command line.
-Result<> remove_targets(const CommandContext& ctx, const ProjectState& state,
+Result<> remove_targets(const CommandContext& ctx, const Selection& selection,
                         const std::vector<ProjectContainer>& containers) {
   return for_each_parallel(ctx, containers, [&](const ProjectContainer& container) {
-    const bool is_selected =
-        !state.has_files || !ctx.args.positional.empty() || state.project.find_service(container.service);
-    return remove_container(
-        ctx, container,
-        is_selected && ctx.args.get_bool("volumes") ? AnonymousVolumes::kRemove : AnonymousVolumes::kKeep);
+    const bool deletes_data =
+        ctx.args.get_bool("volumes") && selection.anonymous_volume_owners.contains(container.service);
+    return remove_container(ctx, container,
+                            deletes_data ? AnonymousVolumes::kRemove : AnonymousVolumes::kKeep);
   });
 }
 
@@ -122,15 +80,6 @@ Result<> remove_targets(const CommandContext& ctx, const ProjectState& state,
 Result<> check_volumes_known(const Args& args, const ProjectState& state) {
   if (!state.load_error || !args.get_bool("volumes")) return {};
   return fail(wrap("--volumes needs the Compose files, which failed to load", *state.load_error));
-}
-
-// Whether the container's service depends on one of `services` with `restart: true`.
-bool restarts_with(const Project& project, const ProjectContainer& container,
-                   const std::vector<std::string>& services) {
-  const YamlNode* service = project.find_service(container.service);
-  return service && std::ranges::any_of(dependencies_of(*service), [&](const Dependency& dependency) {
-           return dependency.restart && std::ranges::find(services, dependency.service) != services.end();
-         });
 }
 
 Result<> remove_from_swarm(const CommandContext& ctx, const std::string& stack) {
@@ -152,123 +101,87 @@ Result<> remove_from_swarm(const CommandContext& ctx, const std::string& stack) 
 }  // namespace
 
 Result<int> down_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  if (ctx.args.get_bool("swarm")) {
-    TRYV(remove_from_swarm(ctx, state.project.name));
+  const Args& args = ctx.args;
+  if (args.get_bool("swarm")) {
+    TRY(const ProjectState stack, load_project_state(ctx, SelectionKind::kInspect, {}));
+    TRYV(remove_from_swarm(ctx, stack.project.name));
     return 0;
   }
-  const Args& args = ctx.args;
   const std::string rmi = args.get("rmi");
   if (!rmi.empty() && rmi != "all" && rmi != "local")
     return fail(Code::kInvalid, "invalid value for --rmi: \"" + rmi + "\"");
+  const ExistingVolumes volumes = args.get_bool("volumes") ? ExistingVolumes::kList : ExistingVolumes::kSkip;
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kDown, args.positional, volumes));
+  const Selection& selection = state.selection;
   TRYV(check_volumes_known(args, state));
-  TRY(std::vector<ProjectContainer> containers, select_targets(ctx, state));
-  // For the whole project, --remove-orphans adds orphans and one-off containers.
-  if (args.positional.empty() && args.get_bool("remove-orphans")) {
-    containers = state.containers;
-    std::erase_if(containers, [&](const ProjectContainer& container) {
-      return is_spared_by_profile(ctx, state, container) && (!container.is_one_off || container.is_active());
-    });
-  }
-  TRYV(stop_dependents_first(ctx, state.project, containers, stop_options(args)));
-  TRYV(remove_targets(ctx, state, containers));
-  if (!rmi.empty() && !state.has_files) warn("--rmi needs a Compose file, so no image was removed");
+  TRYV(stop_dependents_first(ctx, state.project, selection.containers, stop_options(args)));
+  TRYV(remove_targets(ctx, selection, selection.containers));
+  if (!rmi.empty() && !state.has_files()) warn("--rmi needs a Compose file, so no image was removed");
   if (!rmi.empty()) TRYV(remove_images(ctx, state.project, args.positional, rmi));
-  // Networks and volumes are removed only together with the whole project.
-  if (!args.positional.empty()) return 0;
-  if (state.load_error) {
+  if (state.load_error && !selection.networks.empty()) {
     warn("the networks were kept, because the Compose files failed to load: " + state.load_error->message);
     return 0;
   }
-  TRYV(remove_resources(ctx, state, ctx.client.networks(), "Network", "networks"));
-  if (args.get_bool("volumes")) TRYV(remove_resources(ctx, state, ctx.client.volumes(), "Volume", "volumes"));
+  remove_resources(ctx, ctx.client.networks(), "Network", selection.networks);
+  remove_resources(ctx, ctx.client.volumes(), "Volume", selection.volumes);
   return 0;
 }
 
 Result<int> stop_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRY(const std::vector<ProjectContainer> containers, select_targets(ctx, state));
-  TRYV(stop_dependents_first(ctx, state.project, containers, stop_options(ctx.args)));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kControl, ctx.args.positional));
+  TRYV(stop_dependents_first(ctx, state.project, state.selection.containers, stop_options(ctx.args)));
   return 0;
 }
 
 Result<int> start_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRY(const std::vector<ProjectContainer> containers, select_targets(ctx, state));
-  if (containers.empty()) return fail(Code::kNotFound, "no container to start");
-  const YamlNode& services = state.project.section("services");
-  std::set<std::string> names;
-  for (const ProjectContainer& container : containers) names.insert(container.service);
-  // The dependencies of the named services start too. An orphan has no definition that could list any.
-  std::vector<std::string> defined = ctx.args.positional;
-  std::erase_if(defined, [&](const std::string& name) { return !services.find(name); });
-  if (!defined.empty()) {
-    TRY(const auto needed, select_services(state.project, defined, Dependencies::kIncluded));
-    names.insert(needed.begin(), needed.end());
-  }
-  const StartOptions options{.services = {names.begin(), names.end()},
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kStart, ctx.args.positional));
+  const Selection& selection = state.selection;
+  const ContainersByService containers = group_by_service(selection.containers);
+  const auto can_start = [&](const SelectedService& service) {
+    return service.is_named && containers.contains(service.name);
+  };
+  if (std::ranges::none_of(selection.services, can_start))
+    return fail(Code::kNotFound, "no container to start");
+  const StartOptions options{.services = selection.services,
                              .requires_containers = true,
                              .timeout_seconds = static_cast<int>(ctx.args.get_int("wait-timeout"))};
   TRYV(start_services(ctx, state.project, options));
   if (ctx.args.get_bool("wait"))
-    TRYV(wait_until_ready(ctx, state.project, options.services, options.timeout_seconds));
+    TRYV(wait_until_ready(ctx, state.project, selection.service_names(), options.timeout_seconds));
   return 0;
 }
 
 Result<int> restart_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRY(std::vector<ProjectContainer> containers, select_targets(ctx, state));
-  const YamlNode& services = state.project.section("services");
-  // Running services that depend on a named service with `restart: true` restart too.
-  if (!ctx.args.positional.empty() && !ctx.args.get_bool("no-deps")) {
-    for (const ProjectContainer& container : state.containers) {
-      const bool is_selected =
-          std::ranges::find(containers, container.id, &ProjectContainer::id) != containers.end();
-      if (!is_selected && !container.is_one_off && container.is_running() &&
-          restarts_with(state.project, container, ctx.args.positional))
-        containers.push_back(container);
-    }
-  }
-  TRYV(stop_dependents_first(ctx, state.project, containers, stop_options(ctx.args)));
-  for (const std::string& name : dependency_order(services)) {
-    for (const ProjectContainer& container : containers) {
-      if (container.service == name) TRYV(start_container(ctx, state.project, container));
-    }
-  }
-  for (const ProjectContainer& container : containers) {
-    // Orphans have no place in the dependency order, so they start last.
-    if (!services.find(container.service)) TRYV(start_container(ctx, state.project, container));
-  }
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kRestart, ctx.args.positional));
+  const StartOptions options{.services = state.selection.services, .restart = stop_options(ctx.args)};
+  TRYV(start_services(ctx, state.project, options));
   return 0;
 }
 
 Result<int> kill_command(CommandContext& ctx) {
-  const Orphans orphans = ctx.args.get_bool("remove-orphans") ? Orphans::kInclude : Orphans::kSkip;
   const std::string signal = ctx.args.get("signal");
-  return apply_to_containers(ctx, {"running", "paused", "restarting"}, orphans, "Killed",
+  return apply_to_containers(ctx, SelectionKind::kKill, {"running", "paused", "restarting"}, "Killed",
                              [&](const std::string& id) { return ctx.client.containers().kill(id, signal); });
 }
 
 Result<int> pause_command(CommandContext& ctx) {
-  return apply_to_containers(ctx, {"running"}, Orphans::kSkip, "Paused",
+  return apply_to_containers(ctx, SelectionKind::kControl, {"running"}, "Paused",
                              [&](const std::string& id) { return ctx.client.containers().pause(id); });
 }
 
 Result<int> unpause_command(CommandContext& ctx) {
-  return apply_to_containers(ctx, {"paused"}, Orphans::kSkip, "Unpaused",
+  return apply_to_containers(ctx, SelectionKind::kControl, {"paused"}, "Unpaused",
                              [&](const std::string& id) { return ctx.client.containers().unpause(id); });
 }
 
 Result<int> rm_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kControl, ctx.args.positional));
   TRYV(check_volumes_known(ctx.args, state));
-  TRY(std::vector<ProjectContainer> containers, select_targets(ctx, state));
+  std::vector<ProjectContainer> containers = state.selection.containers;
   if (ctx.args.get_bool("stop")) {
     TRYV(stop_dependents_first(ctx, state.project, containers, {}));
   } else {
-    std::erase_if(containers, [](const ProjectContainer& container) {
-      return container.is_running() || container.state == "paused";
-    });
+    std::erase_if(containers, [](const ProjectContainer& container) { return container.is_active(); });
   }
   if (containers.empty()) {
     std::fputs("No stopped containers\n", stderr);
@@ -282,7 +195,7 @@ Result<int> rm_command(CommandContext& ctx) {
     const int confirmation = std::getchar();
     if (confirmation != 'y' && confirmation != 'Y') return 0;
   }
-  TRYV(remove_targets(ctx, state, containers));
+  TRYV(remove_targets(ctx, state.selection, containers));
   return 0;
 }
 

@@ -14,6 +14,7 @@
 #include "cli/format/table.h"
 #include "cli/format/values.h"
 #include "cli/system/version.h"
+#include "client/image_reference.h"
 #include "client/images.h"
 #include "client/volumes.h"
 #include "compose/plan/labels.h"
@@ -21,20 +22,13 @@
 namespace panal::compose {
 namespace {
 
-// Formats ports as in "0.0.0.0:8080->80/tcp". Unlike `docker ps`, it does not merge consecutive ports into
-// ranges.
-std::string format_ports(const std::vector<client::ContainerPort>& ports) {
-  std::vector<std::string> out;
-  for (const client::ContainerPort& port : ports) {
-    const std::string target = std::to_string(port.container_port) + "/" + port.protocol;
-    const std::string ip = port.ip.contains(':') ? "[" + port.ip + "]" : port.ip;
-    out.push_back(port.host_port == 0 ? target : ip + ":" + std::to_string(port.host_port) + "->" + target);
-  }
-  std::ranges::sort(out);
-  return join(out, ", ");
+// Formats the ports as `docker ps` does.
+std::string format_ports(const client::ContainerSummary& summary) {
+  return str(cli::container_row(summary, /*no_trunc=*/false).at("Ports"));
 }
 
-JsonArray port_publishers(const std::vector<client::ContainerPort>& ports) {
+JsonArray port_publishers(std::vector<client::ContainerPort> ports) {
+  std::ranges::stable_sort(ports, {}, &client::ContainerPort::container_port);
   JsonArray out;
   for (const client::ContainerPort& port : ports)
     out.push_back(JsonObject{{"URL", port.ip},
@@ -68,7 +62,7 @@ Result<JsonObject> container_row(const Context& ctx, const ListedContainer& list
                     {"Labels", cli::labels_column(summary.labels)},
                     {"Name", container.name},
                     {"Names", container.name},
-                    {"Ports", format_ports(summary.ports)},
+                    {"Ports", format_ports(summary)},
                     {"Project", project},
                     {"Publishers", port_publishers(summary.ports)},
                     {"RunningFor", cli::format_time_since(summary.created) + " ago"},
@@ -77,31 +71,30 @@ Result<JsonObject> container_row(const Context& ctx, const ListedContainer& list
                     {"Status", summary.status}};
 }
 
-// Applies the service names, --status and --filter. Naming a state also shows stopped containers.
+// Applies --all, --status and --filter. Naming a state also shows stopped and one-off containers.
 bool matches_ps_filters(const ProjectContainer& container, const Args& args) {
-  if (!args.positional.empty() &&
-      std::ranges::find(args.positional, container.service) == args.positional.end())
-    return false;
   std::vector<std::string> states = args.get_list("status");
   for (const std::string& filter : args.get_list("filter")) {
     if (filter.starts_with("status=")) states.push_back(filter.substr(7));
   }
   if (!states.empty()) return std::ranges::find(states, container.state) != states.end();
-  return args.get_bool("all") ||
-         (container.state != "exited" && container.state != "created" && container.state != "dead");
+  if (args.get_bool("all")) return true;
+  return !container.is_one_off && container.state != "exited" && container.state != "created" &&
+         container.state != "dead";
 }
 
 // Returns the containers that `ps` shows, with the summaries that hold their image, ports and status. It
-// leaves out the one-off containers of `compose run`, and any container that was removed after `state` was
-// loaded.
+// leaves out any container that was removed after `state` was loaded.
 Result<std::vector<ListedContainer>> list_ps_containers(const CommandContext& ctx,
                                                         const ProjectState& state) {
   TRY(const auto summaries,
       ctx.client.containers().list({.all = true, .filters = project_filter(state.project.name)}));
   std::vector<ListedContainer> out;
-  for (const ProjectContainer& container : state.containers) {
-    if (container.is_one_off || !matches_ps_filters(container, ctx.args)) continue;
-    if (state.is_orphan(container) && !ctx.args.get_bool("orphans")) continue;
+  const bool hides_orphans = !ctx.args.get_bool("orphans") && !state.selection.is_by_labels;
+  for (const ProjectContainer& container : state.selection.containers) {
+    if (!matches_ps_filters(container, ctx.args)) continue;
+    // As in Docker Compose, this hides inactive profiles too.
+    if (hides_orphans && !state.project.find_service(container.service)) continue;
     const auto summary = std::ranges::find(summaries, container.id, &client::ContainerSummary::id);
     if (summary != summaries.end()) out.push_back({container, *summary});
   }
@@ -113,7 +106,7 @@ void print_ps_table(const std::vector<ListedContainer>& containers, bool no_trun
   for (const auto& [container, summary] : containers)
     rows.push_back({container.name, summary.image, format_command(summary.command, no_trunc),
                     container.service, cli::format_time_since(summary.created) + " ago", summary.status,
-                    format_ports(summary.ports)});
+                    format_ports(summary)});
   std::fputs(cli::format_table(rows).c_str(), stdout);
 }
 
@@ -123,8 +116,7 @@ Result<int> ps_command(CommandContext& ctx) {
   for (const std::string& filter : ctx.args.get_list("filter"))
     if (!filter.empty() && !filter.starts_with("status="))
       return fail(Code::kInvalid, "invalid filter '" + filter + "': only status=STATE is supported");
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRYV(select_containers(ctx, state));  // It rejects unknown services.
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, ctx.args.positional));
   TRY(const std::vector<ListedContainer> containers, list_ps_containers(ctx, state));
   const std::string format = ctx.args.get("format");
 
@@ -209,22 +201,51 @@ Result<int> ls_command(CommandContext& ctx) {
   return 0;
 }
 
+// Returns the fields of `images --format json` for one container.
+static Result<JsonObject> container_image_row(const Context& ctx, const ProjectContainer& container) {
+  TRY(const client::ContainerDetails details, ctx.client.containers().inspect(container.id));
+  TRY(const Json image, ctx.client.images().inspect_raw(details.image_id));
+  client::ImageReference name = client::split_reference(details.image);
+  if (name.tag.empty() && name.digest.empty()) name.tag = "latest";
+  // A container that was created from an image ID has no name to show.
+  if (cli::short_id(details.image) == cli::short_id(details.image_id)) name = {};
+  for (const std::string_view prefix : {"docker.io/library/", "docker.io/"})
+    if (name.repository.starts_with(prefix)) name.repository.erase(0, prefix.size());
+  const std::string variant = string_at(image, {"Variant"});
+  const std::string tagged = string_at(image, {"Metadata", "LastTagTime"});
+  const bool has_tag_time = parse_rfc3339(tagged).value_or(WallTime()) > WallTime();
+  return JsonObject{{"ID", details.image_id},
+                    {"ContainerName", container.name},
+                    {"Image", details.image},
+                    {"Repository", name.repository},
+                    {"Tag", name.tag},
+                    {"Platform", string_at(image, {"Os"}) + "/" + string_at(image, {"Architecture"}) +
+                                     (variant.empty() ? "" : "/" + variant)},
+                    {"Size", int_at(image, {"Size"})},
+                    {"LastTagTime", has_tag_time ? tagged : string_at(image, {"Created"})}};
+}
+
 Result<int> images_command(CommandContext& ctx) {
-  TRY(const ProjectState project_state, load_project_state(ctx));
-  TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, project_state));
-  cli::TableRows rows = {{"CONTAINER", "IMAGE", "IMAGE ID", "SIZE"}};
+  TRY(const ProjectState project_state,
+      load_project_state(ctx, SelectionKind::kInspect, ctx.args.positional));
+  cli::TableRows rows = {{"CONTAINER", "REPOSITORY", "TAG", "PLATFORM", "IMAGE ID", "SIZE", "CREATED"}};
   JsonArray objects;
   std::vector<std::string> ids;
-  for (const ProjectContainer& container : containers) {
-    TRY(const client::ContainerDetails details, ctx.client.containers().inspect(container.id));
-    const std::string& id = details.image_id;
-    TRY(const Json image, ctx.client.images().inspect_raw(id));
-    const int64_t size = int_at(image, {"Size"});
+  for (const ProjectContainer& container : project_state.selection.containers) {
+    TRY(const JsonObject fields, container_image_row(ctx, container));
+    const Json row = fields;
+    const auto or_none = [&](std::string_view field) {
+      const std::string text = string_at(row, {field});
+      return text.empty() ? std::string("<none>") : text;
+    };
+    const std::string id = string_at(row, {"ID"});
     const std::string bare_id = id.starts_with("sha256:") ? id.substr(7) : id;
-    rows.push_back(
-        {container.name, details.image, bare_id.substr(0, 12), human_size(static_cast<double>(size))});
-    objects.push_back(
-        JsonObject{{"ID", id}, {"ContainerName", container.name}, {"Image", details.image}, {"Size", size}});
+    const std::string age = cli::format_time_since(string_at(row, {"LastTagTime"}));
+    rows.push_back({container.name, or_none("Repository"), or_none("Tag"), string_at(row, {"Platform"}),
+                    cli::short_id(id),
+                    cli::format_size(static_cast<double>(int_at(row, {"Size"})), /*digits=*/3),
+                    age.empty() ? "N/A" : age + " ago"});
+    objects.push_back(row);
     if (std::ranges::find(ids, bare_id) == ids.end()) ids.push_back(bare_id);
   }
   if (ctx.args.get_bool("quiet")) {
@@ -240,9 +261,7 @@ Result<int> images_command(CommandContext& ctx) {
 Result<int> port_command(CommandContext& ctx) {
   const std::string service = ctx.args.positional[0];
   const std::string port = ctx.args.positional[1];
-  // load_project_state() would take the port as a service name.
-  ctx.args.positional = {service};
-  TRY(const ProjectState project_state, load_project_state(ctx));
+  TRY(const ProjectState project_state, load_project_state(ctx, SelectionKind::kInspect, {}));
   TRY(const ProjectContainer container, select_one_container(ctx, project_state, service));
   const std::string key = port + "/" + ctx.args.get("protocol");
   TRY(client::ContainerDetails details, ctx.client.containers().inspect(container.id));
@@ -254,24 +273,12 @@ Result<int> port_command(CommandContext& ctx) {
 
 // Lists volumes by the project label, so it also works without a Compose file.
 Result<int> volumes_command(CommandContext& ctx) {
-  TRY(const ProjectState project_state, load_project_state(ctx));
-  // This call only rejects unknown services.
-  TRYV(select_containers(ctx, project_state));
-  std::vector<std::string> selected_volumes;
-  for (const std::string& name : ctx.args.positional) {
-    const YamlNode* service = project_state.project.find_service(name);
-    const YamlNode* mounts = service ? service->find("volumes") : nullptr;
-    if (!mounts) continue;
-    for (const YamlNode& mount : mounts->items) selected_volumes.push_back(mount.text_of("source"));
-  }
+  TRY(const ProjectState project_state,
+      load_project_state(ctx, SelectionKind::kInspect, ctx.args.positional, ExistingVolumes::kList));
   TRY(const auto volumes, ctx.client.volumes().list(project_filter(project_state.project.name)));
   std::vector<JsonObject> rows;
-  for (const client::VolumeSummary& volume : volumes) {
-    const std::string key = label_value(volume.labels, label::kVolume);
-    if (!ctx.args.positional.empty() && std::ranges::find(selected_volumes, key) == selected_volumes.end())
-      continue;
-    rows.push_back(cli::volume_row(volume));
-  }
+  for (const client::VolumeSummary& volume : volumes)
+    if (project_state.selection.volumes.contains(volume.name)) rows.push_back(cli::volume_row(volume));
   const std::string format = ctx.args.get_bool("quiet") ? "{{.Name}}" : ctx.args.get("format");
   const cli::ListSpec list_spec{.go_type = "*formatter.volumeContext",
                                 .columns = {{"DRIVER", "Driver"}, {"VOLUME NAME", "Name"}},

@@ -51,13 +51,22 @@ std::string format_event(const Json& event, bool as_json) {
   return format_event_time(time) + " container " + action + " " + id + " (" + attribute_text + ")";
 }
 
+// `attach: false` hides a service unless the command line names it.
+std::set<std::string> logged_services(const Args& args, const ProjectState& state) {
+  std::set<std::string> out;
+  for (const SelectedService& service : state.selection.services) {
+    const YamlNode* definition = state.project.find_service(service.name);
+    if (!args.positional.empty() || !definition || definition->text_of("attach") != "false")
+      out.insert(service.name);
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<int> events_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
   const std::vector<std::string>& names = ctx.args.positional;
-  // This call only rejects unknown services.
-  if (!names.empty()) TRYV(select_containers(ctx, state));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, names));
   // The daemon interprets --since and --until, so relative times refer to its clock.
   client::Query query("/events");
   query.add_filters(project_filter(state.project.name).add("type", "container"));
@@ -77,8 +86,12 @@ Result<int> events_command(CommandContext& ctx) {
 // Returns the exit code of the last container to exit. With --down-project, the first exit takes the project
 // down and its code is returned, because the later exits result from that.
 Result<int> wait_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, state));
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kInspect, ctx.args.positional));
+  std::vector<ProjectContainer> containers = state.selection.containers;
+  // The exit code of an earlier `compose run` is not the service's.
+  std::erase_if(containers, [](const ProjectContainer& container) {
+    return container.is_one_off && !container.is_active();
+  });
   if (containers.empty())
     return fail(Code::kNotFound, "no containers for project \"" + state.project.name + "\"");
   std::mutex mutex;
@@ -110,14 +123,15 @@ Result<int> wait_command(CommandContext& ctx) {
 }
 
 Result<int> logs_command(CommandContext& ctx) {
-  TRY(const ProjectState state, load_project_state(ctx));
-  TRYV(select_containers(ctx, state));  // It rejects unknown services.
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kControl, ctx.args.positional));
   const Args& args = ctx.args;
   FollowOptions options{.project = state.project.name,
                         .index = args.get_int("index"),
                         .follow = args.get_bool("follow"),
                         .show_timestamps = args.get_bool("timestamps")};
-  if (!args.positional.empty()) options.services.emplace(args.positional.begin(), args.positional.end());
+  // If only the labels select, the services that appear later are followed too.
+  if (!args.positional.empty() || !state.selection.is_by_labels)
+    options.services = logged_services(args, state);
   TRY(const client::TimeRange range, cli::parse_time_range(args));
   options.until = range.until;
   LogStart start{.since = range.since};

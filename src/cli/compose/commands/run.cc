@@ -9,9 +9,7 @@
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/operations/converger.h"
 #include "cli/compose/operations/delegate.h"
-#include "cli/compose/operations/startup.h"
 #include "cli/options/key_values.h"
-#include "compose/dependencies.h"
 #include "compose/load/env_file.h"
 #include "compose/normalize/normalize.h"
 #include "compose/spec/short_syntax.h"
@@ -58,7 +56,7 @@ Result<> set_command(YamlNode& service, const Args& args, const std::vector<std:
 }
 
 Result<> add_env_from_file(YamlNode& service, const Project& project, const std::string& path) {
-  TRY(const std::string text, read_project_file(path.starts_with('/') ? path : project.dir + "/" + path));
+  TRY(const std::string text, read_project_file(path == "-" ? "./-" : path));
   const VariableLookup lookup{[&](const std::string& name) -> std::optional<std::string> {
     const auto found = project.variables.find(name);
     return found == project.variables.end() ? std::nullopt : std::optional(found->second);
@@ -125,27 +123,11 @@ Result<> apply_run_flags(YamlNode& service, const CommandContext& ctx, const Pro
   if (!args.get_bool("service-ports")) service.erase("ports");
   TRYV(add_short_syntax(service, "ports", ShortSyntax::kPort, args.get_list("publish")));
   TRYV(add_short_syntax(service, "volumes", ShortSyntax::kVolume, args.get_list("volume")));
-  // The flags have added raw values, such as relative paths, so the service is normalized again.
-  const NormalizeContext paths{project.dir, home_dir_of(ctx.load_options.environment)};
+  // The flags have added raw values, so the service is normalized again. The paths from the files are
+  // absolute already, and those on the command line start at the working directory.
+  const NormalizeContext paths{ctx.load_options.working_dir, home_dir_of(ctx.load_options.environment)};
   SourceFiles sources;
   return normalize_object(service, kServiceSchema, "run", paths, sources);
-}
-
-// Starts the service's dependencies without recreating them, and waits for their conditions.
-Result<> start_dependencies(const CommandContext& ctx, const Project& project, const std::string& service,
-                            const ImageOptions& images) {
-  UpOptions options{.recreate = RecreatePolicy::kNever,
-                    .recreate_dependencies = RecreatePolicy::kNever,
-                    .remove_orphans = ctx.args.get_bool("remove-orphans"),
-                    .images = images};
-  options.images.force_build = false;  // --build applies only to the service itself.
-  for (const Dependency& dependency : dependencies_of(*project.find_service(service)))
-    if (project.find_service(dependency.service)) options.services.push_back(dependency.service);
-  if (options.services.empty()) return {};
-  Converger converger(ctx, project, std::move(options));
-  TRYV(converger.create_resources());
-  TRYV(converger.start());
-  return wait_for_dependencies(ctx, project, service);
 }
 
 // Sends whatever `action` and its child processes print to standard error.
@@ -184,28 +166,28 @@ Result<int> run_command(CommandContext& ctx) {
   const Args& args = ctx.args;
   const std::string& name = args.positional[0];
   if (args.get_bool("quiet")) ctx.progress = ProgressMode::kQuiet;
-  TRY(Project project, load_command_project(ctx, {name}));
-  if (!project.find_service(name)) return fail(Code::kNotFound, "no such service: " + name);
+  TRY(const Project project, load_command_project(ctx, {name}));
   TRY(const ImageOptions images, image_options(args));
-
-  // This prepares only the image, networks and volumes. The one-off container is created below.
-  Converger converger(
-      ctx, project,
-      {.services = {name}, .include_dependencies = false, .images = images, .create_containers = false});
+  Converger converger(ctx, project,
+                      {.services = {name},
+                       .include_dependencies = !args.get_bool("no-deps"),
+                       .is_one_off = true,
+                       .remove_orphans = args.get_bool("remove-orphans"),
+                       .images = images});
   // Standard output belongs to the container, but builds and the hooks of dependencies print there, too.
   TRYV(with_stdout_on_stderr([&]() -> Result<> {
-    if (!args.get_bool("no-deps")) TRYV(start_dependencies(ctx, project, name, images));
-    return converger.create_resources();
+    TRYV(converger.create_resources());
+    return converger.start();
   }));
-  YamlNode& service = project.model.at("services").at(name);
+  YamlNode service = *converger.project().find_service(name);
   TRYV(set_command(service, args, command));
   TRYV(apply_run_flags(service, ctx, project));
   TRY(const std::string slug, random_slug());
-  TRY(const std::string id, converger.create_one_off({.service = name,
-                                                      .name = args.get("name"),
-                                                      .slug = slug,
-                                                      .use_aliases = args.get_bool("use-aliases"),
-                                                      .auto_remove = args.get_bool("rm")}));
+  TRY(const std::string id, converger.create_one_off(service, {.service = name,
+                                                               .name = args.get("name"),
+                                                               .slug = slug,
+                                                               .use_aliases = args.get_bool("use-aliases"),
+                                                               .auto_remove = args.get_bool("rm")}));
   return start_one_off(ctx, id);
 }
 

@@ -153,7 +153,7 @@ Result<UpOptions> parse_up_options(const Args& args) {
                                                                     : RecreatePolicy::kIfChanged;
   out.renew_anonymous_volumes = args.get_bool("renew-anon-volumes");
   out.remove_orphans = args.get_bool("remove-orphans");
-  if (args.get_bool("yes")) out.outdated_volumes = OutdatedVolume::kRecreate;
+  out.recreate_volumes = args.get_bool("yes");
   out.stop = stop_options(args);
   out.start_containers = !args.get_bool("no-start");
   out.wait_timeout_seconds = static_cast<int>(args.get_int("wait-timeout"));
@@ -166,14 +166,19 @@ Result<UpOptions> parse_up_options(const Args& args) {
 Result<int> up_command(CommandContext& ctx) {
   const Args& args = ctx.args;
   TRY(UpOptions options, parse_up_options(args));
-  TRY(const Project project, load_command_project(ctx, args.positional));
+  TRY(const Project project,
+      load_command_project(ctx, args.positional, args.get_bool("swarm") ? EnvFiles::kRead : EnvFiles::kSkip));
   if (args.get_bool("swarm")) return deploy_to_swarm(ctx, project, options);
+  options.remove_orphans = removes_orphans(args, project);
+  // Only a new container can have new anonymous volumes.
+  if (options.renew_anonymous_volumes && options.recreate == RecreatePolicy::kIfChanged)
+    options.recreate = RecreatePolicy::kAlways;
   const std::string code_from = args.get("exit-code-from");
   if (!code_from.empty() && !project.find_service(code_from))
     return fail(Code::kNotFound, "no such service: " + code_from);
   Converger converger(ctx, project, std::move(options));
   TRYV(converger.create_resources());
-  if (args.get_bool("no-start")) return 0;
+  if (args.get_bool("no-start") || converger.services().empty()) return 0;
   // run_in_foreground() starts the services itself and never returns.
   if (!args.get_bool("detach") && !args.get_bool("wait") && !ctx.dry_run)
     run_in_foreground(ctx, project, converger);

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/path.h"
 #include "base/text.h"
+#include "client/networks.h"
+#include "client/volumes.h"
 #include "compose/plan/labels.h"
 
 namespace panal::compose {
@@ -26,7 +29,13 @@ ProjectContainer to_project_container(const client::ContainerSummary& summary) {
                        .image_id = value_of(label::kImage),
                        .state = summary.state,
                        .number = static_cast<int>(parse_int(value_of(label::kContainerNumber)).value_or(0)),
-                       .is_one_off = value_of(label::kOneOff) == "True"};
+                       .is_one_off = value_of(label::kOneOff) == "True",
+                       .dependencies = parse_depends_on_label(value_of(label::kDependsOn)),
+                       .created = summary.created,
+                       .networks = summary.networks,
+                       .mounted_images = value_of(label::kMountedImages)};
+  for (const client::ContainerMount& mount : summary.mounts)
+    out.mounts[clean_absolute_path(mount.destination)] = mount.name.empty() ? mount.source : mount.name;
   for (const std::string& name : summary.names)
     if (!name.contains('/')) out.name = name;  // The other names are link aliases, such as "web/db".
   return out;
@@ -50,18 +59,38 @@ Result<std::vector<ProjectContainer>> list_project_containers(const Context& ctx
   return out;
 }
 
-Result<ContainersByService> list_containers_by_service(const Context& ctx, const std::string& project) {
-  TRY(std::vector<ProjectContainer> containers, list_project_containers(ctx, project));
+ContainersByService group_by_service(const std::vector<ProjectContainer>& containers) {
   ContainersByService out;
-  for (ProjectContainer& container : containers)
-    if (!container.is_one_off) out[container.service].push_back(std::move(container));
+  for (const ProjectContainer& container : containers)
+    if (!container.is_one_off) out[container.service].push_back(container);
   return out;
+}
+
+Result<ContainersByService> list_containers_by_service(const Context& ctx, const std::string& project) {
+  TRY(const std::vector<ProjectContainer> containers, list_project_containers(ctx, project));
+  return group_by_service(containers);
 }
 
 Result<std::vector<ProjectContainer>> list_service_containers(const Context& ctx, const std::string& project,
                                                               const std::string& service) {
   TRY(ContainersByService containers, list_containers_by_service(ctx, project));
   return std::move(containers[service]);
+}
+
+Result<std::vector<ProjectResource>> list_project_networks(const Context& ctx, const std::string& project) {
+  TRY(const auto networks, ctx.client.networks().list(project_filter(project)));
+  std::vector<ProjectResource> out;
+  for (const client::NetworkSummary& network : networks)
+    out.push_back({network.name, label_value(network.labels, label::kNetwork)});
+  return out;
+}
+
+Result<std::vector<ProjectResource>> list_project_volumes(const Context& ctx, const std::string& project) {
+  TRY(const auto volumes, ctx.client.volumes().list(project_filter(project)));
+  std::vector<ProjectResource> out;
+  for (const client::VolumeSummary& volume : volumes)
+    out.push_back({volume.name, label_value(volume.labels, label::kVolume)});
+  return out;
 }
 
 Result<std::map<std::string, std::string>> list_anonymous_volumes(const Context& ctx, const std::string& id) {

@@ -1,6 +1,7 @@
-// Finds the containers of a project by their Compose labels.
+// Finds the containers, networks and volumes of a project by their Compose labels.
 #pragma once
 #include "cli/compose/operations/context.h"
+#include "compose/plan/selection.h"
 
 namespace panal::compose {
 
@@ -15,11 +16,15 @@ ProjectContainer to_project_container(const client::ContainerSummary& summary);
 Result<std::vector<ProjectContainer>> list_project_containers(const Context& ctx, const std::string& project,
                                                               const std::string& volume = "");
 
-// list_containers_by_service() and list_service_containers() exclude one-off containers.
+// The next three functions exclude one-off containers.
 using ContainersByService = std::map<std::string, std::vector<ProjectContainer>>;
+ContainersByService group_by_service(const std::vector<ProjectContainer>& containers);
 Result<ContainersByService> list_containers_by_service(const Context& ctx, const std::string& project);
 Result<std::vector<ProjectContainer>> list_service_containers(const Context& ctx, const std::string& project,
                                                               const std::string& service);
+
+Result<std::vector<ProjectResource>> list_project_networks(const Context& ctx, const std::string& project);
+Result<std::vector<ProjectResource>> list_project_volumes(const Context& ctx, const std::string& project);
 
 // Returns the names of a container's anonymous volumes by mount path.
 Result<std::map<std::string, std::string>> list_anonymous_volumes(const Context& ctx, const std::string& id);

@@ -19,7 +19,7 @@ struct Context {
   client::ConnectionOptions connection;  // selects the same daemon in a child process
   ProgressMode progress = ProgressMode::kText;
   bool dry_run = false;        // `client` only simulates changes, so nothing is awaited
-  bool all_resources = false;  // also creates the networks that no selected service uses
+  bool all_resources = false;  // also creates the networks and volumes that no selected service uses
   size_t max_parallel = 0;     // 0 is unlimited
 
   // Prints a line such as " Container shop-web-1  Started" to standard error.

@@ -14,75 +14,89 @@
 namespace panal::compose {
 
 Result<> Converger::create_resources() {
-  TRYV(select_services());
-  TRY(images_, ensure_images(ctx_, project_, selected_, options_.images));
-  TRYV(ensure_networks());
-  for (const YamlEntry& volume : project_.section("volumes").entries)
-    TRYV(ensure_volume(ctx_, project_, volume, options_.outdated_volumes, options_.stop));
-  if (!options_.create_containers) return {};
+  TRYV(refresh_selection());
+  for (const auto& [name, count] : options_.scale)
+    if (!project_.find_service(name)) return fail(Code::kNotFound, "no such service: " + name);
+  const std::vector<std::string> names = selection_.service_names();
+  if (names.empty() && !ctx_.all_resources) return fail(Code::kInvalid, "no service selected");
+  TRYV(check_container_names(project_.section("services"), names));
+  TRY(images_, ensure_images(ctx_, project_, names, options_.images));
+  TRYV(ensure_resources());
+  // Builds can take long, and replacing a network or volume changes containers.
+  TRYV(refresh_selection());
   TRYV(handle_orphans());
   return converge_all();
 }
 
-// Fills `requested_` with the named services, or all if none is named, and `selected_` with these and their
-// dependencies in dependency order.
-Result<> Converger::select_services() {
-  const YamlNode& services = project_.section("services");
-  for (const std::string& name : options_.services) {
-    if (!services.find(name)) return fail(Code::kNotFound, "no such service: " + name);
-    requested_.insert(name);
-  }
-  for (const auto& [name, count] : options_.scale)
-    if (!services.find(name)) return fail(Code::kNotFound, "no such service: " + name);
-  std::set<std::string> needed = requested_;
-  std::vector<std::string> pending(needed.begin(), needed.end());
-  while (!pending.empty() && options_.include_dependencies) {
-    const std::vector<Dependency> dependencies = dependencies_of(service_node(pending.back()));
-    pending.pop_back();
-    for (const Dependency& dependency : dependencies) {
-      // A dependency with `required: false` may be absent, for example because its profile is disabled.
-      const bool exists = project_.find_service(dependency.service);
-      if (!exists && dependency.is_required)
-        return fail(Code::kNotFound, "no such service: " + dependency.service);
-      if (exists && needed.insert(dependency.service).second) pending.push_back(dependency.service);
-    }
-  }
-  for (const std::string& name : dependency_order(services)) {
-    if (options_.services.empty() || needed.contains(name)) selected_.push_back(name);
-    if (options_.services.empty()) requested_.insert(name);
-  }
-  if (selected_.empty()) return fail(Code::kInvalid, "no service selected");
-  return check_container_names(services, selected_);
+// Lists the project's containers, and fills `selection_`, `containers_` and `container_refs_`.
+Result<> Converger::refresh_selection() {
+  ActualState actual;
+  TRY(actual.containers, list_project_containers(ctx_, project_.name));
+  const SelectionRequest request{.kind = options_.is_one_off ? SelectionKind::kRun : SelectionKind::kConverge,
+                                 .services = options_.services,
+                                 .follows_dependencies = options_.include_dependencies,
+                                 .all_resources = ctx_.all_resources};
+  TRY(selection_, select_targets(project_, request, actual));
+  containers_ = group_by_service(actual.containers);
+  container_refs_.clear();
+  for (const auto& [name, containers] : containers_)
+    for (const ProjectContainer& container : containers)
+      container_refs_[name].push_back({container.id, container.name});
+  return read_env_files();
 }
 
-Result<> Converger::ensure_networks() {
-  std::set<std::string> used;
-  for (const std::string& name : selected_)
-    if (const YamlNode* networks = service_node(name).find("networks"))
-      for (const YamlEntry& network : networks->entries) used.insert(network.key);
+// Reads the env files of the services that may get new containers. Those of other services need not exist.
+Result<> Converger::read_env_files() {
+  std::set<std::string> names;
+  for (const SelectedService& service : selection_.services) names.insert(service.name);
+  for (const SelectedService& service : selection_.namespace_users) names.insert(service.name);
+  const auto has_unread_file = [&](const std::string& name) {
+    return service_node(name).find("env_file") != nullptr;
+  };
+  if (std::ranges::none_of(names, has_unread_file)) return {};
+  TRY(Project reloaded, project_.reload_with_env_files(names));
+  for (const std::string& warning : reloaded.warnings)
+    if (std::ranges::count(project_.warnings, warning) == 0) warn(warning);
+  reloaded.default_environment = project_.default_environment;
+  project_ = std::move(reloaded);
+  return {};
+}
+
+Result<> Converger::ensure_resources() {
+  ReplaceOptions replace{.stop = options_.stop, .deletes_data = options_.recreate_volumes};
+  for (const ProjectContainer& container : selection_.containers) replace.containers.insert(container.id);
+  for (const ProjectContainer& container : selection_.orphans)
+    if (options_.remove_orphans) replace.containers.insert(container.id);
   for (const YamlEntry& network : project_.section("networks").entries) {
-    if (!ctx_.all_resources && !used.contains(network.key)) continue;
-    // Services that a replaced network has disconnected are marked, so that converge_service() recreates
-    // them.
-    TRY(std::set<std::string> disconnected, ensure_network(ctx_, project_, network, options_.stop));
-    recreated_.merge(disconnected);
+    if (!selection_.networks.contains(network.key)) continue;
+    TRY(EnsuredNetwork ensured, ensure_network(ctx_, project_, network, replace));
+    network_names_[network.key] = ensured.name;
+    recreated_.merge(ensured.disconnected);
+  }
+  for (const YamlEntry& volume : project_.section("volumes").entries)
+    if (selection_.volumes.contains(volume.key)) TRYV(ensure_volume(ctx_, project_, volume, replace));
+  return {};
+}
+
+// Creates the volumes that `service` mounts beyond the selected ones. The daemon would create them without
+// the project's labels and options.
+Result<> Converger::ensure_other_volumes(const YamlNode& service) {
+  const std::set<std::string> keys = volume_keys_of(service);
+  for (const YamlEntry& volume : project_.section("volumes").entries) {
+    if (keys.contains(volume.key) && !selection_.volumes.contains(volume.key))
+      TRYV(ensure_volume(ctx_, project_, volume, ReplaceOptions{}));
   }
   return {};
 }
 
-// Removes or warns about orphans, which are containers of services that the files no longer define.
 Result<> Converger::handle_orphans() {
-  TRY(std::vector<ProjectContainer> orphans, list_project_containers(ctx_, project_.name));
-  std::erase_if(orphans, [&](const ProjectContainer& container) {
-    return container.is_one_off || project_.defines_service(container.service);
-  });
+  const std::vector<ProjectContainer>& orphans = selection_.orphans;
   if (orphans.empty()) return {};
   if (options_.remove_orphans) {
     TRYV(stop_dependents_first(ctx_, project_, orphans, options_.stop));
     return remove_containers(ctx_, orphans);
   }
-  const auto ignored = project_.variables.find("COMPOSE_IGNORE_ORPHANS");
-  if (ignored != project_.variables.end() && (ignored->second == "1" || ignored->second == "true")) return {};
+  if (project_.is_variable_true("COMPOSE_IGNORE_ORPHANS")) return {};
   std::vector<std::string> names;
   names.reserve(orphans.size());
   for (const ProjectContainer& container : orphans) names.push_back(container.name);
@@ -101,50 +115,36 @@ int Converger::replica_count(const std::string& service) const {
   return replicas ? static_cast<int>(to_integer(*replicas)) : 1;
 }
 
-// Fills `containers_` and `container_refs_`. The latter includes stopped containers too.
-Result<> Converger::list_containers() {
-  TRY(containers_, list_containers_by_service(ctx_, project_.name));
-  for (const auto& [name, containers] : containers_)
-    for (const ProjectContainer& container : containers)
-      container_refs_[name].push_back({container.id, container.name});
-  return {};
-}
-
 // Converges the containers of the selected services in dependency order, and then those of the other services
 // that lost a shared namespace in the process.
 Result<> Converger::converge_all() {
-  TRYV(list_containers());
-  for (const std::string& name : selected_)
-    for (const Dependency& dependency : dependencies_of(service_node(name)))
-      if (dependency.restart) restarts_with_.emplace(dependency.service, name);
-  for (const std::string& name : selected_) TRYV(converge_service(name));
+  std::vector<SelectedService> services = selection_.services;
+  std::erase_if(services,
+                [&](const SelectedService& service) { return options_.is_one_off && service.is_named; });
+  for (const SelectedService& service : services)
+    for (const Dependency& dependency : service.dependencies)
+      if (dependency.restart) restarts_with_.emplace(dependency.service, service.name);
+  for (const SelectedService& service : services) {
+    const RecreatePolicy policy = service.is_named ? options_.recreate : options_.recreate_dependencies;
+    TRYV(
+        converge_service(service.name, recreated_.contains(service.name) ? RecreatePolicy::kAlways : policy));
+  }
   // The services below are running, so they are replaced only if the caller will also start the replacements.
-  if (recreated_.empty() || !options_.start_containers) return {};
-  // A service that is not selected is recreated too, at its current scale, if it shared a namespace with a
-  // replaced container.
-  const std::set<std::string> selected(selected_.begin(), selected_.end());
-  for (const std::string& name : dependency_order(project_.section("services"))) {
-    if (selected.contains(name) || !has_lost_namespace(name)) continue;
-    TRY(auto image, ensure_images(ctx_, project_, {name}, ImageOptions{}));
-    images_.merge(image);
-    options_.scale.emplace(name, static_cast<int>(containers_[name].size()));
-    recreated_.insert(name);
-    adopted_.push_back(name);
-    TRYV(converge_service(name));
+  if (!options_.start_containers) return {};
+  // A container in the namespace of a replaced one cannot reach the replacement. It could not start again
+  // either, because it refers to the old container's ID. Its service keeps its current scale.
+  const auto is_recreated = [&](const std::string& name) { return recreated_.contains(name); };
+  for (const SelectedService& service : selection_.namespace_users) {
+    const std::vector<std::string> owners = namespace_owners(service_node(service.name));
+    if (std::ranges::none_of(owners, is_recreated)) continue;
+    TRY(auto images, ensure_images(ctx_, project_, {service.name}, ImageOptions{}));
+    images_.merge(images);
+    TRYV(ensure_other_volumes(service_node(service.name)));
+    options_.scale.emplace(service.name, static_cast<int>(containers_[service.name].size()));
+    adopted_.push_back(service);
+    TRYV(converge_service(service.name, RecreatePolicy::kAlways));
   }
   return {};
-}
-
-// Whether the service runs in the network, IPC or PID namespace of a recreated service. Such a container
-// cannot reach the replacement, and it could not start again, because it refers to the old container's ID.
-bool Converger::has_lost_namespace(const std::string& name) {
-  const std::vector<ProjectContainer>& containers = containers_[name];
-  if (std::ranges::find(containers, "running", &ProjectContainer::state) == containers.end()) return false;
-  for (const std::string_view field : {"network_mode", "ipc", "pid"}) {
-    const std::string mode = service_node(name).text_of(field);
-    if (mode.starts_with("service:") && recreated_.contains(mode.substr(8))) return true;
-  }
-  return false;
 }
 
 // Loads the Compose files again by the merge rules of another Compose version, and returns the service. If
@@ -169,11 +169,12 @@ void Converger::add_other_hashes(const std::string& name, DesiredService& desire
                             sha256_hex(service_hash_input(earlier, HashVariant::kPanal05))};
 }
 
-// Removes, recreates and creates containers until the service matches its definition. It starts none.
-Result<> Converger::converge_service(const std::string& name) {
+DesiredService Converger::desired_state(const std::string& name, RecreatePolicy policy) {
   const YamlNode service = resolve_container_references(service_node(name), container_refs_);
   DesiredService desired;
   desired.count = replica_count(name);
+  desired.recreate = policy;
+  if (policy != RecreatePolicy::kIfChanged || containers_[name].empty()) return desired;
   desired.hash = sha256_hex(service_hash_input(service));
   // A container can have a different hash although the files are unchanged, if another version of Compose
   // created it. The hashes of those versions require reloading the files, so they are computed only after a
@@ -182,29 +183,53 @@ Result<> Converger::converge_service(const std::string& name) {
     return container.hash != desired.hash;
   };
   if (std::ranges::any_of(containers_[name], has_other_hash)) add_other_hashes(name, desired);
-  desired.image_id = images_[name];
-  desired.recreate = requested_.contains(name) ? options_.recreate : options_.recreate_dependencies;
-  if (recreated_.contains(name)) desired.recreate = RecreatePolicy::kAlways;
-  const ContainerChanges changes = plan_container_changes(containers_[name], desired);
+  desired.image_id = images_[name].id;
+  desired.attachments = expected_mounts(project_, service);
+  desired.attachments.images = images_[name].mounted;
+  for (const YamlEntry& network : field_or_empty(service, "networks").entries) {
+    const std::string written = field_or_empty(project_.section("networks"), network.key).text_of("name");
+    desired.attachments.networks.push_back(std::set<std::string>{written, network_names_[network.key]});
+  }
+  // Every start injects the files again, so only an active container can have outdated ones. It needs no
+  // variable that is unset now.
+  const auto files = injected_files(project_, service);
+  for (const ProjectContainer& container : containers_[name]) {
+    if (files && container.is_active() && has_outdated_files(ctx_, container, *files))
+      desired.with_outdated_files.insert(container.id);
+  }
+  return desired;
+}
 
+// Removes, recreates and creates containers until the service matches its definition. It starts none.
+Result<> Converger::converge_service(const std::string& name, RecreatePolicy policy) {
+  const ContainerChanges changes = plan_container_changes(containers_[name], desired_state(name, policy));
+  // Nothing is stopped for a container that is known not to work.
+  if (!changes.recreate.empty() || !changes.create.empty()) {
+    TRYV(check_supported_fields(service_node(name), name));
+    TRYV(check_container_references(service_node(name), name, container_refs_));
+    if (options_.start_containers) TRYV(check_startable(project_, name));
+  }
   TRYV(for_each_parallel(ctx_, changes.remove, [&](const ProjectContainer& container) -> Result<> {
     TRYV(stop_container(ctx_, project_, container, options_.stop));
     return remove_container(ctx_, container);
   }));
-  // Services that converge later take this service's container IDs from `container_refs_`.
-  std::vector<ContainerRef>& refs = container_refs_[name];
-  refs.clear();
   if (!changes.recreate.empty()) TRYV(stop_dependents(name));
+  std::multimap<int, ContainerRef> by_number;
+  for (const ProjectContainer& container : changes.keep)
+    by_number.emplace(container.number, ContainerRef{container.id, container.name});
   for (const ProjectContainer& old : changes.recreate) {
     TRY(const ContainerRef created, create_container(name, old.number, &old));
-    refs.push_back(created);
+    by_number.emplace(old.number, created);
     recreated_.insert(name);
   }
-  for (const ProjectContainer& container : changes.keep) refs.push_back({container.id, container.name});
   for (const int number : changes.create) {
     TRY(const ContainerRef created, create_container(name, number, /*replaced=*/nullptr));
-    refs.push_back(created);
+    by_number.emplace(number, created);
   }
+  // Services that converge later refer to the first of these, and the next command must find the same one.
+  std::vector<ContainerRef>& refs = container_refs_[name];
+  refs.clear();
+  for (const auto& [number, container] : by_number) refs.push_back(container);
   return {};
 }
 
@@ -233,7 +258,8 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
   params.service = name;
   params.number = number;
   params.name = service_container_name(project_, name, number);
-  params.image_id = images_[name];
+  params.image_id = images_[name].id;
+  params.mounted_images = mounted_images_label(images_[name].mounted);
   const YamlNode service = resolve_container_references(service_node(name), container_refs_);
   params.hash = sha256_hex(service_hash_input(service));
   if (replaced) {
@@ -260,12 +286,13 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
   return ContainerRef{created.id, params.name};
 }
 
-Result<std::string> Converger::create_one_off(ContainerParams params) {
+Result<std::string> Converger::create_one_off(const YamlNode& definition, ContainerParams params) {
   const std::string& name = params.service;
   if (params.name.empty()) params.name = project_.name + "-" + name + "-run-" + params.slug.substr(0, 12);
-  params.image_id = images_[name];
-  TRYV(list_containers());
-  const YamlNode service = resolve_container_references(service_node(name), container_refs_);
+  params.image_id = images_[name].id;
+  TRYV(check_container_references(definition, name, container_refs_));
+  TRYV(ensure_other_volumes(definition));
+  const YamlNode service = resolve_container_references(definition, container_refs_);
   params.hash = sha256_hex(service_hash_input(service));
   TRY(JsonObject body, make_container_request(project_, service, params, container_refs_));
   // The process must see the end of its input when the client's input ends.
@@ -278,16 +305,21 @@ Result<std::string> Converger::create_one_off(ContainerParams params) {
 }
 
 Result<> Converger::start(const std::atomic<bool>* cancelled) const {
-  StartOptions options{.services = selected_,
-                       .ignores_other_services = true,
+  StartOptions options{.services = selection_.services,
+                       .awaiting_service = options_.is_one_off ? options_.services.front() : "",
                        .timeout_seconds = options_.wait_timeout_seconds,
                        .cancelled = cancelled};
-  options.services.insert(options.services.end(), adopted_.begin(), adopted_.end());
+  for (const SelectedService& service : adopted_) {
+    if (service.name == options.awaiting_service)
+      options.awaiting_service.clear();
+    else
+      options.services.push_back(service);
+  }
   return start_services(ctx_, project_, options);
 }
 
 Result<> Converger::wait() const {
-  return wait_until_ready(ctx_, project_, selected_, options_.wait_timeout_seconds);
+  return wait_until_ready(ctx_, project_, selection_.service_names(), options_.wait_timeout_seconds);
 }
 
 }  // namespace panal::compose

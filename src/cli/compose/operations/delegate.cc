@@ -71,10 +71,12 @@ Result<int> run_cli(const Context& ctx, std::vector<std::string> args) {
   return code.value_or(1);
 }
 
-Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args, const std::string* input) {
+Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args, const std::string* input,
+                      const std::vector<std::string>& environment) {
   client::ProcessOptions options{.argv = client::to_command_line_flags(ctx.config, ctx.connection)};
   options.argv.insert(options.argv.begin(), ctx.bin_dir + "/panal");
   options.argv.insert(options.argv.end(), args.begin(), args.end());
+  options.extra_environment = environment;
   Fd input_file;
   if (input) {
     TRY(input_file, cli::make_input_file(*input));

@@ -24,7 +24,8 @@ Result<int> run_cli(const Context& ctx, std::vector<std::string> args);
 
 // Runs `panal ARGS...` as a child process and returns its exit code. This is for builds and interactive
 // commands, which install process-wide signal handlers. If `input` is set, it replaces standard input.
+// `environment` holds additional variables as NAME=VALUE.
 Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args,
-                      const std::string* input = nullptr);
+                      const std::string* input = nullptr, const std::vector<std::string>& environment = {});
 
 }  // namespace panal::compose

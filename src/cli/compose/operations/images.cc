@@ -1,10 +1,14 @@
 #include "cli/compose/operations/images.h"
 
+#include <signal.h>
+
 #include <algorithm>
 
 #include "cli/compose/operations/containers.h"
 #include "cli/compose/operations/delegate.h"
+#include "cli/format/values.h"
 #include "cli/image/transfer.h"
+#include "client/image_reference.h"
 #include "client/images.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
@@ -22,17 +26,29 @@ void add_flag(BuildArgv& argv, const std::string& flag, const std::string& value
   argv.insert(argv.end(), {flag, value});
 }
 
-// Adds a --secret for each build secret. The Dockerfile knows it by its `target`, or else by its key.
-void add_secrets(BuildArgv& argv, const YamlNode& build, const Project& project) {
+// Adds a --secret for each build secret. The Dockerfile knows it by its `target`, or else by its key. Returns
+// the variables that pass values to the build. They have generated names, so that an env file cannot change
+// the settings of the child process.
+std::vector<std::string> add_secrets(BuildArgv& argv, const YamlNode& build, const Project& project) {
+  std::vector<std::string> environment;
   for (const YamlNode& reference : field_or_empty(build, "secrets").items) {
-    const YamlNode* secret = project.section("secrets").find(reference.text_of("source"));
+    const std::string key = reference.text_of("source");
+    const YamlNode* secret = project.section("secrets").find(key);
     if (!secret) continue;
-    const std::string target =
-        reference.find("target") ? reference.text_of("target") : reference.text_of("source");
-    const std::string origin =
-        secret->find("file") ? ",src=" + secret->text_of("file") : ",env=" + secret->text_of("environment");
-    add_flag(argv, "--secret", "id=" + target + origin);
+    const std::string id = "id=" + (reference.find("target") ? reference.text_of("target") : key);
+    if (secret->find("file")) {
+      add_flag(argv, "--secret", id + ",src=" + secret->text_of("file"));
+      continue;
+    }
+    const std::optional<std::string> value = project.environment_value("secrets", key);
+    if (!value)
+      warn("the build secret " + key + " is empty, because the variable \"" + secret->text_of("environment") +
+           "\" is not set");
+    const std::string variable = "PANAL_BUILD_SECRET_" + std::to_string(environment.size());
+    environment.push_back(variable + "=" + value.value_or(""));
+    add_flag(argv, "--secret", id + ",env=" + variable);
   }
+  return environment;
 }
 
 // Adds a --ulimit NAME=SOFT:HARD for each entry of `ulimits`.
@@ -70,6 +86,35 @@ void add_flags(BuildArgv& argv, const YamlNode& build) {
   if (is_enabled(build, "privileged")) add_flag(argv, "--allow", "security.insecure");
   if (is_enabled(build, "no_cache")) argv.emplace_back("--no-cache");
   if (is_enabled(build, "pull")) argv.emplace_back("--pull");
+}
+
+// Returns how long a periodic pull policy keeps the service's image. An image with a digest never changes.
+std::optional<Duration> pull_period(const YamlNode& service) {
+  if (!service.find("image") || service.text_of("image").contains('@')) return std::nullopt;
+  const std::string policy = service.text_of("pull_policy");
+  if (policy == "daily") return Duration(24h);
+  if (policy == "weekly") return Duration(7 * 24h);
+  if (!policy.starts_with("every_")) return std::nullopt;
+  return parse_duration(policy.substr(6), DurationSyntax::kCompose);
+}
+
+// Pulls an image that `service` runs or mounts. An empty `platform` selects the default one.
+Result<> pull_image_for(const Context& ctx, const Project& project, const std::string& service,
+                        const std::string& image, std::string platform, bool is_quiet) {
+  if (ctx.dry_run) {
+    ctx.report("Image", image, "Pulled");
+    return {};
+  }
+  if (platform.empty()) platform = project.variable("DOCKER_DEFAULT_PLATFORM");
+  const StatusLineGuard status_line;
+  const auto pulled = cli::pull_image(ctx.client, ctx.config, image, platform, /*all_tags=*/false, stderr,
+                                      is_quiet || ctx.progress != ProgressMode::kText);
+  if (!pulled) {
+    cli::print_error(pulled.error().message);
+    return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
+  }
+  if (ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pulled");
+  return {};
 }
 
 }  // namespace
@@ -116,7 +161,9 @@ Result<> ImageBuilder::build(const std::string& service) {
   const std::string platform = project_.find_service(service)->text_of("platform");
   if (!platform.empty() && !build.find("platforms")) add_flag(argv, "--platform", platform);
   add_limits(argv, build);
-  add_secrets(argv, build, project_);
+  std::vector<std::string> environment = add_secrets(argv, build, project_);
+  // Docker Compose prints the progress to standard output, unlike `docker build`.
+  if (project_.dialect == Dialect::kCompose) environment.emplace_back("PANAL_BUILD_PROGRESS_TO_STDOUT=1");
   TRYV(add_contexts(service, build, argv));
   argv.insert(argv.end(), flags_.begin(), flags_.end());
 
@@ -132,12 +179,23 @@ Result<> ImageBuilder::build(const std::string& service) {
     ctx_.report("Image", image, "Built");
     return {};
   }
-  TRY(const int code, spawn_cli(ctx_, argv, text ? &text->text : nullptr));
+  TRY(const int code, spawn_cli(ctx_, argv, text ? &text->text : nullptr, environment));
+  if (code == 128 + SIGINT || code == 128 + SIGTERM)
+    return fail(Code::kCancelled, kBuildInterrupted,
+                "the build of service \"" + service + "\" was interrupted");
   if (code) return fail(Code::kInternal, "failed to build the image of service \"" + service + "\"");
+  if (std::ranges::count(flags_, "--quiet") + std::ranges::count(flags_, "--check") == 0)
+    ctx_.report("Image", image, "Built");
   return {};
 }
 
 namespace {
+
+struct LocalImage {
+  std::string id;  // empty if the daemon does not have the image
+  WallTime created;
+  WallTime tagged;
+};
 
 // Builds or pulls the images for one call of ensure_images(). The `name` parameters are service names.
 class ImageProvider {
@@ -152,17 +210,19 @@ class ImageProvider {
     return options_.allow_build && service(name).find("build");
   }
 
-  // Pulls or builds the service's image as its pull policy requires. A periodic policy, such as "daily",
-  // counts as "missing". A failed pull falls back to a build if the service can be built.
+  // Pulls or builds the service's image as its pull policy requires. A failed pull falls back to a build if
+  // the service can be built.
   Result<> ensure(const std::string& name) {
     const std::string image = tagged_service_image(project_, name);
-    const auto declared = parse_pull_policy(service(name).text_of("pull_policy"));
-    const PullPolicy policy = options_.pull.value_or(declared.value_or(PullPolicy::kMissing));
+    const PullPolicy policy = policy_of(name);
     if (can_build(name) && (options_.force_build || policy == PullPolicy::kBuild)) return build(name);
     // Another service has the same image, and it has just been built or pulled.
     if (updated_.contains(image)) return {};
-    TRY(const std::string id, id_of(name));
-    if (!id.empty() && policy != PullPolicy::kAlways) return {};
+    TRY(const LocalImage local, inspect(service_image(project_, name)));
+    const std::optional<Duration> period = options_.pull ? std::nullopt : pull_period(service(name));
+    const bool is_due =
+        !local.id.empty() && period && has_elapsed(cli::wall_time_now(), local.tagged, *period);
+    if (!local.id.empty() && policy != PullPolicy::kAlways && !is_due) return {};
     if (policy == PullPolicy::kNever && can_build(name)) return build(name);
     if (policy == PullPolicy::kNever)
       return fail(Code::kNotFound, "no such image: " + service_image(project_, name) +
@@ -170,28 +230,62 @@ class ImageProvider {
     // Without `image`, the name is generated from the project and the service, so there is nothing to pull.
     if (!service(name).find("image")) {
       if (can_build(name)) return build(name);
-      if (!id.empty()) return {};
+      if (!local.id.empty()) return {};
       return fail(Code::kNotFound, "no such image: " + service_image(project_, name) +
                                        "; build it first, or run the command without --no-build");
     }
     // The pull is quiet if a build can replace it.
     const auto pulled = pull_image(ctx_, project_, name, can_build(name) || options_.quiet_pull);
+    // An image that the project builds may never have been pushed.
+    if (!pulled && is_due && can_build(name)) return {};
     if (!pulled) return can_build(name) ? build(name) : pulled;
     mark_updated(name);
     return {};
   }
 
-  // Returns the ID of the service's image, or "" if the image does not exist.
-  Result<std::string> id_of(const std::string& name) {
-    const std::string image = service_image(project_, name);
-    if (const auto cached = ids_.find(image); cached != ids_.end()) return cached->second;
-    const auto found = ctx_.client.images().inspect_raw(image);
-    if (!found && found.error().code != Code::kNotFound) return fail(found.error());
-    return ids_[image] = found ? string_at(*found, {"Id"}) : "";
+  // Pulls the images that the service mounts if they are missing.
+  Result<> ensure_mounted(const std::string& name) {
+    for (const YamlNode& mount : field_or_empty(service(name), "volumes").items) {
+      if (mount.text_of("type") != "image" || policy_of(name) == PullPolicy::kNever) continue;
+      TRY(const LocalImage local, inspect(mount.text_of("source")));
+      if (!local.id.empty()) continue;
+      TRYV(pull_image_for(ctx_, project_, name, mount.text_of("source"), /*platform=*/"",
+                          options_.quiet_pull));
+      inspected_.clear();
+    }
+    return {};
+  }
+
+  Result<ResolvedImages> resolve(const std::string& name) {
+    TRY(const LocalImage own, inspect(service_image(project_, name)));
+    ResolvedImages out{.id = own.id};
+    for (const YamlNode& mount : field_or_empty(service(name), "volumes").items) {
+      if (mount.text_of("type") != "image") continue;
+      TRY(const LocalImage local, inspect(mount.text_of("source")));
+      if (!local.id.empty()) out.mounted[mount.text_of("target")] = {local.id, local.created};
+    }
+    return out;
   }
 
  private:
   const YamlNode& service(const std::string& name) const { return *project_.find_service(name); }
+
+  PullPolicy policy_of(const std::string& name) const {
+    const auto declared = parse_pull_policy(service(name).text_of("pull_policy"));
+    return options_.pull.value_or(declared.value_or(PullPolicy::kMissing));
+  }
+
+  Result<LocalImage> inspect(const std::string& image) {
+    if (const auto cached = inspected_.find(image); cached != inspected_.end()) return cached->second;
+    const auto found = ctx_.client.images().inspect_raw(image);
+    if (!found && found.error().code != Code::kNotFound) return fail(found.error());
+    LocalImage& out = inspected_[image];
+    if (!found) return out;
+    out.id = string_at(*found, {"Id"});
+    out.created = parse_rfc3339(string_at(*found, {"Created"})).value_or(WallTime());
+    out.tagged = parse_rfc3339(string_at(*found, {"Metadata", "LastTagTime"})).value_or(WallTime());
+    return out;
+  }
 
   Result<> build(const std::string& name) {
     TRYV(builder_.build(name));
@@ -201,15 +295,15 @@ class ImageProvider {
 
   void mark_updated(const std::string& name) {
     updated_.insert(tagged_service_image(project_, name));
-    ids_.clear();  // A build can move other tags too.
+    inspected_.clear();  // A build can move other tags too.
   }
 
   const Context& ctx_;
   const Project& project_;
   const ImageOptions& options_;
   ImageBuilder builder_;
-  std::set<std::string> updated_;           // images that this command has built or pulled
-  std::map<std::string, std::string> ids_;  // by image name
+  std::set<std::string> updated_;                // images that this command has built or pulled
+  std::map<std::string, LocalImage> inspected_;  // by image name
 };
 
 }  // namespace
@@ -223,21 +317,14 @@ std::optional<PullPolicy> parse_pull_policy(std::string_view text) {
 }
 
 Result<> pull_image(const Context& ctx, const Project& project, const std::string& service, bool is_quiet) {
+  const YamlNode& definition = *project.find_service(service);
   const std::string image = service_image(project, service);
-  if (ctx.dry_run) {
-    ctx.report("Image", image, "Pulled");
-    return {};
-  }
-  std::string platform = project.find_service(service)->text_of("platform");
-  if (platform.empty()) platform = client::get_env("DOCKER_DEFAULT_PLATFORM");
-  const StatusLineGuard status_line;
-  const auto pulled = cli::pull_image(ctx.client, ctx.config, image, platform, /*all_tags=*/false, stderr,
-                                      is_quiet || ctx.progress != ProgressMode::kText);
-  if (!pulled) {
-    cli::print_error(pulled.error().message);
-    return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
-  }
-  if (ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pulled");
+  TRYV(pull_image_for(ctx, project, service, image, definition.text_of("platform"), is_quiet));
+  if (!pull_period(definition)) return {};
+  // The period starts at the image's LastTagTime, which not every daemon sets for a pull. If the request
+  // fails, the next command merely pulls again.
+  const client::ImageReference reference = client::split_reference(tagged_service_image(project, service));
+  (void)ctx.client.images().tag(image, reference.repository, reference.tag);
   return {};
 }
 
@@ -248,16 +335,17 @@ std::string tagged_service_image(const Project& project, const std::string& serv
   return has_tag ? image : image + ":latest";
 }
 
-Result<std::map<std::string, std::string>> ensure_images(const Context& ctx, const Project& project,
-                                                         const std::vector<std::string>& services,
-                                                         const ImageOptions& options) {
+Result<std::map<std::string, ResolvedImages>> ensure_images(const Context& ctx, const Project& project,
+                                                            const std::vector<std::string>& services,
+                                                            const ImageOptions& options) {
   ImageProvider images(ctx, project, options);
   std::vector<std::string> ordered = services;
   std::ranges::stable_partition(ordered, [&](const std::string& name) { return images.can_build(name); });
   for (const std::string& name : ordered) TRYV(images.ensure(name));
-  std::map<std::string, std::string> out;
+  for (const std::string& name : ordered) TRYV(images.ensure_mounted(name));
+  std::map<std::string, ResolvedImages> out;
   for (const std::string& name : services) {
-    TRY(out[name], images.id_of(name));
+    TRY(out[name], images.resolve(name));
   }
   return out;
 }

@@ -13,6 +13,9 @@ inline std::vector<std::string> quiet_build_flags(bool is_quiet) {
   return is_quiet ? std::vector<std::string>{"--quiet"} : std::vector<std::string>{};
 }
 
+// A signal has ended a build. The command exits with 130, like an interrupted `up`.
+inline constexpr ErrorReason kBuildInterrupted{"build interrupted"};
+
 // Builds images with the same builder as `panal build`. Each service is built at most once per instance.
 class ImageBuilder {
  public:
@@ -44,11 +47,17 @@ struct ImageOptions {
   bool quiet_build = false;
 };
 
-// Builds or pulls the images of these services as needed, and returns the image ID of each service. All
-// builds run first, and IDs are resolved last, because one service may run the image that another one builds.
-Result<std::map<std::string, std::string>> ensure_images(const Context& ctx, const Project& project,
-                                                         const std::vector<std::string>& services,
-                                                         const ImageOptions& options);
+// The images that a new container of a service gets.
+struct ResolvedImages {
+  std::string id;
+  MountedImages mounted = {};
+};
+
+// Builds or pulls the images that these services run or mount, as needed, and returns them by service. All
+// builds run first, and IDs are resolved last, because one service may use the image that another one builds.
+Result<std::map<std::string, ResolvedImages>> ensure_images(const Context& ctx, const Project& project,
+                                                            const std::vector<std::string>& services,
+                                                            const ImageOptions& options);
 Result<> pull_image(const Context& ctx, const Project& project, const std::string& service, bool is_quiet);
 // Returns the name of a service's image, with the tag "latest" if it has none.
 std::string tagged_service_image(const Project& project, const std::string& service);

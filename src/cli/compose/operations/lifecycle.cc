@@ -1,12 +1,11 @@
 #include "cli/compose/operations/lifecycle.h"
 
-#include <algorithm>
-
 #include "cli/files/tar.h"
-#include "compose/dependencies.h"
 #include "compose/plan/convert.h"
 
 namespace panal::compose {
+
+constexpr size_t kMaxArchiveOverheadBytes = 1 << 20;  // the headers and padding around one file
 
 Result<> run_hook(const Context& ctx, const ProjectContainer& container, const YamlNode& hook) {
   if (ctx.dry_run) return {};
@@ -49,7 +48,8 @@ Result<> copy_into_container(const Context& ctx, const std::string& id,
   entries.reserve(files.size());
   for (const InjectedFile& file : files)
     // The archive is extracted at the container's root, so the paths lose their leading slash.
-    entries.push_back({file.path.substr(1), file.content, file.mode, file.uid, file.gid, file.mtime});
+    entries.push_back(
+        {file.path.substr(1), file.content, file.mode, file.uid, file.gid, file.mtime, file.is_directory});
   TRY(const std::string archive, cli::make_tar(entries));
   return ctx.client.containers().put_archive(id, archive);
 }
@@ -60,7 +60,45 @@ Result<> inject_files(const Context& ctx, const Project& project, const YamlNode
   return copy_into_container(ctx, id, files);
 }
 
+static Result<bool> is_injected_file_outdated(const Context& ctx, const std::string& id,
+                                              const InjectedFile& file) {
+  TRY(const client::PathStat found, ctx.client.containers().stat_path(id, file.path));
+  // An archive sets the modification time in whole seconds, whereas a write leaves a fraction.
+  const bool is_as_injected = found.modified && found.modified->time_since_epoch() % 1s == Duration::zero();
+  if (!is_as_injected || found.is_directory || found.is_symlink) return false;
+  if (found.size_bytes != std::ssize(file.content)) return true;
+  std::string archive;
+  TRYV(ctx.client.containers().get_archive(id, file.path, [&](std::string_view data) {
+    archive += data;
+    return archive.size() < file.content.size() + kMaxArchiveOverheadBytes;
+  }));
+  TRY(const auto contents, cli::read_tar_files(archive));
+  return contents.size() == 1 && contents.begin()->second != file.content;
+}
+
+bool has_outdated_files(const Context& ctx, const ProjectContainer& container,
+                        const std::vector<InjectedFile>& files) {
+  for (const InjectedFile& file : files) {
+    const Result<bool> is_outdated = is_injected_file_outdated(ctx, container.id, file);
+    if (is_outdated && *is_outdated) return true;
+    if (!is_outdated && is_outdated.error().code != Code::kNotFound)
+      warn("cannot check whether " + file.path + " in container " + container.name +
+           " is up to date: " + is_outdated.error().message);
+  }
+  return false;
+}
+
+Result<> check_startable(const Project& project, const std::string& service) {
+  const YamlNode* definition = project.find_service(service);
+  if (!definition) return {};
+  // The other unsupported fields matter only when a container is created.
+  if (definition->find("pre_start")) return check_supported_fields(*definition, service);
+  TRYV(injected_files(project, *definition));
+  return {};
+}
+
 Result<> start_container(const Context& ctx, const Project& project, const ProjectContainer& container) {
+  TRYV(check_startable(project, container.service));
   // An orphan has no service, and therefore no files to inject.
   if (const YamlNode* service = project.find_service(container.service))
     TRYV(inject_files(ctx, project, *service, container.id));
@@ -79,33 +117,14 @@ Result<> stop_container(const Context& ctx, const Project& project, const Projec
   return {};
 }
 
-// Returns the length of the longest chain of dependencies below each service.
-static std::map<std::string, size_t> dependency_depths(const Project& project) {
-  std::map<std::string, size_t> out;
-  for (const std::string& name : dependency_order(project.section("services"))) {
-    size_t depth = 0;
-    for (const Dependency& dependency : dependencies_of(*project.find_service(name)))
-      if (const auto entry = out.find(dependency.service); entry != out.end())
-        depth = std::max(depth, entry->second + 1);
-    out[name] = depth;
-  }
-  return out;
-}
-
 Result<> stop_dependents_first(const Context& ctx, const Project& project,
                                const std::vector<ProjectContainer>& containers,
                                const client::StopOptions& options) {
-  const auto depths = dependency_depths(project);
-  // Orphans, which the file no longer defines, stop first.
-  std::map<size_t, std::vector<ProjectContainer>, std::greater<>> levels;
-  for (const ProjectContainer& container : containers) {
-    const auto depth = depths.find(container.service);
-    levels[depth == depths.end() ? depths.size() : depth->second].push_back(container);
-  }
   const auto stop = [&](const ProjectContainer& container) {
     return stop_container(ctx, project, container, options);
   };
-  for (const auto& [depth, level] : levels) TRYV(for_each_parallel(ctx, level, stop));
+  for (const std::vector<ProjectContainer>& group : group_by_stop_order(project, containers))
+    TRYV(for_each_parallel(ctx, group, stop));
   return {};
 }
 

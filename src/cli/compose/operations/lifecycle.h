@@ -6,6 +6,9 @@
 
 namespace panal::compose {
 
+// Fails if start_container() is known to fail for the service, so that callers can check before they stop
+// one.
+Result<> check_startable(const Project& project, const std::string& service);
 // Injects secrets and configs, starts the container, and runs the `post_start` hooks.
 Result<> start_container(const Context& ctx, const Project& project, const ProjectContainer& container);
 // Runs the `pre_stop` hooks and stops the container. It does nothing if the container is not active. If a
@@ -28,6 +31,10 @@ Result<> copy_into_container(const Context& ctx, const std::string& id,
 // Copies the secrets and configs that come from a variable or from inline content into a container.
 Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
                       const std::string& id);
+// Whether a file that was injected into the container has other content than in `files`. A file that the
+// container has written to or deleted since then says nothing about what was injected, and is skipped.
+bool has_outdated_files(const Context& ctx, const ProjectContainer& container,
+                        const std::vector<InjectedFile>& files);
 // Runs one command of `post_start`, `pre_stop` or a watch rule in the container, and prints its output. A
 // nonzero exit code is an error.
 Result<> run_hook(const Context& ctx, const ProjectContainer& container, const YamlNode& hook);

@@ -33,6 +33,10 @@ bool LogFollower::is_selected(const std::string& service, int64_t number) const 
          (options_.index == 0 || options_.index == number);
 }
 
+bool LogFollower::is_awaited(const TrackedContainer& container) const {
+  return !options_.awaited || options_.awaited->contains(container.service);
+}
+
 // Lists and tracks the selected containers. It sets `since_` first, and read_events() replays the events from
 // that time, so no change after the listing is missed.
 Result<std::vector<ProjectContainer>> LogFollower::list_containers() {
@@ -86,11 +90,12 @@ LogFollower::TrackedContainer& LogFollower::track(const std::string& id, const s
   if (is_new) container.cursor = since_;
   container.name = short_name(name, options_.project);
   container.service = service;
-  printer_.add(container.name);
+  if (!options_.muted.contains(service)) printer_.add(container.name);
   return container;
 }
 
 void LogFollower::start_reader(const std::string& id, TrackedContainer& container, const LogStart& start) {
+  if (options_.muted.contains(container.service)) return;
   container.has_reader = true;
   std::thread([this, id, start] { read_log(id, start); }).detach();
 }
@@ -138,11 +143,15 @@ void LogFollower::read_log(const std::string& id, LogStart start) {
   }
 }
 
+void LogFollower::print_exit(const TrackedContainer& container, int code, bool is_restarting) {
+  if (!options_.muted.contains(container.service)) printer_.print_exit(container.name, code, is_restarting);
+}
+
 // Prints and records the container's exit, if it has one that is not reported yet.
 void LogFollower::report_exit(TrackedContainer& container) {
   if (!container.exit_code) return;
-  printer_.print_exit(container.name, *container.exit_code, /*is_restarting=*/false);
-  exits_.push_back({container.service, *container.exit_code});
+  print_exit(container, *container.exit_code, /*is_restarting=*/false);
+  if (is_awaited(container)) exits_.push_back({container.service, *container.exit_code});
   container.exit_code.reset();
 }
 
@@ -196,7 +205,8 @@ void LogFollower::on_event(const Json& event) {
     return;
   }
   // A new container counts as expected, so that the command does not end before it starts.
-  if (action == "create" && containers_.try_emplace(id, TrackedContainer{.cursor = since_}).second)
+  if (action == "create" &&
+      containers_.try_emplace(id, TrackedContainer{.service = service, .cursor = since_}).second)
     containers_[id].is_expected = true;
   const auto entry = containers_.find(id);
   if (entry == containers_.end()) return;
@@ -206,7 +216,7 @@ void LogFollower::on_event(const Json& event) {
   } else if (action == "die") {
     const int code = static_cast<int>(parse_int(attribute("exitCode")).value_or(0));
     // A container that its policy restarts stays tracked as running, and its exit is only printed.
-    if (restarts) return printer_.print_exit(container.name, code, /*is_restarting=*/true);
+    if (restarts) return print_exit(container, code, /*is_restarting=*/true);
     container.is_running = false;
     container.exit_code = code;
     // An exit after a signal may be the first half of a restart; see kRestartGrace.
@@ -225,8 +235,9 @@ void LogFollower::on_event(const Json& event) {
 
 bool LogFollower::is_drained() const {
   const std::lock_guard lock(mutex_);
-  return std::ranges::none_of(
-      containers_, [](const auto& entry) { return entry.second.is_running || entry.second.has_reader; });
+  return std::ranges::none_of(containers_, [&](const auto& entry) {
+    return is_awaited(entry.second) && (entry.second.is_running || entry.second.has_reader);
+  });
 }
 
 bool LogFollower::has_finished() const {
@@ -234,6 +245,7 @@ bool LogFollower::has_finished() const {
   const std::lock_guard lock(mutex_);
   return std::ranges::none_of(containers_, [&](const auto& entry) {
     const TrackedContainer& container = entry.second;
+    if (!is_awaited(container)) return false;
     // More output may also come from a container that has yet to start, or that is restarting.
     return container.is_running || container.has_reader || container.is_expected ||
            now < container.may_restart_until;

@@ -24,7 +24,10 @@ struct LogStart {
 struct FollowOptions {
   std::string project;
   std::optional<std::set<std::string>> services;  // nullopt selects all
-  int64_t index = 0;                              // one replica; 0 selects all
+  // The services whose exits count and whose end finishes the follower; nullopt selects all.
+  std::optional<std::set<std::string>> awaited = {};
+  std::set<std::string> muted = {};  // tracked without printing anything
+  int64_t index = 0;                 // one replica; 0 selects all
   bool follow = false;
   bool show_timestamps = false;
   std::optional<WallTime> until = {};
@@ -44,9 +47,9 @@ class LogFollower {
   // For `up`: prints each running container's current run, and expects all others to start.
   Result<> start_attached();
 
-  // Whether no container is running and every log has been printed.
+  // Whether no awaited container is running and all their logs have been printed.
   bool is_drained() const;
-  // Whether the follower is drained and no container is about to start.
+  // Whether the follower is drained and no awaited container is about to start.
   bool has_finished() const;
   // Whether the logs of all exited containers have been printed. After a failed start, `up` waits for this,
   // because the last lines of a dependency explain the failure.
@@ -74,6 +77,7 @@ class LogFollower {
 
   Result<std::vector<ProjectContainer>> list_containers();
   bool is_selected(const std::string& service, int64_t number) const;
+  bool is_awaited(const TrackedContainer& container) const;
   void read_events();
   void on_event(const Json& event);
   bool restarts_by_policy(const std::string& id, WallTime exited) const;
@@ -82,6 +86,7 @@ class LogFollower {
   // The caller must hold mutex_ for these functions.
   TrackedContainer& track(const std::string& id, const std::string& name, const std::string& service);
   void start_reader(const std::string& id, TrackedContainer& container, const LogStart& start);
+  void print_exit(const TrackedContainer& container, int code, bool is_restarting);
   void report_exit(TrackedContainer& container);
 
   const Context& ctx_;

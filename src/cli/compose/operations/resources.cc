@@ -1,5 +1,7 @@
 #include "cli/compose/operations/resources.h"
 
+#include <algorithm>
+
 #include "cli/compose/operations/lifecycle.h"
 #include "client/networks.h"
 #include "client/swarm.h"
@@ -40,17 +42,34 @@ Result<bool> is_network_outdated(const Project& project, const YamlEntry& networ
   return !hash.empty() && !is_current_network(project, network.key, hash, sha256_hex);
 }
 
-// Removes the network after stopping and disconnecting the project's containers that use it, and returns
-// their services.
+// `users` are the containers that use `resource`, which is a text such as "network shop_default".
+Result<> check_users_may_stop(const std::string& resource, const std::vector<ProjectContainer>& users,
+                              const ReplaceOptions& options) {
+  for (const ProjectContainer& container : users) {
+    if (container.is_active() && !options.containers.contains(container.id))
+      return fail(Code::kConflict,
+                  "cannot replace " + resource + ", whose definition has changed: container " +
+                      container.name +
+                      " uses it and is not part of this command; stop it, or include its service");
+  }
+  return {};
+}
+
+// Removes the network after stopping and disconnecting the selected containers that use it, and returns their
+// services.
 Result<std::set<std::string>> remove_network(const Context& ctx, const Project& project,
-                                             const YamlEntry& network, const client::StopOptions& stop) {
-  const std::string name = network.value.text_of("name");
+                                             const std::string& name, const ReplaceOptions& options) {
+  TRY(std::vector<ProjectContainer> users, list_project_containers(ctx, project.name));
+  std::erase_if(users, [&](const ProjectContainer& container) {
+    return std::ranges::count(container.networks, name) == 0;
+  });
+  TRYV(check_users_may_stop("network " + name, users, options));
+  std::erase_if(users, [&](const ProjectContainer& container) {
+    return container.is_one_off || !options.containers.contains(container.id);
+  });
+  TRYV(stop_dependents_first(ctx, project, users, options.stop));
   std::set<std::string> disconnected;
-  TRY(const std::vector<ProjectContainer> containers, list_project_containers(ctx, project.name));
-  for (const ProjectContainer& container : containers) {
-    const YamlNode* service = project.find_service(container.service);
-    if (!service || !find_path(*service, {"networks", network.key})) continue;
-    TRYV(stop_container(ctx, project, container, stop));
+  for (const ProjectContainer& container : users) {
     TRYV(ctx.client.networks().disconnect(name, container.id, /*force=*/true));
     disconnected.insert(container.service);
   }
@@ -59,10 +78,10 @@ Result<std::set<std::string>> remove_network(const Context& ctx, const Project& 
   return disconnected;
 }
 
-// Whether the volume is outdated and `outdated` allows recreating it. It warns if the volume is kept although
+// Whether the volume is outdated and `options` allows recreating it. It warns if the volume is kept although
 // it belongs to another project or is outdated.
 bool should_recreate_volume(const Project& project, const client::VolumeSummary& existing,
-                            const JsonObject& request, OutdatedVolume outdated) {
+                            const JsonObject& request, const ReplaceOptions& options) {
   if (const std::string owner = label_value(existing.labels, label::kProject); owner != project.name) {
     warn("volume \"" + existing.name + "\" already exists but was " +
          (owner.empty() ? "not created by Docker Compose" : "created for project \"" + owner + "\"") +
@@ -72,7 +91,7 @@ bool should_recreate_volume(const Project& project, const client::VolumeSummary&
   const std::string hash = label_value(existing.labels, label::kConfigHash);
   // A volume without a config hash cannot be compared, so it is kept.
   if (hash.empty() || hash == string_at(request.at("Labels"), {label::kConfigHash})) return false;
-  if (outdated == OutdatedVolume::kRecreate) return true;
+  if (options.deletes_data) return true;
   warn("volume \"" + existing.name +
        "\" does not match its configuration in the Compose file and was left unchanged. Pass --yes to "
        "recreate it, which deletes its data");
@@ -81,29 +100,29 @@ bool should_recreate_volume(const Project& project, const client::VolumeSummary&
 
 }  // namespace
 
-Result<std::set<std::string>> ensure_network(const Context& ctx, const Project& project,
-                                             const YamlEntry& network, const client::StopOptions& stop) {
+Result<EnsuredNetwork> ensure_network(const Context& ctx, const Project& project, const YamlEntry& network,
+                                      const ReplaceOptions& options) {
   const std::string name = network.value.text_of("name");
-  std::set<std::string> disconnected;
   const auto existing = ctx.client.networks().inspect(name);
   if (!existing && existing.error().code != Code::kNotFound) return fail(existing.error());
+  EnsuredNetwork out{.name = existing ? existing->name : name};
   if (is_enabled(network.value, "external")) {
     // On a worker, a missing network may be an overlay network that the node has not received yet.
-    if (existing || is_swarm_worker(ctx)) return disconnected;
+    if (existing || is_swarm_worker(ctx)) return out;
     return fail(Code::kNotFound, "network " + name + " declared as external, but could not be found");
   }
   if (existing) {
     TRY(const bool is_outdated, is_network_outdated(project, network, *existing));
-    if (!is_outdated) return disconnected;
-    TRY(disconnected, remove_network(ctx, project, network, stop));
+    if (!is_outdated) return out;
+    TRY(out.disconnected, remove_network(ctx, project, name, options));
   }
   TRYV(ctx.client.networks().create(make_network_request(project, network.key, sha256_hex)));
   ctx.report("Network", name, "Created");
-  return disconnected;
+  return out;
 }
 
 Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEntry& volume,
-                       OutdatedVolume outdated, const client::StopOptions& stop) {
+                       const ReplaceOptions& options) {
   const std::string name = volume.value.text_of("name");
   const auto existing = ctx.client.volumes().inspect(name);
   if (!existing && existing.error().code != Code::kNotFound) return fail(existing.error());
@@ -113,10 +132,11 @@ Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEnt
   }
   const JsonObject request = make_volume_request(project, volume.key, sha256_hex);
   if (existing) {
-    if (!should_recreate_volume(project, *existing, request, outdated)) return {};
+    if (!should_recreate_volume(project, *existing, request, options)) return {};
     // The daemon does not remove a volume that a container refers to, even a stopped one.
     TRY(const std::vector<ProjectContainer> containers, list_project_containers(ctx, project.name, name));
-    TRYV(stop_dependents_first(ctx, project, containers, stop));
+    TRYV(check_users_may_stop("volume " + name, containers, options));
+    TRYV(stop_dependents_first(ctx, project, containers, options.stop));
     TRYV(remove_containers(ctx, containers));
     TRYV(ignore_not_found(ctx.client.volumes().remove(name)));
   }

@@ -1,5 +1,6 @@
 // Creates the networks and volumes of a project on a single daemon. An existing resource is replaced only if
-// its config hash shows that its definition has changed.
+// its config hash shows that its definition has changed, and never while a container runs on it that the
+// command would not start again.
 #pragma once
 #include <set>
 
@@ -8,18 +9,25 @@
 
 namespace panal::compose {
 
-// Creates or replaces the network, or only checks that an external one exists. Returns the services whose
-// containers a replacement has disconnected. The caller must recreate them, since their addresses or aliases
-// may have changed.
-Result<std::set<std::string>> ensure_network(const Context& ctx, const Project& project,
-                                             const YamlEntry& network, const client::StopOptions& stop);
-
-// What happens to a volume whose definition has changed.
-enum class OutdatedVolume {
-  kKeep,      // with a warning
-  kRecreate,  // deletes its data and removes the project's containers that mount it
+// What a command permits when it has to replace a network or volume.
+struct ReplaceOptions {
+  std::set<std::string> containers = {};  // the IDs of those that may be stopped
+  client::StopOptions stop = {};
+  bool deletes_data = false;  // Otherwise, a volume whose definition has changed is kept, with a warning.
 };
+
+struct EnsuredNetwork {
+  std::string name;  // as the daemon reports it
+  // The services whose containers a replacement has disconnected. The caller must recreate them, since their
+  // addresses or aliases may have changed.
+  std::set<std::string> disconnected = {};
+};
+
+// These create or replace the resource, or only check that an external one exists. Replacing a volume removes
+// the project's containers that mount it.
+Result<EnsuredNetwork> ensure_network(const Context& ctx, const Project& project, const YamlEntry& network,
+                                      const ReplaceOptions& options);
 Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEntry& volume,
-                       OutdatedVolume outdated, const client::StopOptions& stop);
+                       const ReplaceOptions& options);
 
 }  // namespace panal::compose

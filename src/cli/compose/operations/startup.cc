@@ -80,22 +80,12 @@ class StartupScheduler {
  private:
   // Creates the gates for the services' dependencies, and queues the services that have none to wait for.
   void build_graph() {
-    for (const std::string& name : options_.services) pending_[name] = 0;
-    for (const std::string& name : options_.services) {
-      const YamlNode* service = project_.find_service(name);  // null for an orphan
-      for (const Dependency& dependency : service ? dependencies_of(*service) : std::vector<Dependency>()) {
-        const bool is_outside = !pending_.contains(dependency.service);
-        // A dependency outside the selection is not awaited with `ignores_other_services`, or if the project
-        // does not have it.
-        if (is_outside && (options_.ignores_other_services || !project_.find_service(dependency.service)))
-          continue;
-        add_waiter(name, dependency);
-      }
-      if (pending_[name] == 0) ready_.push_back(name);
+    for (const SelectedService& service : options_.services) pending_[service.name] = 0;
+    for (const SelectedService& service : options_.services) {
+      for (const Dependency& dependency : service.dependencies)
+        if (pending_.contains(dependency.service)) add_waiter(service.name, dependency);
+      if (pending_[service.name] == 0) ready_.push_back(service.name);
     }
-    // No worker starts a dependency outside the selection, so its gates open at once.
-    for (const auto& [name, gates] : gates_)
-      if (!pending_.contains(name)) open_gates(name);
   }
 
   void add_waiter(const std::string& service, const Dependency& dependency) {
@@ -160,14 +150,22 @@ class StartupScheduler {
   }
 
   Result<> start(const std::vector<ProjectContainer>& containers) const {
+    if (options_.restart && !containers.empty()) {
+      TRYV(check_startable(project_, containers.front().service));
+      TRYV(for_each_parallel(ctx_, containers, [&](const ProjectContainer& container) {
+        return stop_container(ctx_, project_, container, *options_.restart);
+      }));
+    }
     for (const ProjectContainer& container : containers)
-      if (!container.is_running()) TRYV(start_container(ctx_, project_, container));
+      if (options_.restart || !container.is_running()) TRYV(start_container(ctx_, project_, container));
     return {};
   }
 
   // Starts a worker thread for each service whose dependencies are met, up to the concurrency limit.
   void launch() {
-    const size_t limit = ctx_.max_parallel ? ctx_.max_parallel : kMaxParallelStarts;
+    // A restart mostly waits for containers to stop, and a limit would add up their grace periods.
+    const size_t default_limit = options_.restart ? options_.services.size() : kMaxParallelStarts;
+    const size_t limit = ctx_.max_parallel ? ctx_.max_parallel : default_limit;
     for (; !ready_.empty() && workers_.size() < limit; ready_.pop_front()) {
       const std::string& name = ready_.front();
       workers_[name] = std::thread([this, name, containers = containers_[name]] {
@@ -233,14 +231,7 @@ Result<bool> is_ready(const Context& ctx, const ProjectContainer& container, boo
 
 Result<> start_services(const Context& ctx, const Project& project, const StartOptions& options) {
   TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
-  return StartupScheduler(ctx, project, options, std::move(containers)).run();
-}
-
-Result<> wait_for_dependencies(const Context& ctx, const Project& project, const std::string& service) {
-  TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
-  // Without its containers, the scheduler waits for the service's dependencies but starts nothing.
-  containers.erase(service);
-  const StartOptions options{.services = {service}};
+  if (!options.awaiting_service.empty()) containers.erase(options.awaiting_service);
   return StartupScheduler(ctx, project, options, std::move(containers)).run();
 }
 

@@ -9,17 +9,17 @@
 namespace panal::compose {
 
 struct StartOptions {
-  std::vector<std::string> services;
-  bool ignores_other_services = false;  // dependencies outside `services` are not awaited
-  bool requires_containers = false;     // an awaited dependency without containers is an error
-  int timeout_seconds = 0;              // for each awaited dependency; 0 is unlimited
+  std::vector<SelectedService> services;  // a dependency on any other service is not awaited
+  std::string awaiting_service = {};  // one of `services` that waits for its dependencies and is not started
+  bool requires_containers = false;   // an awaited dependency without containers is an error
+  // If this is set, each service is first stopped with these options, once its dependencies are ready.
+  std::optional<client::StopOptions> restart = {};
+  int timeout_seconds = 0;  // for each awaited dependency; 0 is unlimited
   const std::atomic<bool>* cancelled = nullptr;
 };
 
 // Starts every container of these services that is not running. Returns the first error.
 Result<> start_services(const Context& ctx, const Project& project, const StartOptions& options);
-// Waits until the `depends_on` conditions of one service are met. Starts nothing.
-Result<> wait_for_dependencies(const Context& ctx, const Project& project, const std::string& service);
 // Waits until each container of these services is healthy, is running without a health check, or has exited
 // with code 0. Running is not enough for a service that others wait for to complete. An unhealthy container
 // or a nonzero exit code is an error. A timeout of 0 is unlimited.

@@ -23,7 +23,8 @@ namespace panal::compose {
 namespace {
 
 namespace fs = std::filesystem;
-// The modification time and size of each file, by its path relative to the rule's path.
+// The modification time and size of each file, by its path relative to the rule's path. A directory has the
+// same stamp for as long as it exists.
 using FileStamps = std::map<std::string, std::pair<fs::file_time_type, uintmax_t>>;
 
 constexpr auto kScanInterval = std::chrono::milliseconds(500);
@@ -112,14 +113,15 @@ class WatchRule {
       const std::string path = entry->path().lexically_relative(root).string();
       const bool excluded = is_excluded(path, *entry);
       std::error_code ignored_error;
+      const bool is_included = filter_.included.empty() || filter_.included.matches(path);
       if (entry->is_directory(ignored_error)) {
+        if (!excluded && is_included && action().starts_with("sync")) out[path] = {};
         // An excluded directory is still scanned if a "!" pattern may include a file in it.
         if (excluded && !filter_.ignored.may_include_descendant(path) &&
             !filter_.dockerignore.may_include_descendant(path_in_context(*entry)))
           entry.disable_recursion_pending();
         continue;
       }
-      const bool is_included = filter_.included.empty() || filter_.included.matches(path);
       if (excluded || !is_included || !entry->is_regular_file(ignored_error)) continue;
       out[path] = {entry->last_write_time(ignored_error), entry->file_size(ignored_error)};
     }
@@ -191,6 +193,17 @@ class WatchActions {
       struct stat info{};
       if (::stat(rule.source_of(path).c_str(), &info) != 0) {
         removal.emplace_back(rule.target_of(path));
+        continue;
+      }
+      if (S_ISDIR(info.st_mode)) {
+        // Other directories are created with their files, and an existing one must keep its owner and mode.
+        std::error_code error;
+        if (fs::is_empty(rule.source_of(path), error) &&
+            !ctx_.client.containers().stat_path(container.id, rule.target_of(path)))
+          files.push_back({.path = rule.target_of(path),
+                           .mode = info.st_mode & 0777,
+                           .mtime = info.st_mtim.tv_sec,
+                           .is_directory = true});
         continue;
       }
       TRY(std::string content, panal::read_file(rule.source_of(path), kMaxSyncedFileBytes));

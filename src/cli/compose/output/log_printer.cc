@@ -171,6 +171,8 @@ void LogDecoder::print(std::string_view line, bool is_stderr) {
   const OutputLock output_lock;
   std::fprintf(is_stderr ? stderr : stdout, "%s | %.*s\n", name_.c_str(), static_cast<int>(line.size()),
                line.data());
+  // A watch runs until it is interrupted, so a pipe would not get the line in time.
+  std::fflush(stdout);
 }
 
 }  // namespace panal::compose
