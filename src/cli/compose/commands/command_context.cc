@@ -137,12 +137,15 @@ Result<ProjectState> load_project_state(CommandContext& ctx, SelectionKind kind,
   if (volumes == ExistingVolumes::kList) {
     TRY(actual.volumes, list_project_volumes(ctx, name));
   }
+  // As in Docker Compose, an env file can make only `up` remove orphans.
+  const bool may_include_orphans =
+      ctx.args.has("remove-orphans") || ctx.load_options.environment.contains("COMPOSE_REMOVE_ORPHANS");
   // With -p and without -f, Docker Compose reads no file.
   const SelectionRequest request{
       .kind = kind,
       .services = services,
       .follows_dependencies = !ctx.args.get_bool("no-deps"),
-      .includes_orphans = removes_orphans(ctx.args, out.project),
+      .includes_orphans = may_include_orphans && removes_orphans(ctx.args, out.project),
       .selects_by_labels = !ctx.load_options.name.empty() && ctx.load_options.files.empty()};
   TRY(out.selection, select_targets(out.project, request, actual));
   return out;

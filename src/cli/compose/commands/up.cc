@@ -173,6 +173,8 @@ Result<int> up_command(CommandContext& ctx) {
   // Only a new container can have new anonymous volumes.
   if (options.renew_anonymous_volumes && options.recreate == RecreatePolicy::kIfChanged)
     options.recreate = RecreatePolicy::kAlways;
+  if (project.section("services").entries.empty() && !ctx.all_resources)
+    return fail(Code::kInvalid, "no service selected");
   const std::string code_from = args.get("exit-code-from");
   if (!code_from.empty() && !project.find_service(code_from))
     return fail(Code::kNotFound, "no such service: " + code_from);

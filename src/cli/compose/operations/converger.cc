@@ -18,7 +18,6 @@ Result<> Converger::create_resources() {
   for (const auto& [name, count] : options_.scale)
     if (!project_.find_service(name)) return fail(Code::kNotFound, "no such service: " + name);
   const std::vector<std::string> names = selection_.service_names();
-  if (names.empty() && !ctx_.all_resources) return fail(Code::kInvalid, "no service selected");
   TRYV(check_container_names(project_.section("services"), names));
   TRY(images_, ensure_images(ctx_, project_, names, options_.images));
   TRYV(ensure_resources());
@@ -49,12 +48,16 @@ Result<> Converger::refresh_selection() {
 Result<> Converger::read_env_files() {
   std::set<std::string> names;
   for (const SelectedService& service : selection_.services) names.insert(service.name);
-  for (const SelectedService& service : selection_.namespace_users) names.insert(service.name);
+  std::set<std::string> with_users = names;
+  for (const SelectedService& service : selection_.namespace_users) with_users.insert(service.name);
   const auto has_unread_file = [&](const std::string& name) {
     return service_node(name).find("env_file") != nullptr;
   };
-  if (std::ranges::none_of(names, has_unread_file)) return {};
-  TRY(Project reloaded, project_.reload_with_env_files(names));
+  if (std::ranges::none_of(with_users, has_unread_file)) return {};
+  Result<Project> attempt = project_.reload_with_env_files(with_users);
+  // The services that merely share a namespace must not block the selected ones.
+  if (!attempt && with_users != names) attempt = project_.reload_with_env_files(names);
+  TRY(Project reloaded, std::move(attempt));
   for (const std::string& warning : reloaded.warnings)
     if (std::ranges::count(project_.warnings, warning) == 0) warn(warning);
   reloaded.default_environment = project_.default_environment;
@@ -137,6 +140,11 @@ Result<> Converger::converge_all() {
   for (const SelectedService& service : selection_.namespace_users) {
     const std::vector<std::string> owners = namespace_owners(service_node(service.name));
     if (std::ranges::none_of(owners, is_recreated)) continue;
+    if (service_node(service.name).find("env_file")) {
+      warn("service " + service.name +
+           " has lost a shared namespace, and was not recreated because an env file could not be read");
+      continue;
+    }
     TRY(auto images, ensure_images(ctx_, project_, {service.name}, ImageOptions{}));
     images_.merge(images);
     TRYV(ensure_other_volumes(service_node(service.name)));

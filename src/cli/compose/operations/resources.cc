@@ -47,10 +47,10 @@ Result<> check_users_may_stop(const std::string& resource, const std::vector<Pro
                               const ReplaceOptions& options) {
   for (const ProjectContainer& container : users) {
     if (container.is_active() && !options.containers.contains(container.id))
-      return fail(Code::kConflict,
-                  "cannot replace " + resource + ", whose definition has changed: container " +
-                      container.name +
-                      " uses it and is not part of this command; stop it, or include its service");
+      return fail(Code::kConflict, "cannot replace " + resource +
+                                       ", whose definition has changed: container " + container.name +
+                                       " uses it and is not part of this command\nStop that container, or "
+                                       "run 'panal compose up' for all services that use it.");
   }
   return {};
 }
