@@ -195,7 +195,7 @@ services:
     command: sh -c 'trap exit TERM; cat /cfg > /seen; while :; do sleep 0.1; done'
     develop:
       watch:
-        - {path: src, target: /src, action: sync}
+        - {path: src, target: /src, action: sync+exec, exec: {command: echo synced}}
         - {path: cfg, target: /cfg, action: sync+restart}
         - {path: code, action: rebuild}
 """})
@@ -204,6 +204,7 @@ services:
         self.host.streams[-1].read_until("Watch enabled")
         self.write({"src/b.tmp": "2", "src/a": "22"})
         until(lambda: self.shown("/src/a") == "22", "the change is in the container")
+        self.host.streams[-1].read_until("| synced")
         self.assertEqual(self.host.exec("day-w-1", "ls", "/src").out, "a\n", "what no build would see is left out")
         self.write({"cfg": "22"})
         until(lambda: self.shown("/seen") == "22", "the program has started again with it")

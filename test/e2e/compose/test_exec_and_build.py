@@ -49,5 +49,7 @@ class ExecAndBuildTest(PanalComposeCase):
         name = self.panal("run", "-d", "--name", "own", "web", "sleep", "100").check().line
         self.assertEqual(self.host.inspect("own")["Id"], name)
         self.assertEqual(self.host.inspect("own")["HostConfig"]["PortBindings"] or {}, {})
+        self.assertEqual(self.panal("exec", "-T", "web", "hostname").check().line, name[:12])
+        self.panal("kill", "web").check()
         self.assertFails(self.panal("exec", "-T", "web", "true"), "service \"web\" is not running")
         self.assertEqual(self.panal("exec", "-T", "db", "sh", "-c", "exit 5").code, 5)

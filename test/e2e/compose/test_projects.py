@@ -167,6 +167,8 @@ services:
         self.assertEqual(self.host.exec("day-w-1", "ls", "/src").line, "a")
         self.write({"src/deep/c": "2"})
         until(lambda: self.host.exec("day-w-1", "cat", "/src/deep/c").out == "2", "the new file is in the container")
+        os.mkdir(os.path.join(self.folder, "src", "deep", "empty"))
+        until(lambda: self.host.exec("day-w-1", "test", "-d", "/src/deep/empty").code == 0, "the empty directory is in the container")
         os.remove(os.path.join(self.folder, "src", "a"))
         until(lambda: self.host.exec("day-w-1", "ls", "/src").out == "deep\n", "the removed file is gone from the container")
         process.send_signal(signal.SIGINT)

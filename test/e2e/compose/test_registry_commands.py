@@ -37,6 +37,17 @@ class RegistryCommandsTest(PanalComposeCase):
         self.panal("pull", "app").check()
         self.assertNotEqual(self.host.inspect(app, "image")["Id"], first)
 
+    def test_up_follows_periodic_policies_and_pulls_mounted_images(self) -> None:
+        app, files = f"{self.registry.name}/periodic:1", f"{self.registry.name}/mounted:1"
+        self.registry.put_image("mounted", "1", [{"file": b"content"}])
+        images = []
+        for version, policy in enumerate(("daily", "daily", "every_1ms")):
+            self.registry.put_image("periodic", "1", [{"version": b"%d" % version}])
+            self.define(app={"image": app, "command": "none", "network_mode": "none", "pull_policy": policy, "volumes": [{"type": "image", "source": files, "target": "/files"}]})
+            self.panal("up", "--no-start").check()
+            images.append(self.host.inspect("day-app-1")["Image"])
+        self.assertEqual([image == images[0] for image in images], [True, True, False])
+
     def test_run_prints_only_the_output_of_its_container(self) -> None:
         image = f"{self.registry.name}/job:1"
         self.docker("tag", "alpine", image).check()
