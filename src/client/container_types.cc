@@ -146,7 +146,9 @@ PathStat PathStat::decode(const Json& json) {
   return {.name = string_at(json, {"name"}),
           .link_target = string_at(json, {"linkTarget"}),
           .is_directory = (mode & kGoModeDir) != 0,
-          .is_symlink = (mode & kGoModeSymlink) != 0};
+          .is_symlink = (mode & kGoModeSymlink) != 0,
+          .size_bytes = int_at(json, {"size"}),
+          .modified = parse_rfc3339(string_at(json, {"mtime"}))};
 }
 
 WaitResult WaitResult::decode(const Json& json) {

@@ -116,6 +116,8 @@ struct PathStat {
   std::string link_target;
   bool is_directory = false;
   bool is_symlink = false;
+  int64_t size_bytes = 0;
+  std::optional<WallTime> modified = {};
 
   static PathStat decode(const Json& json);
 };

@@ -50,8 +50,14 @@ Result<pid_t> start_process(const ProcessOptions& options) {
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
 
   const std::vector<char*> argv = make_argv(options);
+  // getenv() finds the first entry of a name, so the extra variables take precedence.
+  std::vector<char*> variables;
+  for (const std::string& variable : options.extra_environment)
+    variables.push_back(const_cast<char*>(variable.c_str()));
+  for (char** inherited = environ; *inherited; ++inherited) variables.push_back(*inherited);
+  variables.push_back(nullptr);
   pid_t pid = 0;
-  const int error = ::posix_spawnp(&pid, argv[0], &actions, &attributes, argv.data(), environ);
+  const int error = ::posix_spawnp(&pid, argv[0], &actions, &attributes, argv.data(), variables.data());
   ::posix_spawnattr_destroy(&attributes);
   ::posix_spawn_file_actions_destroy(&actions);
   if (error)

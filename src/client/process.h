@@ -19,7 +19,8 @@ struct ProcessOptions {
   int stdin_fd = kInheritStream;
   int stdout_fd = kInheritStream;
   int stderr_fd = kInheritStream;
-  std::string description = {};  // names the program in errors; the default is argv[0]
+  std::string description = {};                     // names the program in errors; the default is argv[0]
+  std::vector<std::string> extra_environment = {};  // NAME=VALUE; only start_process() adds these
 };
 
 struct ProcessExit {

@@ -141,7 +141,7 @@ Result<std::string> make_tar(const std::vector<TarFile>& files) {
   for (const TarFile& file : files) {
     const EntryPtr entry(archive_entry_new(), archive_entry_free);
     archive_entry_set_pathname(entry.get(), file.name.c_str());
-    archive_entry_set_filetype(entry.get(), AE_IFREG);
+    archive_entry_set_filetype(entry.get(), file.is_directory ? AE_IFDIR : AE_IFREG);
     archive_entry_set_perm(entry.get(), file.mode);
     archive_entry_set_uid(entry.get(), file.uid);
     archive_entry_set_gid(entry.get(), file.gid);

@@ -29,7 +29,7 @@ struct TarOptions {
 // Writes the archive to a descriptor and returns the total size of the files.
 Result<int64_t> write_tar(const TarOptions& options, int output_fd);
 
-// A regular file whose content is in memory.
+// A regular file whose content is in memory, or a directory.
 struct TarFile {
   std::string name;
   std::string_view content;
@@ -37,6 +37,7 @@ struct TarFile {
   uint32_t uid = 0;
   uint32_t gid = 0;
   int64_t mtime = 0;  // seconds since the Unix epoch
+  bool is_directory = false;
 };
 // Returns an archive of the files. It has no entries for their parent directories.
 Result<std::string> make_tar(const std::vector<TarFile>& files);

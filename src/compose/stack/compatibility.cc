@@ -35,6 +35,7 @@ constexpr FieldRestriction kRejectedFields[] = {
     {"oom_kill_disable", "tasks cannot disable the OOM killer"},
     {"pid", "tasks cannot share namespaces"},
     {"post_start", "tasks cannot have lifecycle hooks"},
+    {"pre_start", "tasks cannot have lifecycle hooks"},
     {"pre_stop", "tasks cannot have lifecycle hooks"},
     {"provider", "provider services are not supported"},
     {"runtime", "set default-runtime in each node's daemon settings instead"},

@@ -85,17 +85,20 @@ class QuietDisplay final : public BuildDisplay {
 
 class RawJsonDisplay final : public BuildDisplay {
   void on_status(const buildkit::Status& status) override {
-    std::fprintf(stderr, "%s\n", dump(status_to_json(status)).c_str());
+    std::fprintf(progress_stream(), "%s\n", dump(status_to_json(status)).c_str());
   }
-  void refresh(bool) override { std::fflush(stderr); }
+  void refresh(bool) override { std::fflush(progress_stream()); }
 };
 
 }  // namespace
 
+FILE* progress_stream() { return std::getenv("PANAL_BUILD_PROGRESS_TO_STDOUT") ? stdout : stderr; }
+
 Result<std::unique_ptr<BuildDisplay>> make_display(std::string mode, const Trace& trace) {
-  if (mode.empty() || mode == "auto") mode = ::isatty(2) ? "tty" : "plain";
+  const bool is_terminal = ::isatty(::fileno(progress_stream())) != 0;
+  if (mode.empty() || mode == "auto") mode = is_terminal ? "tty" : "plain";
   if (mode == "plain") return make_plain_display(trace);
-  if (mode == "tty" && !::isatty(2))
+  if (mode == "tty" && !is_terminal && !::isatty(2))
     return fail(Code::kInvalid, "--progress tty requires stderr to be a terminal; use --progress plain");
   if (mode == "tty") return make_tty_display(trace);
   if (mode == "rawjson") return std::make_unique<RawJsonDisplay>();

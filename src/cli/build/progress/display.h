@@ -1,5 +1,5 @@
 // Displays the progress of a build in one of the --progress modes, and its errors and warnings afterwards.
-// All output goes to stderr.
+// Errors and warnings go to stderr, and the progress goes to progress_stream().
 #pragma once
 #include <cstdio>
 #include <memory>
@@ -17,6 +17,9 @@ class BuildDisplay {
   // Called several times per second, and once with `is_final` set after the build has finished.
   virtual void refresh(bool is_final) = 0;
 };
+
+// Returns stderr, or stdout if `panal compose` has asked for it with PANAL_BUILD_PROGRESS_TO_STDOUT.
+FILE* progress_stream();
 
 // Creates the display for a --progress mode: auto, plain, tty, rawjson or quiet.
 Result<std::unique_ptr<BuildDisplay>> make_display(std::string mode, const Trace& trace);

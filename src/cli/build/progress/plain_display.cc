@@ -33,7 +33,7 @@ class PlainDisplay final : public BuildDisplay {
     for (Step* step : completed) print_step(*step);
     print_active_steps(active);
     if (is_final) end_partial_line();
-    std::fflush(stderr);
+    std::fflush(progress_stream());
   }
 
  private:
@@ -60,11 +60,11 @@ class PlainDisplay final : public BuildDisplay {
   }
 
   void print_line(const PrintState& state, const std::string& text) {
-    std::fprintf(stderr, "#%d %s\n", state.number, escape_control_characters(text).c_str());
+    std::fprintf(progress_stream(), "#%d %s\n", state.number, escape_control_characters(text).c_str());
   }
 
   void end_partial_line() {
-    if (current_ && print_states_[current_].partial_line_bytes > 0) std::fputc('\n', stderr);
+    if (current_ && print_states_[current_].partial_line_bytes > 0) std::fputc('\n', progress_stream());
     if (current_) print_states_[current_].partial_line_bytes = 0;
   }
 
@@ -75,7 +75,7 @@ class PlainDisplay final : public BuildDisplay {
       end_partial_line();
       print_line(print_states_[current_], "...");
     }
-    if (last_number_ > 0) std::fputc('\n', stderr);
+    if (last_number_ > 0) std::fputc('\n', progress_stream());
     if (state.number == 0) state.number = ++last_number_;
     print_line(state, step.name);
     current_ = &step;
@@ -113,12 +113,12 @@ class PlainDisplay final : public BuildDisplay {
       const std::string& text = step.log_lines[state.lines - step.dropped_lines];
       const bool is_partial =
           step.has_partial_line && state.lines + 1 == step.dropped_lines + step.log_lines.size();
-      if (state.partial_line_bytes == 0) std::fprintf(stderr, "#%d ", state.number);
+      if (state.partial_line_bytes == 0) std::fprintf(progress_stream(), "#%d ", state.number);
       std::fputs(escape_control_characters(std::string_view(text).substr(state.partial_line_bytes)).c_str(),
-                 stderr);
+                 progress_stream());
       state.partial_line_bytes = is_partial ? text.size() : 0;
       if (is_partial) return;
-      std::fputc('\n', stderr);
+      std::fputc('\n', progress_stream());
     }
   }
 

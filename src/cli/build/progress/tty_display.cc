@@ -38,7 +38,7 @@ std::string truncate_to_width(const std::string& text, size_t columns) {
 
 class TtyDisplay final : public BuildDisplay {
  public:
-  explicit TtyDisplay(const Trace& trace) : trace_(trace), use_color_(supports_color(stderr)) {}
+  explicit TtyDisplay(const Trace& trace) : trace_(trace), use_color_(supports_color(progress_stream())) {}
 
   void refresh(bool is_final) override {
     const TerminalSize size = terminal_size();
@@ -54,8 +54,8 @@ class TtyDisplay final : public BuildDisplay {
     for (const Row& row : lines) out += render_row(row, static_cast<size_t>(columns));
     out += "\x1b[J\x1b[?25h";
     drawn_lines_ = lines.size() + 1;
-    std::fputs(out.c_str(), stderr);
-    std::fflush(stderr);
+    std::fputs(out.c_str(), progress_stream());
+    std::fflush(progress_stream());
   }
 
  private:
