@@ -6,10 +6,6 @@
 #include "api/doctor/swarm_survey.h"
 #include "api/http_ingress/report.h"
 #include "base/json.h"
-#include "doctor/ingress_checks.h"
-#include "doctor/path_checks.h"
-#include "doctor/volume_checks.h"
-#include "doctor/workload_checks.h"
 #include "node/swarm_node.h"
 #include "swarm/control/lookup.h"
 
@@ -26,7 +22,10 @@ static constexpr size_t kMinObjectsToCacheList = 1000;
 
 ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto,
                                SummarizeVolumes summarize_volumes)
-    : deps_(deps), inspector_(inspector), crypto_(crypto), summarize_volumes_(std::move(summarize_volumes)) {
+    : deps_(deps),
+      inspector_(inspector),
+      evaluator_(deps.loop, deps.swarm, crypto, deps.system_info.node_name),
+      summarize_volumes_(std::move(summarize_volumes)) {
   deps_.swarm.hooks().store_applied.subscribe_permanently([this](const Store&) { follow_leader(); });
 }
 
@@ -60,39 +59,13 @@ MonoTime ProblemMonitor::cache_expiry(const Reports& reports) const {
 
 // ---- The nodes' reports
 
-size_t ProblemMonitor::Reports::size() const {
-  size_t count = volumes.size() + ingress.routes.size();
-  for (const auto& [state, containers] : findings.container_counts) count += containers;
-  return count;
-}
-
-Task<WorkloadFindings> ProblemMonitor::fetch_findings(FindingQuery query) {
-  const ManagerPtr manager = deps_.swarm.manager();
-  if (!manager) co_return WorkloadFindings{};
-  query.asking_node_id = deps_.swarm.node_id();
-  co_return co_await manager->findings().find(std::move(query));
-}
-
-static const NodeFacts* own_node_facts(SwarmNode& swarm) {
-  return swarm.facts() ? swarm.facts()->current() : nullptr;
-}
-
-WorkloadFindings ProblemMonitor::with_own_containers(WorkloadFindings findings) const {
-  if (const NodeFacts* facts = own_node_facts(deps_.swarm))
-    add_own_containers(deps_.swarm.node_id(), deps_.system_info.node_name, *facts, findings);
-  return findings;
-}
-
 // Only a follower sends requests for this. Any other node reads its own memory.
 Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
   Reports reports;
   reports.paths = co_await collect_paths(deps_);
   reports.volumes = co_await summarize_volumes_();
   reports.ingress = co_await collect_ingress_report(deps_);
-  // A leader before release 0.9.0 fails the request, and knows of no shortages.
-  if (const ManagerPtr manager = deps_.swarm.manager())
-    if (auto shortages = co_await manager->image_shortages().list()) reports.images = std::move(*shortages);
-  reports.findings = co_await fetch_findings({});
+  co_await evaluator_.fetch_manager_reports(reports);
   co_return reports;
 }
 
@@ -126,7 +99,8 @@ Task<void> ProblemMonitor::poll_reports() {
 // ---- Probes
 
 Task<ProblemMonitor::Probes> ProblemMonitor::probe() {
-  Probes probes{.membership = membership()};
+  Probes probes;
+  probes.membership = membership();
   if (const ManagerPtr manager = deps_.swarm.manager())
     probes.nodes = co_await survey_nodes(deps_, inspector_, manager->store());
   // A worker may not send diagnostic requests to other nodes. A manager that restarts without a quorum may
@@ -180,53 +154,9 @@ void ProblemMonitor::drop_outdated_probes() {
 
 // ---- The list
 
-SwarmFacts ProblemMonitor::swarm_facts(const Manager& manager, const Probes& probes, bool has_leader) const {
-  const SwarmNode& swarm = deps_.swarm;
-  const Store& store = manager.store();
-  SwarmFacts facts{.now = deps_.loop.wall_now(),
-                   .self_id = swarm.node_id(),
-                   .has_leader = has_leader,
-                   .data_port = swarm.membership().data_port,
-                   .transport_error = swarm.connection_errors().transport,
-                   .nodes = probes.nodes};
-  if (const auto ca = crypto_.subject(store.cluster.ca_certificate)) facts.ca_expiry = ca->expires;
-  const RotationStatus rotation = swarm.ca().rotation_status(store);
-  facts.has_outdated_backup = rotation.has_outdated_backup;
-  if (rotation.is_in_progress) {
-    CaRotationFacts& ca_rotation = facts.ca_rotation.emplace(CaRotationFacts{rotation.started});
-    for (const Node* node : rotation.blocking_nodes) ca_rotation.blocking_nodes.insert(node->meta.id);
-  }
-  for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())
-    for (const std::string& id : node_ids)
-      if (std::string error = manager.log_error(store.node(id)->raft_id); !error.empty())
-        facts.log_errors[id] = std::move(error);
-  return facts;
-}
-
-// Without `has_leader`, a manager goes by whether it knows a leader.
 DoctorReport ProblemMonitor::evaluate(const Reports& reports, const Probes& probes,
                                       std::optional<bool> has_leader) const {
-  DoctorReport report;
-  const ManagerPtr manager = deps_.swarm.manager();
-  if (manager) {
-    const bool knows_leader = manager->replica().leader_id() != 0;
-    report = check_swarm(manager->store(), swarm_facts(*manager, probes, has_leader.value_or(knows_leader)));
-  } else if (deps_.swarm.is_member() && !deps_.swarm.is_locked()) {
-    report.notes.emplace_back(
-        "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
-  }
-  report.problems.insert(report.problems.begin(), probes.own_problems.begin(), probes.own_problems.end());
-  report.hints.insert(report.hints.begin(), probes.own_hints.begin(), probes.own_hints.end());
-  // A worker without a connection does not know which of its peers are merely down, so its probes say more.
-  if (manager || deps_.swarm.is_connected() || probes.own_problems.empty())
-    check_paths(reports.paths, probes.nodes, report);
-  if (manager)
-    check_volumes(manager->store(), reports.volumes, report);
-  else if (!reports.volumes.empty())
-    check_volumes(Store(), reports.volumes, report);
-  if (manager) check_images(manager->store(), reports.images, report);
-  check_workloads(manager ? &manager->store() : nullptr, with_own_containers(reports.findings), report);
-  check_http_ingress(reports.ingress, report);
+  DoctorReport report = evaluator_.evaluate(reports, probes, has_leader);
   for (const auto& check : more_checks) check(report);
   return report;
 }
@@ -266,12 +196,12 @@ Task<std::vector<std::string>> ProblemMonitor::warnings() {
 // ---- Workloads
 
 Task<WorkloadList> ProblemMonitor::workloads() {
-  WorkloadFindings findings = co_await fetch_findings({.lists_all_containers = true});
-  if (const NodeFacts* facts = own_node_facts(deps_.swarm))
+  WorkloadFindings findings = co_await evaluator_.fetch_findings({.lists_all_containers = true});
+  if (const NodeFacts* facts = evaluator_.own_facts())
     findings.omitted_containers += facts->omitted_containers;
   const ManagerPtr manager = deps_.swarm.manager();
-  co_return list_workloads(manager ? &manager->store() : nullptr, with_own_containers(std::move(findings)),
-                           deps_.loop.wall_now());
+  co_return list_workloads(manager ? &manager->store() : nullptr,
+                           evaluator_.with_own_containers(std::move(findings)), deps_.loop.wall_now());
 }
 
 Task<WorkloadCounts> ProblemMonitor::workload_counts() {
@@ -279,10 +209,10 @@ Task<WorkloadCounts> ProblemMonitor::workload_counts() {
   if (is_follower())
     findings = leader_reports_.findings;
   else
-    findings = co_await fetch_findings({});
+    findings = co_await evaluator_.fetch_findings({});
   const ManagerPtr manager = deps_.swarm.manager();
-  co_return count_workloads(manager ? &manager->store() : nullptr, with_own_containers(std::move(findings)),
-                            deps_.loop.wall_now());
+  co_return count_workloads(manager ? &manager->store() : nullptr,
+                            evaluator_.with_own_containers(std::move(findings)), deps_.loop.wall_now());
 }
 
 // ---- Routes

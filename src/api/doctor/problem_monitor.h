@@ -9,17 +9,10 @@
 //   while something watches the list.
 #pragma once
 #include "api/doctor/node_inspector.h"
-#include "doctor/image_checks.h"
+#include "doctor/problem_evaluator.h"
 #include "doctor/problem_list.h"
-#include "doctor/swarm_checks.h"
-#include "model/ingress_report.h"
-#include "model/swarm_paths.h"
-#include "swarm/verdict/findings.h"
-#include "swarm/volumes/summary.h"
 
 namespace panal {
-
-class Manager;
 
 class ProblemMonitor {
  public:
@@ -51,14 +44,7 @@ class ProblemMonitor {
   // Adds the problems of backups and alerts to each list.
   std::vector<std::function<void(DoctorReport&)>> more_checks;
 
-  struct Reports {
-    SwarmPaths paths;
-    std::vector<VolumeSummary> volumes;
-    IngressReport ingress;
-    std::vector<ImageShortage> images;
-    WorkloadFindings findings;  // without this node's own containers
-    size_t size() const;
-  };
+  using Reports = LeaderReports;
   // Returns the reports that list() uses. It waits for no other node.
   Task<Reports> known_reports();
 
@@ -70,11 +56,9 @@ class ProblemMonitor {
     bool has_pending_join = false;
     bool operator==(const Membership&) const = default;
   };
-  struct Probes {
+  struct Probes : ProbeResults {
     Membership membership;
     MonoTime finished_at;
-    std::map<std::string, NodeSurvey> nodes;       // on a manager, by node ID
-    std::vector<Problem> own_problems, own_hints;  // of a node that is not among `nodes`
   };
   template <class T>
   struct Cached {
@@ -87,8 +71,6 @@ class ProblemMonitor {
   Duration scaled(Duration minimum, Duration per_node) const;
   MonoTime cache_expiry(const Reports& reports) const;
 
-  Task<WorkloadFindings> fetch_findings(FindingQuery query);
-  WorkloadFindings with_own_containers(WorkloadFindings findings) const;
   Task<Reports> fetch_reports();
   void follow_leader();
   Task<void> poll_reports();
@@ -98,13 +80,12 @@ class ProblemMonitor {
   void keep_probes(Probes probes);
   void drop_outdated_probes();
 
-  SwarmFacts swarm_facts(const Manager& manager, const Probes& probes, bool has_leader) const;
   DoctorReport evaluate(const Reports& reports, const Probes& probes,
                         std::optional<bool> has_leader = {}) const;
 
   ApiDeps& deps_;
   NodeInspector& inspector_;
-  Crypto& crypto_;
+  ProblemEvaluator evaluator_;
   const SummarizeVolumes summarize_volumes_;
   ProblemHistory history_;
   Reports leader_reports_;  // only on a follower
