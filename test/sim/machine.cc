@@ -1,10 +1,12 @@
 #include "sim/machine.h"
 
+#include "agent/facts/task_ports.h"
 #include "base/version.h"
 
 namespace panal::sim {
 
 static constexpr Duration kRouteCheckPause = 10s;
+static constexpr Duration kObservationDelay = 200ms;
 
 static std::unexpected<Error> process_gone_error() { return fail(Code::kCancelled, "the process is gone"); }
 
@@ -26,6 +28,33 @@ void Machine::connect_usb_stick() {
 
 void Machine::notify_changed() {
   if (executor_ && !executor_->dead_) executor_->changed_.notify(executor_->loop_);
+  notify_facts_changed();
+}
+
+void Machine::notify_facts_changed() {
+  if (executor_) executor_->schedule_observation();
+}
+
+void Machine::set_standalone(const std::string& name, ContainerStatus status) {
+  ContainerFacts& container = standalone_[name];
+  container.id = hostname_ + "-" + name;
+  container.name = name;
+  container.image = "app:1";
+  container.status = status;
+  container.has_restart_policy = true;
+  const bool is_crashing = status == ContainerStatus::kRestarting;
+  container.failures = is_crashing ? kMaxFailureCount : 0;
+  container.exit_code = is_crashing ? 1 : status == ContainerStatus::kStopped ? 137 : 0;
+  notify_facts_changed();
+}
+
+void Machine::mark_healthy(Container& c) {
+  c.healthy = true;
+  c.healthy_since = world_.now();
+  if (!executor_ || !executor_->facts) return;
+  notify_facts_changed();
+  for (const Duration uptime : {kSettledUptime, kLateServerDelay, kLongUptime})
+    world_.call_after(uptime, [this] { notify_facts_changed(); });
 }
 
 void Machine::exit_container(const std::string& id, uint64_t run_id, int code) {
@@ -48,16 +77,19 @@ void Machine::start(Container& c) {
   c.running = true;
   c.run_id = ++last_run_id_;
   c.exit_code = 0;
-  c.healthy = !c.image.starts_with("slow");
-  if (!c.healthy)
+  if (!c.image.starts_with("slow"))
+    mark_healthy(c);
+  else
     world_.call_after(random_.between(Duration(500ms), Duration(4s)), [this, id = c.id, run_id = c.run_id] {
       auto it = containers.find(id);
       if (it == containers.end() || it->second.run_id != run_id || !it->second.running) return;
-      it->second.healthy = true;
+      mark_healthy(it->second);
       notify_changed();
     });
   if (c.image.starts_with("flaky"))
     schedule_exit(c, random_.between(Duration(100ms), Duration(20s)), 1);
+  else if (c.image.starts_with("crashing"))
+    schedule_exit(c, random_.between(Duration(10ms), Duration(2s)), 1);
   else if (c.image.starts_with("batch"))
     schedule_exit(c, random_.between(Duration(100ms), Duration(10s)), 0);
   else if (random_.chance(failure_rate))
@@ -233,6 +265,43 @@ NodeDescription FakeExecutor::describe() {
   d.nano_cpus = 4'000'000'000;
   d.memory_bytes = int64_t{8} << 30;
   return d;
+}
+
+// ---- Facts
+
+void FakeExecutor::report_facts() {
+  facts = this;
+  schedule_observation();
+}
+
+void FakeExecutor::assign(const Assignments& assignments) {
+  auto ports = collect_task_ports(assignments);
+  if (ports == task_ports_) return;
+  task_ports_ = std::move(ports);
+  schedule_observation();
+}
+
+void FakeExecutor::schedule_observation() {
+  if (!facts || dead_ || std::exchange(is_observation_due_, true)) return;
+  loop_.call_after(kObservationDelay, [this] {
+    is_observation_due_ = false;
+    if (!dead_) publish(observe());
+  });
+}
+
+NodeFacts FakeExecutor::observe() const {
+  NodeFacts observed;
+  for (const auto& [id, c] : machine_.containers) {
+    if (!c.running || !task_ports_.contains(c.task_id)) continue;
+    const Duration uptime = c.healthy ? loop_.now() - c.healthy_since : Duration(0);
+    PortFacts& ports = observed.tasks[c.task_id];
+    if (c.healthy && (c.image != kLateServerImage || uptime >= kLateServerDelay))
+      ports.reachable = {kServerPort};
+    if (uptime >= kSettledUptime) ports.uptime = uptime >= kLongUptime ? Uptime::kLong : Uptime::kSettled;
+  }
+  for (const auto& [container_name, container] : machine_.standalone_)
+    observed.containers.push_back(container);
+  return observed;
 }
 
 }  // namespace panal::sim

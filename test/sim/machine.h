@@ -1,14 +1,20 @@
 // The fake containers of a simulated machine, and the Executor that controls them. Containers survive a
 // process crash but not a power loss. The image name selects their behavior: "app" keeps running, "flaky"
-// fails after a while, "slow" becomes healthy late, "batch" exits successfully, "missing" cannot be pulled,
-// and "broken" or a digest "@sha256:bad..." fails to start.
+// fails after a while and "crashing" at once, "slow" becomes healthy late, "batch" exits successfully,
+// "missing" cannot be pulled, and "broken" or a digest "@sha256:bad..." fails to start.
 #pragma once
 #include "agent/executor.h"
+#include "agent/fact_source.h"
 #include "sim/random.h"
 #include "sim/services/devices.h"
 #include "sim/timeline.h"
 
 namespace panal::sim {
+
+// Every task listens on this port, and on no other. One with kLateServerImage opens it after a delay.
+constexpr uint16_t kServerPort = 80;
+constexpr const char* kLateServerImage = "app-late:1";
+constexpr Duration kLateServerDelay = std::chrono::minutes(3);
 
 struct Container {
   std::string id, task_id, service_id, image;
@@ -17,7 +23,7 @@ struct Container {
   bool running = false, healthy = false;
   int exit_code = 0;
   double cpu_ns = 0;  // As of `measured`.
-  MonoTime measured;
+  MonoTime measured, healthy_since;
 };
 
 // Returns true if a container of this image starts when no fault is injected.
@@ -39,13 +45,17 @@ class Machine {
   // Returns the share of a CPU that each task of the service uses.
   std::function<double(const std::string& service_id)> cpu_share;
   void lose_power();
+  // Adds or changes a standalone container with a restart policy. kRestarting means a crash loop.
+  void set_standalone(const std::string& name, ContainerStatus status);
 
  private:
   friend class FakeExecutor;
   void start(Container& c);
+  void mark_healthy(Container& c);
   void exit_container(const std::string& id, uint64_t run_id, int code);
   void schedule_exit(const Container& c, Duration after, int code);
   void notify_changed();
+  void notify_facts_changed();
   void connect_usb_stick();
 
   SimLoop& world_;
@@ -53,10 +63,11 @@ class Machine {
   std::string hostname_;
   UsbStick usb_stick_ = UsbStick::kAbsent;
   uint64_t last_run_id_ = 0;
+  std::map<std::string, ContainerFacts> standalone_;  // By name.
   FakeExecutor* executor_ = nullptr;
 };
 
-class FakeExecutor final : public Executor {
+class FakeExecutor final : public Executor, private FactSource {
  public:
   FakeExecutor(Machine& machine, SimLoop& loop) : machine_(machine), loop_(loop) {
     machine_.executor_ = this;
@@ -90,6 +101,8 @@ class FakeExecutor final : public Executor {
   NodeDescription describe() override;
   std::optional<TaskUsage> usage(const std::string& container_id) override;
 
+  // Without this, the node has no facts, like one of an earlier release.
+  void report_facts();
   // Makes every further call fail, because the process has crashed.
   void die() {
     dead_ = true;
@@ -99,13 +112,17 @@ class FakeExecutor final : public Executor {
  private:
   friend class Machine;
   void check_unrouted(const Container& c);
+  void assign(const Assignments& assignments) override;
+  void schedule_observation();
+  NodeFacts observe() const;
 
   Machine& machine_;
   SimLoop& loop_;
   Event changed_;
-  std::set<std::string> starting_;     // Container IDs.
-  MonoTime route_check_paused_until_;  // See check_unrouted().
-  bool dead_ = false, interrupted_ = false;
+  std::set<std::string> starting_;                        // Container IDs.
+  MonoTime route_check_paused_until_;                     // See check_unrouted().
+  std::map<std::string, std::set<uint16_t>> task_ports_;  // By task ID.
+  bool dead_ = false, interrupted_ = false, is_observation_due_ = false;
 };
 
 }  // namespace panal::sim

@@ -142,6 +142,7 @@ void run_seeds(const Options& options, const std::function<void(bool passed)>& r
     std::fflush(stdout);
     report(violation.empty());
   }
+  panal::sim::print_step_counts();
 }
 
 // Runs the seeds in a child process, which reports each result as one byte. Returns false if it crashed.

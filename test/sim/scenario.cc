@@ -4,6 +4,7 @@
 
 #include <cstdio>
 
+#include "sim/alerts/alert_trial.h"
 #include "sim/transports.h"
 #include "sim/unlocker.h"
 #include "sim/workload.h"
@@ -21,6 +22,7 @@ constexpr Duration kDemotionTrialDuration = 10s;
 constexpr double kMoveTrialShare = 0.5;
 constexpr double kWireGuardShare = 0.3;
 const SimWorld* g_world = nullptr;
+std::map<std::string, int> g_step_counts;
 
 struct Outcome {
   std::string violation;
@@ -29,6 +31,8 @@ struct Outcome {
   int acknowledged = 0, refused = 0;
   uint64_t entries = 0, leaders = 0;
   int installs = 0, snapshot_starts = 0;
+  uint64_t alert_trial_events = 0;
+  std::vector<std::string> alert_trial_steps;
 };
 
 void print_trace(const SimWorld& world) {
@@ -37,6 +41,7 @@ void print_trace(const SimWorld& world) {
 
 ClusterShape draw_shape(Random random) {
   ClusterShape shape;
+  shape.has_alerts = true;
   shape.managers = random.chance(0.6) ? 3 : random.chance(0.8) ? 5 : 1;
   shape.workers = random.between(2, 4);
   shape.spares = random.between(0, 2);
@@ -66,7 +71,8 @@ struct Scenario {
         moves(world),
         faults(world, plan, moves),
         unlocker(world, locks),
-        transports(world) {
+        transports(world),
+        alerts(world, raft.store_checker().store(), [this] { return explain_unconverged(); }) {
     world.on_event = [this](SimNode& n) {
       raft.check_node(n);
       locks.check_node(n);
@@ -76,6 +82,8 @@ struct Scenario {
   }
 
   void inject_faults(int rounds);
+  // Repairs what a user must repair. Returns why the swarm has not converged, or an empty string.
+  std::string explain_unconverged();
   // Waits for convergence after the faults have stopped. Returns the problem, or an empty string.
   std::string converge();
   // Waits until the swarm stops writing once there are no more requests. Returns the problem, or an empty
@@ -96,6 +104,7 @@ struct Scenario {
   Faults faults;
   Unlocker unlocker;
   TransportSwitcher transports;
+  AlertTrial alerts;
 };
 
 void Scenario::inject_faults(int rounds) {
@@ -116,15 +125,19 @@ void Scenario::inject_faults(int rounds) {
   unlocker.stop_delaying();
 }
 
+std::string Scenario::explain_unconverged() {
+  if (!workload.repair()) return "no leader";
+  std::string reason = convergence.find_problem();
+  if (reason.empty()) reason = locks.find_problem();
+  if (reason.empty()) reason = transports.find_problem(raft.store_checker().store());
+  if (reason.empty()) reason = find_stale_address(world, raft.store_checker().store());
+  return reason;
+}
+
 std::string Scenario::converge() {
   std::string reason;
   const auto has_converged = [&] {
-    reason = "no leader";
-    if (!workload.repair()) return false;
-    reason = convergence.find_problem();
-    if (reason.empty()) reason = locks.find_problem();
-    if (reason.empty()) reason = transports.find_problem(raft.store_checker().store());
-    if (reason.empty()) reason = find_stale_address(world, raft.store_checker().store());
+    reason = explain_unconverged();
     return reason.empty();
   };
   const auto backs_off = [](const auto& entry) {
@@ -207,6 +220,7 @@ Outcome run(uint64_t seed, bool verbose) {
   std::string reason = "the cluster failed to start";
   Outcome out;
   if (world.bootstrap()) {
+    scenario.alerts.set_up();
     scenario.inject_faults(plans.between(10, 40));
     const MonoTime healed = world.timeline.now;
     reason = scenario.converge();
@@ -226,6 +240,13 @@ Outcome run(uint64_t seed, bool verbose) {
         reason = scenario.demote_after_failure();
     }
     out.converge_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
+    const uint64_t earlier_events = world.timeline.events;
+    if (reason.empty() && world.violation().empty()) {
+      scenario.alerts.run();
+      scenario.raft.compare_stores();
+    }
+    out.alert_trial_events = world.timeline.events - earlier_events;
+    out.alert_trial_steps = scenario.alerts.steps();
   }
   if (!reason.empty()) world.violate(reason);
   out.violation = world.violation();
@@ -239,8 +260,9 @@ Outcome run(uint64_t seed, bool verbose) {
   out.installs = world.installs;
   if (!out.violation.empty()) {
     if (!verbose) print_trace(world);
-    std::fprintf(stderr, "%s%s", world.describe().c_str(),
-                 describe(world, scenario.raft.store_checker().store()).c_str());
+    std::fprintf(stderr, "%s%s%s", world.describe().c_str(),
+                 describe(world, scenario.raft.store_checker().store()).c_str(),
+                 scenario.alerts.describe().c_str());
   }
   return out;
 }
@@ -252,14 +274,20 @@ std::string run_seed(uint64_t seed, const RunOptions& options) {
   if (outcome.violation.empty() && options.repeat && run(seed, false).hash != outcome.hash)
     outcome.violation = "two runs of this seed differ";
   g_world = nullptr;
-  if (options.print_stats)
+  if (options.print_stats) {
+    for (const std::string& step : outcome.alert_trial_steps) ++g_step_counts[step];
     fmt::print(
         "seed {}: {}, {} events, {} entries, {} leaders, {} installs, {} starts from a snapshot, "
-        "{} acknowledged, {} refused, settled in {:.1f} s\n",
+        "{} acknowledged, {} refused, settled in {:.1f} s, {} of the events for judging alerts\n",
         seed, outcome.violation.empty() ? "passed" : "FAILED", outcome.events, outcome.entries,
         outcome.leaders, outcome.installs, outcome.snapshot_starts, outcome.acknowledged, outcome.refused,
-        outcome.converge_seconds);
+        outcome.converge_seconds, outcome.alert_trial_events);
+  }
   return outcome.violation;
+}
+
+void print_step_counts() {
+  for (const auto& [step, count] : g_step_counts) fmt::print("{:6} {}\n", count, step);
 }
 
 void print_current_trace() {

@@ -1,5 +1,5 @@
 // One run of the cluster simulator. The seed selects the cluster's shape, the faults and the users' requests.
-// After the faults stop, the cluster must converge and then stop writing.
+// After the faults stop, the cluster must converge and then stop writing. Last, its alerts are judged.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -14,6 +14,8 @@ struct RunOptions {
 
 // Returns the violation, or an empty string. A failed run prints the end of its trace.
 std::string run_seed(uint64_t seed, const RunOptions& options);
+// Prints how often each routine step and lasting fault has occurred in the seeds that ran with `print_stats`.
+void print_step_counts();
 // Prints the end of the trace of the run in progress, if there is one.
 void print_current_trace();
 

@@ -12,6 +12,9 @@ namespace panal::sim {
 
 class Timeline;
 
+// The times in a cluster's trace count from here.
+constexpr MonoTime kSimulationStart{std::chrono::seconds(1000)};
+
 class SimLoop final : public Loop {
  public:
   // `wall_offset` is the error of the machine's wall clock. It must outlive the loop.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "sim/alerts/alert_daemon.h"
 #include "sys/disk/file_vault.h"
 #include "sys/disk/raft_files.h"
 #include "sys/raft/libraft_core.h"
@@ -33,12 +34,14 @@ static SwarmDeps make_deps(SimWorld& world, SimNode& node, Process& p) {
     p.log = log;
     return log;
   };
-  deps.manager.make_core = [timeouts = world.shape.raft_timeouts](raft::Settings settings) {
-    if (timeouts) {
+  deps.manager.make_core = [&world, &p](raft::Settings settings) {
+    if (const auto& timeouts = world.raft_timeouts()) {
       settings.election_ms = timeouts->election_ms;
       settings.heartbeat_ms = timeouts->heartbeat_ms;
     }
-    return raft::make_libraft_core(settings);
+    std::unique_ptr<raft::Core> core = raft::make_libraft_core(settings);
+    p.core = core.get();
+    return core;
   };
   if (p.addon) deps.volumes = p.addon->volumes();
   deps.dir = kDir;
@@ -70,7 +73,12 @@ Process::Process(SimWorld& world, SimNode& node)
                                                  std::shared_ptr<CancelToken> cancel) {
     return resolve_tag(world, node, std::move(image), std::move(cancel));
   };
+  if (!world.shape.has_alerts) return;
+  executor.report_facts();
+  alerts = std::make_unique<AlertDaemon>(*this, world.receiver);
 }
+
+Process::~Process() = default;
 
 SimWorld::SimWorld(uint64_t s, ClusterShape cluster_shape, bool verbose)
     : seed(s),
@@ -81,8 +89,10 @@ SimWorld::SimWorld(uint64_t s, ClusterShape cluster_shape, bool verbose)
       lan(network, loop, Random(s)),
       registry(*this, random.fork(6)),
       demand(*this),
-      verbose_(verbose) {
-  timeline.now = MonoTime(1000s);
+      receiver(Random(~s)),
+      verbose_(verbose),
+      raft_timeouts_(shape.raft_timeouts) {
+  timeline.now = kSimulationStart;
   SimEntropy entropy(random.fork(4));
   external_ca.ca = *SimCrypto(entropy).create_ca("");
   for (int i = 0; i < shape.managers + shape.workers + shape.spares; ++i) {
@@ -169,6 +179,7 @@ void SimWorld::start_process(SimNode& n) {
   network.set_power(n.index, true);
   n.process = std::make_unique<Process>(*this, n);
   resume(&n);
+  if (n.process->alerts) n.process->alerts->start(n.process->scope);
   if (on_event) on_event(n);  // A single manager applies its log on start.
 }
 
@@ -199,6 +210,7 @@ void SimWorld::destroy_process(SimNode& n, SimTransport::CrashKind kind) {
   p.tunnel.die();
   p.executor.die();
   if (p.addon) p.addon->die();
+  if (p.alerts) p.alerts->stop();
   p.swarm.shutdown();
   if (const auto manager = n.manager()) manager->shutdown();
   bool ended = false;
@@ -235,6 +247,7 @@ void SimWorld::crash(int index, Crash kind) {
 void SimWorld::stop(int index) {
   SimNode& n = node(index);
   note("n" + std::to_string(index + 1) + "'s daemon shuts down gracefully");
+  if (n.process->alerts) n.process->alerts->stop();
   n.process->swarm.shutdown();
   loop.call_after(kStopTime, [this, index, boot = n.boots] {
     if (is_up(index) && node(index).boots == boot) crash(index, Crash::kProcess);
@@ -275,6 +288,12 @@ void SimWorld::set_ip(int index, std::string ip) {
   note("n" + std::to_string(index + 1) + (ip.empty() ? " loses its address" : " moves to " + ip));
   network.set_ip(index, std::move(ip));
   if (is_up(index)) node(index).process->host_network.notify();
+}
+
+void SimWorld::set_raft_timeouts(RaftTimeouts timeouts) {
+  raft_timeouts_ = timeouts;
+  for (auto& n : nodes)
+    if (n->manager()) n->process->core->set_timeouts(timeouts.election_ms, timeouts.heartbeat_ms);
 }
 
 SimNode* SimWorld::leader() {

@@ -8,6 +8,7 @@
 
 #include "manager/raft_timing.h"
 #include "node/swarm_node.h"
+#include "sim/alerts/receiver.h"
 #include "sim/disk.h"
 #include "sim/external_ca.h"
 #include "sim/lan.h"
@@ -19,6 +20,8 @@
 #include "sim/tunnel.h"
 
 namespace panal::sim {
+
+class AlertDaemon;
 
 // Replaces the fake containers of a process, and adds the volume driver. Only the volume simulator has one.
 class ProcessAddon {
@@ -32,6 +35,7 @@ class ProcessAddon {
 
 struct Process {
   Process(class SimWorld& world, struct SimNode& node);
+  ~Process();
 
   SimLoop loop;
   SimEntropy entropy;
@@ -44,8 +48,10 @@ struct Process {
   std::unique_ptr<ProcessAddon> addon;
   std::weak_ptr<RecordedLog> log;  // Expired unless the node is a manager.
   const Vault* vault = nullptr;    // Owned by `swarm`.
+  raft::Core* core = nullptr;      // Valid only while the node is a manager.
   SwarmNode swarm;
-  Scope scope;  // Runs users' requests.
+  std::unique_ptr<AlertDaemon> alerts;  // Null unless the shape has alerts.
+  Scope scope;                          // Runs users' requests and the alerts.
   bool dying = false;
 };
 
@@ -82,6 +88,7 @@ struct ClusterShape {
   TransportKind transport = TransportKind::kPlain;  // At the start.
   bool switches_transport = false;
   std::optional<RaftTimeouts> raft_timeouts = {};  // Replaces those for a local network.
+  bool has_alerts = false;                         // The nodes also report their facts.
 };
 
 class SimWorld {
@@ -100,6 +107,7 @@ class SimWorld {
   SimExternalCa external_ca;
   Registry registry;
   Demand demand;
+  AlertReceiver receiver;
   std::vector<std::unique_ptr<SimNode>> nodes;
 
   // Initializes a swarm on one node and joins the others. Returns false on failure.
@@ -123,6 +131,9 @@ class SimWorld {
   void restart(int node);
   // Gives the machine another IP address, or none, whether it is on or off.
   void set_ip(int node, std::string ip);
+  // Applies to the running managers and to all later ones.
+  void set_raft_timeouts(RaftTimeouts timeouts);
+  const std::optional<RaftTimeouts>& raft_timeouts() const { return raft_timeouts_; }
   // Like `docker swarm join` and `docker swarm leave`.
   void join(SimNode& manager_node, SimNode& node, NodeRole role, bool must_succeed = false);
   void leave(SimNode& node, bool force);
@@ -164,6 +175,7 @@ class SimWorld {
   void crash_frozen_nodes();
 
   bool verbose_;
+  std::optional<RaftTimeouts> raft_timeouts_;
   int joined_ = 0;
   bool initialized_ = false;
   uint64_t hash_ = 1469598103934665603ull;

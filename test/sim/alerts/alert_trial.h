@@ -1,0 +1,38 @@
+// Sets up a swarm's alerts, and judges them at the end of a run: routine work must raise none, and every
+// lasting fault must raise one.
+#pragma once
+#include "sim/alerts/operator.h"
+
+namespace panal::sim {
+
+class AlertTrial {
+ public:
+  // `store` has all committed writes.
+  AlertTrial(SimWorld& world, const Store& store, Operator::Condition has_converged);
+
+  // Call it before the first fault.
+  void set_up();
+  // Call it last, because it removes all services and changes the managers. A failure is a violation.
+  void run();
+
+  // The names of the routine steps and of the lasting faults that have occurred.
+  const std::vector<std::string>& steps() const { return steps_; }
+  // Describes them, the leader's problems and the delivered messages, for the report of a failed run.
+  std::string describe() const;
+
+ private:
+  void set_delay(Duration delay);
+  void remove_leftovers();
+  void use_lasting_settings();
+  void adjust_members();
+  std::vector<SimNode*> members(NodeRole role) const;
+  void judge_routine_work(SimNode& roaming);
+
+  SimWorld& world_;
+  Operator user_;
+  Random random_;
+  std::vector<std::string> steps_;
+  std::string faults_;
+};
+
+}  // namespace panal::sim
