@@ -97,6 +97,7 @@ class VolumeAffinityTest(SwarmCase, Database):
         self.assertEqual(panal(manager, "volume", "status").check().err, "")
 
     def test_a_new_service_finds_the_data_of_a_container(self):
+        self.cluster.host(2).load("alpine")
         self.docker("run", "--rm", "-v", "earlier:/data", "alpine", "sh", "-c", "echo kept > /data/row", node=2).check()
         self.create("ballast", "--constraint", "node.hostname==node2", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
         self.create("db", "--mount", "src=earlier,dst=/data", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
