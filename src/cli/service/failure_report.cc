@@ -10,12 +10,11 @@ namespace panal::cli {
 
 static constexpr Duration kFailureLogTimeout = 2s;
 
-static std::vector<std::string> read_last_task_lines(const client::Client& client,
-                                                     const client::TaskInfo& task) {
+std::vector<std::string> read_last_lines(bool has_tty, const LogRequest& request) {
   LastLines tail;
   client::FrameReader frames;
   const client::BodySink sink = [&](std::string_view data) {
-    if (task.has_tty) {
+    if (has_tty) {
       tail.feed(data);
       return true;
     }
@@ -23,8 +22,8 @@ static std::vector<std::string> read_last_task_lines(const client::Client& clien
       if (chunk->stream != client::StreamId::kSystemError) tail.feed(chunk->payload);
     return true;
   };
-  // The user may have no access to logs, and the task may be gone.
-  (void)client.tasks().logs(task.id, {.tail = std::to_string(LastLines::kMaxLines)}, sink);
+  // The user may have no access to logs, and the container may be gone.
+  (void)request({.tail = std::to_string(LastLines::kMaxLines)}, sink);
   return tail.lines();
 }
 
@@ -38,7 +37,9 @@ static TaskFailure read_task_failure(const client::Client& client, const client:
     std::promise<std::vector<std::string>> promise;
     auto lines = promise.get_future();
     std::thread([client, task, result = std::move(promise)]() mutable {
-      result.set_value(read_last_task_lines(client, task));
+      result.set_value(read_last_lines(task.has_tty, [&](const auto& options, const client::BodySink& sink) {
+        return client.tasks().logs(task.id, options, sink);
+      }));
     }).detach();
     if (lines.wait_for(kFailureLogTimeout) == std::future_status::ready) failure.lines = lines.get();
   }

@@ -6,6 +6,10 @@
 
 namespace panal::cli {
 
+using LogRequest = std::function<Result<>(const client::LogOptions&, const client::BodySink&)>;
+// Returns the end of a container's or a task's log, ready for a terminal.
+std::vector<std::string> read_last_lines(bool has_tty, const LogRequest& request);
+
 // Holds a service's first and latest failure, so that they outlast the tasks.
 class FailureReport {
  public:

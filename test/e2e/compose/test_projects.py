@@ -116,14 +116,16 @@ class ProjectTest(PanalComposeCase):
     def test_what_does_not_become_ready_is_told_with_its_reason(self):
         self.write({"compose.yaml": """
 services:
-  job: {image: alpine, command: sh -c 'exit 3'}
+  job: {image: alpine, command: sh -c 'echo no table; exit 3'}
   sick: {image: alpine, command: sleep 100, stop_signal: KILL, healthcheck: {test: "false", interval: 100ms, retries: 1}}
   bare: {image: alpine, command: sleep 100, stop_signal: KILL}
   a: {image: alpine, profiles: [a], depends_on: {job: {condition: service_completed_successfully}}}
   b: {image: alpine, profiles: [b], depends_on: {sick: {condition: service_healthy}}}
   c: {image: alpine, profiles: [c], depends_on: {bare: {condition: service_healthy}}}
 """})
-        self.assertFails(self.panal("up", "-d", "a"), "service \"job\" didn't complete successfully: exit 3")
+        failed = self.panal("up", "-d", "a")
+        self.assertFails(failed, "service \"job\" didn't complete successfully: exit 3")
+        self.assertIn("The last output of day-job-1:\n  | no table\n", failed.err)
         self.assertFails(self.panal("up", "-d", "b"), "dependency failed to start: container day-sick-1 is unhealthy")
         self.assertFails(self.panal("up", "-d", "c"), "container day-bare-1 has no healthcheck configured")
         self.assertFails(self.panal("up", "-d", "nobody"), "no such service: nobody")

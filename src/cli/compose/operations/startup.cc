@@ -4,6 +4,7 @@
 #include <deque>
 #include <thread>
 
+#include "cli/compose/operations/last_output.h"
 #include "cli/compose/operations/lifecycle.h"
 #include "compose/dependencies.h"
 
@@ -25,10 +26,12 @@ Result<bool> is_condition_met(const Context& ctx, Condition condition, const Pro
   if (condition == Condition::kCompleted) {
     if (!has_exited(state)) return false;
     if (state.exit_code == 0) return true;
+    print_last_output(ctx, state);
     return fail(Code::kInternal, "service \"" + container.service + "\" didn't complete successfully: exit " +
                                      std::to_string(state.exit_code));
   }
   const std::string failed = "dependency failed to start: container " + container.name + " ";
+  if (has_exited(state) || state.health == "unhealthy") print_last_output(ctx, state);
   if (has_exited(state))
     return fail(Code::kInternal, failed + "exited (" + std::to_string(state.exit_code) + ")");
   if (state.health.empty()) return fail(Code::kInternal, failed + "has no healthcheck configured");
@@ -219,6 +222,7 @@ Result<bool> is_ready(const Context& ctx, const ProjectContainer& container, boo
   TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
   // Exit code 0 counts as ready even without `is_job`, because a one-shot service may have no dependents.
   if (has_exited(state) && state.exit_code == 0) return true;
+  if (has_exited(state) || state.health == "unhealthy") print_last_output(ctx, state);
   if (has_exited(state))
     return fail(Code::kInternal,
                 "container " + container.name + " exited (" + std::to_string(state.exit_code) + ")");
