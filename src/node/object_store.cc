@@ -34,9 +34,16 @@ Task<void> ObjectStore::run(CancelToken& stop) {
   }
 }
 
-// A swarm that has other nodes or other objects is not this node's creation.
+// The swarm's first command creates its settings and its first node together.
+static bool is_new_swarm_of(const Store& store, const std::string& node_id) {
+  const Node* self = store.node(node_id);
+  return store.nodes.empty() ||
+         (store.nodes.size() == 1 && self && self->meta.created == store.cluster.meta.created);
+}
+
+// A node that has joined must never hand over, even as the last one, because its users would gain access.
 bool ObjectStore::is_hand_over_due() const {
-  if (local_table().empty() || !store() || store()->nodes.size() > 1) return false;
+  if (local_table().empty() || !store() || !is_new_swarm_of(*store(), swarm_.node_id())) return false;
   const auto is_same = [](const auto& a, const auto& b) {
     return a.first == b.first && a.second.text == b.second.text;
   };

@@ -142,3 +142,13 @@ class JoinedSettingsTest(RecoveryCase):
         self.back_up(node=2)
         self.assertEqual(follower.api("GET", "/swarm").expect().json["Version"], version)
         self.wait(lambda: "dormant-users" not in hints(), "the swarm has the user, too")
+
+    def test_own_users_stay_dormant_on_the_last_node_of_a_joined_swarm(self):
+        joined = self.cluster.host(2)
+        joined.api("POST", "/panal/users/create", {"Name": "own", "Role": "admin"}).expect(201)
+        self.form_swarm(managers=(2,))
+        self.wait(lambda: self.docker("node", "demote", "node1", node=2).code == 0, "the first node is demoted")
+        self.wait(lambda: self.docker("node", "rm", "--force", "node1", node=2).code == 0, "the first node is removed")
+        hints = joined.api("GET", "/panal/problems").expect().json["Hints"]
+        self.assertIn("dormant-users", {hint["Kind"] for hint in hints})
+        self.assertEqual(self.panal("user", "ls", "-q", node=2).check().lines, [])
