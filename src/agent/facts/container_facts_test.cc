@@ -242,4 +242,33 @@ TEST_CASE(
   CHECK(may_hide_sockets(c));
 }
 
+TEST_CASE("container facts: a slow crash loop is steady, and a fast one ends after a minute") {
+  ObservedRuns web("always");
+  web.start();
+  for (uint32_t i = 0; i < kMaxFailureCount; ++i) web.crash_after(65s, 137);
+  web.pass(4min);
+  CHECK(web.status() == "restarting");
+  web.pass(61s);
+  CHECK(web.facts()->failures == 0);
+
+  web.crash_after(1s, 1);
+  web.crash_after(2min, 1);
+  for (int i = 0; i < 3; ++i) web.crash_after(1s, 1);
+  CHECK(web.facts()->failures == 4);
+  web.pass(61s);
+  CHECK(web.facts()->failures == 0);
+}
+
+TEST_CASE("container facts: a run that never becomes healthy does not end a crash loop") {
+  ObservedRuns web("always");
+  web.c.config.healthcheck = HealthConfig{.test = {"CMD", "probe"}};
+  web.start();
+  for (int i = 0; i < 3; ++i) web.crash_after(10min, 1);
+  web.pass(10min);
+  CHECK(web.facts()->failures == 3);
+  CHECK_FALSE(web.history.next_change().has_value());
+  web.probe(0);
+  CHECK(web.facts()->failures == 0);
+}
+
 }  // namespace panal

@@ -3,7 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "swarm/spec/restart_policy.h"
+
 namespace panal {
+
+// After this many short runs in a row, a crash loop counts as a fast one, however it began.
+static constexpr uint32_t kFastLoopRuns = 3;
 
 static bool passes_health_check(const ContainerState& state) {
   return state.health.empty() || state.health == "healthy";
@@ -46,7 +51,8 @@ void RunHistory::begin_run(const Container& c, MonoTime now, WallTime wall_now) 
 }
 
 void RunHistory::observe_run(const Container& c, const lifecycle::Memory& memory, MonoTime now) {
-  if (now - *up_since_ >= kLastingRunTime) failures_ = 0;
+  awaits_health_ = c.state.health == "starting";
+  if (!awaits_health_ && now - *up_since_ >= recovery_time()) failures_ = 0;
 
   if (passes_health_check(c.state)) {
     is_unhealthy_ = false;
@@ -75,13 +81,21 @@ void RunHistory::end_run(const Container& c) {
 
   // A command that returns at once and is restarted is in a crash loop, whatever its exit code.
   const bool has_succeeded = state.exit_code == 0 && (state.phase != Phase::kRestarting || was_stable_run(c));
-  const bool has_lasted = state.finished_at - state.started_at >= kLastingRunTime;
+  const Duration run_time = state.finished_at - state.started_at;
+  const bool has_lasted = run_time >= kStableRun && !awaits_health_;
+  short_runs_ = run_time < kLastingRunTime ? std::min(short_runs_ + 1, kFastLoopRuns) : 0;
   failures_ = has_succeeded || has_lasted ? 0 : std::min(failures_ + 1, kMaxFailureCount);
 }
 
+// Returns how long a run must last to end the series of failures. A minute proves nothing if the failed runs
+// have lasted as long.
+Duration RunHistory::recovery_time() const {
+  return short_runs_ >= std::min(failures_, kFastLoopRuns) ? kLastingRunTime : kStableRun;
+}
+
 std::optional<MonoTime> RunHistory::next_change() const {
-  if (failures_ == 0 || !up_since_) return std::nullopt;
-  return *up_since_ + kLastingRunTime;
+  if (failures_ == 0 || !up_since_ || awaits_health_) return std::nullopt;
+  return *up_since_ + recovery_time();
 }
 
 }  // namespace panal

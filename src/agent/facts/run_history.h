@@ -29,13 +29,16 @@ class RunHistory {
   void begin_run(const Container& c, MonoTime now, WallTime wall_now);
   void observe_run(const Container& c, const lifecycle::Memory& memory, MonoTime now);
   void end_run(const Container& c);
+  Duration recovery_time() const;
 
   WallTime begun_run_, ended_run_;  // The start time in the record identifies a run.
   std::optional<MonoTime> up_since_, ready_since_, paused_since_;
   uint32_t failures_ = 0;
+  uint32_t short_runs_ = 0;  // how many of the latest runs in a row have ended within kLastingRunTime
   int exit_code_ = 0;
   bool is_out_of_memory_ = false;
   bool is_unhealthy_ = false;
+  bool awaits_health_ = false;  // The health check has not decided on the latest run.
 };
 
 }  // namespace panal
