@@ -15,11 +15,15 @@
 namespace panal {
 namespace {
 
+// How long a global service may be without a node, as while the nodes of a new swarm join and get labels.
+constexpr Duration kNodelessGrace = 1min;
+
 class ServiceCheck {
  public:
   ServiceCheck(const Store& store, WallTime now, PendingDiagnoser& diagnoser,
                const std::set<std::string>& full_disks, const Service& service)
       : store_(store),
+        now_(now),
         diagnoser_(diagnoser),
         full_disks_(full_disks),
         service_(service),
@@ -27,7 +31,7 @@ class ServiceCheck {
         verdict_(judge_service(store, service, ServicePorts{}, now)) {}
 
   std::optional<Problem> check_tasks() {
-    if (!verdict_.fault) return std::nullopt;
+    if (!verdict_.fault) return check_global_placement();
     Problem problem = describe_fault(fmt::format("The service {} runs {} of {} tasks", service_.spec.name,
                                                  verdict_.running, verdict_.workload.desired));
     problem.kind = ProblemKind::kServiceTasks;
@@ -45,7 +49,13 @@ class ServiceCheck {
     Problem problem = describe_fault(
         fmt::format("The job {} {}", service_.spec.name, has_failed ? "has failed" : "cannot run"));
     problem.kind = ProblemKind::kJob;
-    if (has_failed) {
+    const auto has_begun = [](const SlotState& slot) {
+      return slot.running || slot.newest->status.state == TaskState::kStarting;
+    };
+    // A forced update would stop the tasks that run.
+    if (has_failed && std::ranges::any_of(verdict_.slots, has_begun)) {
+      problem.fix = "Find the cause in its tasks and their output. A task is running and may still succeed.";
+    } else if (has_failed) {
       problem.fix = "Find the cause in its tasks and their output, and run the job again or remove it.";
       problem.commands.push_back("panal service update --detach --force " + name_);
     }
@@ -107,6 +117,41 @@ class ServiceCheck {
  private:
   bool can_roll_back() const {
     return service_.previous && !is_rolling_back(service_) && !is_rollback_broken(store_, service_);
+  }
+
+  // A global service has no task that could show that no node is eligible.
+  std::optional<Problem> check_global_placement() {
+    if (service_.spec.mode != ServiceMode::kGlobal || !verdict_.slots.empty() ||
+        verdict_.workload.reason != WorkloadReason::kNoNode)
+      return std::nullopt;
+    const TaskSpec& spec = service_.spec.task;
+    WallTime since = service_.meta.updated;
+    for (const auto& [id, node] : store_.nodes) {
+      if (!satisfies_placement(spec, node)) continue;
+      const bool is_expected = node.state != NodeState::kDown || is_in_restart_grace(node, now_);
+      if (is_expected && node.spec.availability == Availability::kActive) return std::nullopt;
+      since = std::max(since, node.meta.updated);
+    }
+    if (!has_elapsed(now_, since, kNodelessGrace)) return std::nullopt;
+
+    Problem problem{.kind = ProblemKind::kServiceTasks,
+                    .message = fmt::format("The service {} runs no tasks: {}.", service_.spec.name,
+                                           verdict_.workload.message),
+                    .fix = "Change the service's requirements, or make a node meet them.",
+                    .commands = {"panal node ls"},
+                    .object = "service/" + service_.spec.name,
+                    .since = since,
+                    .subject = ProblemSubject::service(service_.meta.id),
+                    .caused_by = find_absent_nodes(store_, spec)};
+    problem.extent = ProblemExtent::kTotal;
+    ClusterTask unplaced;
+    unplaced.service_id = service_.meta.id;
+    unplaced.service_name = service_.spec.name;
+    unplaced.spec_version = service_.spec_version;
+    unplaced.spec = spec;
+    unplaced.status.wait_reason = WaitReason::kNoNode;
+    add_scheduling_fix(unplaced, problem);
+    return problem;
   }
 
   // Returns a task of the new spec for which there is no node, while an older task runs in its place.
@@ -221,6 +266,7 @@ class ServiceCheck {
   }
 
   const Store& store_;
+  const WallTime now_;
   PendingDiagnoser& diagnoser_;
   const std::set<std::string>& full_disks_;  // node IDs
   const Service& service_;
@@ -235,7 +281,8 @@ void check_services(const Store& store, WallTime now, DoctorReport& report) {
   PendingDiagnoser diagnoser(store, now);
   const std::set<std::string> full_disks = find_full_disks(report);
   for (const auto& [id, service] : store.services) {
-    if (!service.update && store.indexes.tasks_by_service(id).empty()) continue;
+    const bool is_global = service.spec.mode == ServiceMode::kGlobal;
+    if (!is_global && !service.update && store.indexes.tasks_by_service(id).empty()) continue;
     ServiceCheck check(store, now, diagnoser, full_disks, service);
     std::optional<Problem> of_tasks = is_job(service.spec.mode) ? check.check_job() : check.check_tasks();
     std::optional<Problem> of_update = check.check_update();

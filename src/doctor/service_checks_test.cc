@@ -2,6 +2,7 @@
 
 #include "swarm/spec/policies.h"
 #include "swarm/testing/fake_cluster_test.h"
+#include "swarm/verdict/service_verdict.h"
 
 namespace panal {
 namespace {
@@ -25,6 +26,10 @@ struct CheckedCluster : test::Cluster {
     REQUIRE(found.size() == 1);
     CHECK(found[0].kind.name() == kind);
     return found[0];
+  }
+
+  WorkloadState state_of(const std::string& id) const {
+    return judge_service(store, *store.service(id), ServicePorts{}, now).workload.state;
   }
 
   void fail_image(const std::string& image) {
@@ -182,6 +187,87 @@ TEST_CASE("doctor: a scheduled job is a problem from a failed run until one comp
   c.should_complete = [](const ClusterTask&) { return true; };
   c.advance(1min);
   CHECK(c.problems().empty());
+}
+
+TEST_CASE("doctor: a job whose retry runs has not failed") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("import", 1);
+  spec.mode = ServiceMode::kReplicatedJob;
+  c.should_fail = [](const ClusterTask& task) { return task.attempt == 0; };
+  const std::string id = c.add_service(spec);
+  c.advance(30s);
+  REQUIRE(c.running(id).size() == 1);
+  CHECK(c.problems().empty());
+  CHECK(c.state_of(id) == WorkloadState::kWorking);
+}
+
+TEST_CASE("doctor: a global service that stays without an eligible node is a problem") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("agent", 1);
+  spec.mode = ServiceMode::kGlobal;
+  spec.task.placement.constraints = {"node.hostname==c"};
+  c.add_service(spec);
+  c.advance(10s);
+  CHECK(c.problems().empty());
+  c.advance(1min);
+  CHECK(c.only("service-tasks").commands.at(0).contains("--constraint-rm"));
+
+  c.add_node("c");
+  c.advance(1min);
+  c.set_state("c", NodeState::kDown);
+  c.advance(10s);
+  CHECK(c.problems().empty());
+  c.advance(2min);
+  CHECK(c.only("service-tasks").caused_by.contains(ProblemSubject::node("c")));
+
+  c.set_state("c", NodeState::kReady);
+  c.set_availability("c", Availability::kDrain);
+  c.advance(2min);
+  CHECK(c.only("service-tasks").commands.at(0) == "panal node update --availability active c");
+}
+
+TEST_CASE("doctor: a task that awaits its health check is only starting, unlike a slow pull") {
+  for (const TaskState state : {TaskState::kPreparing, TaskState::kStarting}) {
+    CheckedCluster c;
+    const std::string id = c.add_service(c.make_spec("web", 1));
+    while (c.reconcile_once()) continue;
+    ClusterTask task = c.tasks(id).at(0);
+    task.status.state = state;
+    c.put(Kind::kTask, task);
+    c.now += 20min;
+    CHECK(c.problems().empty() == (state == TaskState::kStarting));
+    c.now += 1h;
+    CHECK(c.problems().size() == 1);
+  }
+}
+
+TEST_CASE("doctor: a completed task with a long restart delay is stopped, whatever the history limit") {
+  for (const int64_t limit : {0, 1, 5}) {
+    CheckedCluster c;
+    c.set_history_limit(limit);
+    c.should_complete = [](const ClusterTask&) { return true; };
+    ServiceSpec spec = c.make_spec("report", 1);
+    spec.task.restart.delay = Duration(1h).count();
+    const std::string id = c.add_service(spec);
+    c.advance(10min);
+    CHECK(c.state_of(id) == WorkloadState::kStopped);
+    c.on_write = [&c](const Store&) { CHECK(c.problems().empty()); };
+    c.advance(1h);
+  }
+}
+
+TEST_CASE("doctor: a crash loop is a problem without a task history") {
+  for (const int64_t limit : {0, 1}) {
+    CheckedCluster c;
+    c.set_history_limit(limit);
+    c.fail_image("image:1");
+    c.add_service(c.make_spec("web", 1));
+    c.advance(1min);
+    CHECK(c.only("service-tasks").message.contains("its tasks keep failing"));
+    c.fail_image("");
+    c.advance(5min);
+    CHECK(c.problems().empty());
+  }
 }
 
 }  // namespace panal

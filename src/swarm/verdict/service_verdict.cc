@@ -54,7 +54,8 @@ class ServiceJudge {
     for (const SlotState& slot : verdict_.slots) {
       const bool is_worse = is_a_job ? !verdict_.fault : slot.fault.reason > verdict_.fault.reason;
       if (is_worse) verdict_.fault = slot.fault;
-      completed_ += !slot.running && !slot.fault && slot.newest->status.state == TaskState::kComplete;
+      completed_ += slot.is_resting ||
+                    (!slot.running && !slot.fault && slot.newest->status.state == TaskState::kComplete);
       if (!slot.running) continue;
       const bool is_outdated = !is_current_task(service_, *slot.running);
       const bool is_serving = !slot.fault || is_outdated;
@@ -92,7 +93,11 @@ class ServiceJudge {
       update.since = std::max(update.since, last_task_change(*store_.task(id)));
     const UpdateConfig config = effective_update_config(service_);
     const Duration planned = clamped_duration(config.delay) + clamped_duration(config.monitor);
-    update.is_stalled = now_ - update.since - kStuckUpdateAge >= planned;
+    const auto awaits_health = [this](const SlotState& slot) {
+      return may_await_health_check(*slot.newest, now_);
+    };
+    update.is_stalled = now_ - update.since - kStuckUpdateAge >= planned &&
+                        std::ranges::none_of(verdict_.slots, awaits_health);
     for (const SlotState& slot : verdict_.slots)
       if (slot.running && is_current_task(service_, *slot.newest) && is_task_blocked(*slot.newest) &&
           now_ - slot.newest->meta.created >= kHandoverGrace)

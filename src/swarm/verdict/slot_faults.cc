@@ -7,12 +7,18 @@
 #include "model/cluster_state.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/policies.h"
+#include "swarm/spec/restart_policy.h"
 
 namespace panal {
 
 // How long a slot may be without a running task, and without an error that explains it. A task that follows a
 // crash loop counts as failing until it has run for as long.
 static constexpr Duration kSlowStartAge = 1min;
+// The node fails a task whose health check gives up, so this only catches a start that hangs. It is generous,
+// because a manager does not see the settings of an image's health check.
+static constexpr Duration kHealthCheckAllowance = 1h;
+// With such a restart delay, a service whose tasks complete is meant to run periodically.
+static constexpr Duration kPeriodicRestartDelay = 1min;
 
 bool has_task_failed(const ClusterTask* task) {
   return task && (task->status.state == TaskState::kFailed || task->status.state == TaskState::kRejected);
@@ -25,6 +31,17 @@ bool is_task_blocked(const ClusterTask& task) {
 
 WallTime last_task_change(const ClusterTask& task) {
   return std::max({task.meta.created, task.meta.updated, task.status.time});
+}
+
+bool may_await_health_check(const ClusterTask& task, WallTime now) {
+  if (task.status.state != TaskState::kStarting || !should_run(task)) return false;
+  const HealthConfig check = task.spec.container.health.value_or(HealthConfig{});
+  if (!check.test.empty() && check.test.front() == "NONE") return false;
+  // The sum of a user's durations could overflow an integer.
+  using Span = std::chrono::duration<double, std::nano>;
+  const Span probe = Span(Duration(check.interval)) + Span(Duration(check.timeout));
+  const Span planned = Span(Duration(check.start_period)) + probe * std::max(check.retries, 3);
+  return now - last_task_change(task) < planned + kHealthCheckAllowance;
 }
 
 static void add_task_to_slot(const Store& store, const ClusterTask& task, SlotState& slot) {
@@ -54,43 +71,76 @@ static bool is_slot_wanted(const Store& store, const Service& service, const Slo
   return node && is_schedulable(*node) && satisfies_placement(service.spec.task, *node);
 }
 
-// A scheduled job stays failed until a run completes, so that its fault does not end with each new start.
-static SlotFault find_job_slot_fault(const Service& job, const SlotState& slot) {
-  if (is_task_blocked(*slot.newest)) return {SlotFault::Reason::kPending, slot.newest};
-  if (has_task_failed(slot.newest)) return {SlotFault::Reason::kFailing, slot.newest};
-  const bool follows_failure =
-      has_task_failed(slot.previous) && (is_current_task(job, *slot.previous) || has_schedule(job.spec));
-  return follows_failure ? SlotFault{SlotFault::Reason::kFailing, slot.previous} : SlotFault{};
+// Returns the task of the current spec whose exit has caused the slot's newest task, or null. With a history
+// limit below 2, that task is gone, and the newest one stands for it.
+static const ClusterTask* find_preceding_exit(const Service& service, const SlotState& slot) {
+  if (slot.previous && has_self_terminated(*slot.previous))
+    return is_current_task(service, *slot.previous) ? slot.previous : nullptr;
+  const ClusterTask& task = *slot.newest;
+  const bool is_restart = task.failures > 0 || (task.attempt > 0 && !slot.previous);
+  return is_restart && is_current_task(service, task) ? &task : nullptr;
+}
+
+// Like find_preceding_exit(), but returns null after a completion.
+static const ClusterTask* find_preceding_failure(const Service& service, const SlotState& slot) {
+  const ClusterTask* exited = find_preceding_exit(service, slot);
+  const bool has_failed = exited == slot.newest ? exited->failures > 0 : has_task_failed(exited);
+  return has_failed ? exited : nullptr;
+}
+
+static bool may_continue_crash_loop(const ClusterTask& task, WallTime now) {
+  return task.failures >= kCrashLoopFailures &&
+         (task.status.state < TaskState::kRunning || !has_elapsed(now, task.started_at, kSlowStartAge));
+}
+
+static SlotFault find_job_slot_fault(const Service& job, const SlotState& slot, WallTime now) {
+  using enum SlotFault::Reason;
+  const ClusterTask& task = *slot.newest;
+  if (is_task_blocked(task)) return {kPending, &task};
+  if (has_task_failed(&task)) return {kFailing, &task};
+  // A scheduled job stays failed until a run completes, so that its fault does not end with each new start.
+  const bool is_scheduled = has_schedule(job.spec);
+  if (is_scheduled && has_task_failed(slot.previous)) return {kFailing, slot.previous};
+
+  const ClusterTask* failed = find_preceding_failure(job, slot);
+  const bool is_retrying = slot.running || may_await_health_check(task, now);
+  if (!failed || (is_retrying && !is_scheduled && !may_continue_crash_loop(task, now))) return {};
+  return {kFailing, failed};
+}
+
+static bool is_slot_resting(const Service& service, const SlotState& slot, WallTime now) {
+  const ClusterTask& task = *slot.newest;
+  if (slot.running || clamped_duration(service.spec.task.restart.delay) < kPeriodicRestartDelay) return false;
+  if (task.status.state == TaskState::kComplete) return true;
+  return now < task.not_before && find_preceding_exit(service, slot) &&
+         !find_preceding_failure(service, slot);
 }
 
 static SlotFault find_service_slot_fault(const Store& store, const Service& service, const SlotState& slot,
                                          WallTime now) {
   using enum SlotFault::Reason;
   const ClusterTask& task = *slot.newest;
-  // The errors of an earlier spec no longer apply.
-  const bool follows_failure = has_task_failed(slot.previous) && is_current_task(service, *slot.previous);
+  const ClusterTask* failed = find_preceding_failure(service, slot);
   if (slot.running) {
-    const bool is_crash_loop = slot.running == &task && follows_failure &&
-                               task.failures >= kCrashLoopFailures &&
-                               !has_elapsed(now, task.started_at, kSlowStartAge);
+    const bool is_crash_loop = slot.running == &task && may_continue_crash_loop(task, now);
     // With the failure action "continue", an update ends although an old task still serves in the slot.
-    const bool is_left_outdated =
-        !is_current_task(service, *slot.running) && !has_unfinished_update(service) && follows_failure;
-    return is_crash_loop || is_left_outdated ? SlotFault{kFailing, slot.previous} : SlotFault{};
+    const bool is_left_outdated = !is_current_task(service, *slot.running) && !has_unfinished_update(service);
+    return failed && (is_crash_loop || is_left_outdated) ? SlotFault{kFailing, failed} : SlotFault{};
   }
   // A task that is not restarted after a success, such as a migration, has done its work.
   const bool must_keep_running = service.spec.task.restart.condition == RestartCondition::kAny;
-  if (task.status.state == TaskState::kComplete && !must_keep_running) return {};
+  if (slot.is_resting || (task.status.state == TaskState::kComplete && !must_keep_running)) return {};
 
   if (is_current_task(service, task) && is_task_blocked(task)) return {kPending, &task};
   if (is_current_task(service, task) && has_self_terminated(task)) return {kFailing, &task};
-  const bool follows_exit =
-      slot.previous && has_self_terminated(*slot.previous) && is_current_task(service, *slot.previous);
+  const bool is_periodic = clamped_duration(service.spec.task.restart.delay) >= kPeriodicRestartDelay;
+  const ClusterTask* exited = is_periodic ? failed : find_preceding_exit(service, slot);
   // After a single failure, the replacement is only starting.
-  if (follows_exit && task.status.state < (task.failures > 1 ? TaskState::kRunning : TaskState::kStarting))
-    return {kFailing, slot.previous};
+  if (exited && task.status.state < (task.failures > 1 ? TaskState::kRunning : TaskState::kStarting))
+    return {kFailing, exited};
   if (const Node* node = store.node(task.node_id); node && !is_node_serving(*node)) return {kNodeDown, &task};
-  return now - last_task_change(task) > kSlowStartAge ? SlotFault{kSlow, &task} : SlotFault{};
+  const bool is_slow = now - std::max(last_task_change(task), task.not_before) > kSlowStartAge;
+  return is_slow && !may_await_health_check(task, now) ? SlotFault{kSlow, &task} : SlotFault{};
 }
 
 std::vector<SlotState> judge_slots(const Store& store, const Service& service, WallTime now) {
@@ -105,7 +155,8 @@ std::vector<SlotState> judge_slots(const Store& store, const Service& service, W
   std::vector<SlotState> wanted;
   for (auto& [key, slot] : slots) {
     if (!is_slot_wanted(store, service, slot)) continue;
-    slot.fault = is_job(service.spec.mode) ? find_job_slot_fault(service, slot)
+    slot.is_resting = !is_job(service.spec.mode) && is_slot_resting(service, slot, now);
+    slot.fault = is_job(service.spec.mode) ? find_job_slot_fault(service, slot, now)
                                            : find_service_slot_fault(store, service, slot, now);
     wanted.push_back(slot);
   }
@@ -131,7 +182,9 @@ WorkloadReason workload_reason(WaitReason reason) {
   }
 }
 
-static bool ends_crash_loop(const ClusterTask& task) { return task.failures + 1 >= kCrashLoopFailures; }
+static bool ends_crash_loop(const ClusterTask& task) {
+  return task.failures + (has_self_terminated(task) ? 1 : 0) >= kCrashLoopFailures;
+}
 
 WorkloadReason workload_reason(const SlotFault& fault) {
   if (!fault) return WorkloadReason::kNone;
@@ -153,8 +206,10 @@ std::string describe_slot_fault(const SlotFault& fault) {
   if (fault.reason == SlotFault::Reason::kSlow)
     return fmt::format("a task has been in the state {} for over a minute", name_of(status.state));
   const bool keeps_failing = fault.reason == SlotFault::Reason::kFailing && ends_crash_loop(*fault.task);
-  return (keeps_failing ? "its tasks keep failing: " : "") +
-         (status.error.empty() ? std::string("a task has exited") : status.error);
+  std::string cause = status.error.empty() ? "a task has exited" : status.error;
+  if (fault.reason == SlotFault::Reason::kFailing && !has_self_terminated(*fault.task))
+    cause = "a task has ended, and the task history limit is too low to keep its status";
+  return (keeps_failing ? "its tasks keep failing: " : "") + cause;
 }
 
 }  // namespace panal

@@ -13,7 +13,8 @@ struct SlotFault {
   // A service shows the fault whose reason comes last here.
   enum class Reason { kNone, kSlow, kNodeDown, kPending, kFailing };
   Reason reason = Reason::kNone;
-  const ClusterTask* task = nullptr;  // the one that shows the reason
+  // The one that shows the reason, or its successor if the history no longer has it.
+  const ClusterTask* task = nullptr;
 
   explicit operator bool() const { return reason != Reason::kNone; }
 };
@@ -24,6 +25,7 @@ struct SlotState {
   const ClusterTask* previous = nullptr;
   const ClusterTask* running = nullptr;
   SlotFault fault = {};
+  bool is_resting = false;  // Its task has completed, and the next one is due after a long restart delay.
 };
 
 // Returns the slots that should have a task. For a job, those are the unfinished ones of the current run. The
@@ -41,6 +43,8 @@ inline bool is_current_task(const Service& service, const ClusterTask& task) {
 bool has_task_failed(const ClusterTask* task);
 // Whether the leader has found a reason why the task cannot get a node.
 bool is_task_blocked(const ClusterTask& task);
+// Whether the task is starting, and its health check may still need time.
+bool may_await_health_check(const ClusterTask& task, WallTime now);
 WallTime last_task_change(const ClusterTask& task);
 
 }  // namespace panal
