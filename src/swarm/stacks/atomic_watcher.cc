@@ -17,22 +17,46 @@ namespace {
 
 // A new service may exit a few times while a service that it needs is starting.
 constexpr uint64_t kMaxEarlyFailures = 3;
+// Gives a waiting client the time to read a failed task's log, which a rollback may remove with its service.
+constexpr Duration kFailureLogGrace = 1s;
 
 // The tasks of one service, as far as they concern a deployment.
 struct TaskTally {
-  uint64_t failed = 0;  // the most consecutive failures in one slot
+  uint64_t failed = 0;       // the most consecutive failures in one slot
+  uint64_t early_exits = 0;  // the most in one slot; see has_exited_early()
   uint64_t live = 0, stable = 0;
   std::string error;  // of a failed task
+  std::optional<WallTime> first_failure;
 };
+
+// A service whose tasks succeed within the monitor period is restarted forever, and never settles.
+bool has_exited_early(const Service& service, const ClusterTask& task, Duration monitor) {
+  const TaskRestartPolicy& policy = service.spec.task.restart;
+  const bool always_restarts = !is_job(service.spec.mode) && policy.condition == RestartCondition::kAny &&
+                               (policy.max_attempts == 0 || policy.window > 0);
+  return always_restarts && task.status.state == TaskState::kComplete &&
+         !ran_longer_than(task, monitor.count());
+}
 
 TaskTally tally_tasks(const Store& store, const Service& service, WallTime since, WallTime now) {
   const Duration monitor = clamped_duration(effective_update_config(service).monitor);
   TaskTally tally;
+  std::map<std::string, uint64_t> exits_by_slot;
   for (const std::string& id : store.indexes.tasks_by_service(service.meta.id)) {
     const ClusterTask& task = *store.task(id);
-    if (is_current_task(service, task) && task.meta.created >= since && has_task_failed(&task)) {
-      tally.failed = std::max(tally.failed, task.failures + 1);
-      tally.error = task.status.error;
+    if (is_current_task(service, task) && task.meta.created >= since &&
+        (has_task_failed(&task) || has_exited_early(service, task, monitor))) {
+      tally.first_failure = std::min(tally.first_failure.value_or(task.meta.updated), task.meta.updated);
+      if (has_task_failed(&task)) {
+        tally.failed = std::max(tally.failed, task.failures + 1);
+        tally.error = task.status.error;
+      } else {
+        const uint64_t exits = ++exits_by_slot[task.slot == 0 ? task.node_id : std::to_string(task.slot)];
+        // The history may be too short to hold them all.
+        const uint64_t attempts = service.meta.created >= since ? task.attempt + 1 : 0;
+        tally.early_exits = std::max({tally.early_exits, exits, attempts});
+        if (tally.error.empty()) tally.error = "a task exited with code 0, but is meant to keep running";
+      }
     }
     if (!should_run(task) || is_terminal(task.status.state) || is_stranded(store, task)) continue;
     ++tally.live;
@@ -47,7 +71,9 @@ Result<bool> has_settled(const Store& store, const LeaderFacts& facts, const Ser
   const ServicePorts ports = judge_service_ports(store, facts, service, now);
   if (ports.is_failing()) return fail(Code::kConflict, describe_port_fault(*ports.fault, "task"));
   const TaskTally tally = tally_tasks(store, service, since, now);
-  const auto failure = fail(Code::kConflict, "its tasks fail: " + tally.error);
+  Result<bool> failure = false;
+  if (tally.first_failure && has_elapsed(now, *tally.first_failure, kFailureLogGrace))
+    failure = fail(Code::kConflict, "its tasks fail: " + tally.error);
   if (is_job(service.spec.mode)) {
     if (tally.live > 0) return tally.failed < kMaxEarlyFailures ? Result<bool>(false) : failure;
     const JobProgress progress = job_progress(store, service);
@@ -56,7 +82,8 @@ Result<bool> has_settled(const Store& store, const LeaderFacts& facts, const Ser
                                  : progress.completed >= service.spec.total_completions;
     return is_complete || tally.failed == 0 ? Result<bool>(true) : failure;
   }
-  if (tally.stable < tally.live) return tally.failed < kMaxEarlyFailures ? Result<bool>(false) : failure;
+  if (tally.stable < tally.live)
+    return std::max(tally.failed, tally.early_exits) < kMaxEarlyFailures ? Result<bool>(false) : failure;
   if (tally.failed > 0 && tally.live < count_replicas(store, service).desired) return failure;
 
   // A task that listens on nothing, and has no predecessor that did, may need minutes or never listen.

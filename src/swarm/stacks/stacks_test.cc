@@ -219,6 +219,18 @@ TEST_CASE("atomic deployment: the leader decides how it ends") {
     cluster.deploy({{"a", "image:2"}, {"c", "bad"}}, "second");
     cluster.announce("second", AtomicState::kWatching);
   }
+  SUBCASE("a new service exits with 0") {
+    cluster.should_complete = [](const ClusterTask& task) { return task.spec.container.image == "brief"; };
+    ServiceSpec spec = cluster.spec_of("c", "brief");
+    SUBCASE("and is restarted") { spec.task.restart.condition = RestartCondition::kAny; }
+    SUBCASE("and is done") {
+      spec.task.restart.condition = RestartCondition::kOnFailure;
+      expected["c"] = "brief";
+      outcome = AtomicState::kSucceeded;
+    }
+    cluster.write(spec, "second");
+    cluster.announce("second", AtomicState::kWatching);
+  }
   SUBCASE("a new service has no node") {
     ServiceSpec spec = cluster.spec_of("c", "image:1");
     spec.task.placement.constraints = {"node.hostname==none"};
