@@ -68,6 +68,8 @@ ContainerDetails ContainerDetails::decode(const Json& json) {
                        .restart_count = int_at(json, {"RestartCount"}),
                        .mounts = decode_list<ContainerMount>(json, {"Mounts"})};
   if (out.health == "none") out.health.clear();
+  if (const JsonArray& checks = array_at(json, {"State", "Health", "Log"}); !checks.empty())
+    out.health_output = string_at(checks.back(), {"Output"});
   for (const auto& [port, bindings] : object_at(json, {"NetworkSettings", "Ports"}))
     out.ports.emplace(port, decode_list<PortBinding>(bindings));
   return out;

@@ -72,6 +72,7 @@ struct ContainerDetails {
   int64_t restart_count = 0;
   std::vector<ContainerMount> mounts;
   std::map<std::string, std::vector<PortBinding>> ports;  // by container port, such as "80/tcp"
+  std::string health_output = {};                         // of the latest health check
 
   static ContainerDetails decode(const Json& json);
 };

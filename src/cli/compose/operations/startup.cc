@@ -1,11 +1,13 @@
 #include "cli/compose/operations/startup.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <thread>
 
 #include "cli/compose/operations/last_output.h"
 #include "cli/compose/operations/lifecycle.h"
+#include "cli/compose/operations/readiness.h"
 #include "compose/dependencies.h"
 
 namespace panal::compose {
@@ -216,9 +218,17 @@ class StartupScheduler {
   std::vector<std::pair<std::string, Result<>>> finished_;  // guarded by mutex_
 };
 
-// Checks one container for wait_until_ready(). `is_job` means that another service waits for this one to
-// complete, so merely running is not enough.
-Result<bool> is_ready(const Context& ctx, const ProjectContainer& container, bool is_job) {
+struct AwaitedContainer {
+  ProjectContainer container;
+  bool is_job = false;  // Another service waits for it to complete, so merely running is not enough.
+  ContainerReadiness readiness = {};
+  bool is_ready = false;
+  bool is_reported = false;
+};
+
+// Checks one container for wait_until_ready(). With a timeout, the user has limited the time for restarts.
+Result<bool> is_ready(const Context& ctx, AwaitedContainer& awaited, bool has_timeout) {
+  const ProjectContainer& container = awaited.container;
   TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
   // Exit code 0 counts as ready even without `is_job`, because a one-shot service may have no dependents.
   if (has_exited(state) && state.exit_code == 0) return true;
@@ -228,7 +238,11 @@ Result<bool> is_ready(const Context& ctx, const ProjectContainer& container, boo
                 "container " + container.name + " exited (" + std::to_string(state.exit_code) + ")");
   if (state.health == "unhealthy")
     return fail(Code::kInternal, "container " + container.name + " is unhealthy");
-  return state.status == "running" && (state.health == "healthy" || (state.health.empty() && !is_job));
+  if (awaited.readiness.observe(state, Clock::now(), std::chrono::system_clock::now()))
+    return !awaited.is_job || !state.health.empty();
+  if (has_timeout || !awaited.readiness.keeps_restarting()) return false;
+  print_last_output(ctx, state);
+  return fail(Code::kInternal, "container " + container.name + " keeps restarting");
 }
 
 }  // namespace
@@ -244,22 +258,31 @@ Result<> wait_until_ready(const Context& ctx, const Project& project, const std:
   if (ctx.dry_run) return {};
   const auto deadline = Clock::now() + std::chrono::seconds(timeout_seconds);
   TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
-  std::vector<ProjectContainer> waiting;
+  std::vector<AwaitedContainer> all;
   for (const std::string& name : names)
-    waiting.insert(waiting.end(), containers[name].begin(), containers[name].end());
-  for (const ProjectContainer& container : waiting) ctx.report("Container", container.name, "Waiting");
+    for (const ProjectContainer& container : containers[name])
+      all.push_back({.container = container, .is_job = project.awaited_services.contains(container.service)});
+  for (const AwaitedContainer& awaited : all) ctx.report("Container", awaited.container.name, "Waiting");
+  const auto check = [&](AwaitedContainer& awaited) -> Result<> {
+    TRY(awaited.is_ready, is_ready(ctx, awaited, timeout_seconds != 0));
+    if (awaited.is_ready && !std::exchange(awaited.is_reported, true))
+      ctx.report("Container", awaited.container.name, awaited.is_job ? "Exited" : "Healthy");
+    return {};
+  };
   for (;;) {
-    std::vector<ProjectContainer> remaining;
-    for (const ProjectContainer& container : waiting) {
-      const bool is_job = project.awaited_services.contains(container.service);
-      TRY(const bool ready, is_ready(ctx, container, is_job));
-      if (ready)
-        ctx.report("Container", container.name, is_job ? "Exited" : "Healthy");
-      else
-        remaining.push_back(container);
+    std::vector<AwaitedContainer*> ready_earlier;
+    for (AwaitedContainer& awaited : all) {
+      if (awaited.is_ready) {
+        ready_earlier.push_back(&awaited);
+      } else {
+        TRYV(check(awaited));
+      }
     }
-    waiting = std::move(remaining);
-    if (waiting.empty()) return {};
+    // All containers must be ready at the same time.
+    if (std::ranges::all_of(all, &AwaitedContainer::is_ready)) {
+      for (AwaitedContainer* awaited : ready_earlier) TRYV(check(*awaited));
+      if (std::ranges::all_of(all, &AwaitedContainer::is_ready)) return {};
+    }
     if (timeout_seconds && Clock::now() > deadline)
       return fail(Code::kTimeout, "application not healthy after " + std::to_string(timeout_seconds) + "s");
     std::this_thread::sleep_for(kPollInterval);

@@ -20,9 +20,9 @@ struct StartOptions {
 
 // Starts every container of these services that is not running. Returns the first error.
 Result<> start_services(const Context& ctx, const Project& project, const StartOptions& options);
-// Waits until each container of these services is healthy, is running without a health check, or has exited
-// with code 0. Running is not enough for a service that others wait for to complete. An unhealthy container
-// or a nonzero exit code is an error. A timeout of 0 is unlimited.
+// Waits until each container of these services is ready (see ContainerReadiness) or has exited with code 0.
+// Running is not enough for a service that others wait for to complete. An unhealthy container or a nonzero
+// exit code is an error. A timeout of 0 is unlimited, except for a container that keeps restarting.
 Result<> wait_until_ready(const Context& ctx, const Project& project, const std::vector<std::string>& names,
                           int timeout_seconds);
 
