@@ -58,6 +58,12 @@ PublishedPort PublishedPort::decode(const Json& json) {
           .name = string_at(json, {"Name"})};
 }
 
+bool ServiceInfo::always_restarts() const {
+  const TaskRestartPolicy& policy = typed_spec.task.restart;
+  return !is_job() && policy.condition == RestartCondition::kAny &&
+         (policy.max_attempts == 0 || policy.window > 0);
+}
+
 int64_t ServiceInfo::slot_count() const {
   return is_global() ? 0
                      : static_cast<int64_t>(is_job() ? typed_spec.total_completions : typed_spec.replicas);
@@ -109,6 +115,8 @@ TaskInfo TaskInfo::decode(const Json& json) {
   const Json* exit_code = find_at(json, {"Status", "ContainerStatus", "ExitCode"});
   const State state = parse_task_state(string_at(json, {"Status", "State"}));
   const std::string error = string_at(json, {"Status", "Err"});
+  // Unlike an error, the warning is also appended to the message.
+  const bool is_warning = string_at(json, {"Status", "Message"}).ends_with("; " + error);
   return {.id = string_at(json, {"ID"}),
           .service_id = string_at(json, {"ServiceID"}),
           .node_id = string_at(json, {"NodeID"}),
@@ -124,7 +132,8 @@ TaskInfo TaskInfo::decode(const Json& json) {
           .scheduling_failure = parse_scheduling_failure(state, error),
           .container_id = string_at(json, {"Status", "ContainerStatus", "ContainerID"}),
           .exit_code = exit_code ? std::optional(int_at(*exit_code, {})) : std::nullopt,
-          .host_ports = decode_list<PublishedPort>(json, {"Status", "PortStatus", "Ports"})};
+          .host_ports = decode_list<PublishedPort>(json, {"Status", "PortStatus", "Ports"}),
+          .volume_warning = is_warning ? error : ""};
 }
 
 NodeInfo NodeInfo::decode(const Json& json) {

@@ -71,6 +71,8 @@ struct ServiceInfo : SwarmObject {
   bool is_global() const {
     return typed_spec.mode == ServiceMode::kGlobal || typed_spec.mode == ServiceMode::kGlobalJob;
   }
+  // Whether the swarm never stops replacing the tasks that exit with code 0.
+  bool always_restarts() const;
   // Returns the number of replicas or of a job's completions, or 0 for a global service.
   int64_t slot_count() const;
   Duration update_monitor() const;
@@ -120,6 +122,7 @@ struct TaskInfo {
   std::string container_id;
   std::optional<int64_t> exit_code;
   std::vector<PublishedPort> host_ports;
+  std::string volume_warning = {};  // such as that the task's data is on another node
 
   bool has_failed() const { return state == State::kFailed || state == State::kRejected; }
   bool is_terminal() const { return state > State::kRunning; }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "cli/service/outcome.h"
 
@@ -14,6 +15,15 @@ namespace {
 // A final state counts once this many consecutive polls have seen it. The delay gives the orchestrator time
 // to react to a change.
 constexpr int kFinalPolls = 5;
+// The daemon reports a crash loop until the task that follows it has run for this long.
+constexpr Duration kCrashLoopRecovery = 1min;
+
+// While all tasks run, each of these reasons means that their predecessors have kept failing.
+bool reports_crash_loop(const std::optional<WorkloadVerdict>& verdict) {
+  return verdict && verdict->state == WorkloadState::kFailing &&
+         (verdict->reason == WorkloadReason::kCrashLoop || verdict->reason == WorkloadReason::kUnhealthy ||
+          verdict->reason == WorkloadReason::kNotStarted);
+}
 
 // Returns the newest task of each slot, or of each node for a global service.
 std::vector<const client::TaskInfo*> newest_task_per_slot(const std::vector<client::TaskInfo>& tasks) {
@@ -90,13 +100,34 @@ WaitStatus ConvergenceTracker::observe(const ServiceSnapshot& snapshot, MonoTime
   WaitStatus status{.progress = snapshot.service.is_job()
                                     ? measure_job_progress(snapshot)
                                     : measure_service_progress(snapshot, policy_.rules)};
-  evaluate(snapshot, now, status);
+  if (is_between_runs(snapshot, status.progress)) {
+    (void)stall_detector_.observe(snapshot, /*is_complete=*/true, now);
+    status.phase = WaitPhase::kConverged;
+  } else {
+    has_finished_run_ = false;
+    evaluate(snapshot, now, status);
+  }
+  status.can_reopen = has_converged_ = status.phase == WaitPhase::kConverged;
   if (!status.is_over()) detect_final_state(snapshot, status);
+  if (status.phase == WaitPhase::kConverged) {
+    const std::string warning = describe_volume_warnings(snapshot.service, snapshot.tasks);
+    if (!warning.empty() && warning != volume_warning_) status.warning = volume_warning_ = warning;
+  }
   if (status.phase != WaitPhase::kIncomplete || policy_.rules != WaitRules::kCompose) return status;
   const std::optional<client::TaskInfo> pending = find_unschedulable_task(snapshot);
   if (pending && pending_reasons_.insert(pending->error).second)
     status.warning = "service " + snapshot.service.name + " is pending: " + pending->error;
   return status;
+}
+
+// A task that exits with code 0 after the service has converged has done its work, and the next run may be
+// hours away. The service stays converged while its other tasks run.
+bool ConvergenceTracker::is_between_runs(const ServiceSnapshot& snapshot, const ServiceProgress& progress) {
+  if (!has_converged_) return false;
+  for (const client::TaskInfo& task : snapshot.tasks)
+    if (task.state == client::TaskInfo::State::kComplete && verified_ids_.erase(task.id) > 0)
+      has_finished_run_ = true;
+  return has_finished_run_ && std::ranges::includes(progress.running_ids, verified_ids_);
 }
 
 void ConvergenceTracker::evaluate(const ServiceSnapshot& snapshot, MonoTime now, WaitStatus& status) {
@@ -112,6 +143,12 @@ void ConvergenceTracker::evaluate(const ServiceSnapshot& snapshot, MonoTime now,
     status.phase = WaitPhase::kRolledBack;
     return;
   }
+
+  // One more failure confirms a crash loop, whose next attempts may be minutes apart.
+  if (is_in_crash_loop_)
+    for (const client::TaskInfo& task : snapshot.tasks)
+      if (task.has_failed() && verified_ids_.contains(task.id))
+        return fail_wait(status, "service " + service.name + " is not running: " + task.error);
 
   // With a short restart delay, a task can fail and be replaced between two polls.
   const bool was_replaced =
@@ -148,9 +185,14 @@ void ConvergenceTracker::verify(const ServiceSnapshot& snapshot, MonoTime now, W
   if (snapshot.leader_time)
     stable_for = std::max<Duration>(stable_for, *snapshot.leader_time - status.progress.last_start);
   const bool is_monitored = policy_.goal == WaitGoal::kStable || policy_.goal == WaitGoal::kServing;
-  if (is_monitored && stable_for < service.update_monitor()) {
+  is_in_crash_loop_ = is_monitored && reports_crash_loop(snapshot.verdict);
+  const Duration period =
+      std::max(service.update_monitor(), is_in_crash_loop_ ? kCrashLoopRecovery : Duration());
+  if (is_monitored && stable_for < period) {
     status.phase = WaitPhase::kVerifying;
-    status.remaining = service.update_monitor() - stable_for;
+    status.remaining = period - stable_for;
+    if (is_in_crash_loop_ && !std::exchange(has_explained_crash_loop_, true))
+      status.warning = "waiting for service " + service.name + " to recover: " + snapshot.verdict->message;
     return;
   }
 

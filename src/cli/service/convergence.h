@@ -40,9 +40,10 @@ struct WaitStatus {
   WaitPhase phase = WaitPhase::kIncomplete;
   ServiceProgress progress = {};
   bool has_lost_task = false;  // All tasks were running at the previous poll.
-  Duration remaining = {};     // of kVerifying
-  std::string error = {};      // of kFailed
-  std::string warning = {};    // Each one is returned once.
+  bool can_reopen = false;   // The service has converged, but a later poll may find that it no longer works.
+  Duration remaining = {};   // of kVerifying
+  std::string error = {};    // of kFailed
+  std::string warning = {};  // Each one is returned once.
 
   bool is_over() const { return phase >= WaitPhase::kConverged; }
 };
@@ -54,6 +55,7 @@ class ConvergenceTracker {
   WaitStatus observe(const ServiceSnapshot& snapshot, MonoTime now);
 
  private:
+  bool is_between_runs(const ServiceSnapshot& snapshot, const ServiceProgress& progress);
   void evaluate(const ServiceSnapshot& snapshot, MonoTime now, WaitStatus& status);
   void verify(const ServiceSnapshot& snapshot, MonoTime now, WaitStatus& status);
   void detect_final_state(const ServiceSnapshot& snapshot, WaitStatus& status);
@@ -63,7 +65,12 @@ class ConvergenceTracker {
   std::optional<MonoTime> complete_since_;
   std::set<std::string> verified_ids_;  // the tasks that have been running since then
   int final_polls_ = 0;                 // consecutive polls in which the service could make no progress
+  bool has_converged_ = false;          // at the previous poll
+  bool has_finished_run_ = false;       // A verified task has exited with code 0 since the service converged.
+  bool is_in_crash_loop_ = false;       // according to the daemon, when all tasks last ran
   bool has_explained_port_ = false;
+  bool has_explained_crash_loop_ = false;
+  std::string volume_warning_;  // the latest that was returned
   std::set<std::string> pending_reasons_;
 };
 

@@ -76,4 +76,44 @@ TEST_CASE("convergence: only a suspected port delays the wait, and a closed one 
   CHECK(has_wait_phase(tracker, snapshot, 31s, WaitPhase::kRolledBack));
 }
 
+TEST_CASE("convergence: a failure reopens a converged service, and a finished run does not") {
+  ServiceSnapshot snapshot = snapshot_with_running_task();
+  snapshot.leader_time = WallTime(1h);
+  snapshot.tasks[0].volume_warning = "data left on node1";
+  ConvergenceTracker tracker(kServingWait);
+  const WaitStatus converged = tracker.observe(snapshot, MonoTime(0s));
+  CHECK(converged.can_reopen);
+  CHECK(converged.warning == "service web: data left on node1");
+  CHECK(tracker.observe(snapshot, MonoTime(1s)).warning.empty());
+
+  SUBCASE("the task fails") {
+    snapshot.tasks[0].state = client::TaskInfo::State::kFailed;
+    CHECK(has_wait_phase(tracker, snapshot, 2s, WaitPhase::kIncomplete));
+  }
+  SUBCASE("the task completes") {
+    snapshot.tasks[0].state = client::TaskInfo::State::kComplete;
+    CHECK(has_wait_phase(tracker, snapshot, 2s, WaitPhase::kConverged));
+    CHECK(has_wait_phase(tracker, snapshot, 1h, WaitPhase::kConverged));
+  }
+}
+
+TEST_CASE("convergence: a crash loop that the daemon reports lasts until the task recovers or fails") {
+  ServiceSnapshot snapshot = snapshot_with_running_task();
+  snapshot.leader_time = WallTime(110s);
+  snapshot.verdict = WorkloadVerdict();
+  snapshot.verdict->state = WorkloadState::kFailing;
+  snapshot.verdict->reason = WorkloadReason::kCrashLoop;
+  ConvergenceTracker tracker(kServingWait);
+  CHECK(has_wait_phase(tracker, snapshot, 0s, WaitPhase::kVerifying));
+
+  SUBCASE("it recovers") {
+    snapshot.verdict = WorkloadVerdict();
+    CHECK(has_wait_phase(tracker, snapshot, 1s, WaitPhase::kConverged));
+  }
+  SUBCASE("it fails again") {
+    snapshot.tasks[0].state = client::TaskInfo::State::kFailed;
+    CHECK(has_wait_phase(tracker, snapshot, 1s, WaitPhase::kFailed));
+  }
+}
+
 }  // namespace panal::cli

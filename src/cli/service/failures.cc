@@ -13,12 +13,25 @@ static constexpr size_t kMaxFailureLineBytes = 500;
 // As in the swarm's restart policy, the failure of a task that has lasted this long begins a new series.
 static constexpr Duration kLongTaskLifetime = 5min;
 
+static constexpr Duration kTaskStartAllowance = 10s;
+
+// An exit with code 0 counts if the task was meant to keep running, and has hardly outlasted the monitor
+// period. The API has no start time, and a task's lifetime includes the restart delay and its start.
+static bool counts_as_failure(const client::ServiceInfo& service, const client::TaskInfo& task) {
+  if (task.state != client::TaskInfo::State::kComplete || !service.always_restarts())
+    return task.has_failed();
+  const Duration lifetime = task.state_changed.value_or(task.created) - task.created;
+  const Duration delay = std::min(lifetime, Duration(service.typed_spec.task.restart.delay));
+  return lifetime - delay - kTaskStartAllowance < service.update_monitor();
+}
+
 // `slot` has the newest task first.
-static FailureSeries find_series_in_slot(const std::vector<const client::TaskInfo*>& slot, WallTime since) {
+static FailureSeries find_series_in_slot(const client::ServiceInfo& service,
+                                         const std::vector<const client::TaskInfo*>& slot, WallTime since) {
   using State = client::TaskInfo::State;
   FailureSeries series;
   for (const client::TaskInfo* task : slot) {
-    if (!task->has_failed()) {
+    if (!counts_as_failure(service, *task)) {
       const bool has_worked = task->state == State::kRunning || task->state == State::kComplete;
       if (series.latest || (has_worked && task->created < since)) break;
       continue;
@@ -41,7 +54,7 @@ FailureSeries find_failure_series(const client::ServiceInfo& service,
   FailureSeries found;
   for (auto& [key, slot] : slots) {
     std::ranges::sort(slot, std::ranges::greater(), &client::TaskInfo::created);
-    const FailureSeries series = find_series_in_slot(slot, since);
+    const FailureSeries series = find_series_in_slot(service, slot, since);
     if (!series.latest) continue;
     if (!found.latest || series.latest->state_changed > found.latest->state_changed) found = series;
   }

@@ -1,6 +1,7 @@
 #include "cli/service/outcome.h"
 
 #include <map>
+#include <set>
 #include <utility>
 
 namespace panal::cli {
@@ -81,6 +82,20 @@ const client::TaskInfo* latest_failed_task(const std::vector<client::TaskInfo>& 
   for (const client::TaskInfo& task : tasks)
     if (task.has_failed() && (!latest || task.created > latest->created)) latest = &task;
   return latest;
+}
+
+std::string describe_volume_warnings(const client::ServiceInfo& service,
+                                     const std::vector<client::TaskInfo>& tasks) {
+  using State = client::TaskInfo::State;
+  std::set<std::string> warnings;
+  for (const client::TaskInfo& task : tasks)
+    if (task.state == State::kRunning && task.desired_state == State::kRunning &&
+        !task.volume_warning.empty())
+      warnings.insert(task.volume_warning);
+  std::string out;
+  for (const std::string& warning : warnings)
+    out += (out.empty() ? "service " + service.name + ": " : std::string("; ")) + warning;
+  return out;
 }
 
 std::string update_obstacle(const client::ServiceInfo& service) {

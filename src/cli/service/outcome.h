@@ -17,6 +17,10 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
 // Returns null if no task has failed.
 const client::TaskInfo* latest_failed_task(const std::vector<client::TaskInfo>& tasks);
 
+// Returns the volume warnings of the running tasks as one message, or an empty string.
+std::string describe_volume_warnings(const client::ServiceInfo& service,
+                                     const std::vector<client::TaskInfo>& tasks);
+
 // Returns why the service's update cannot replace a running task, or an empty string. Such an update has no
 // pending task that could report the reason.
 std::string update_obstacle(const client::ServiceInfo& service);

@@ -48,7 +48,8 @@ Result<WaitStatus> ServicePoller::poll(ServiceSnapshot snapshot) {
   WaitStatus status = tracker_.observe(snapshot, now);
   if (status.phase != WaitPhase::kConverged || policy_.goal != WaitGoal::kStable) return status;
   if (const std::string closed_port = closed_port_message(read_verdict(service)); !closed_port.empty())
-    status.warning = "service " + service.name + ": " + closed_port;
+    status.warning +=
+        (status.warning.empty() ? "service " + service.name + ": " : std::string("; ")) + closed_port;
   return status;
 }
 

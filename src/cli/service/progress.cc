@@ -104,7 +104,7 @@ class ServiceWaiter {
   void show(const ServiceInfo& service, const WaitStatus& status, const std::string& extra_status) {
     if (!status.warning.empty()) {
       printer_.erase();
-      print_error("WARNING: " + status.warning);
+      print_error("WARNING: " + escape_control_characters(status.warning));
     }
     std::vector<std::string> lines = format_service_progress(status.progress, printer_.is_terminal());
     if (status.phase == WaitPhase::kNoEligibleNode)

@@ -11,6 +11,11 @@ namespace panal::cli {
 namespace {
 
 constexpr size_t kMaxNewFailures = 3;  // since the wait began
+// Polls may miss the moment at which a task has outlasted the monitor period by less than this.
+constexpr Duration kMonitorMargin = 1s;
+constexpr const char* kEarlyExitReason =
+    "its tasks keep exiting with code 0; for a command that is meant to end, use a job or the restart "
+    "condition on-failure";
 constexpr Duration kDefaultStopGracePeriod = 10s;
 
 // Whether the task should run but has not reached its goal, which is to run or, for a job, to finish.
@@ -72,18 +77,32 @@ std::optional<client::TaskInfo> find_unschedulable_task(const ServiceSnapshot& s
   return std::nullopt;
 }
 
+// A service whose tasks succeed within the monitor period is restarted forever, and never converges.
+bool StallDetector::is_early_exit(const client::ServiceInfo& service, const client::TaskInfo& task) const {
+  if (task.state != client::TaskInfo::State::kComplete || !service.always_restarts()) return false;
+  const auto start = start_times_.find(task.id);
+  return start == start_times_.end() ||
+         task.state_changed.value_or(start->second) - start->second - kMonitorMargin <
+             service.update_monitor();
+}
+
 bool StallDetector::keeps_failing(const ServiceSnapshot& snapshot) {
   std::set<std::string> failed;
-  for (const client::TaskInfo& task : snapshot.tasks)
-    if (task.has_failed()) failed.insert(task.id);
+  for (const client::TaskInfo& task : snapshot.tasks) {
+    if (task.state == client::TaskInfo::State::kRunning)
+      start_times_.try_emplace(task.id, task.state_changed.value_or(task.created));
+    if (task.has_failed() || is_early_exit(snapshot.service, task)) failed.insert(task.id);
+  }
   if (!initial_failures_) initial_failures_ = failed;
   // A rolling update applies its own failure action.
   if (is_update_running(snapshot.service)) {
     new_failures_.clear();
     return false;
   }
-  for (const std::string& id : failed)
-    if (!initial_failures_->contains(id)) new_failures_.insert(id);
+  for (const client::TaskInfo& task : snapshot.tasks)
+    if (failed.contains(task.id) && !initial_failures_->contains(task.id) &&
+        new_failures_.insert(task.id).second)
+      is_exiting_early_ = !task.has_failed();
   return new_failures_.size() >= kMaxNewFailures;
 }
 
@@ -109,7 +128,8 @@ bool StallDetector::has_waited_too_long(const ServiceSnapshot& snapshot, bool is
 Stall StallDetector::observe(const ServiceSnapshot& snapshot, bool is_complete, MonoTime now) {
   if (rules_ == WaitRules::kDocker) return {};
   const client::ServiceInfo& service = snapshot.service;
-  if (keeps_failing(snapshot) && !is_complete) return {.reason = latest_task_error(snapshot.tasks)};
+  if (keeps_failing(snapshot) && !is_complete)
+    return {.reason = is_exiting_early_ ? kEarlyExitReason : latest_task_error(snapshot.tasks)};
   if (has_waited_too_long(snapshot, is_complete, now)) return {.reason = snapshot.verdict->message};
 
   std::optional<client::TaskInfo> pending = find_unschedulable_task(snapshot);

@@ -77,4 +77,26 @@ TEST_CASE("stall detector: each wait that the daemon reports has a deadline, unl
   CHECK(gives_up_at(5h));
 }
 
+TEST_CASE("stall detector: an exit with code 0 counts only if it is early and the task must keep running") {
+  using State = client::TaskInfo::State;
+  ServiceSnapshot snapshot;
+  snapshot.service.typed_spec.task.restart.condition = RestartCondition::kAny;
+  const auto gives_up_after_runs_of = [&](Duration run) {
+    StallDetector detector(WaitRules::kStrict);
+    Stall stall;
+    for (const char* id : {"a", "b", "c"}) {
+      snapshot.tasks = {client::TaskInfo{.id = id, .state = State::kRunning, .state_changed = WallTime(1h)}};
+      (void)detector.observe(snapshot, true, MonoTime(0s));
+      snapshot.tasks[0].state = State::kComplete;
+      snapshot.tasks[0].state_changed = WallTime(1h + run);
+      stall = detector.observe(snapshot, false, MonoTime(0s));
+    }
+    return stall.reason.starts_with("its tasks keep exiting with code 0");
+  };
+  CHECK(gives_up_after_runs_of(1s));
+  CHECK(!gives_up_after_runs_of(1min));
+  snapshot.service.typed_spec.task.restart.condition = RestartCondition::kOnFailure;
+  CHECK(!gives_up_after_runs_of(1s));
+}
+
 }  // namespace panal::cli

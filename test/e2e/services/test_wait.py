@@ -32,3 +32,5 @@ class WaitTest(SwarmCase):
         self.assertCode(panal(host, "stack", "deploy", "--wait", "-c", "-", "shop", input=(stack % ("front", "a")).encode()), 0)
         never = panal(host, "service", "create", "--wait", *quick, "--restart-condition", "none", "alpine", "sh", "-c", "exit 7")
         self.assertFails(never, "task: non-zero exit (7)")
+        brief = panal(host, "service", "create", "--wait", "--restart-delay", "100ms", "alpine", "echo", "usage")
+        self.assertFails(brief, "its tasks keep exiting with code 0", "  | usage")

@@ -4,7 +4,10 @@
 
 #include <thread>
 
+#include "base/terminal_text.h"
+#include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/service_wait.h"
+#include "cli/service/outcome.h"
 #include "client/stacks.h"
 #include "client/swarm.h"
 
@@ -31,6 +34,19 @@ static Result<AtomicDeployment> wait_for_outcome(const client::StackApi& stack, 
     if (!history->atomic || history->atomic->id != id)
       return AtomicDeployment{.state = AtomicState::kSuperseded};
     if (!history->atomic->is_active()) return *history->atomic;
+  }
+}
+
+// The deployment has succeeded, so a failed read only omits a warning.
+static void warn_about_left_data(const client::Client& client, const std::string& stack,
+                                 const DeployOptions& options) {
+  const auto services = client.services().list(stack_filter(stack));
+  if (!services) return;
+  for (const client::ServiceInfo& service : *services) {
+    if (service.typed_spec.task.container.mounts.empty()) continue;
+    const auto tasks = client.tasks().list_up_to_date(service.id);
+    const std::string warning = tasks ? cli::describe_volume_warnings(service, *tasks) : "";
+    if (!warning.empty()) options.warn(escape_control_characters(warning));
   }
 }
 
@@ -65,6 +81,7 @@ Result<> deploy_atomically(const client::Client& client, const std::string& stac
       if (!swarm_prunes) TRYV(ignore_not_found(client.services().remove(service_id)));
       options.report("Removing service " + name);
     }
+    warn_about_left_data(client, stack, options);
     options.report("The deployment has succeeded.");
     return {};
   }

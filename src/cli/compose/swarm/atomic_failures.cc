@@ -21,7 +21,7 @@ Result<> AtomicFailures::collect(bool is_first) {
 
   std::map<std::string, std::vector<client::TaskInfo>> by_service;
   for (const client::TaskInfo& task : tasks) {
-    if (is_first && task.has_failed()) earlier_failures_.insert(task.id);
+    if (is_first && task.is_terminal()) earlier_failures_.insert(task.id);
     if (!earlier_failures_.contains(task.id)) by_service[task.service_id].push_back(task);
   }
   for (const client::ServiceInfo& service : services)

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "base/terminal_text.h"
 #include "cli/compose/swarm/removal.h"
@@ -50,6 +51,8 @@ struct AwaitedService {
   cli::ServicePoller poller;
   std::string line = {};
   bool is_over = false;
+  bool can_reopen = false;     // It is still polled, because all services must work at the same time.
+  bool has_succeeded = false;  // at any time
   std::optional<Error> error = {};
 };
 
@@ -94,6 +97,7 @@ class StackWaiter {
     std::vector<std::string> lines;
     for (AwaitedService& awaited : services_) {
       const auto service = std::ranges::find(listed, awaited.name, &client::ServiceInfo::name);
+      if (std::exchange(awaited.can_reopen, false)) awaited.is_over = false;
       if (!awaited.is_over && service == listed.end())
         finish(awaited, "removed",
                Error{Code::kNotFound, "service " + awaited.name + " was removed during the deployment"});
@@ -121,6 +125,7 @@ class StackWaiter {
                     "the update of service " + awaited.name + " was rolled back: " + service.update_message,
                     &kUpdateRolledBack};
     } else if (status->is_over()) {
+      awaited.can_reopen = status->can_reopen;
       return finish(awaited, describe_wait_status(service, *status), std::nullopt);
     } else if (status->phase != cli::WaitPhase::kVerifying && options_.timeout > 0s &&
                now - last_success_ > options_.timeout) {
@@ -147,7 +152,8 @@ class StackWaiter {
   }
 
   void finish(AwaitedService& awaited, const std::string& text, std::optional<Error> error) {
-    if (!error) last_success_ = std::chrono::steady_clock::now();
+    if (!error && !std::exchange(awaited.has_succeeded, true))
+      last_success_ = std::chrono::steady_clock::now();
     awaited.is_over = true;
     awaited.error = std::move(error);
     set_line(awaited, text);

@@ -19,6 +19,7 @@ struct StackWaitOptions {
   std::function<Result<>()> on_poll = nullptr;  // An error ends the wait.
 };
 
+// A service that loses a task after it has converged is awaited again.
 // Returns an error for each service that has failed, in the order of `names`. That of a rollback has the
 // reason kUpdateRolledBack. With WaitRules::kCompose, the wait ends once the first error is known.
 Result<std::vector<Error>> wait_for_services(const client::Client& client, const std::string& stack,
