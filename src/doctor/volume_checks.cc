@@ -334,19 +334,33 @@ static const Service* find_returning_service(const Store& store, const LeftData&
 
 static void advise_on_left_data(const Store& store, const LeftData& left, Problem& problem) {
   const std::string node = node_name(store, left.node_id), current = node_name(store, left.current_node_id);
+  const Service* service = find_returning_service(store, left);
+  const Node& owner = *store.node(left.node_id);
+  const std::string start = owner.state == NodeState::kDown ? "start " + node + " and " : "";
+  const std::string dismiss = "panal volume dismiss " + shell_quote(left.volume) + " " +
+                              shell_quote(node == current ? left.node_id : node);
   // A machine has a new node ID after a restore or another join, and may then use the very same volume.
   if (node == current) {
     problem.fix =
         "Both nodes have that name. If they are one machine that was restored or has joined again, the "
         "service has its data: keep the volume, and dismiss this problem.";
-  } else if (const Service* service = find_returning_service(store, left)) {
-    const Node& owner = *store.node(left.node_id);
+  } else if (service && left.has_own_copy) {
+    problem.fix = fmt::format(
+        "If the data on {0} is the right one, copy what you need from {1}, and then remove the volume there, "
+        "or "
+        "dismiss this problem with the first command. Only to use the data on {1} instead, {2}run the other "
+        "commands.",
+        current, node, start);
+    problem.commands = commands_to_return(store, *service, owner);
+    problem.commands.insert(problem.commands.begin(), dismiss);
+    return;
+  } else if (service) {
     problem.fix = fmt::format(
         "To return to that data, {}run all commands but the last. What the service has written since stays "
         "on "
         "{}. If you do not need the data, remove the volume on {}, or dismiss this problem with the last "
         "command.",
-        owner.state == NodeState::kDown ? "start " + node + " and " : "", current, node);
+        start, current, node);
     problem.commands = commands_to_return(store, *service, owner);
   } else {
     problem.fix = fmt::format(
@@ -354,8 +368,7 @@ static void advise_on_left_data(const Store& store, const LeftData& left, Proble
         "problem.",
         node);
   }
-  problem.commands.push_back("panal volume dismiss " + shell_quote(left.volume) + " " +
-                             shell_quote(node == current ? left.node_id : node));
+  problem.commands.push_back(dismiss);
 }
 
 // Reports the data that services have left on other nodes. Without such a record, as when the node was
@@ -370,8 +383,13 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     const std::string node = node_name(store, left.node_id);
     const std::string object = "volume/" + left.volume + "/" + left.node_id;
     if (!objects.insert(object).second) continue;
+    const std::string message =
+        left.has_own_copy
+            ? fmt::format("Service {} uses volume {} on {}, without the data left on {} under that name.",
+                          left.service, left.volume, node_name(store, left.current_node_id), node)
+            : describe(left.service, describe_left_data(node, left.volume));
     report.problems.push_back({.kind = ProblemKind::kVolumeDataLeft,
-                               .message = describe(left.service, describe_left_data(node, left.volume)),
+                               .message = message,
                                .fix = {},
                                .commands = {},
                                .node = node_name(store, left.current_node_id),
@@ -384,15 +402,14 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     if (task.volume_warning.empty() || !should_run(task) || !is_placed(task) || !node ||
         !reported.insert(task.service_name).second)
       continue;
-    report.problems.push_back(
-        {.kind = ProblemKind::kVolumeDataLeft,
-         .message = describe(task.service_name, task.volume_warning),
-         .fix =
-             "If the data is on another node, move the service back with a placement constraint. Otherwise, "
-             "restart the service to clear this problem.",
-         .commands = {"panal service update --force " + shell_quote(task.service_name)},
-         .node = node->description.hostname,
-         .object = "service/" + task.service_name});
+    report.problems.push_back({.kind = ProblemKind::kVolumeDataLeft,
+                               .message = describe(task.service_name, task.volume_warning),
+                               .fix = "If the data is on another node, move the service back with a "
+                                      "placement constraint, and then remove the constraint. Otherwise, "
+                                      "restart the service to clear this problem.",
+                               .commands = {"panal service update --force " + shell_quote(task.service_name)},
+                               .node = node->description.hostname,
+                               .object = "service/" + task.service_name});
   }
 }
 

@@ -144,10 +144,30 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   REQUIRE(c.check().problems.size() == 1);
   CHECK(c.check().problems[0].message.contains("data left on a: volume data"));
   CHECK(c.check().problems[0].commands.at(0).starts_with("panal service update --constraint-add "));
-  CHECK(c.check().problems[0].commands.at(1) == "panal volume dismiss data a");
+  CHECK(c.check().problems[0].commands.at(1).starts_with("panal service update --constraint-rm "));
+  CHECK(c.check().problems[0].commands.at(2) == "panal volume dismiss data a");
   CHECK(c.check().problems[0].remedy == Remedy::kManual);
   CHECK(!control::dismiss_left_data(c.context(), "data", "c"));
   c.submit(control::dismiss_left_data(c.context(), "data", "a"));
+  c.settle();
+  CHECK(c.check().problems.empty());
+}
+
+TEST_CASE("doctor: after a return to the data, the first advice is to dismiss the interim copy") {
+  CheckedVolume c;
+  c.mount().driver_name.clear();
+  c.submit(c.create_command());
+  c.settle();
+  c.set_availability("a", Availability::kDrain);
+  c.settle();
+  c.set_availability("a", Availability::kActive);
+  c.spec.task.placement.constraints = {"node.hostname==a"};
+  c.update(c.service().meta.id, c.spec);
+  c.settle();
+  REQUIRE(c.check().problems.size() == 1);
+  CHECK(c.check().problems[0].message.starts_with("Service db uses volume data on a, without"));
+  CHECK(c.check().problems[0].commands.at(0).starts_with("panal volume dismiss data "));
+  c.submit(control::dismiss_left_data(c.context(), "data", ""));
   c.settle();
   CHECK(c.check().problems.empty());
 }

@@ -30,24 +30,48 @@ static std::string activate_node_command(const Store& store, const Node& node) {
   return "panal node update --availability active " + node_argument(store, node);
 }
 
-static std::string pin_service_command(const Store& store, const Service& service, const Node& node) {
-  std::string command = "panal service update";
+// Returns the flags that remove each of the service's constraints for which `is_obstacle` holds.
+static std::string constraint_removal_flags(const Service& service, const auto& is_obstacle) {
+  std::string flags;
   for (const std::string& expression : service.spec.task.placement.constraints)
-    if (const auto parsed = parse_constraints({expression}); !parsed || !matches(parsed->front(), node))
-      command += " --constraint-rm " + shell_quote(expression);
+    if (const auto parsed = parse_constraints({expression}); !parsed || is_obstacle(parsed->front()))
+      flags += " --constraint-rm " + shell_quote(expression);
+  return flags;
+}
+
+static std::string update_service_command(const Service& service, const std::string& flags) {
+  return "panal service update" + flags + " " + shell_quote(service.spec.name);
+}
+
+// Returns a command that pins the service to the node, and one that releases it. Once the task has run there,
+// the record keeps it on that node.
+static std::vector<std::string> move_service_commands(const Store& store, const Service& service,
+                                                      const Node& node) {
+  const std::string constraint =
+      shell_quote(has_unique_hostname(store, node) ? "node.hostname==" + node.description.hostname
+                                                   : "node.id==" + node.meta.id);
+  std::string pin =
+      constraint_removal_flags(service, [&](const Constraint& own) { return !matches(own, node); });
+  std::string release = " --constraint-rm " + constraint;
   // With `required`, the task would wait for the node that it is on now.
-  if (volume_affinity(store, service.spec) == VolumeAffinity::kRequired)
-    command += fmt::format(" --label-add {}=preferred", kVolumeAffinityLabel);
-  const std::string constraint = has_unique_hostname(store, node)
-                                     ? "node.hostname==" + node.description.hostname
-                                     : "node.id==" + node.meta.id;
-  return command + " --constraint-add " + shell_quote(constraint) + " " + shell_quote(service.spec.name);
+  if (volume_affinity(store, service.spec) == VolumeAffinity::kRequired) {
+    pin += fmt::format(" --label-add {}=preferred", kVolumeAffinityLabel);
+    release += service.spec.labels.contains(kVolumeAffinityLabel)
+                   ? fmt::format(" --label-add {}=required", kVolumeAffinityLabel)
+                   : fmt::format(" --label-rm {}", kVolumeAffinityLabel);
+  }
+  std::vector<std::string> commands = {
+      update_service_command(service, pin + " --constraint-add " + constraint)};
+  // Without affinity, only the constraint keeps the service with its data.
+  if (volume_affinity(store, service.spec) != VolumeAffinity::kNone)
+    commands.push_back(update_service_command(service, release));
+  return commands;
 }
 
 std::vector<std::string> commands_to_return(const Store& store, const Service& service, const Node& node) {
-  std::vector<std::string> commands;
-  if (node.spec.availability != Availability::kActive) commands.push_back(activate_node_command(store, node));
-  commands.push_back(pin_service_command(store, service, node));
+  std::vector<std::string> commands = move_service_commands(store, service, node);
+  if (node.spec.availability != Availability::kActive)
+    commands.insert(commands.begin(), activate_node_command(store, node));
   return commands;
 }
 
@@ -63,12 +87,27 @@ static const Service* find_service_named(const Store& store, const std::string& 
   return ids.empty() ? nullptr : store.service(*ids.begin());
 }
 
-static bool can_restart_elsewhere(const Store& store, const Service& service, const Node& node) {
-  return volume_affinity(store, service.spec) != VolumeAffinity::kRequired &&
-         std::ranges::any_of(store.nodes, [&](const auto& entry) {
-           const Node& other = entry.second;
-           return &other != &node && is_schedulable(other) && satisfies_placement(service.spec.task, other);
-         });
+// Returns why the service cannot restart on another node, or an empty string.
+static std::string explain_drain_wait(const Store& store, const Service& service, const Node& node) {
+  if (volume_affinity(store, service.spec) == VolumeAffinity::kRequired)
+    return fmt::format("it has {}=required", kVolumeAffinityLabel);
+  bool has_other_node = false;
+  for (const auto& [id, other] : store.nodes) {
+    if (&other == &node || !is_schedulable(other)) continue;
+    if (satisfies_placement(service.spec.task, other)) return {};
+    has_other_node = true;
+  }
+  return has_other_node ? "no other available node satisfies its placement" : "no other node is available";
+}
+
+// Returns the flags that remove the constraints that no other node satisfies.
+static std::string unpin_flags(const Store& store, const Service& service, const Node& node) {
+  if (store.nodes.size() == 1) return {};
+  return constraint_removal_flags(service, [&](const Constraint& constraint) {
+    return std::ranges::none_of(store.nodes, [&](const auto& entry) {
+      return &entry.second != &node && matches(constraint, entry.second);
+    });
+  });
 }
 
 static std::string describe_drain(const Store& store, const Node& node, const Service& service,
@@ -77,11 +116,12 @@ static std::string describe_drain(const Store& store, const Node& node, const Se
   const std::string activate = "\n    " + activate_node_command(store, node);
   const bool is_single = volume_affinity(store, service.spec) != VolumeAffinity::kNone;
   std::string text;
-  if (!can_restart_elsewhere(store, service, node))
-    text = start + " has to wait for that node.\n  To let it continue:" + activate;
+  if (const std::string reason = explain_drain_wait(store, service, node); !reason.empty())
+    text = start + " stops and has to wait for that node, because " + reason +
+           ".\n  To let it continue:" + activate;
   else if (is_single)
     text = start + " restarts on another node without it.\n  To return to the data:" + activate + "\n    " +
-           pin_service_command(store, service, node);
+           join(move_service_commands(store, service, node), "\n    ");
   else
     text = start + " restarts its tasks from there on other nodes without it.";
   // Only a service with a single replica can use a cluster volume.
@@ -91,6 +131,8 @@ static std::string describe_drain(const Store& store, const Node& node, const Se
   for (const std::string& volume : volumes)
     text +=
         fmt::format("\n    panal volume adopt --node {} {}", node_argument(store, node), shell_quote(volume));
+  if (const std::string flags = unpin_flags(store, service, node); !flags.empty())
+    text += "\n    " + update_service_command(service, flags);
   return text;
 }
 

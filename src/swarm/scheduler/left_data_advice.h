@@ -5,7 +5,7 @@
 
 namespace panal {
 
-// Returns the commands that move the service to the node.
+// Returns the commands that move the service to the node, and then leave it free to move again.
 std::vector<std::string> commands_to_return(const Store& store, const Service& service, const Node& node);
 
 // Each returns one warning for each affected service, ordered by its name.

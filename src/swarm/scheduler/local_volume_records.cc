@@ -38,7 +38,13 @@ std::optional<Record> find_record(const Store& store, const std::string& volume,
 // Returns the node that a record refers to. For a removed node, it looks for a node with the same hostname.
 VolumeLocation location_of(const Store& store, const Record& record) {
   const LocalVolumeUse& use = *record.use;
-  if (record.node) return {use.volume, display_name(*record.node), use.service, record.node};
+  if (record.node)
+    return {.volume = use.volume,
+            .hostname = display_name(*record.node),
+            .service = use.service,
+            .node = record.node,
+            .record_index = use.index,
+            .left_on = use.left_on};
   // A machine that joins again gets a new node ID, but it probably still has its volumes.
   const auto rejoined = std::ranges::find_if(
       store.nodes, [&](const auto& entry) { return display_name(entry.second) == use.hostname; });
@@ -108,11 +114,13 @@ class RecordWriter {
       for (const LocalVolumeUse& other : store_.node(id)->local_volumes) {
         if (!is_superseded(other)) continue;
         left_on.insert(other.left_on.begin(), other.left_on.end());
-        if (other.service == service || !task.volume_warning.empty()) left_on.insert(id);
+        if (id != task.node_id && (other.service == service || !task.volume_warning.empty()))
+          left_on.insert(id);
         std::erase_if(edit_node(id).local_volumes, is_superseded);
       }
+    // The task's own node stays in the list, which marks a return to earlier data.
     for (const std::string& id : left_on)
-      if (id != task.node_id && store_.node(id)) use.left_on.push_back(id);
+      if (store_.node(id)) use.left_on.push_back(id);
     add_local_volume_record(store_, edit_node(task.node_id), std::move(use));
   }
 
@@ -152,7 +160,8 @@ std::vector<LeftData> find_left_data(const Store& store) {
       for (const std::string& left : use.left_on)
         // If the node has a record of the volume, another service uses it there.
         if (store.node(left) && !store.indexes.nodes_by_local_volume(use.volume).contains(left))
-          found.push_back({use.volume, use.service, left, id});
+          found.push_back({use.volume, use.service, left, id,
+                           use.previous_hostname.empty() || std::ranges::count(use.left_on, id) > 0});
   return found;
 }
 
@@ -167,7 +176,10 @@ Command forget_left_data(const Store& store, const std::string& volume, const st
     for (LocalVolumeUse& use : node.local_volumes) {
       if (use.volume != volume) continue;
       for (const std::string& left : use.left_on)
-        if (is_forgotten(left)) warnings.insert(describe_left_data(node_name(store, left), volume));
+        if (left != id && is_forgotten(left)) {
+          warnings.insert(describe_left_data(node_name(store, left), volume));
+          warnings.insert(describe_other_copy(node_name(store, left), volume));
+        }
       std::erase_if(use.left_on, is_forgotten);
     }
     if (warnings.empty()) continue;
@@ -189,6 +201,11 @@ Command forget_left_data(const Store& store, const std::string& volume, const st
 
 std::string describe_left_data(const std::string& hostname, const std::string& volume) {
   return "data left on " + hostname + ": volume " + volume + " is empty or outdated on this node";
+}
+
+std::string describe_other_copy(const std::string& hostname, const std::string& volume) {
+  return "data left on " + hostname + ": this node uses its own copy of volume " + volume +
+         ", without what was written there";
 }
 
 Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now) {

@@ -15,6 +15,8 @@ struct VolumeLocation {
   // Whether `node` only has the hostname of the removed node. It may be the same machine, or a reinstalled
   // one.
   bool has_rejoined = false;
+  uint64_t record_index = 0;
+  std::vector<std::string> left_on = {};  // the IDs of the nodes that are known to have another copy
 };
 
 // Returns where the service last used the volume. If it never did, returns where any service last used it.
@@ -28,6 +30,8 @@ const ClusterTask* find_last_writer(const Store& store, const Service& service);
 struct LeftData {
   std::string volume, service;
   std::string node_id, current_node_id;
+  // Whether the service went on with data that its node already had, instead of an empty volume.
+  bool has_own_copy = false;
 };
 std::vector<LeftData> find_left_data(const Store& store);
 // Returns the writes that end the reports of a volume's left data on a node, or on all if `node_id` is empty.
@@ -35,6 +39,8 @@ Command forget_left_data(const Store& store, const std::string& volume, const st
                          WallTime now);
 // Returns the warning for a task that runs without the data on the node `hostname`.
 std::string describe_left_data(const std::string& hostname, const std::string& volume);
+// The same for a task whose node has data under that name, too.
+std::string describe_other_copy(const std::string& hostname, const std::string& volume);
 
 // Returns the writes that bring the records of these services up to date. IDs of other objects are ignored.
 // A command has a limited size, so call it until it returns an empty one.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <span>
 #include <tuple>
 
 #include "base/text.h"
@@ -16,6 +17,8 @@ namespace panal {
 static constexpr Duration kVolumeReportDelay = 1500ms;
 // A node reports to a new leader as soon as it has connected.
 static constexpr Duration kFirstVolumeReportTimeout = 5s;
+// For one volume. `doctor` lists all of them.
+static constexpr size_t kMaxCopiesInWarning = 3;
 
 // Whether the location is that of another service's volume with the same name, on a node that the task must
 // not use. The members of a database cluster are often pinned to one node each in this way.
@@ -29,17 +32,38 @@ static bool was_assigned_with_volume(const Store& store, const ClusterTask* task
          std::ranges::count(local_volume_names(store, *task), volume) > 0;
 }
 
+static bool is_mounted_by_service(const Store& store, const Node& node, const std::string& volume) {
+  return std::ranges::any_of(store.indexes.tasks_by_node(node.meta.id), [&](const std::string& id) {
+    const ClusterTask* other = store.task(id);
+    return store.service(other->service_id) && was_assigned_with_volume(store, other, volume);
+  });
+}
+
 // Whether the data that a node reports is another service's, as in is_separate_volume(). That service has no
 // record if it has several replicas, or has not become healthy yet.
 static bool is_separate_data(const Store& store, const Node& node, const std::string& volume,
                              const ClusterTask& task) {
   if (store.indexes.nodes_by_local_volume(volume).contains(node.meta.id)) return true;
-  const auto is_user = [&](const std::string& id) {
-    const ClusterTask* other = store.task(id);
-    return store.service(other->service_id) && was_assigned_with_volume(store, other, volume);
+  return !satisfies_placement(task.spec, node) && is_mounted_by_service(store, node, volume);
+}
+
+// Whether another service uses the node's copy, or is about to because the task's constraints leave it to
+// that service.
+static bool is_copy_of_other_service(const Store& store, const Node& node, const std::string& volume,
+                                     const ClusterTask& task) {
+  const auto could_use = [&](const auto& entry) {
+    const TaskSpec& spec = entry.second.spec.task;
+    return entry.first != task.service_id &&
+           std::ranges::count(spec.container.mounts, volume, &Mount::source) > 0 &&
+           satisfies_placement(spec, node);
   };
-  return !satisfies_placement(task.spec, node) &&
-         std::ranges::any_of(store.indexes.tasks_by_node(node.meta.id), is_user);
+  return is_mounted_by_service(store, node, volume) ||
+         (!satisfies_placement(task.spec, node) && std::ranges::any_of(store.services, could_use));
+}
+
+static const ClusterTask* find_last_writer_by_name(const Store& store, const std::string& service_name) {
+  const auto& ids = store.indexes.services_by_name(service_name);
+  return ids.empty() ? nullptr : find_last_writer(store, *store.service(*ids.begin()));
 }
 
 // Whether the task may keep data in the mount. The excluded directories have sockets, devices and settings.
@@ -68,18 +92,38 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
   if (service) affinity_ = volume_affinity(draft.base, service->spec);
   if (!service || affinity_ == VolumeAffinity::kNone) return;
   std::vector<std::string> unrecorded;
+  std::set<std::string> first_uses;
   for (const std::string& volume : local_volume_names(draft.base, task)) {
     // The files that a failed task has left must not tie the service to a node where it cannot start.
     const auto has_mounted = [&](const std::string& id) {
       return was_assigned_with_volume(draft.base, draft.task(id), volume);
     };
     auto location = find_local_volume(draft.base, volume, service->spec.name);
-    if (location && !is_separate_volume(draft.base, *location, task))
-      locations_.push_back(std::move(*location));
-    else if (draft.reported_volumes && std::ranges::none_of(draft.tasks_of(task.service_id), has_mounted))
+    if (location && is_separate_volume(draft.base, *location, task)) location.reset();
+    // The task history may be incomplete, so the age of the record counts, too.
+    const bool has_own_record = location && location->service == service->spec.name &&
+                                location->record_index >= service->meta.create_index;
+    const bool is_first_use = draft.reported_volumes && !has_own_record &&
+                              std::ranges::none_of(draft.tasks_of(task.service_id), has_mounted);
+    if (is_first_use) first_uses.insert(volume);
+    if (!location) {
+      if (is_first_use) unrecorded.push_back(volume);
+    } else if (is_reported_empty(*location) && !nodes_with_foreign_data(volume).empty()) {
       unrecorded.push_back(volume);
+      empty_locations_.push_back(std::move(*location));
+    } else {
+      needs_reports_ |= is_first_use && location->node &&
+                        !draft.reported_volumes->nodes_with_data(volume).contains(location->node->meta.id);
+      location->service = service->spec.name;
+      locations_.push_back(std::move(*location));
+    }
   }
   if (!unrecorded.empty()) add_found_locations(std::move(unrecorded), service->spec.name);
+  for (VolumeLocation& location : locations_) {
+    for (const VolumeLocation& empty : empty_locations_)
+      if (empty.volume == location.volume) location.left_on = empty.left_on;
+    if (first_uses.contains(location.volume)) add_other_copies(location);
+  }
   // The directory may be on shared storage, so its node is only preferred, and leaving it causes no warning.
   if (auto location = locations_.empty() ? find_bind_mount_data(draft.base, *service, task) : std::nullopt) {
     locations_.push_back(std::move(*location));
@@ -88,15 +132,57 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
   }
 }
 
+// Whether the recorded node is known to have no data. A report may lag behind a task that still runs there.
+bool LocalVolumePlacement::is_reported_empty(const VolumeLocation& location) const {
+  const auto& reports = draft_.reported_volumes;
+  if (!reports || !location.node || location.node->state != NodeState::kReady) return false;
+  const std::string& id = location.node->meta.id;
+  if (!reports->has_reported(id) || reports->nodes_with_data(location.volume).contains(id)) return false;
+  const ClusterTask* writer = find_last_writer_by_name(draft_.base, location.service);
+  return !writer || is_terminal(writer->status.state);
+}
+
+// Returns the nodes that report data which is neither the service's own nor in a separate volume.
+std::vector<const Node*> LocalVolumePlacement::nodes_with_foreign_data(const std::string& volume) const {
+  std::set<std::string> ids = draft_.reported_volumes->nodes_with_data(volume);
+  for (const std::string& id : draft_.tasks_of(task_.service_id))
+    if (const ClusterTask* own = draft_.task(id); was_assigned_with_volume(draft_.base, own, volume))
+      ids.erase(own->node_id);
+  std::vector<const Node*> nodes;
+  for (const std::string& id : ids)
+    if (const Node* node = draft_.node(id); node && !is_separate_data(draft_.base, *node, volume, task_))
+      nodes.push_back(node);
+  return nodes;
+}
+
+void LocalVolumePlacement::add_other_copies(const VolumeLocation& location) {
+  // The record of a removed node cannot list copies, and the task has a warning about that node anyway.
+  if (!location.node || location.has_rejoined) return;
+  for (const Node* node : nodes_with_foreign_data(location.volume))
+    if (node->meta.id != location.node->meta.id && std::ranges::count(location.left_on, node->meta.id) == 0 &&
+        !is_copy_of_other_service(draft_.base, *node, location.volume, task_))
+      other_copies_[location.volume].push_back(node);
+}
+
+std::vector<VolumeLocation> LocalVolumePlacement::unrecorded_locations() const {
+  std::vector<VolumeLocation> result;
+  for (size_t i = 0; i < locations_.size(); ++i) {
+    const auto copies = other_copies_.find(locations_[i].volume);
+    if (copies == other_copies_.end() && i + found_count_ < locations_.size()) continue;
+    result.push_back(locations_[i]);
+    if (copies == other_copies_.end()) continue;
+    for (const Node* node : copies->second) result.back().left_on.push_back(node->meta.id);
+  }
+  return result;
+}
+
 // Attributes each volume to the best node that has it. An eligible node comes first, then one with recorded
 // volumes of the task, then the one with the most volumes, and then the least loaded.
 void LocalVolumePlacement::add_found_locations(std::vector<std::string> volumes,
                                                const std::string& service_name) {
   std::map<std::string, std::vector<std::string>> volumes_by_node;
   for (const std::string& volume : volumes)
-    for (const std::string& id : draft_.reported_volumes->nodes_with_data(volume))
-      if (const Node* node = draft_.node(id); node && !is_separate_data(draft_.base, *node, volume, task_))
-        volumes_by_node[id].push_back(volume);
+    for (const Node* node : nodes_with_foreign_data(volume)) volumes_by_node[node->meta.id].push_back(volume);
 
   std::set<std::tuple<bool, bool, size_t, size_t, std::string>> ranking;
   for (const auto& [id, names] : volumes_by_node) {
@@ -213,8 +299,15 @@ std::string LocalVolumePlacement::warning_on(const Node& node) const {
   if (follows_bind_mount_) return {};
   std::vector<std::string> warnings;
   for (const VolumeLocation& location : locations_) {
+    const auto entry = other_copies_.find(location.volume);
+    const auto copies = entry == other_copies_.end() ? std::vector<const Node*>{} : entry->second;
+    const bool has_copy = location.node == &node || std::ranges::count(copies, &node) > 0 ||
+                          std::ranges::count(location.left_on, node.meta.id) > 0;
+    const auto describe = has_copy ? describe_other_copy : describe_left_data;
+    for (const Node* copy : std::span(copies).first(std::min(copies.size(), kMaxCopiesInWarning)))
+      if (copy != &node) warnings.push_back(describe(display_name(*copy), location.volume));
     if (location.node != &node)
-      warnings.push_back(describe_left_data(location.hostname, location.volume));
+      warnings.push_back(describe(location.hostname, location.volume));
     else if (location.has_rejoined)
       warnings.push_back(
           fmt::format("{} joined the swarm again: volume {} is empty if the machine was reinstalled",
@@ -234,11 +327,32 @@ bool waits_for_volume_reports(Draft& draft, const ClusterTask& task, const Local
 
 // This may overwrite the allocator's change of a new node, which it repeats after any write to the node.
 void FoundVolumeRecorder::record(Draft& draft, const LocalVolumePlacement& volumes) {
-  for (const VolumeLocation& found : volumes.found_locations()) {
-    Node& owner = written_nodes_.try_emplace(found.node->meta.id, *found.node).first->second;
-    add_local_volume_record(draft.base, owner, {found.volume, found.service, draft.base.index});
+  const Store& store = draft.base;
+  for (const VolumeLocation& empty : volumes.empty_locations()) {
+    if (empty.has_rejoined) continue;
+    // The other services that shared the volume follow the new record, unless they have run there.
+    Node& owner = edit_node(*empty.node);
+    std::erase_if(owner.local_volumes, [&](const LocalVolumeUse& use) {
+      return use.volume == empty.volume &&
+             (use.service == empty.service || !find_last_writer_by_name(store, use.service));
+    });
     draft.put(owner);
   }
+  for (const VolumeLocation& found : volumes.unrecorded_locations()) {
+    Node& owner = edit_node(*found.node);
+    std::erase_if(owner.local_volumes, [&](const LocalVolumeUse& use) {
+      return use.volume == found.volume &&
+             (use.service == found.service || store.indexes.services_by_name(use.service).empty());
+    });
+    add_local_volume_record(
+        store, owner,
+        {.volume = found.volume, .service = found.service, .index = store.index, .left_on = found.left_on});
+    draft.put(owner);
+  }
+}
+
+Node& FoundVolumeRecorder::edit_node(const Node& node) {
+  return written_nodes_.try_emplace(node.meta.id, node).first->second;
 }
 
 // Whether more than one node could run the task.

@@ -3,10 +3,10 @@
 //
 // A location is the node that has the data of one volume. It is eligible if the scheduler's filters accept
 // that node for the task. It comes from a record, or else it is "found": a node reports data under the
-// volume's name that no task of the service has written, such as that of a Compose project.
+// volume's name that no task of the service has written, such as that of a Compose project. A record
+// only stands in for such a report, so found data replaces it if its node reports none.
 #pragma once
 #include <functional>
-#include <span>
 
 #include "swarm/plan/draft.h"
 #include "swarm/scheduler/local_volume_records.h"
@@ -25,7 +25,10 @@ class LocalVolumePlacement {
 
   // Returns for how long after its creation the task waits for the nodes to report their volumes, or zero.
   Duration report_timeout() const;
-  std::span<const VolumeLocation> found_locations() const { return std::span(locations_).last(found_count_); }
+  // Returns the locations that were found or have new copies, as the records must state them.
+  std::vector<VolumeLocation> unrecorded_locations() const;
+  // Returns the recorded locations that found data has replaced.
+  const std::vector<VolumeLocation>& empty_locations() const { return empty_locations_; }
 
   // Returns an eligible node that has data of the task, or null.
   const Node* preferred_node() const;
@@ -40,6 +43,9 @@ class LocalVolumePlacement {
 
  private:
   void add_found_locations(std::vector<std::string> volumes, const std::string& service_name);
+  void add_other_copies(const VolumeLocation& location);
+  std::vector<const Node*> nodes_with_foreign_data(const std::string& volume) const;
+  bool is_reported_empty(const VolumeLocation& location) const;
   bool is_eligible(const VolumeLocation& location) const;
   bool is_returning(const Node& node) const;
   bool is_about_to_have_room(const Node& node) const;
@@ -51,7 +57,9 @@ class LocalVolumePlacement {
   std::vector<VolumeLocation>
       locations_;  // the recorded ones in the order of the mounts, then the found ones
   size_t found_count_ = 0;
-  bool needs_reports_ = false;       // A volume has no record, and was not found on an eligible node.
+  std::vector<VolumeLocation> empty_locations_;
+  std::map<std::string, std::vector<const Node*>> other_copies_;  // by volume; only those not yet on record
+  bool needs_reports_ = false;       // A report may still change the location of a volume.
   bool follows_bind_mount_ = false;  // The only location is that of a bind mount.
 };
 
@@ -59,13 +67,15 @@ class LocalVolumePlacement {
 // pass. The wait is too short to explain in the task's status.
 bool waits_for_volume_reports(Draft& draft, const ClusterTask& task, const LocalVolumePlacement& volumes);
 
-// Turns found locations into records when a task is assigned, because afterwards its own data would look the
-// same. Use one recorder for a whole draft.
+// Turns found locations and copies into records when a task is assigned, because afterwards its own data
+// would look the same. Use one recorder for a whole draft.
 class FoundVolumeRecorder {
  public:
   void record(Draft& draft, const LocalVolumePlacement& volumes);
 
  private:
+  Node& edit_node(const Node& node);
+
   std::map<std::string, Node> written_nodes_;  // by ID; Draft::node() does not see them
 };
 

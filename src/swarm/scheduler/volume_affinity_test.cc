@@ -365,19 +365,68 @@ TEST_CASE("volume affinity: the label is validated") {
 TEST_CASE("volume affinity: a new service starts on the node that reports its data") {
   ReportingCluster c;
   c.report("c", {"data", "logs-1"});
-  SUBCASE("one volume") {}
-  SUBCASE("another node has only some of its volumes") {
-    c.report("a", {"data"});
-    c.spec.task.container.mounts.push_back(volume_mount("logs-{{.Task.Slot}}"));
-  }
-  SUBCASE("another node with the data is drained") {
-    c.report("a", {"data"});
-    c.set_availability("a", Availability::kDrain);
-  }
   const ClusterTask task = c.deploy();
   CHECK(task.node_id == "c");
   CHECK(task.volume_warning.empty());
   CHECK(find_left_data(c.store).empty());
+}
+
+TEST_CASE("volume affinity: a new service reports the copies that it does not use") {
+  ReportingCluster c;
+  c.report("c", {"data", "logs-1"});
+  c.report("a", {"data"});
+  SUBCASE("the other node has only some of its volumes") {
+    c.spec.task.container.mounts.push_back(volume_mount("logs-{{.Task.Slot}}"));
+  }
+  SUBCASE("the other node is drained") { c.set_availability("a", Availability::kDrain); }
+  const ClusterTask task = c.deploy();
+  CHECK(task.node_id == "c");
+  CHECK(task.volume_warning == describe_other_copy("a", "data"));
+  REQUIRE(find_left_data(c.store).size() == 1);
+  CHECK(find_left_data(c.store)[0].has_own_copy);
+
+  c.apply(forget_left_data(c.store, "data", "a", c.now));
+  ++c.spec.task.force_update;
+  c.update(task.service_id, c.spec);
+  c.advance(10s);
+  CHECK(c.running(task.service_id).at(0).volume_warning.empty());
+  CHECK(find_left_data(c.store).empty());
+}
+
+TEST_CASE("volume affinity: a record gives way to data only if its node reports none") {
+  ReportingCluster c;
+  c.report("a", {"data"});
+  c.remove(Kind::kService, c.deploy().service_id);
+  c.settle();
+  c.report("c", {"data"});
+  SUBCASE("the recorded volume is gone") {
+    c.report("a", {});
+    const ClusterTask task = c.deploy();
+    CHECK(task.node_id == "c");
+    CHECK(task.volume_warning.empty());
+    CHECK(c.store.nodes.at("a").local_volumes.empty());
+  }
+  SUBCASE("it still has data") {
+    CHECK(c.deploy().volume_warning == describe_other_copy("c", "data"));
+    CHECK(find_left_data(c.store).at(0).node_id == "c");
+  }
+  SUBCASE("its node has omitted volumes") {
+    NodeFacts incomplete;
+    incomplete.omitted_volumes = 1;
+    c.reports.record("a", incomplete);
+    CHECK(c.deploy().node_id == "a");
+  }
+}
+
+TEST_CASE("volume affinity: the copies of services that are pinned to one node each are not left data") {
+  ReportingCluster c;
+  for (const char* node : {"a", "b"}) c.report(node, {"data"});
+  c.spec.task.placement.constraints = {"node.hostname==a"};
+  const std::string first = c.add_service(c.spec);
+  c.spec.name = "other";
+  c.spec.task.placement.constraints = {"node.hostname==b"};
+  CHECK(c.deploy().volume_warning.empty());
+  CHECK(c.running(first).at(0).volume_warning.empty());
 }
 
 TEST_CASE("volume affinity: a new task waits for a late report") {
@@ -421,11 +470,17 @@ TEST_CASE("volume affinity: a drain and a removal name the data that stays") {
   const auto warning = [&f] { return drain_warnings(f.store, f.store.nodes.at("a")).at(0); };
   CHECK(warning().starts_with("the data of volume data stays on a, and service db restarts on another node"));
   CHECK(warning().ends_with("panal volume adopt --node a data"));
+  CHECK(warning().contains("panal service update --constraint-rm "));
   CHECK(drain_warnings(f.store, f.store.nodes.at("b")).empty());
   CHECK(node_removal_warnings(f.store, f.store.nodes.at("a")).size() == 1);
   require_node(f.spec);
   f.update(f.id, f.spec);
   CHECK(warning().contains("has to wait"));
+  f.spec.labels.clear();
+  f.spec.task.placement.constraints = {"node.hostname==a"};
+  f.update(f.id, f.spec);
+  CHECK(warning().contains("no other available node satisfies its placement"));
+  CHECK(warning().contains("adopt --node a data\n    panal service update --constraint-rm "));
 }
 
 }  // namespace panal

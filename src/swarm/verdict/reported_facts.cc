@@ -6,7 +6,9 @@ namespace panal {
 
 void ReportedFacts::record(const std::string& node_id, NodeFacts facts) {
   facts = limit_facts(std::move(facts));
-  if (const NodeFacts* known = of(node_id); !known || known->volumes != facts.volumes) ++volumes_version_;
+  if (const NodeFacts* known = of(node_id);
+      !known || known->volumes != facts.volumes || known->omitted_volumes != facts.omitted_volumes)
+    ++volumes_version_;
   Report& report = reports_[node_id];
   if (facts.volumes != report.facts.volumes) {
     remove_from_index(node_id, report.facts);

@@ -74,6 +74,7 @@ class VolumeAffinityTest(SwarmCase, Database):
         self.assertEqual(self.create_database().err, "", "a pinned service needs no warning")
         drained = panal(self.cluster.host(1), "node", "update", "--availability", "drain", "node2").check()
         self.assertIn("the data of volume data stays on node2", drained.err)
+        self.assertRegex(drained.err, r"--constraint-add (\S+) .*\n.* --constraint-rm \1 ", "the advice releases the service again")
         task = self.wait_on("node1")
         warning = "data left on node2: volume data is empty or outdated on this node"
         self.assertIn(warning, self.docker("service", "ps", "--no-trunc", "db").out)
