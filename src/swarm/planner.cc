@@ -191,7 +191,11 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
     Draft draft(store_, inventory_, wait_conditions_, now, entropy);
     if (const ReportedFacts* facts = agents.facts)
       draft.reported_volumes =
-          ReportedVolumes{[facts](const std::string& node_id) { return facts->of(node_id) != nullptr; },
+          ReportedVolumes{[facts](const std::string& node_id) {
+                            // A volume that is missing from an incomplete list may still have data.
+                            const NodeFacts* reported = facts->of(node_id);
+                            return reported && reported->omitted_volumes == 0;
+                          },
                           [facts](const std::string& name) { return facts->nodes_with_volume(name); }};
     for (const auto& id : queue_) draft.add_subject(id);
     if (agents.volumes) reconcile_volumes(draft, *agents.volumes);
