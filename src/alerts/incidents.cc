@@ -66,6 +66,7 @@ void IncidentTracker::observe(const Input& input, const std::vector<Incident>& o
   };
   std::set<std::string> down_nodes;
   for (const Problem& problem : input.problems) {
+    if (problem.alerting == Alerting::kNever) continue;
     Sighting& sighting = sightings_.try_emplace(identity_of(problem), first_sighting(problem)).first->second;
     if (problem.extent != sighting.problem.extent) sighting.extent_since = input.now;
     sighting.problem = problem;
@@ -130,7 +131,9 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
   };
   std::map<std::string, Group> groups;
   for (auto& [identity, sighting] : sightings_) {
-    if (sighting.last != input.now || is_sent(sighting.problem)) continue;
+    if (sighting.last != input.now || sighting.problem.alerting == Alerting::kHeld ||
+        is_sent(sighting.problem))
+      continue;
     const Problem& cause = find_root_cause(sighting, subjects, input).problem;
     if (is_sent(cause) || is_roaming_absence(cause, input)) {
       sighting.last_explained = input.now;

@@ -14,22 +14,38 @@ namespace panal {
 // Returns the port that was probably meant, if there is only one candidate.
 static std::optional<uint16_t> find_intended_port(const PortFault& fault) {
   const bool is_obvious = fault.closed.size() == 1 && !is_on_loopback(fault, fault.closed.front()) &&
-                          fault.listeners.reachable.size() == 1;
+                          !has_lost_port(fault) && fault.listeners.reachable.size() == 1;
   return is_obvious ? std::optional(fault.listeners.reachable.front()) : std::nullopt;
+}
+
+static std::string closed_port_advice(const PortFault& fault, const std::string& route) {
+  if (std::ranges::any_of(fault.closed, [&fault](uint16_t closed) { return is_on_loopback(fault, closed); }))
+    return "Make the program listen on 0.0.0.0 instead of a loopback address.";
+  if (has_lost_port(fault))
+    return "The program has stopped listening. Find the cause in its output, and restart it.";
+
+  const std::string slow_start = "A server that starts slowly needs a health check. ";
+  const std::optional<uint16_t> port = find_intended_port(fault);
+  if (!port)
+    return slow_start +
+           "Otherwise, make the program listen on that port, or use the port on which it listens.";
+  const std::string correction =
+      route.empty() ? "publish it instead"
+                    : fmt::format("use it for {} (port={} in a panal.ingress label)", route, *port);
+  return fmt::format(
+      "{}Only if {} is the port for clients, and not a debug or management port, {}. Otherwise, make the "
+      "program listen on {}.",
+      slow_start, *port, correction, fault.closed.front());
 }
 
 // `route` names the route that uses a closed port, and is empty if there is none.
 static std::string closed_port_fix(const PortFault& fault, const std::string& route) {
-  const std::optional<uint16_t> port = find_intended_port(fault);
-  std::string fix = "Make the program listen on that port, or use the port on which it listens.";
-  if (std::ranges::any_of(fault.closed, [&fault](uint16_t closed) { return is_on_loopback(fault, closed); }))
-    fix = "Make the program listen on 0.0.0.0 instead of a loopback address.";
-  else if (port && !route.empty())
-    fix = fmt::format("Change the port of {} to {} (port={} in a panal.ingress label).", route, *port, *port);
-  else if (port)
-    fix = fmt::format("Publish port {} instead, or make the program listen on {}.", *port,
-                      fault.closed.front());
-  return fmt::format("{} If the port is meant to be closed, set the label {}=no.", fix, kCheckPortsLabel);
+  return fmt::format("{} If the port is meant to be closed, set the label {}=no.",
+                     closed_port_advice(fault, route), kCheckPortsLabel);
+}
+
+static Alerting closed_port_alerting(const PortFault& fault) {
+  return fault.may_be_slow_start ? Alerting::kHeld : Alerting::kNormal;
 }
 
 // Returns an empty string unless the correction is obvious.
@@ -55,7 +71,8 @@ static std::string republish_command(const ServiceSpec& spec, const PortFault& f
 static Problem service_port_problem(const Service& service, const ServicePorts& ports) {
   const PortFault& fault = *ports.fault;
   const std::string& name = service.spec.name;
-  std::string command = republish_command(service.spec, fault);
+  // The command would leave a route on the closed port.
+  std::string command = ports.routes.empty() ? republish_command(service.spec, fault) : "";
   if (command.empty()) command = "panal service logs --tail 20 " + shell_quote(name);
   return {.kind = ProblemKind::kServicePortClosed,
           .message = fmt::format("The service {} refuses connections: {}.", name,
@@ -63,7 +80,8 @@ static Problem service_port_problem(const Service& service, const ServicePorts& 
           .fix = closed_port_fix(fault, ports.routes.empty() ? "" : "the route " + ports.routes.front()),
           .commands = {command},
           .object = "service/" + name,
-          .extent = ports.is_total ? ProblemExtent::kTotal : ProblemExtent::kPartial};
+          .extent = ports.is_total ? ProblemExtent::kTotal : ProblemExtent::kPartial,
+          .alerting = closed_port_alerting(fault)};
 }
 
 // While Compose replaces a container, one of the two has a short ID and an underscore before its name.
@@ -96,6 +114,7 @@ static Problem container_problem(const NodeContainer& container, const WorkloadV
     const bool is_routed = std::ranges::count(facts.routed_ports, fault.closed.front()) > 0;
     problem.kind = ProblemKind::kContainerPortClosed;
     problem.fix = closed_port_fix(fault, is_routed ? "its route" : "");
+    problem.alerting = closed_port_alerting(fault);
     problem.caused_by = {ProblemSubject::node(container.node_id)};
     return problem;
   }

@@ -74,6 +74,10 @@ TEST_CASE("verdict: a service's wrong port is a problem after the grace period, 
   const Problem problem = c.report().problems.at(0);
   CHECK(problem.kind == ProblemKind::kServicePortClosed);
   CHECK(problem.commands.at(0) == "panal service update --publish-rm 80 --publish-add 8080:3000 web");
+  CHECK(problem.fix.starts_with("A server that starts slowly needs a health check. Only if 3000 is"));
+  CHECK(problem.alerting == Alerting::kHeld);
+  c.listen({3000}, Uptime::kLong);
+  CHECK(c.report().problems.at(0).alerting == Alerting::kNormal);
 
   spec.labels[kCheckPortsLabel] = "no";
   c.update(id, spec);

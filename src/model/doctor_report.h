@@ -43,6 +43,12 @@ inline bool from_name(std::string_view name, ProblemExtent& extent) {
   return true;
 }
 
+enum class Alerting {
+  kNormal,
+  kHeld,   // It may be a false alarm. It opens no incident yet, but keeps one open.
+  kNever,  // A person has caused it on purpose.
+};
+
 // `kind` and `object` identify a problem for as long as it lasts. All other fields may change meanwhile.
 struct Problem {
   OpenProblemKind kind;
@@ -55,9 +61,10 @@ struct Problem {
   std::string run_on = {};  // the name of the node on which to run the commands; empty: any manager
   WallTime since = {};      // a check leaves it unset if it does not know; see ProblemHistory
   ProblemExtent extent = ProblemExtent::kUnknown;
-  // These two are not in the JSON. Each daemon derives them itself, so no node can hide another's problems.
+  // The rest is not in the JSON. Each daemon derives it itself, so no node can hide another's problems.
   ProblemSubject subject = {};  // what is out of order, if other problems can follow from that
   ProblemCauses caused_by = {};
+  Alerting alerting = Alerting::kNormal;
 };
 
 struct DoctorReport {

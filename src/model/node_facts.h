@@ -40,6 +40,9 @@ struct PortFacts {
   std::vector<uint16_t> reachable;  // on an address that others can connect to
   std::vector<uint16_t> loopback;   // only on a loopback address
   Uptime uptime = Uptime::kShort;
+  // Published or routed ports that this run has served, and that have been closed for kSettledUptime.
+  std::vector<uint16_t> lost = {};
+  std::vector<uint16_t> published_late = {};  // They already listened when they were published.
   bool operator==(const PortFacts&) const = default;
 };
 
@@ -103,6 +106,8 @@ void fields(A& a, PortFacts& ports) {
   a.opt("Reachable", ports.reachable);
   a.opt("Loopback", ports.loopback);
   a("Uptime", ports.uptime);
+  a.opt("Lost", ports.lost);
+  a.opt("PublishedLate", ports.published_late);
 }
 template <class A>
 void fields(A& a, ContainerFacts& container) {

@@ -295,8 +295,11 @@ NodeFacts FakeExecutor::observe() const {
     if (!c.running || !task_ports_.contains(c.task_id)) continue;
     const Duration uptime = c.healthy ? loop_.now() - c.healthy_since : Duration(0);
     PortFacts& ports = observed.tasks[c.task_id];
-    if (c.healthy && (c.image != kLateServerImage || uptime >= kLateServerDelay))
+    const bool is_late = c.image == kLateServerImage || c.image == kDebuggedServerImage;
+    if (c.healthy && (!is_late || uptime >= kLateServerDelay))
       ports.reachable = {kServerPort};
+    else if (c.healthy && c.image == kDebuggedServerImage)
+      ports.reachable = {kDebugPort};
     if (uptime >= kSettledUptime) ports.uptime = uptime >= kLongUptime ? Uptime::kLong : Uptime::kSettled;
   }
   for (const auto& [container_name, container] : machine_.standalone_)

@@ -11,8 +11,10 @@
 
 namespace panal::sim {
 
-// Every task listens on this port, and on no other. One with kLateServerImage opens it after a delay.
-constexpr uint16_t kServerPort = 80;
+// Every task listens on kServerPort. One with a late image opens it after a delay, and one with
+// kDebuggedServerImage listens on kDebugPort until then.
+constexpr uint16_t kServerPort = 80, kDebugPort = 5005;
+constexpr const char* kDebuggedServerImage = "app-late:debug";
 constexpr const char* kLateServerImage = "app-late:1";
 constexpr Duration kLateServerDelay = std::chrono::minutes(3);
 

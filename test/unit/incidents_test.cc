@@ -347,4 +347,21 @@ TEST_CASE("incidents: a container's crash loop is one, also for a new leader tha
   CHECK(alerts.resolved_count == 0);
 }
 
+TEST_CASE("alerts: a held problem opens no incident but keeps one open, and an intended one does neither") {
+  IncidentFixture f;
+  Problem problem = kCrashingService;
+  const auto pass_as = [&](Alerting alerting, Duration duration) {
+    problem.alerting = alerting;
+    f.pass(duration, {problem});
+  };
+  pass_as(Alerting::kNever, 10min);
+  pass_as(Alerting::kHeld, 10min);
+  CHECK(f.sent.empty());
+  pass_as(Alerting::kNormal, 5s);
+  pass_as(Alerting::kHeld, 10min);
+  CHECK(f.open.size() == 1U);
+  pass_as(Alerting::kNever, 10min);
+  CHECK(f.open.empty());
+}
+
 }  // namespace panal

@@ -26,15 +26,24 @@ class PortWatch {
   const std::optional<PortFacts>& facts() const { return facts_; }
 
  private:
+  struct OpenPort {
+    MonoTime opened_at;
+    std::optional<MonoTime> closed_since = {};  // the first look that has found it closed
+  };
+
   bool is_expected(uint16_t port) const;
+  bool has_served(const OpenPort& port, MonoTime now) const;
+  void update_served_ports(const std::set<uint16_t>& reachable, MonoTime now);
   void update_open_ports(const std::set<uint16_t>& reachable, MonoTime now);
   bool is_waiting_for_port() const;
   MonoTime next_regular_look() const;
 
   ExpectedPorts expected_;
   std::optional<PortFacts> facts_;
-  // The ports that count as reachable. One that was found closed has the time of that look.
-  std::map<uint16_t, std::optional<MonoTime>> open_;
+  std::map<uint16_t, OpenPort> open_;  // The ports that count as reachable.
+  // The expected ports that are meant to stay open. One that is closed has the time of the first such look.
+  std::map<uint16_t, std::optional<MonoTime>> served_;
+  std::set<uint16_t> published_late_;
   std::set<uint16_t> lost_;  // The expected ports that were open, and are confirmed to be closed.
   std::optional<MonoTime> last_look_;
   MonoTime changed_at_;  // When `expected_` has changed, or `lost_` has grown.

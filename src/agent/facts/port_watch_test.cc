@@ -89,4 +89,38 @@ TEST_CASE("port watch: the ports are unknown after a failed look") {
   CHECK(server.watch.next_look() > MonoTime(30s));
 }
 
+TEST_CASE("port watch: a port is lost only if it was meant to stay open") {
+  WatchedServer server({80, 443, 9100}, {});
+  const auto listen_until = [&server](std::set<uint16_t> ports, Duration end) {
+    server.listeners.reachable = std::move(ports);
+    server.look_until(end);
+    return server.watch.facts()->lost;
+  };
+  listen_until({80, 9100}, 1min);
+
+  SUBCASE("it has listened since the start") {
+    CHECK(listen_until({9100}, 80s).empty());
+    CHECK(listen_until({9100}, 2min) == std::vector<uint16_t>{80});
+    CHECK(listen_until({80, 9100}, 3min).empty());
+  }
+  SUBCASE("it was open for a while") {
+    listen_until({80, 443, 9100}, 3min);
+    CHECK(listen_until({80, 9100}, 10min).empty());
+  }
+  SUBCASE("it was open for long") {
+    listen_until({80, 443, 9100}, 10min);
+    CHECK(listen_until({80, 9100}, 12min) == std::vector<uint16_t>{443});
+  }
+  SUBCASE("another port takes over") { CHECK(listen_until({443, 9100}, 10min).empty()); }
+}
+
+TEST_CASE("port watch: it reports a port that listened before it was published") {
+  WatchedServer server({80}, {80});
+  server.listeners.reachable = {3000};
+  server.look_until(40s);
+  server.watch.expect({{3000}, {80}, MonoTime()}, MonoTime(40s));
+  server.look_until(41s);
+  CHECK(server.watch.facts()->published_late == std::vector<uint16_t>{3000});
+}
+
 }  // namespace panal

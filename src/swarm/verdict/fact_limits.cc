@@ -30,12 +30,16 @@ static bool limit_port_lists(std::vector<uint16_t>& first, std::vector<uint16_t>
   return sort_and_truncate(first, kMaxPortFacts) + sort_and_truncate(second, kMaxPortFacts) == 0;
 }
 
+static bool limit_listeners(PortFacts& ports) {
+  return limit_port_lists(ports.reachable, ports.loopback) &&
+         limit_port_lists(ports.lost, ports.published_late);
+}
+
 static void limit_task_facts(std::map<std::string, PortFacts>& tasks) {
   size_t kept = 0;
   for (auto it = tasks.begin(); it != tasks.end();) {
     auto& [id, ports] = *it;
-    if (kept < kMaxTaskFacts && id == printable_fact(id, kMaxFactNameBytes) &&
-        limit_port_lists(ports.reachable, ports.loopback)) {
+    if (kept < kMaxTaskFacts && id == printable_fact(id, kMaxFactNameBytes) && limit_listeners(ports)) {
       ++kept;
       ++it;
     } else {
@@ -52,7 +56,7 @@ static void limit_container_facts(ContainerFacts& container) {
 
   std::optional<PortFacts>& listeners = container.listeners;
   if (!limit_port_lists(container.published_ports, container.routed_ports)) listeners.reset();
-  if (listeners && !limit_port_lists(listeners->reachable, listeners->loopback)) listeners.reset();
+  if (listeners && !limit_listeners(*listeners)) listeners.reset();
 }
 
 static bool has_closed_port_fact(const ContainerFacts& container) {

@@ -12,30 +12,47 @@ bool is_on_loopback(const PortFault& fault, uint16_t port) {
   return std::ranges::count(fault.listeners.loopback, port) > 0;
 }
 
-std::optional<PortFault> find_port_fault(const PortUse& use, const PortFacts& listeners) {
+bool has_lost_port(const PortFault& fault) {
+  return std::ranges::find_first_of(fault.closed, fault.listeners.lost) != fault.closed.end();
+}
+
+static std::vector<uint16_t> find_needed_closed_ports(const PortUse& use, const PortFacts& listeners) {
   const auto listens = [&listeners](uint16_t port) {
     return std::ranges::count(listeners.reachable, port) > 0;
   };
-  const auto was_served = [&use](uint16_t port) {
-    return use.served.contains(port) && use.published.contains(port);
-  };
-  const bool serves_nothing = !use.publishes_other_protocols && std::ranges::none_of(use.published, listens);
+  const bool has_no_listener = std::ranges::none_of(use.published, listens);
   std::set<uint16_t> closed = use.routed;
-  for (const uint16_t port : use.published)
-    if (serves_nothing || was_served(port)) closed.insert(port);
+  for (const uint16_t port : use.published) {
+    // DNS and VPN servers often publish a TCP port that they do not use, but then do not bind it either.
+    const bool is_needed = !use.publishes_other_protocols || std::ranges::count(listeners.loopback, port) > 0;
+    if ((has_no_listener && is_needed) || use.served.contains(port) ||
+        std::ranges::count(listeners.lost, port) > 0)
+      closed.insert(port);
+  }
   std::erase_if(closed, listens);
-  if (closed.empty()) return std::nullopt;
+  return {closed.begin(), closed.end()};
+}
 
-  PortFault fault{.closed = {closed.begin(), closed.end()}, .listeners = listeners};
-  // A server may open one of its own ports, such as that of its metrics, long before the others.
-  const auto is_unexpected = [&use](uint16_t port) {
-    return !use.published.contains(port) && !use.routed.contains(port);
+std::optional<PortFault> find_port_fault(const PortUse& use, const PortFacts& listeners) {
+  PortFault fault{.closed = find_needed_closed_ports(use, listeners), .listeners = listeners};
+  if (fault.closed.empty()) return std::nullopt;
+
+  const auto was_served = [&use](uint16_t port) { return use.served.contains(port); };
+  const bool has_previous_release_worked = std::ranges::all_of(fault.closed, was_served);
+  // A server may open one of its own ports, such as that of its metrics, long before the others. Publishing a
+  // port afterwards does not explain why another one is still closed.
+  const auto is_unexpected = [&](uint16_t port) {
+    if (use.routed.contains(port) || (has_previous_release_worked && was_served(port))) return false;
+    return !use.published.contains(port) || std::ranges::count(listeners.published_late, port) > 0;
   };
-  const bool listens_elsewhere =
-      std::ranges::any_of(listeners.reachable, is_unexpected) ||
-      std::ranges::any_of(closed, [&fault](uint16_t port) { return is_on_loopback(fault, port); });
-  fault.is_suspect = listens_elsewhere || std::ranges::any_of(closed, was_served);
-  fault.is_overdue = listeners.uptime >= (listens_elsewhere ? Uptime::kSettled : Uptime::kLong);
+  const bool has_loopback_port =
+      std::ranges::any_of(fault.closed, [&fault](uint16_t port) { return is_on_loopback(fault, port); });
+  const bool listens_elsewhere = has_loopback_port || std::ranges::any_of(listeners.reachable, is_unexpected);
+  const bool has_served_port = has_lost_port(fault) || std::ranges::any_of(fault.closed, was_served);
+  fault.is_suspect = listens_elsewhere || has_served_port;
+  fault.is_overdue =
+      has_lost_port(fault) || listeners.uptime >= (listens_elsewhere ? Uptime::kSettled : Uptime::kLong);
+  fault.may_be_slow_start = listeners.uptime != Uptime::kLong && !has_loopback_port && !has_served_port;
   return fault;
 }
 

@@ -40,4 +40,31 @@ TEST_CASE("port fault: the message says where the process listens") {
   CHECK(describe({{}, {80}}) == "the task listens on port 80 only on a loopback address");
 }
 
+TEST_CASE("port fault: a port that this run has served matters while another one listens") {
+  const PortFacts listeners{.reachable = {9100}, .loopback = {}, .uptime = Uptime::kSettled, .lost = {80}};
+  const PortFault fault = find_port_fault({.published = {80, 9100}}, listeners).value();
+  CHECK(fault.is_overdue);
+  CHECK_FALSE(fault.may_be_slow_start);
+  CHECK_FALSE(find_port_fault({.published = {9100}}, listeners).has_value());
+}
+
+TEST_CASE("port fault: a debug port is not elsewhere if the previous release worked with it") {
+  CHECK(overdue_uptime({.published = {80}, .served = {80, 5005}}, {5005}) == "long");
+  CHECK(overdue_uptime({.routed = {80}, .served = {80, 5005}}, {5005}) == "long");
+  CHECK(overdue_uptime({.published = {80}, .served = {80}}, {3000}) == "settled");
+  CHECK(overdue_uptime({.published = {80}, .served = {3000}}, {3000}) == "settled");
+}
+
+TEST_CASE("port fault: publishing the right port does not hide a route's wrong one") {
+  const PortFacts listeners{
+      .reachable = {3000}, .loopback = {}, .uptime = Uptime::kSettled, .published_late = {3000}};
+  CHECK(find_port_fault({.published = {3000}, .routed = {80}}, listeners).value().is_overdue);
+}
+
+TEST_CASE("port fault: beside a UDP port, only a TCP port on loopback is evidence") {
+  const PortUse use{.published = {443}, .publishes_other_protocols = true};
+  CHECK(overdue_uptime(use, {943}) == "none");
+  CHECK(overdue_uptime(use, {}, {443}) == "settled");
+}
+
 }  // namespace panal

@@ -103,7 +103,8 @@ static bool are_listeners_expected(const Store& store, const ReportedFacts& fact
 
 static int port_fault_rank(const std::optional<PortFault>& fault) {
   if (!fault) return 0;
-  return fault->is_overdue ? 3 : fault->is_suspect ? 2 : 1;
+  if (fault->is_overdue) return fault->may_be_slow_start ? 3 : 4;
+  return fault->is_suspect ? 2 : 1;
 }
 
 ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, const Service& service,

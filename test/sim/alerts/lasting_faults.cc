@@ -20,12 +20,16 @@ std::vector<std::string> LastingFaults::run() {
   };
   inject();
   if (random_.chance(0.4)) restart_leader();
-  const auto are_all_alerted = [this]() -> std::string {
-    for (const Fault& fault : faults_)
-      if (!is_alerted(fault)) return "the fault " + fault.name + " is in no open alert";
-    return "";
-  };
-  user_.wait_for(are_all_alerted, kAlertDeadline);
+  // A wrong port looks like a slow start until the uptime is long.
+  for (const bool includes_ports : {false, true}) {
+    const auto are_all_alerted = [this, includes_ports]() -> std::string {
+      for (const Fault& fault : faults_)
+        if ((includes_ports || fault.symptom.kind != ProblemKind::kServicePortClosed) && !is_alerted(fault))
+          return "the fault " + fault.name + " is in no open alert";
+      return "";
+    };
+    user_.wait_for(are_all_alerted, kAlertDeadline + (includes_ports ? kLongUptime : Duration{}));
+  }
 
   if (world_.violation().empty()) {
     world_.note("---- the lasting faults are repaired");

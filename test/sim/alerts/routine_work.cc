@@ -95,7 +95,7 @@ void RoutineWork::run_job() {
 }
 
 void RoutineWork::start_late_server() {
-  ServiceSpec spec = simple_service("late", kLateServerImage);
+  ServiceSpec spec = simple_service("late", random_.chance(0.5) ? kLateServerImage : kDebuggedServerImage);
   spec.ports = {mesh_port_to(kServerPort)};
   user_.create_service(spec);
   user_.wait_for_convergence();
