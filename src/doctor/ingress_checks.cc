@@ -2,7 +2,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "base/shell_words.h"
 
@@ -116,6 +118,25 @@ static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
          .run_on = rejected.node});
 }
 
+// Adds what the problems of a route and of its certificate have in common.
+static Problem attribute_to_route(Problem problem, const RouteReport& route) {
+  if (route.is_stopped) problem.alerting = Alerting::kNever;
+  if (route.node.empty()) return problem;
+  problem.message += fmt::format(" Its container is on {}.", route.node);
+  problem.node = route.node;
+  problem.run_on = route.node;
+  return problem;
+}
+
+// The stopped ones come last, so that they do not silence a certificate that another route needs.
+static std::vector<const RouteReport*> list_checked_routes(const IngressReport& ingress) {
+  std::vector<const RouteReport*> routes;
+  for (const std::vector<RouteReport>* list : {&ingress.routes, &ingress.remote_routes})
+    for (const RouteReport& route : *list) routes.push_back(&route);
+  std::ranges::stable_partition(routes, [](const RouteReport* route) { return !route->is_stopped; });
+  return routes;
+}
+
 void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
   std::set<std::string> failing_services;
   for (const Problem& problem : report.problems)
@@ -123,24 +144,25 @@ void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
   check_proxies(ingress, report);
 
   // A label or a certificate may apply to many entries, but is reported once.
-  std::set<std::pair<std::string, std::string>> failed_labels;
+  std::set<std::tuple<std::string, std::string, std::string>> failed_labels;
   std::set<std::string> failed_hosts;
-  for (const RouteReport& route : ingress.routes) {
+  for (const RouteReport* entry : list_checked_routes(ingress)) {
+    const RouteReport& route = *entry;
     // The error of a proxy already explains why it does not serve.
     const bool is_unserved = route.error.empty() && route.serving_nodes == 0 && ingress.knows_proxies &&
                              ingress.proxy_errors.empty();
     const bool has_failed = is_unserved || (!route.error.empty() && !route.is_rejected);
-    if (has_failed && failed_labels.emplace(route.service, route.label).second) {
+    if (has_failed && failed_labels.emplace(route.node, route.service, route.label).second) {
       Problem problem = route_problem(route, is_unserved ? "no node serves it yet" : route.error);
       if (is_unserved || (route.tasks == 0 && failing_services.contains("service/" + route.service)))
         problem.remedy = Remedy::kWait;
-      report.problems.push_back(std::move(problem));
+      report.problems.push_back(attribute_to_route(std::move(problem), route));
     }
     const bool lacks_certificate =
         !route.certificate_error.empty() || (route.certificate == "pending" && route.error.empty());
     if (lacks_certificate && failed_hosts.insert(route.host).second)
-      report.problems.push_back(certificate_problem(route));
-    if (route.error.empty() && ingress.routes.size() <= kMaxRouteNotes)
+      report.problems.push_back(attribute_to_route(certificate_problem(route), route));
+    if (route.error.empty() && route.node.empty() && ingress.routes.size() <= kMaxRouteNotes)
       report.notes.push_back(fmt::format("The route {} leads to {} on {} of {} nodes.", route_name(route),
                                          route.service, route.serving_nodes, route.expected_nodes));
   }

@@ -27,6 +27,17 @@ TEST_CASE("doctor: a route is a problem without a task, a proxy or a certificate
     route.error = "no task is ready";
     CHECK(objects() == "route/shop/panal.ingress;");
   }
+  SUBCASE("a stopped workload, and a container of the same name on another node") {
+    route.error = "no container is ready";
+    ingress.remote_routes = {route};
+    ingress.remote_routes[0].node = "b";
+    route.is_stopped = true;
+    DoctorReport report;
+    check_http_ingress(ingress, report);
+    CHECK(report.problems.at(0).run_on == "b");
+    CHECK(report.problems.at(0).alerting == Alerting::kNormal);
+    CHECK(report.problems.at(1).alerting == Alerting::kNever);
+  }
   SUBCASE("no proxy") {
     route.serving_nodes = 0;
     CHECK(objects() == "route/shop/panal.ingress;");

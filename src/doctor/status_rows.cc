@@ -94,6 +94,7 @@ static SiteVerdict judge_site(const RouteReport& route, const IngressReport& ing
   using enum WorkloadState;
   if (!route.service_id.empty() && !ingress.knows_proxies)
     return {kUnknown, "the state of the proxies is unknown"};
+  if (route.is_stopped) return {kStopped, route.error};
   if (!route.error.empty()) {
     if (route.tasks > 0 || workload.state == kUnknown) return {kFailing, route.error};
     return {workload.state == kStarting ? kStarting : kFailing,
@@ -113,7 +114,7 @@ static SiteVerdict judge_site(const RouteReport& route, const IngressReport& ing
 
   // A route without tasks and without an error only redirects.
   const bool is_served =
-      route.tasks == 0 || workload.state == kWorking ||
+      route.tasks == 0 || route.avoids_closed_port || workload.state == kWorking ||
       (workload.working > 0 && workload.state != kUnknown && workload.reason != WorkloadReason::kPortClosed);
   if (!is_served) return {workload.state, workload.message};
   return {kWorking, certificate_error};
@@ -122,12 +123,14 @@ static SiteVerdict judge_site(const RouteReport& route, const IngressReport& ing
 void add_site_rows(const IngressReport& ingress, const ContainersByRouteSource& containers, WallTime now,
                    StatusReport& status) {
   const RouteVerdicts verdicts(status, containers);
-  for (const RouteReport& route : ingress.routes) {
-    SiteVerdict verdict = judge_site(route, ingress, verdicts.of(route), now);
+  const auto add_site = [&](const RouteReport& route, const WorkloadVerdict& workload) {
+    SiteVerdict verdict = judge_site(route, ingress, workload, now);
     status.sites.push_back(
         {route.host.empty() ? route.label : route.host + (route.path == "/" ? "" : route.path), route.service,
          verdict.state, std::move(verdict.message)});
-  }
+  };
+  for (const RouteReport& route : ingress.routes) add_site(route, verdicts.of(route));
+  for (const RouteReport& route : ingress.remote_routes) add_site(route, WorkloadVerdict{});
   std::ranges::stable_sort(status.sites, {}, [](const SiteStatus& site) {
     return std::tuple(site.state != WorkloadState::kFailing, !needs_attention(site.state));
   });

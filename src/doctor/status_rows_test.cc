@@ -54,6 +54,8 @@ TEST_CASE("status: a site follows from its route, its certificate and its worklo
     CHECK(state() == "working");
     workload.reason = WorkloadReason::kPortClosed;
     CHECK(state() == "failing");
+    route.avoids_closed_port = true;
+    CHECK(state() == "working");
   }
   SUBCASE("no task") {
     route.tasks = 0;
@@ -61,6 +63,8 @@ TEST_CASE("status: a site follows from its route, its certificate and its worklo
     CHECK(state() == "failing");
     workload.state = WorkloadState::kStarting;
     CHECK(state() == "starting");
+    route.is_stopped = true;
+    CHECK(state() == "stopped");
   }
   SUBCASE("the certificate") {
     route.certificate_error = "ACME is not configured";

@@ -33,6 +33,12 @@ void IngressStatuses::record(const std::string& node_id, IngressStatus status) {
   sanitize(status.error);
   for (RouteProblem& problem : status.problems)
     for (std::string* text : {&problem.route_id, &problem.route, &problem.error}) sanitize(*text);
+  if (status.container_routes.size() > kMaxFailingContainerRoutes)
+    status.container_routes.resize(kMaxFailingContainerRoutes);
+  for (FailingRoute& route : status.container_routes)
+    for (std::string* text : {&route.host, &route.path, &route.label, &route.source, &route.error,
+                              &route.certificate, &route.expires, &route.certificate_error})
+      sanitize(*text);
   const bool has_started = status.is_serving && !reports_[node_id].is_serving;
   reports_[node_id] = status;  // Unlike a move, a copy drops the unused capacity.
   if (has_started) on_proxy_started();

@@ -35,6 +35,10 @@ struct RouteReport {
   bool is_rejected = false;      // IngressReport::rejected_routes has the error. Not in the JSON.
   ProblemCauses caused_by = {};  // of the error. Not in the JSON.
   CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;  // Not in the JSON.
+  // Neither are these.
+  bool is_stopped = false;          // A person has stopped or paused its workload, or scaled it to 0.
+  bool avoids_closed_port = false;  // Its workload has a closed port, but this route uses an open one.
+  std::string node = {};            // the name of the node, in IngressReport::remote_routes
 };
 
 // A node whose proxy does not run or is outdated.
@@ -51,8 +55,9 @@ struct IngressReport {
   std::vector<RouteReport> routes;  // sorted by host and path
   std::vector<ProxyReport> proxy_errors;
   std::vector<std::string> notes;  // what the report leaves out
-  // These two are for the list of problems, and not in the JSON.
+  // These are for the list of problems, and not in the JSON.
   std::vector<RejectedRoute> rejected_routes;
+  std::vector<RouteReport> remote_routes = {};  // the failing ones of other nodes' standalone containers
   bool knows_proxies = true;  // false if the leader has not said which nodes serve the routes
 };
 

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "model/certificate_failure.h"
+
 namespace panal {
 
 // The name of the proxy's container, and of its attachments to overlay networks.
@@ -23,6 +25,18 @@ struct RouteProblem {
   bool operator==(const RouteProblem&) const = default;
 };
 
+// Bounds IngressStatus::container_routes.
+constexpr size_t kMaxFailingContainerRoutes = 32;
+
+// A host and path of a standalone container that has an error. The members are those of RouteReport.
+struct FailingRoute {
+  std::string host = {}, path = {}, label = {}, source = {}, error = {};
+  bool lacks_container = false;  // That is the cause of `error`.
+  std::string certificate = {}, expires = {}, certificate_error = {};
+  CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;
+  bool operator==(const FailingRoute&) const = default;
+};
+
 // The default value describes a node without routes.
 struct IngressStatus {
   bool is_serving = false;  // The proxy listens on ports 80 and 443.
@@ -30,8 +44,10 @@ struct IngressStatus {
   std::vector<RouteProblem> problems;
   // The route_digests() of the services' routes that the proxy has loaded. Releases before 0.9.0 omit it.
   std::optional<std::vector<uint32_t>> applied_routes = {};
+  // It leaves out the containers that a person has stopped. Releases before 0.13.0 omit and ignore it.
+  std::vector<FailingRoute> container_routes = {};
 
-  bool has_problems() const { return !error.empty() || !problems.empty(); }
+  bool has_problems() const { return !error.empty() || !problems.empty() || !container_routes.empty(); }
   bool operator==(const IngressStatus&) const = default;
 };
 
@@ -45,11 +61,25 @@ void fields(A& a, RouteProblem& problem) {
   a("Error", problem.error);
 }
 template <class A>
+void fields(A& a, FailingRoute& route) {
+  a("Host", route.host);
+  a("Path", route.path);
+  a("Label", route.label);
+  a("Source", route.source);
+  a.opt("Error", route.error);
+  a.opt("LacksContainer", route.lacks_container);
+  a.opt("Certificate", route.certificate);
+  a.opt("Expires", route.expires);
+  a.opt("CertificateError", route.certificate_error);
+  a("CertificateErrorCause", route.certificate_error_cause);
+}
+template <class A>
 void fields(A& a, IngressStatus& status) {
   a.opt("Serving", status.is_serving);
   a.opt("Error", status.error);
   a.opt("Problems", status.problems);
   a.opt("Applied", status.applied_routes);
+  a.opt("ContainerRoutes", status.container_routes);
 }
 
 }  // namespace panal

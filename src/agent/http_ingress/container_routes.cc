@@ -122,6 +122,8 @@ ContainerRoutes collect_container_routes(Containers& containers, const Networks&
     if (const Container*& other = newest[source_id]; !other || other->created < container.created)
       other = &container;
     if (is_running(container.state.phase)) routes.running_sources.insert(source_id);
+    if (container.desired_state != DesiredState::kStopped && container.state.phase != Phase::kPaused)
+      routes.wanted_sources.insert(source_id);
     if (!accepts_requests(container)) continue;
     // With the network mode "container:NAME", the addresses belong to that other container.
     for (const auto& [name, endpoint] : containers.records().network_owner(container).networks)

@@ -12,6 +12,7 @@ struct ContainerRoutes {
   std::vector<RouteSource> sources;
   RouteEndpoints endpoints;
   std::set<std::string> running_sources;  // The IDs of the sources that have a running container.
+  std::set<std::string> wanted_sources;   // Those with a container that no person has stopped or paused.
   // The IDs of the sources, by container ID. A change of one of these containers makes the routes stale.
   std::map<std::string, std::string> container_sources;
 };

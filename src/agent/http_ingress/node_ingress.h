@@ -11,6 +11,7 @@
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
+#include "model/ingress_report.h"
 
 namespace panal {
 
@@ -62,6 +63,9 @@ class NodeIngress {
 
   const IngressStatus& status() const { return status_; }
   const NodeRoutes& routes() const { return routes_; }
+  // Returns the entries of the standalone containers' routes. `node_id` only names the causes of their
+  // errors.
+  std::vector<RouteReport> report_local_routes(const IngressStatus& status, const std::string& node_id) const;
   size_t server_count(const std::string& route_id) const;
   LocalCertificateStore& local_certificates() { return deps_.certificates; }
   // Returns nothing if the proxy does not run.

@@ -46,6 +46,7 @@ void NodeRoutes::update() {
   ContainerRoutes local = collect_container_routes(containers_, networks_, local_store_.settings());
   routed_containers_ = std::move(local.container_sources);
   running_source_ids_ = local.running_sources;
+  wanted_source_ids_ = local.wanted_sources;
   local_source_ids_.clear();
   for (const RouteSource& source : local.sources) local_source_ids_.insert(source.id);
   if (!swarm_.table || swarm_.table->sources.empty()) local_source_ids_.insert(kTraefikSource);

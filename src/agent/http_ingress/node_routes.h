@@ -46,6 +46,11 @@ class NodeRoutes {
   bool has_running_standalone_container(const HttpRoute& route) const {
     return running_source_ids_.contains(route.source_id);
   }
+  // Returns whether a person has stopped or paused all standalone containers of the route.
+  bool is_stopped(const HttpRoute& route) const {
+    return route.has_servers && route.source_id.starts_with(kContainerSourcePrefix) &&
+           !wanted_source_ids_.contains(route.source_id);
+  }
 
   // Checks the labels of a container that a user is about to create. Returns the warnings for the user.
   Result<std::vector<std::string>> check(const std::string& name, const ContainerConfig& config,
@@ -73,7 +78,8 @@ class NodeRoutes {
   std::vector<HttpRoute> backends_;
   size_t route_count_ = 0;
   std::vector<uint32_t> digests_;
-  std::set<std::string> local_source_ids_, running_source_ids_;  // Of standalone containers.
+  std::set<std::string> local_source_ids_, running_source_ids_,
+      wanted_source_ids_;  // Of standalone containers.
   RouteEndpoints endpoints_;
   RoutedPorts ports_;
   std::vector<ServedCertificate> certificates_;

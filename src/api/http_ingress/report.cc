@@ -8,7 +8,6 @@
 #include "api/body.h"
 #include "model/ingress_settings_json.h"
 #include "node/swarm_node.h"
-#include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
@@ -18,13 +17,20 @@ namespace panal {
 
 // Reports the routes of all services with the state of the nodes' proxies, or with a note if that is unknown.
 static Task<IngressReport> report_swarm_routes(ApiDeps& deps, ManagerPtr manager) {
-  if (routed_services(manager->store()).empty()) co_return IngressReport{};
-  const auto statuses = co_await manager->ingress_statuses().list(IngressStatuses::Select::kAll);
-  IngressReport report =
-      report_service_routes(manager->store(), statuses.value_or(IngressStatusMap{}), deps.loop.wall_now());
-  report.knows_proxies = statuses.has_value();
-  if (!statuses)
-    report.notes.push_back("The state of the proxies is unknown: " + statuses.error().message + ".");
+  using enum IngressStatuses::Select;
+  const bool has_service_routes = !routed_services(manager->store()).empty();
+  const IngressStatuses::Select select = has_service_routes ? kAll : kWithProblems;
+  const auto statuses = co_await manager->ingress_statuses().list(select);
+  IngressReport report;
+  if (has_service_routes) {
+    report =
+        report_service_routes(manager->store(), statuses.value_or(IngressStatusMap{}), deps.loop.wall_now());
+    report.knows_proxies = statuses.has_value();
+    if (!statuses)
+      report.notes.push_back("The state of the proxies is unknown: " + statuses.error().message + ".");
+  }
+  if (statuses)
+    report.remote_routes = report_remote_routes(manager->store(), *statuses, deps.swarm.node_id());
   co_return report;
 }
 
@@ -44,23 +50,10 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
     const bool has_problem = problem != status.problems.end();
     if (has_problem && (is_local || !deps.swarm.manager()))
       report.rejected_routes.push_back({node, problem->route, problem->error});
-    if (!is_local) {
-      has_service_routes = true;
-      continue;
-    }
-    // Only this node serves the route of a standalone container.
-    RouteReport common{.tasks = ingress.server_count(route.id),
-                       .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
-                       .expected_nodes = 1,
-                       .error = has_problem ? problem->error : "",
-                       .is_rejected = has_problem};
-    for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
-      if (!has_problem && ingress.server_count(auth.id) == 0) common.error = kAuthServiceNotReady;
-    if (route.has_servers && common.tasks == 0 && common.error.empty())
-      common.caused_by = {container_subject(deps.swarm.node_id(), route.source_name)};
-    add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), deps.loop.wall_now(),
-                      report);
+    has_service_routes |= !is_local;
   }
+  std::ranges::move(ingress.report_local_routes(status, deps.swarm.node_id()),
+                    std::back_inserter(report.routes));
   if (has_service_routes && !deps.swarm.manager())
     report.notes.emplace_back(
         "This node also serves the routes of services. Run `panal ingress ls` on a manager to list them.");
@@ -75,25 +68,52 @@ Task<IngressReport> collect_ingress_report(ApiDeps& deps) {
   co_return report;
 }
 
-// Returns why the routes of this node's containers reach no listener, by their source and label.
-static std::map<std::pair<std::string, std::string>, std::string> find_closed_local_routes(SwarmNode& swarm) {
-  std::map<std::pair<std::string, std::string>, std::string> errors;
+namespace {
+
+// How the closed ports of a route's standalone containers affect it.
+struct LocalRoutePorts {
+  bool may_be_closed = false;
+  std::string error = {};  // once the grace period has ended
+};
+
+}  // namespace
+
+// Has the routes of this node's containers with a closed port, by their source and label.
+static std::map<std::pair<std::string, std::string>, LocalRoutePorts> judge_local_route_ports(
+    SwarmNode& swarm) {
+  std::map<std::pair<std::string, std::string>, LocalRoutePorts> routes;
   NodeIngress* ingress = swarm.executor().ingress;
   const NodeFacts* facts = swarm.facts() ? swarm.facts()->current() : nullptr;
-  if (!ingress || !facts) return errors;
+  if (!ingress || !facts) return routes;
   for (const ContainerFacts& container : facts->containers) {
     const std::optional<PortFault> fault = find_port_fault(container);
-    if (!fault || !fault->is_overdue || container.routed_ports.empty()) continue;
+    if (!fault || container.routed_ports.empty()) continue;
     const std::string source = route_source_name(container);
     for (const HttpRoute& route : ingress->routes().routes()) {
       if (!ingress->routes().is_local(route) || route.source_name != source || !route.has_servers) continue;
       // The facts do not say which of several routed ports is the image's own.
       const bool uses_only_port = route.port == 0 && container.routed_ports.size() == 1;
-      if (std::ranges::count(fault->closed, uses_only_port ? container.routed_ports.front() : route.port) > 0)
-        errors[{source, route.label}] = describe_port_fault(*fault, "container");
+      const uint16_t port = uses_only_port ? container.routed_ports.front() : route.port;
+      const bool is_closed = std::ranges::count(fault->closed, port) > 0;
+      LocalRoutePorts& ports = routes[{source, route.label}];
+      ports.may_be_closed |= is_closed || port == 0;
+      if (is_closed && fault->is_overdue) ports.error = describe_port_fault(*fault, "container");
     }
   }
-  return errors;
+  return routes;
+}
+
+void mark_routes_with_open_ports(ApiDeps& deps, const WorkloadFindings& findings, IngressReport& report) {
+  const auto local_routes = judge_local_route_ports(deps.swarm);
+  for (RouteReport& route : report.routes) {
+    if (const auto found = findings.ports.find(route.service_id); found != findings.ports.end()) {
+      const ServicePorts& ports = found->second;
+      route.avoids_closed_port = ports.fault && std::ranges::count(ports.routes, route.label) == 0;
+    } else if (const auto local = local_routes.find({route.service, route.label});
+               route.service_id.empty() && local != local_routes.end()) {
+      route.avoids_closed_port = !local->second.may_be_closed;
+    }
+  }
 }
 
 // collect_ingress_report() leaves these errors out, because the list of problems has them as the workload's.
@@ -101,16 +121,16 @@ static Task<void> add_closed_port_errors(ApiDeps& deps, IngressReport& report) {
   WorkloadFindings findings;
   if (const ManagerPtr manager = deps.swarm.manager(); manager && !report.routes.empty())
     findings = co_await manager->findings().find({});
-  const auto local_errors = find_closed_local_routes(deps.swarm);
+  const auto local_routes = judge_local_route_ports(deps.swarm);
   for (RouteReport& route : report.routes) {
     if (!route.error.empty()) continue;
     if (const auto found = findings.ports.find(route.service_id); found != findings.ports.end()) {
       const ServicePorts& ports = found->second;
       if (ports.is_failing() && std::ranges::count(ports.routes, route.label) > 0)
         route.error = describe_port_fault(*ports.fault, "task");
-    } else if (const auto local = local_errors.find({route.service, route.label});
-               route.service_id.empty() && local != local_errors.end()) {
-      route.error = local->second;
+    } else if (const auto local = local_routes.find({route.service, route.label});
+               route.service_id.empty() && local != local_routes.end()) {
+      route.error = local->second.error;
     }
   }
 }

@@ -2,6 +2,7 @@
 #include "agent/http_ingress/container_routes.h"
 #include "alerts/alerts.h"
 #include "api/doctor/problem_monitor.h"
+#include "api/http_ingress/report.h"
 #include "api/status/host_monitor.h"
 #include "doctor/status_rows.h"
 #include "node/swarm_node.h"
@@ -99,7 +100,8 @@ Task<StatusReport> collect_status_report(ApiDeps& deps, HostMonitor& hosts, Stat
   WorkloadList list = co_await deps.problems->workloads();
   status.workloads = std::move(list.workloads);
   status.omitted_workloads = list.omitted;
-  const ProblemMonitor::Reports reports = co_await deps.problems->known_reports();
+  ProblemMonitor::Reports reports = co_await deps.problems->known_reports();
+  mark_routes_with_open_ports(deps, reports.findings, reports.ingress);
   add_site_rows(reports.ingress, index_route_containers(deps.containers), deps.loop.wall_now(), status);
 
   // Both may have to wait for another node.

@@ -15,10 +15,11 @@
 #include "swarm/http_ingress/values.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/verdict/container_verdict.h"
 
 namespace panal {
 
-static constexpr size_t kMaxProxyErrors = 100;
+static constexpr size_t kMaxProxyErrors = 100, kMaxRemoteRoutes = 500;
 
 // Sets the entry's certificate source, expiry and error. `host` is null if it has no stored state yet. The
 // source is "pending" until the host has a certificate.
@@ -68,6 +69,51 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
     const auto certificate = certificates.find(name);
     describe_certificate(certificate == certificates.end() ? nullptr : &certificate->second, now, entry);
   }
+}
+
+std::vector<FailingRoute> select_failing_routes(std::span<const RouteReport> routes) {
+  std::vector<FailingRoute> failing;
+  for (const RouteReport& route : routes) {
+    if (route.is_stopped || (route.error.empty() && route.certificate_error.empty())) continue;
+    if (failing.size() == kMaxFailingContainerRoutes) break;
+    failing.push_back({.host = route.host,
+                       .path = route.path,
+                       .label = route.label,
+                       .source = route.service,
+                       .error = route.error,
+                       .lacks_container = !route.caused_by.empty(),
+                       .certificate = route.certificate,
+                       .expires = route.expires,
+                       .certificate_error = route.certificate_error,
+                       .certificate_error_cause = route.certificate_error_cause});
+  }
+  return failing;
+}
+
+std::vector<RouteReport> report_remote_routes(const Store& store, const IngressStatusMap& statuses,
+                                              const std::string& own_node_id) {
+  std::vector<RouteReport> routes;
+  for (const auto& [id, status] : statuses) {
+    const Node* node = store.node(id);
+    if (id == own_node_id || !node || node->state != NodeState::kReady) continue;
+    for (const FailingRoute& route : status.container_routes) {
+      if (routes.size() == kMaxRemoteRoutes) return routes;
+      routes.push_back({.host = route.host,
+                        .path = route.path,
+                        .label = route.label,
+                        .service = route.source,
+                        .serving_nodes = 1,
+                        .expected_nodes = 1,
+                        .certificate = route.certificate,
+                        .expires = route.expires,
+                        .error = route.error,
+                        .certificate_error = route.certificate_error,
+                        .certificate_error_cause = route.certificate_error_cause,
+                        .node = node->description.hostname});
+      if (route.lacks_container) routes.back().caused_by = {container_subject(id, route.source)};
+    }
+  }
+  return routes;
 }
 
 static std::string guard_digest(const std::string& text) {
@@ -247,6 +293,8 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
       common.caused_by = proxies.down_nodes;
     }
     count_route_tasks(store, route, common);
+    if (const Service* service = store.service(route.source_id); service && route.has_servers)
+      common.is_stopped = service->spec.mode == ServiceMode::kReplicated && desired_replicas(*service) == 0;
     if (route.has_servers && common.tasks == 0 && common.error.empty())
       common.caused_by = find_route_task_causes(store, route.source_id);
     for (const HttpRoute& auth : auth_backends(std::span(&route, 1))) {

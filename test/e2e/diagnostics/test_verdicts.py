@@ -18,6 +18,9 @@ class VerdictTest(ProblemCase):
         problems = self.cluster.host(number).api("GET", "/panal/problems").expect().json["Problems"]
         return {(problem["Kind"], problem["Object"].split("/")[-1]): problem for problem in problems if problem["Check"] in ("service", "containers")}
 
+    def sites(self, number):
+        return {site["Route"]: site["State"] for site in self.cluster.host(number).api("GET", "/panal/status").expect().json["Sites"]}
+
     def verdict(self, service):
         verdict = self.cluster.host(2).api("GET", f"/panal/services/{service}/verdict").expect().json
         return verdict["State"], verdict["Reason"]
@@ -32,6 +35,9 @@ class VerdictTest(ProblemCase):
         self.docker("run", "-d", "--name", "slow", "-p", "8086:80", "alpine", "sleep", "999").check()
         self.docker("run", "-d", "--name", "loop", "--restart", "always", "alpine", "false").check()
         self.assertCode(self.docker("run", "alpine", "false"), 1)
+        for name, command in (("exited", ("false",)), ("halted", server)):
+            self.docker("run", "-d", "--name", name, "--label", f"panal.ingress={name}.test port=3000 tls=off", "alpine", *command).check()
+        self.docker("stop", "-t", "0", "halted").check()
 
         expected = {("service-port-closed", "wrong"), ("container-port-closed", "local"), ("container", "loop")}
         until(lambda: expected <= set(self.workload_problems(2)), "the follower lists the problems", 90)
@@ -42,6 +48,9 @@ class VerdictTest(ProblemCase):
         self.assertEqual(problems["container", "loop"]["RunOn"], "node1")
         self.assertEqual([self.verdict(name) for name in ("wrong", "unused", "ignored")], [("failing", "port-closed"), ("working", ""), ("working", "")])
         self.assertEqual(Scrape(self.cluster.host(2)).by("panal_workloads", "type", state="failing"), {"service": 1, "job": 0, "container": 2})
+
+        until(lambda: self.sites(2) == {"exited.test": "failing"}, "the other manager knows the failing site")
+        self.assertEqual(self.sites(1), {"exited.test": "failing", "halted.test": "stopped"})
 
         wrong = problems["service-port-closed", "wrong"]
         self.assertIn("nothing listens on port 80; the task listens on 3000", wrong["Message"])
