@@ -234,7 +234,7 @@ TEST_CASE("doctor: a task that awaits its health check is only starting, unlike 
     ClusterTask task = c.tasks(id).at(0);
     task.status.state = state;
     c.put(Kind::kTask, task);
-    c.now += 20min;
+    c.now += 15min;
     CHECK(c.problems().empty() == (state == TaskState::kStarting));
     c.now += 1h;
     CHECK(c.problems().size() == 1);

@@ -77,9 +77,9 @@ struct ContainerFacts {
   std::string project, service;  // of Compose; empty for other containers, and for those of `compose run`
   ContainerStatus status = ContainerStatus::kUnknown;
   bool has_restart_policy = false;
-  // The consecutive runs that have failed within kLastingRunTime, up to kMaxFailureCount. It returns to 0
-  // once a run has lasted that long or has succeeded, and when a person stops or starts the container. A
-  // restart of the daemon begins a new count.
+  // The consecutive runs that have failed, up to kMaxFailureCount. It returns to 0 once a run has succeeded
+  // or has lasted (see RunHistory), and when a person stops or starts the container. A restart of the daemon
+  // begins a new count.
   uint32_t failures = 0;
   int exit_code = 0;  // of the last run that has ended
   bool is_out_of_memory = false;

@@ -16,7 +16,7 @@ namespace panal {
 static constexpr Duration kSlowStartAge = 1min;
 // The node fails a task whose health check gives up, so this only catches a start that hangs. It is generous,
 // because a manager does not see the settings of an image's health check.
-static constexpr Duration kHealthCheckAllowance = 1h;
+static constexpr Duration kHealthCheckAllowance = 20min;
 // With such a restart delay, a service whose tasks complete is meant to run periodically.
 static constexpr Duration kPeriodicRestartDelay = 1min;
 
