@@ -71,7 +71,10 @@ static Json ports_map(const Container& c) {
   JsonObject out;
   if (!is_up(c.state.phase)) return out;
   for (const auto& [port, nothing] : c.config.exposed_ports) out[lower(port)] = nullptr;
-  for (const auto& port : c.ports) {
+  // Scripts read the first binding, so those with a host port come first, as in Docker.
+  std::vector<PublishedPort> ports = c.ports;
+  std::ranges::stable_partition(ports, [](const PublishedPort& port) { return !port.routed; });
+  for (const auto& port : ports) {
     const std::string key = std::to_string(port.port) + "/" + port.protocol;
     if (!out.contains(key) || out[key].is_null()) out[key] = JsonArray{};
     out[key].get_array().push_back(JsonObject{

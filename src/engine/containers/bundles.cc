@@ -90,11 +90,23 @@ static Task<Result<>> create_process(const ContainerHost& host, std::unique_ptr<
   co_return Result<>{};
 }
 
+static bool is_tcp_port_published(const Records& records, uint16_t host_port) {
+  for (const auto& [id, live] : records.all()) {
+    if (!is_up(live->record.state.phase)) continue;
+    for (const PublishedPort& port : live->record.ports)
+      if (!port.routed && port.protocol == "tcp" && port.host_port == host_port) return true;
+  }
+  return false;
+}
+
 Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   const ContainerSettings& settings = host_.settings;
   CO_TRYV(adapt_to_host(draft));
   CO_TRYV(deps_.links.check_targets_running(draft));
-  CO_TRYV(co_await deps_.logs.check_driver(draft));
+  const std::function<bool(uint16_t)> is_published = [this](uint16_t port) {
+    return is_tcp_port_published(deps_.records, port);
+  };
+  CO_TRYV(co_await deps_.logs.check_driver(draft, is_published));
   co_await deps_.logs.rename_legacy_files(live);
 
   // conmon and the runtime load in parallel with the steps below.

@@ -1,11 +1,13 @@
 #include "engine/containers/container_logs.h"
 
 #include "base/backoff.h"
+#include "base/host_port.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "container/logs/forwarding_options.h"
 #include "container/logs/log_drivers.h"
 #include "engine/logs/log_forwarder.h"
+#include "network/subnet.h"
 
 namespace panal {
 
@@ -174,13 +176,17 @@ Task<void> ContainerLogs::convert_loop(LivePtr live) {
   live->log.processing = false;
 }
 
-Task<Result<>> ContainerLogs::check_driver(const Container& c) {
+Task<Result<>> ContainerLogs::check_driver(const Container& c, std::function<bool(uint16_t)> is_published) {
   CO_TRY(const LogPlan plan, make_log_plan(c.host.log_config));
   if (plan.forward_driver.empty()) co_return Result<>{};
   CO_TRY(const LogTarget target, parse_log_target(plan.forward_driver, c.host.log_config.config));
   if (!target.required_at_start) co_return Result<>{};
   auto opened = co_await settings_.log.open_sink(target.address);
   if (opened) co_return Result<>{};
+  const auto server = parse_host_port(target.address.target, /*default_port=*/0);
+  const bool is_local = server && (server->host == "localhost" || is_loopback_ip(server->host) ||
+                                   is_unspecified_ip(server->host));
+  if (target.address.scheme == "tcp" && is_local && is_published(server->port)) co_return Result<>{};
   co_return fail(Code::kInternal,
                  "failed to create task for container: failed to initialize logging driver: " +
                      (plan.forward_driver == "journald" ? "journald is not enabled on this host"

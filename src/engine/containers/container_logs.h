@@ -28,8 +28,9 @@ class ContainerLogs {
   // the result.
   Task<ConvertResult> convert(LivePtr live);
 
-  // Fails if the container's log server must be reachable for a start and is not.
-  Task<Result<>> check_driver(const Container& c);
+  // Fails if the container's log server must be reachable for a start and is not. A server in a container
+  // may still be starting, so a TCP port of this host counts as reachable if `is_published` says so.
+  Task<Result<>> check_driver(const Container& c, std::function<bool(uint16_t)> is_published);
   // Moves a json-file container of release 0.5.0 or earlier to the current file names (raw_log_files.h). A
   // running container whose conmon rotates its log keeps the old names until its next start.
   Task<void> rename_legacy_files(LivePtr live);
