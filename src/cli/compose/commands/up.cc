@@ -102,6 +102,7 @@ Result<int> deploy_to_swarm(const CommandContext& ctx, Project project, const Up
   DeployOptions options{.prune = up_options.remove_orphans,
                         .prune_disabled = false,
                         .wait = !ctx.args.get_bool("detach") || ctx.args.get_bool("wait"),
+                        .wait_for_ports = ctx.args.get_bool("wait"),
                         .wait_for_dependencies = up_options.include_dependencies,
                         .wait_timeout_seconds = up_options.wait_timeout_seconds,
                         .images = up_options.images,

@@ -168,7 +168,7 @@ class StackDeployer {
     }
     TRYV(send(services));
     if (!options_.wait || ctx_.dry_run) return {};
-    return wait_for(services, cli::WaitGoal::kServing);
+    return wait_for(services, options_.wait_for_ports ? cli::WaitGoal::kServing : cli::WaitGoal::kStable);
   }
 
  private:
@@ -349,8 +349,9 @@ class StackDeployer {
 
   Result<> wait_for(const std::vector<std::string>& services, cli::WaitGoal goal) {
     const bool is_atomic = options_.atomic != Atomic::kNo;
+    const bool is_final = goal == cli::WaitGoal::kServing || goal == cli::WaitGoal::kStable;
     StackWaitOptions wait{.policy = {.rules = cli::WaitRules::kCompose, .goal = goal},
-                          .shows_progress = options_.shows_progress && goal == cli::WaitGoal::kServing,
+                          .shows_progress = options_.shows_progress && is_final,
                           .timeout = std::chrono::seconds(options_.wait_timeout_seconds),
                           .warn = options_.warn};
     if (!is_atomic) wait.report_failure = options_.report_failure;

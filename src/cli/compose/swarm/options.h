@@ -22,6 +22,7 @@ struct DeployOptions {
   bool prune = false;                                   // removes services that are no longer in the file
   bool prune_disabled = true;                           // `prune` also removes services of inactive profiles
   bool wait = false;                                    // waits until all services have converged
+  bool wait_for_ports = true;                           // Otherwise, the wait only warns of a closed port.
   bool wait_for_dependencies = true;
   int wait_timeout_seconds = 0;  // for each service; 0 is unlimited
   Atomic atomic = Atomic::kNo;
