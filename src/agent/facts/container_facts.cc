@@ -41,7 +41,7 @@ static void add_compose_service(const Container& c, ContainerFacts& facts) {
 
 static ContainerStatus status_with_process(const Container& c, const lifecycle::Memory& memory,
                                            const RunHistory& history) {
-  // The desired state does not tell, because a process may survive the stop signal of `docker kill`.
+  // The desired state is no evidence, because a process may survive the stop signal of `docker kill`.
   if (memory.stopping) return ContainerStatus::kStopped;
   if (c.state.phase == Phase::kPaused) return ContainerStatus::kPaused;
   if (history.is_in_crash_loop()) return ContainerStatus::kRestarting;

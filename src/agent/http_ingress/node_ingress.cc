@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "model/container_subject.h"
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
-#include "swarm/verdict/container_verdict.h"
 
 namespace panal {
 
@@ -245,7 +245,8 @@ void NodeIngress::update_status(const Result<>& result) {
     if (routes_.has_running_standalone_container(route) && !route.error.empty()) error = route.error;
     if (!error.empty()) status.problems.push_back({route.id, describe_route(route), std::move(error)});
   }
-  status.container_routes = select_failing_routes(report_local_routes(status, /*node_id=*/""));
+  status.container_routes =
+      select_failing_routes(report_local_routes(*this, status, /*node_id=*/"", deps_.loop.wall_now()));
   if (status == status_) return;
 
   if (!status.error.empty() && status.error != status_.error)
@@ -255,29 +256,6 @@ void NodeIngress::update_status(const Result<>& result) {
       log::warn("failed to serve a route", {{"route", problem.route}, {"error", problem.error}});
   status_ = std::move(status);
   ++report_version_;
-}
-
-std::vector<RouteReport> NodeIngress::report_local_routes(const IngressStatus& status,
-                                                          const std::string& node_id) const {
-  IngressReport report;
-  for (const HttpRoute& route : routes_.routes()) {
-    if (!routes_.is_local(route)) continue;
-    const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
-    const bool has_problem = problem != status.problems.end();
-    // Only this node serves the route of a standalone container.
-    RouteReport common{.tasks = server_count(route.id),
-                       .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
-                       .expected_nodes = 1,
-                       .error = has_problem ? problem->error : "",
-                       .is_rejected = has_problem,
-                       .is_stopped = routes_.is_stopped(route)};
-    for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
-      if (!has_problem && server_count(auth.id) == 0) common.error = kAuthServiceNotReady;
-    if (route.has_servers && common.tasks == 0 && common.error.empty())
-      common.caused_by = {container_subject(node_id, route.source_name)};
-    add_route_reports(route, std::move(common), deps_.certificates.hosts(), deps_.loop.wall_now(), report);
-  }
-  return std::move(report.routes);
 }
 
 void NodeIngress::notify_agent() {
@@ -321,6 +299,29 @@ Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
                        stat->second.response_time_ms, server_count(route.id)});
   }
   co_return metrics;
+}
+
+std::vector<RouteReport> report_local_routes(NodeIngress& ingress, const IngressStatus& status,
+                                             const std::string& node_id, WallTime now) {
+  IngressReport report;
+  for (const HttpRoute& route : ingress.routes().routes()) {
+    if (!ingress.routes().is_local(route)) continue;
+    const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
+    const bool has_problem = problem != status.problems.end();
+    // Only this node serves the route of a standalone container.
+    RouteReport common{.tasks = ingress.server_count(route.id),
+                       .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
+                       .expected_nodes = 1,
+                       .error = has_problem ? problem->error : "",
+                       .is_rejected = has_problem,
+                       .is_stopped = ingress.routes().is_stopped(route)};
+    for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
+      if (!has_problem && ingress.server_count(auth.id) == 0) common.error = kAuthServiceNotReady;
+    if (route.has_servers && common.tasks == 0 && common.error.empty())
+      common.caused_by = {container_subject(node_id, route.source_name)};
+    add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), now, report);
+  }
+  return std::move(report.routes);
 }
 
 }  // namespace panal

@@ -63,9 +63,6 @@ class NodeIngress {
 
   const IngressStatus& status() const { return status_; }
   const NodeRoutes& routes() const { return routes_; }
-  // Returns the entries of the standalone containers' routes. `node_id` only names the causes of their
-  // errors.
-  std::vector<RouteReport> report_local_routes(const IngressStatus& status, const std::string& node_id) const;
   size_t server_count(const std::string& route_id) const;
   LocalCertificateStore& local_certificates() { return deps_.certificates; }
   // Returns nothing if the proxy does not run.
@@ -111,5 +108,9 @@ class NodeIngress {
   Event wake_;
   Scope scope_;
 };
+
+// Returns the entries of the standalone containers' routes. `node_id` only names the causes of their errors.
+std::vector<RouteReport> report_local_routes(NodeIngress& ingress, const IngressStatus& status,
+                                             const std::string& node_id, WallTime now);
 
 }  // namespace panal

@@ -52,7 +52,7 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
       report.rejected_routes.push_back({node, problem->route, problem->error});
     has_service_routes |= !is_local;
   }
-  std::ranges::move(ingress.report_local_routes(status, deps.swarm.node_id()),
+  std::ranges::move(report_local_routes(ingress, status, deps.swarm.node_id(), deps.loop.wall_now()),
                     std::back_inserter(report.routes));
   if (has_service_routes && !deps.swarm.manager())
     report.notes.emplace_back(

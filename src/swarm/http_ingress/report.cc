@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "model/cluster_state.h"
+#include "model/container_subject.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/routes.h"
@@ -15,7 +16,6 @@
 #include "swarm/http_ingress/values.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
-#include "swarm/verdict/container_verdict.h"
 
 namespace panal {
 
