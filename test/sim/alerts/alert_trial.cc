@@ -8,6 +8,7 @@
 #include "sim/alerts/lasting_faults.h"
 #include "sim/alerts/routine_work.h"
 #include "swarm/control/swarm_settings.h"
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/spec/label_scope.h"
 
 namespace panal::sim {
@@ -91,6 +92,11 @@ void AlertTrial::remove_leftovers() {
     for (const auto& [id, service] : context.store.services) command.remove(Kind::kService, id);
     return command;
   });
+  // The report of left data outlasts its service.
+  for (const LeftData& left : find_left_data(user_.store))
+    user_.submit([&left](const control::Context& context) -> Result<Command> {
+      return forget_left_data(context.store, left.volume, /*node_id=*/"", context.now);
+    });
 }
 
 // Ends the automatic replacement of managers, and replaces short-lived certificates, which would expire
