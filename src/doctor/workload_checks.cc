@@ -7,7 +7,6 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "doctor/causes.h"
-#include "model/container_subject.h"
 #include "model/loopback_ports.h"
 
 namespace panal {

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "model/container_subject.h"
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
+#include "swarm/verdict/container_verdict.h"
 
 namespace panal {
 

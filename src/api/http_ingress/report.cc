@@ -15,6 +15,35 @@
 
 namespace panal {
 
+static constexpr size_t kMaxRemoteRoutes = 500;
+
+// Returns the failing routes of standalone containers on the ready nodes other than `own_node_id`.
+static std::vector<RouteReport> report_remote_routes(const Store& store, const IngressStatusMap& statuses,
+                                                     const std::string& own_node_id) {
+  std::vector<RouteReport> routes;
+  for (const auto& [id, status] : statuses) {
+    const Node* node = store.node(id);
+    if (id == own_node_id || !node || node->state != NodeState::kReady) continue;
+    for (const FailingRoute& route : status.container_routes) {
+      if (routes.size() == kMaxRemoteRoutes) return routes;
+      routes.push_back({.host = route.host,
+                        .path = route.path,
+                        .label = route.label,
+                        .service = route.source,
+                        .serving_nodes = 1,
+                        .expected_nodes = 1,
+                        .certificate = route.certificate,
+                        .expires = route.expires,
+                        .error = route.error,
+                        .certificate_error = route.certificate_error,
+                        .certificate_error_cause = route.certificate_error_cause,
+                        .node = node->description.hostname});
+      if (route.lacks_container) routes.back().caused_by = {container_subject(id, route.source)};
+    }
+  }
+  return routes;
+}
+
 // Reports the routes of all services with the state of the nodes' proxies, or with a note if that is unknown.
 static Task<IngressReport> report_swarm_routes(ApiDeps& deps, ManagerPtr manager) {
   using enum IngressStatuses::Select;

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "model/cluster_state.h"
-#include "model/container_subject.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/routes.h"
@@ -19,7 +18,7 @@
 
 namespace panal {
 
-static constexpr size_t kMaxProxyErrors = 100, kMaxRemoteRoutes = 500;
+static constexpr size_t kMaxProxyErrors = 100;
 
 // Sets the entry's certificate source, expiry and error. `host` is null if it has no stored state yet. The
 // source is "pending" until the host has a certificate.
@@ -88,32 +87,6 @@ std::vector<FailingRoute> select_failing_routes(std::span<const RouteReport> rou
                        .certificate_error_cause = route.certificate_error_cause});
   }
   return failing;
-}
-
-std::vector<RouteReport> report_remote_routes(const Store& store, const IngressStatusMap& statuses,
-                                              const std::string& own_node_id) {
-  std::vector<RouteReport> routes;
-  for (const auto& [id, status] : statuses) {
-    const Node* node = store.node(id);
-    if (id == own_node_id || !node || node->state != NodeState::kReady) continue;
-    for (const FailingRoute& route : status.container_routes) {
-      if (routes.size() == kMaxRemoteRoutes) return routes;
-      routes.push_back({.host = route.host,
-                        .path = route.path,
-                        .label = route.label,
-                        .service = route.source,
-                        .serving_nodes = 1,
-                        .expected_nodes = 1,
-                        .certificate = route.certificate,
-                        .expires = route.expires,
-                        .error = route.error,
-                        .certificate_error = route.certificate_error,
-                        .certificate_error_cause = route.certificate_error_cause,
-                        .node = node->description.hostname});
-      if (route.lacks_container) routes.back().caused_by = {container_subject(id, route.source)};
-    }
-  }
-  return routes;
 }
 
 static std::string guard_digest(const std::string& text) {

@@ -25,9 +25,6 @@ IngressReport preview_routes(std::span<const HttpRoute> routes);
 
 // Returns the entries that the managers must know, from those of a node's standalone containers.
 std::vector<FailingRoute> select_failing_routes(std::span<const RouteReport> routes);
-// Turns them back into entries, for the ready nodes other than `own_node_id`.
-std::vector<RouteReport> report_remote_routes(const Store& store, const IngressStatusMap& statuses,
-                                              const std::string& own_node_id);
 
 // Reports the routes of all services. `statuses` is what the nodes have told the leader.
 IngressReport report_service_routes(const Store& store, const IngressStatusMap& statuses, WallTime now);

@@ -1,5 +1,6 @@
 // Decides from a node's facts whether a container that is no task works. This code does no I/O.
 #pragma once
+#include "model/problem_subject.h"
 #include "model/workload_verdict.h"
 #include "swarm/verdict/port_fault.h"
 
@@ -22,6 +23,10 @@ std::optional<PortFault> find_port_fault(const ContainerFacts& container);
 
 // Returns the name that the container's HTTP routes have as their source.
 std::string route_source_name(const ContainerFacts& container);
+// The replicas of a Compose service are one subject, because they share their routes.
+inline ProblemSubject container_subject(const std::string& node_id, const std::string& source_name) {
+  return ProblemSubject::container(node_id + "/" + source_name);
+}
 
 template <class A>
 void fields(A& a, NodeContainer& container) {
