@@ -270,4 +270,36 @@ TEST_CASE("doctor: a crash loop is a problem without a task history") {
   }
 }
 
+// Ends the service's only running task.
+static void end_checked_task(CheckedCluster& c, const std::string& id, TaskState state) {
+  ClusterTask task = c.running(id).at(0);
+  task.status.state = state;
+  task.status.time = c.now;
+  c.put(Kind::kTask, task);
+}
+
+TEST_CASE("doctor: a slow crash loop is a problem until a task has run for five minutes") {
+  CheckedCluster c;
+  const std::string id = c.add_service(c.make_spec("web", 1));
+  for (int i = 0; i < 3; ++i) {
+    c.advance(100s);
+    end_checked_task(c, id, TaskState::kFailed);
+  }
+  c.advance(4min);
+  CHECK(c.only("service-tasks").message.contains("its tasks keep failing"));
+  c.advance(2min);
+  CHECK(c.problems().empty());
+}
+
+TEST_CASE("doctor: a task that completes after more than ten seconds and is restarted has not failed") {
+  CheckedCluster c;
+  const std::string id = c.add_service(c.make_spec("worker", 1));
+  c.on_write = [&c](const Store&) { CHECK(c.problems().empty()); };
+  for (int i = 0; i < 3; ++i) {
+    c.advance(30s);
+    end_checked_task(c, id, TaskState::kComplete);
+    CHECK(c.problems().empty());
+  }
+}
+
 }  // namespace panal

@@ -238,7 +238,14 @@ static Task<Result<>> handle_service_verdict(ApiDeps& deps, Call& call) {
   if (has_checked_ports(manager->store(), *service)) findings = co_await manager->findings().find(query);
 
   CO_TRY(const Service* current, control::find_service(manager->store(), query.service_id));
-  const WorkloadVerdict verdict = judge_workload(manager->store(), *current, findings, deps.loop.wall_now());
+  WorkloadVerdict verdict = judge_workload(manager->store(), *current, findings, deps.loop.wall_now());
+  // A wait must tell these tasks from those that listen on nothing yet. The lists show both as starting.
+  const auto ports = findings.ports.find(query.service_id);
+  if (ports != findings.ports.end() && ports->second.unreported_tasks > 0 &&
+      verdict.state == WorkloadState::kStarting && verdict.reason == WorkloadReason::kNone) {
+    verdict.state = WorkloadState::kUnknown;
+    verdict.message = "a node has not reported the ports of its task";
+  }
   co_return co_await call.reply(200, encode_json(verdict));
 }
 

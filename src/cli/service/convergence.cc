@@ -15,8 +15,14 @@ namespace {
 // A final state counts once this many consecutive polls have seen it. The delay gives the orchestrator time
 // to react to a change.
 constexpr int kFinalPolls = 5;
-// The daemon reports a crash loop until the task that follows it has run for this long.
-constexpr Duration kCrashLoopRecovery = 1min;
+// The daemon reports a crash loop until the task that follows it has run for at most this long.
+constexpr Duration kCrashLoopRecovery = 5min;
+// The state of a service is unknown during an election, and until the nodes have reported to the new leader.
+constexpr Duration kUnknownStateWarningDelay = 10s, kUnknownStateTimeout = 2min;
+
+bool reports_unknown_state(const std::optional<WorkloadVerdict>& verdict) {
+  return verdict && verdict->state == WorkloadState::kUnknown;
+}
 
 // While all tasks run, each of these reasons means that their predecessors have kept failing.
 bool reports_crash_loop(const std::optional<WorkloadVerdict>& verdict) {
@@ -100,6 +106,7 @@ WaitStatus ConvergenceTracker::observe(const ServiceSnapshot& snapshot, MonoTime
   WaitStatus status{.progress = snapshot.service.is_job()
                                     ? measure_job_progress(snapshot)
                                     : measure_service_progress(snapshot, policy_.rules)};
+  if (!reports_unknown_state(snapshot.verdict)) unknown_since_.reset();
   if (is_between_runs(snapshot, status.progress)) {
     (void)stall_detector_.observe(snapshot, /*is_complete=*/true, now);
     status.phase = WaitPhase::kConverged;
@@ -201,6 +208,8 @@ void ConvergenceTracker::verify(const ServiceSnapshot& snapshot, MonoTime now, W
   if (service.update_state == client::ServiceInfo::UpdateState::kRollbackCompleted &&
       !policy_.expects_rollback) {
     status.phase = WaitPhase::kRolledBack;
+  } else if (policy_.goal == WaitGoal::kServing && reports_unknown_state(snapshot.verdict)) {
+    await_verdict(snapshot, now, status);
   } else if (closed_port.empty()) {
     status.phase = WaitPhase::kConverged;
   } else if (snapshot.verdict->state == WorkloadState::kFailing) {
@@ -210,6 +219,18 @@ void ConvergenceTracker::verify(const ServiceSnapshot& snapshot, MonoTime now, W
     if (!has_explained_port_) status.warning = "waiting for service " + service.name + ": " + closed_port;
     has_explained_port_ = true;
   }
+}
+
+void ConvergenceTracker::await_verdict(const ServiceSnapshot& snapshot, MonoTime now, WaitStatus& status) {
+  if (!unknown_since_) unknown_since_ = now;
+  const Duration unknown_for = now - *unknown_since_;
+  const std::string& name = snapshot.service.name;
+  const std::string& cause = snapshot.verdict->message;
+  if (unknown_for >= kUnknownStateTimeout)
+    return fail_wait(status, "cannot verify that service " + name + " is reachable: " + cause);
+  status.phase = WaitPhase::kPortClosed;
+  if (unknown_for >= kUnknownStateWarningDelay && !std::exchange(has_explained_unknown_, true))
+    status.warning = "waiting for service " + name + ": " + cause;
 }
 
 // The wait also ends if the service cannot progress, such as when its tasks will not restart.

@@ -27,7 +27,7 @@ struct ServiceProgress {
 enum class WaitPhase {
   kIncomplete,
   kVerifying,
-  kPortClosed,  // The daemon's grace period is running.
+  kPortClosed,  // The daemon's grace period is running, or the state of the ports is unknown.
   // The following phases end the wait.
   kConverged,
   kJobComplete,
@@ -58,6 +58,7 @@ class ConvergenceTracker {
   bool is_between_runs(const ServiceSnapshot& snapshot, const ServiceProgress& progress);
   void evaluate(const ServiceSnapshot& snapshot, MonoTime now, WaitStatus& status);
   void verify(const ServiceSnapshot& snapshot, MonoTime now, WaitStatus& status);
+  void await_verdict(const ServiceSnapshot& snapshot, MonoTime now, WaitStatus& status);
   void detect_final_state(const ServiceSnapshot& snapshot, WaitStatus& status);
 
   WaitPolicy policy_;
@@ -68,6 +69,8 @@ class ConvergenceTracker {
   bool has_converged_ = false;          // at the previous poll
   bool has_finished_run_ = false;       // A verified task has exited with code 0 since the service converged.
   bool is_in_crash_loop_ = false;       // according to the daemon, when all tasks last ran
+  std::optional<MonoTime> unknown_since_;  // Only an unknown state has delayed the wait since then.
+  bool has_explained_unknown_ = false;
   bool has_explained_port_ = false;
   bool has_explained_crash_loop_ = false;
   std::string volume_warning_;  // the latest that was returned

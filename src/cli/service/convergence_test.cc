@@ -108,11 +108,35 @@ TEST_CASE("convergence: a crash loop that the daemon reports lasts until the tas
 
   SUBCASE("it recovers") {
     snapshot.verdict = WorkloadVerdict();
+    snapshot.verdict->state = WorkloadState::kWorking;
     CHECK(has_wait_phase(tracker, snapshot, 1s, WaitPhase::kConverged));
+  }
+  SUBCASE("it is a slow loop") {
+    CHECK(has_wait_phase(tracker, snapshot, 2min, WaitPhase::kVerifying));
+    CHECK(has_wait_phase(tracker, snapshot, 5min, WaitPhase::kConverged));
   }
   SUBCASE("it fails again") {
     snapshot.tasks[0].state = client::TaskInfo::State::kFailed;
     CHECK(has_wait_phase(tracker, snapshot, 1s, WaitPhase::kFailed));
+  }
+}
+
+TEST_CASE("convergence: an unknown state delays a strict wait, and fails it after a deadline") {
+  ServiceSnapshot snapshot = snapshot_with_running_task();
+  snapshot.leader_time = WallTime(1h);
+  snapshot.verdict = WorkloadVerdict();
+  snapshot.verdict->message = "no leader";
+  ConvergenceTracker tracker(kServingWait);
+  CHECK(has_wait_phase(tracker, snapshot, 0s, WaitPhase::kPortClosed));
+  CHECK(tracker.observe(snapshot, MonoTime(10s)).warning == "waiting for service web: no leader");
+
+  SUBCASE("it becomes known") {
+    snapshot.verdict->state = WorkloadState::kWorking;
+    CHECK(has_wait_phase(tracker, snapshot, 11s, WaitPhase::kConverged));
+  }
+  SUBCASE("it stays unknown") {
+    CHECK(tracker.observe(snapshot, MonoTime(2min)).error ==
+          "cannot verify that service web is reachable: no leader");
   }
 }
 

@@ -10,13 +10,16 @@ namespace panal::cli {
 
 static constexpr Duration kVolumeProgressInterval = 5s;
 
-// Without a verdict, the tasks alone decide.
+// If the daemon lacks the route or denies it, the tasks alone decide. Any other error is an unknown state.
 std::optional<WorkloadVerdict> ServicePoller::read_verdict(const client::ServiceInfo& service) {
   if (!has_verdicts_) return std::nullopt;
   Result<WorkloadVerdict> verdict = client_.services().verdict(service.id);
   if (verdict) return std::move(*verdict);
   has_verdicts_ = verdict.error().code != Code::kNotFound && verdict.error().code != Code::kForbidden;
-  return std::nullopt;
+  if (!has_verdicts_) return std::nullopt;
+  WorkloadVerdict unknown;
+  unknown.message = verdict.error().message;
+  return unknown;
 }
 
 void ServicePoller::read_volume_progress(const client::ServiceInfo& service, MonoTime now) {

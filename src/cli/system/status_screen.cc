@@ -239,6 +239,14 @@ std::string render_status_problems(const DoctorReport& report, size_t columns) {
 
 // ---- The answer
 
+// A node reports its usage, its containers and its ports since the same release.
+std::vector<std::string> list_silent_status_nodes(const StatusReport& status) {
+  std::vector<std::string> names;
+  for (const NodeStatus& node : status.nodes)
+    if (!node.usage && !needs_attention(node)) names.push_back(node.name);
+  return names;
+}
+
 // Lists what is no problem, or none yet, but does not work either.
 std::vector<std::string> list_status_doubts(const StatusReport& status,
                                             const std::vector<StatusTable>& tables) {
@@ -251,9 +259,8 @@ std::vector<std::string> list_status_doubts(const StatusReport& status,
       doubts.push_back(
           fmt::format("{} {} {}", count_with_noun(count, table.noun), count == 1 ? "is" : "are", state));
   }
-  const auto silent = static_cast<size_t>(std::ranges::count_if(
-      status.nodes, [](const NodeStatus& node) { return !node.usage && !needs_attention(node); }));
-  if (silent > 0) doubts.push_back("the usage of " + count_with_noun(silent, "node") + " is unknown");
+  const auto silent = list_silent_status_nodes(status).size();
+  if (silent > 0) doubts.push_back(count_with_noun(silent, "node") + " could not be checked fully");
   for (const ProtectionStatus& protection : status.protection)
     if (needs_attention(protection.state) && !status.is_this_node_only)
       doubts.push_back(fmt::format("{} are {}", lower(protection.name), name_of(protection.state)));
@@ -292,6 +299,12 @@ std::string render_status(const StatusReport& status, size_t columns) {
   std::string out = wrap_status_text(status_answer(status, tables), columns);
   if (status.is_this_node_only)
     out += "Only this node was checked. Run `panal status` on a manager to see the swarm.\n";
+  if (const auto silent = list_silent_status_nodes(status); !silent.empty())
+    out += wrap_status_text(
+        "Usage, containers and ports are not checked on nodes that run a release before 0.13.0 or do not "
+        "respond: " +
+            join(silent, ", ") + ".",
+        columns);
   std::string end =
       render_status_protection(status, columns) + render_status_problems(status.report, columns);
   if (status.nodes.empty())

@@ -64,4 +64,12 @@ TEST_CASE("status screen: a large swarm fits, and shows or counts what needs att
   CHECK(!screen.contains("\n    rm"));
 }
 
+TEST_CASE("status screen: it names the nodes that were not checked") {
+  StatusReport status = make_working_status(2);
+  status.nodes[1].usage.reset();
+  const auto lines = split(render_status(status, 200), '\n');
+  CHECK(lines.at(0) == "No problems found, but 1 node could not be checked fully.");
+  CHECK(lines.at(1).ends_with("before 0.13.0 or do not respond: node1."));
+}
+
 }  // namespace panal::cli

@@ -5,20 +5,22 @@
 #include <algorithm>
 
 #include "model/cluster_state.h"
+#include "model/node_facts.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
 
 namespace panal {
 
-// How long a slot may be without a running task, and without an error that explains it. A task that follows a
-// crash loop counts as failing until it has run for as long.
+// How long a slot may be without a running task, and without an error that explains it.
 static constexpr Duration kSlowStartAge = 1min;
 // The node fails a task whose health check gives up, so this only catches a start that hangs. It is generous,
 // because a manager does not see the settings of an image's health check.
 static constexpr Duration kHealthCheckAllowance = 20min;
 // With such a restart delay, a service whose tasks complete is meant to run periodically.
 static constexpr Duration kPeriodicRestartDelay = 1min;
+// A command that returns sooner and is restarted is in a crash loop, whatever its exit code.
+static constexpr Duration kShortestUsefulRun = 10s;
 
 bool has_task_failed(const ClusterTask* task) {
   return task && (task->status.state == TaskState::kFailed || task->status.state == TaskState::kRejected);
@@ -45,13 +47,10 @@ bool may_await_health_check(const ClusterTask& task, WallTime now) {
 }
 
 static void add_task_to_slot(const Store& store, const ClusterTask& task, SlotState& slot) {
-  const auto is_newer_than = [&task](const ClusterTask* other) {
-    return !other || other->meta.create_index < task.meta.create_index;
-  };
-  if (is_newer_than(slot.newest))
-    slot.previous = std::exchange(slot.newest, &task);
-  else if (is_newer_than(slot.previous))
-    slot.previous = &task;
+  const ClusterTask* unplaced = &task;
+  for (const ClusterTask** place : {&slot.newest, &slot.previous, &slot.earlier[0], &slot.earlier[1]})
+    if (unplaced && (!*place || (*place)->meta.create_index < unplaced->meta.create_index))
+      std::swap(*place, unplaced);
 
   if (task.desired_state != TaskState::kRunning || task.status.state != TaskState::kRunning) return;
   if (const Node* node = store.node(task.node_id); node && is_node_serving(*node)) slot.running = &task;
@@ -88,9 +87,25 @@ static const ClusterTask* find_preceding_failure(const Service& service, const S
   return has_failed ? exited : nullptr;
 }
 
-static bool may_continue_crash_loop(const ClusterTask& task, WallTime now) {
+static bool has_done_useful_run(const ClusterTask& task) {
+  return task.status.state == TaskState::kComplete && ran_longer_than(task, kShortestUsefulRun.count());
+}
+
+// Returns how long a task must run to end a crash loop. As for a container, a minute proves nothing if one of
+// the last failed runs has lasted as long.
+static Duration slot_recovery_time(const SlotState& slot) {
+  for (const ClusterTask* task : {slot.previous, slot.earlier[0], slot.earlier[1]})
+    if (has_task_failed(task) && ran_longer_than(*task, kLastingRunTime.count()) &&
+        !ran_longer_than(*task, kStableRun.count()))
+      return kStableRun;
+  return kLastingRunTime;
+}
+
+static bool may_continue_crash_loop(const SlotState& slot, WallTime now) {
+  const ClusterTask& task = *slot.newest;
   return task.failures >= kCrashLoopFailures &&
-         (task.status.state < TaskState::kRunning || !has_elapsed(now, task.started_at, kSlowStartAge));
+         (task.status.state < TaskState::kRunning ||
+          !has_elapsed(now, task.started_at, slot_recovery_time(slot)));
 }
 
 static SlotFault find_job_slot_fault(const Service& job, const SlotState& slot, WallTime now) {
@@ -104,7 +119,7 @@ static SlotFault find_job_slot_fault(const Service& job, const SlotState& slot, 
 
   const ClusterTask* failed = find_preceding_failure(job, slot);
   const bool is_retrying = slot.running || may_await_health_check(task, now);
-  if (!failed || (is_retrying && !is_scheduled && !may_continue_crash_loop(task, now))) return {};
+  if (!failed || (is_retrying && !is_scheduled && !may_continue_crash_loop(slot, now))) return {};
   return {kFailing, failed};
 }
 
@@ -122,7 +137,7 @@ static SlotFault find_service_slot_fault(const Store& store, const Service& serv
   const ClusterTask& task = *slot.newest;
   const ClusterTask* failed = find_preceding_failure(service, slot);
   if (slot.running) {
-    const bool is_crash_loop = slot.running == &task && may_continue_crash_loop(task, now);
+    const bool is_crash_loop = slot.running == &task && may_continue_crash_loop(slot, now);
     // With the failure action "continue", an update ends although an old task still serves in the slot.
     const bool is_left_outdated = !is_current_task(service, *slot.running) && !has_unfinished_update(service);
     return failed && (is_crash_loop || is_left_outdated) ? SlotFault{kFailing, failed} : SlotFault{};
@@ -132,11 +147,14 @@ static SlotFault find_service_slot_fault(const Store& store, const Service& serv
   if (slot.is_resting || (task.status.state == TaskState::kComplete && !must_keep_running)) return {};
 
   if (is_current_task(service, task) && is_task_blocked(task)) return {kPending, &task};
-  if (is_current_task(service, task) && has_self_terminated(task)) return {kFailing, &task};
+  const bool awaits_next_run = has_done_useful_run(task) && next_restart(service.spec.task.restart, task);
+  if (is_current_task(service, task) && has_self_terminated(task) && !awaits_next_run)
+    return {kFailing, &task};
   const bool is_periodic = clamped_duration(service.spec.task.restart.delay) >= kPeriodicRestartDelay;
   const ClusterTask* exited = is_periodic ? failed : find_preceding_exit(service, slot);
   // After a single failure, the replacement is only starting.
-  if (exited && task.status.state < (task.failures > 1 ? TaskState::kRunning : TaskState::kStarting))
+  if (exited && !has_done_useful_run(*exited) &&
+      task.status.state < (task.failures > 1 ? TaskState::kRunning : TaskState::kStarting))
     return {kFailing, exited};
   if (const Node* node = store.node(task.node_id); node && !is_node_serving(*node)) return {kNodeDown, &task};
   const bool is_slow = now - std::max(last_task_change(task), task.not_before) > kSlowStartAge;

@@ -1,5 +1,7 @@
 // Decides from the store why each slot of a service or a job does not serve. This code does no I/O.
 #pragma once
+#include <array>
+
 #include "model/workload_verdict.h"
 #include "store/store.h"
 
@@ -19,10 +21,11 @@ struct SlotFault {
   explicit operator bool() const { return reason != Reason::kNone; }
 };
 
-// The last two tasks of a slot, and the one that runs, which during an update may be older than both.
+// The last tasks of a slot, and the one that runs, which during an update may be older than those.
 struct SlotState {
   const ClusterTask* newest = nullptr;
   const ClusterTask* previous = nullptr;
+  std::array<const ClusterTask*, 2> earlier = {};  // those before `previous`, newest first
   const ClusterTask* running = nullptr;
   SlotFault fault = {};
   bool is_resting = false;  // Its task has completed, and the next one is due after a long restart delay.
