@@ -339,6 +339,11 @@ static void advise_on_left_data(const Store& store, const LeftData& left, Proble
   const std::string start = owner.state == NodeState::kDown ? "start " + node + " and " : "";
   const std::string dismiss = "panal volume dismiss " + shell_quote(left.volume) + " " +
                               shell_quote(node == current ? left.node_id : node);
+  const std::string file_advice =
+      service && !satisfies_placement(service->spec.task, owner)
+          ? " If a stack file has the constraint that excludes " + node +
+                ", remove it there too, or the next deployment leaves that data again."
+          : "";
   // A machine has a new node ID after a restore or another join, and may then use the very same volume.
   if (node == current) {
     problem.fix =
@@ -351,6 +356,7 @@ static void advise_on_left_data(const Store& store, const LeftData& left, Proble
         "dismiss this problem with the first command. Only to use the data on {1} instead, {2}run the other "
         "commands.",
         current, node, start);
+    problem.fix += file_advice;
     problem.commands = commands_to_return(store, *service, owner);
     problem.commands.insert(problem.commands.begin(), dismiss);
     return;
@@ -361,6 +367,7 @@ static void advise_on_left_data(const Store& store, const LeftData& left, Proble
         "{}. If you do not need the data, remove the volume on {}, or dismiss this problem with the last "
         "command.",
         start, current, node);
+    problem.fix += file_advice;
     problem.commands = commands_to_return(store, *service, owner);
   } else {
     problem.fix = fmt::format(

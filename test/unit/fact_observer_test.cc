@@ -113,14 +113,16 @@ TEST_CASE("fact observer: a task is observed only while a port in the mesh or a 
   CHECK(f.facts().tasks.contains("task"));
 }
 
-TEST_CASE("fact observer: a named volume is listed while it is mounted or has a file") {
+TEST_CASE("fact observer: a named volume is listed while it has a file") {
   FactObserverFixture f;
   HostConfig mounts;
   mounts.binds = {"data:/data", "empty:/empty"};
   const LivePtr database = f.launch("database", mounts);
-  CHECK(f.facts().volumes == std::vector<std::string>{"data", "empty"});
+  CHECK(f.facts().volumes.empty());
 
   REQUIRE(f.machine.files.write_file(f.volumes.all().at("data").mountpoint + "/rows", "").has_value());
+  f.advance(1min);
+  CHECK(f.facts().volumes == std::vector<std::string>{"data"});
   f.stop(database);
   CHECK(f.facts().containers.empty());
   CHECK(f.facts().volumes == std::vector<std::string>{"data"});

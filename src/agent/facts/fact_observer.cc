@@ -106,7 +106,7 @@ Task<void> FactObserver::run() {
 }
 
 std::optional<Duration> FactObserver::time_to_next_pass() const {
-  MonoTime next = MonoTime::max();
+  MonoTime next = volumes_.next_check();
   for (const auto& [id, entry] : entries_) {
     next = std::min(next, entry.history.next_change().value_or(next));
     if (entry.ports) next = std::min(next, entry.ports->next_look());

@@ -1,5 +1,6 @@
 // Keeps this node's facts current, in a swarm or without one. It follows the engine's changes, and has a
-// timer only while it watches the ports of a container or waits for a run to last.
+// timer only while it watches the ports of a container or an empty mounted volume, or waits for a run to
+// last.
 //
 // It lives as long as the daemon. Call start() once the containers are adopted. A pass is one run of
 // observe(), which ends by publishing the facts.

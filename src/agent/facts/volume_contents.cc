@@ -1,8 +1,11 @@
 #include "agent/facts/volume_contents.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace panal {
+
+static constexpr Duration kMinEmptyVolumeInterval = 1s, kMaxEmptyVolumeInterval = 10min;
 
 // The data of a volume with a device is not on this node, or not in Panal's care.
 static bool is_named_node_volume(const Volume& volume) {
@@ -15,20 +18,29 @@ void VolumeContents::mark_all() {
 }
 
 Task<void> VolumeContents::check(std::set<std::string> mounted) {
-  const std::set<std::string> names = std::exchange(marked_, {});
+  if (!marked_.empty()) last_marked_ = loop_.now();
+  std::set<std::string> names = std::exchange(marked_, {});
+  names.insert(mounted_empty_.begin(), mounted_empty_.end());
+  mounted_empty_.clear();
   for (const std::string& name : names) {
     const auto volume = volumes_.all().find(name);
     bool has_data = volume != volumes_.all().end() && is_named_node_volume(volume->second);
-    if (has_data && !mounted.contains(name)) {
+    if (has_data) {
       const auto work = [this, dir = volume->second.mountpoint] { return files_.is_empty_dir(dir); };
       const Result<bool> is_empty = co_await blocking(loop_, work);
       has_data = !is_empty.value_or(false);
+      if (!has_data && mounted.contains(name)) mounted_empty_.insert(name);
     }
     if (has_data)
       with_data_.insert(name);
     else
       with_data_.erase(name);
   }
+  // Most containers write soon after their start, so the interval doubles.
+  const Duration interval =
+      std::clamp<Duration>(loop_.now() - last_marked_, kMinEmptyVolumeInterval, kMaxEmptyVolumeInterval);
+  next_check_ = MonoTime::max();
+  if (!mounted_empty_.empty()) next_check_ = loop_.now() + interval;
 }
 
 }  // namespace panal

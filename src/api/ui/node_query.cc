@@ -98,6 +98,15 @@ static NodeVolume describe_volume(ApiDeps& deps, const Volume& volume) {
           volume.created.time_since_epoch() / 1s};
 }
 
+static bool has_running_standalone_user(ApiDeps& deps, const std::string& volume) {
+  const auto is_running_standalone = [&](const std::string& id) {
+    const auto live = deps.containers.find(id);
+    return live && !(*live)->record.managed_by_swarm && is_up((*live)->record.state.phase);
+  };
+  return std::ranges::any_of(deps.containers.records().containers_using_volume(volume),
+                             is_running_standalone);
+}
+
 // It reads /proc rather than a cgroup, because a daemon in a container or a lab competes with everything else
 // on its host, and reports that host's CPUs and memory to the scheduler.
 static std::optional<HostSample> sample_this_host(HostFiles& files, const std::string& data_root) {
@@ -125,6 +134,7 @@ static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) 
       out.volumes.push_back({.name = name,
                              .driver = it->second.driver,
                              .labels = it->second.labels,
+                             .has_standalone_container = has_running_standalone_user(deps, name),
                              .options = it->second.options});
   if (const auto found = deps.volumes.all().find(query.volume); found != deps.volumes.all().end()) {
     const Volume volume = found->second;

@@ -35,8 +35,9 @@ struct NodeVolume {
   std::string name, driver;
   // Only the response to NodeQuery::volume has the remaining fields.
   std::map<std::string, std::string> labels = {};
-  bool has_standalone_container = false;  // blocks the removal of a cluster volume
-  int64_t created = 0;                    // in Unix seconds; 0 from nodes before 0.9.0
+  // It blocks the removal of a cluster volume. For NodeQuery::definitions, only a running container counts.
+  bool has_standalone_container = false;
+  int64_t created = 0;  // in Unix seconds; 0 from nodes before 0.9.0
   std::optional<int64_t> size_bytes = {};
   std::map<std::string, std::string> options =
       {};  // only for NodeQuery::definitions, which also gets `labels`

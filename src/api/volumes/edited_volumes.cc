@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "image/registry_message.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/local_volumes.h"
+#include "swarm/spec/task_template.h"
 #include "swarm/spec/volume_changes.h"
 #include "swarm/volumes/mounts.h"
 
@@ -37,6 +39,20 @@ static std::map<std::string, Mount> find_defining_mounts(const Store& store, con
       mounts.emplace(mount.source, mount);
   }
   return mounts;
+}
+
+// Returns the `local` volumes that the service starts to write to.
+static std::set<std::string> find_added_writable_volumes(const Store& store, const ServiceSpec& spec,
+                                                         const Service* current) {
+  const auto writes_to = [](const ServiceSpec& writer, const std::string& name) {
+    return std::ranges::any_of(writer.task.container.mounts,
+                               [&](const Mount& mount) { return mount.source == name && !mount.read_only; });
+  };
+  std::set<std::string> names;
+  if (labelled_volume_affinity(store, spec) == VolumeAffinity::kNone) return names;
+  for (const std::string& name : local_volume_names(store, make_sample_task(spec)))
+    if (writes_to(spec, name) && !(current && writes_to(current->spec, name))) names.insert(name);
+  return names;
 }
 
 static std::map<std::string, NodeQuery> address_volume_query(const Store& store, const ServiceSpec& spec,
@@ -78,10 +94,13 @@ Task<std::vector<std::string>> edited_volume_warnings(SwarmWriter& writer, Servi
   const Store& store = writer.manager().store();  // That of a dry run has no tasks.
   const std::map<std::string, Mount> mounts = find_defining_mounts(store, spec, store.service(service_id));
   std::vector<std::string> warnings;
-  if (mounts.empty()) co_return warnings;
+  const std::set<std::string> added = find_added_writable_volumes(store, spec, store.service(service_id));
+  if (mounts.empty() && added.empty()) co_return warnings;
 
   NodeQuery query;
   for (const auto& [name, mount] : mounts) query.definitions.push_back(name);
+  for (const std::string& name : added)
+    if (!mounts.contains(name)) query.definitions.push_back(name);
   auto queries = address_volume_query(store, spec, store.service(service_id), query);
   const auto responses = co_await query_nodes(writer.deps(), std::move(queries));
 
@@ -89,6 +108,14 @@ Task<std::vector<std::string>> edited_volume_warnings(SwarmWriter& writer, Servi
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> nodes;  // by volume and description
   for (const auto& [id, response] : responses)
     for (const NodeVolume& reported : response.volumes) {
+      if (reported.has_standalone_container && reported.driver == "local" &&
+          !reported.options.contains("device") && added.contains(reported.name)) {
+        const std::string conflict = fmt::format(
+            "is in use by a running container: stop that container first, because service {} may write to "
+            "the same files, which can corrupt a database",
+            spec.name);
+        nodes[{reported.name, conflict}].push_back(node_name(store, id));
+      }
       Volume volume;
       volume.name = reported.name;
       volume.driver = reported.driver;

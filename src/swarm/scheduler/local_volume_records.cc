@@ -92,9 +92,11 @@ class RecordWriter {
 
  private:
   // Records that the service's data in the volume is on the task's node. The new record replaces the
-  // service's previous one, and those of removed services.
+  // service's previous one, and those of jobs and removed services.
   void update_volume(const std::string& volume, const std::string& service, const ClusterTask& task) {
     const auto record = find_record(store_, volume, service);
+    // A job that had to run elsewhere must not draw the services away from their data.
+    if (record && is_job_name(store_, service)) return;
     const bool is_own = record && record->use->service == service;
     // The task history may be incomplete, so a stopped task only creates a record and never replaces one.
     if (is_own && (!should_run(task) || (record->node && record->node->meta.id == task.node_id))) return;
@@ -107,7 +109,8 @@ class RecordWriter {
         use.previous_hostname = before.hostname;
 
     const auto is_superseded = [&](const LocalVolumeUse& other) {
-      return other.volume == volume && (other.service == service || is_unused_record(store_, other));
+      return other.volume == volume && (other.service == service || is_unused_record(store_, other) ||
+                                        is_job_name(store_, other.service));
     };
     std::set<std::string> left_on;
     for (const auto& id : store_.indexes.nodes_by_local_volume(volume))
@@ -139,6 +142,11 @@ std::optional<VolumeLocation> find_local_volume(const Store& store, const std::s
   const auto record = find_record(store, volume, service_name);
   if (!record) return std::nullopt;
   return location_of(store, *record);
+}
+
+bool is_job_name(const Store& store, const std::string& service_name) {
+  const auto& ids = store.indexes.services_by_name(service_name);
+  return !ids.empty() && is_job(store.service(*ids.begin())->spec.mode);
 }
 
 const ClusterTask* find_last_writer(const Store& store, const Service& service) {

@@ -23,6 +23,10 @@ struct VolumeLocation {
 std::optional<VolumeLocation> find_local_volume(const Store& store, const std::string& volume,
                                                 const std::string& service_name);
 
+// Whether the service of that name is a job. A job works on the data of other services, so its record only
+// stands in until one of them has its own.
+bool is_job_name(const Store& store, const std::string& service_name);
+
 // Returns the task that has the service's latest data, or null if no task has run.
 const ClusterTask* find_last_writer(const Store& store, const Service& service);
 

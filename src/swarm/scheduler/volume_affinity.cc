@@ -24,7 +24,8 @@ static constexpr size_t kMaxCopiesInWarning = 3;
 // not use. The members of a database cluster are often pinned to one node each in this way.
 static bool is_separate_volume(const Store& store, const VolumeLocation& location, const ClusterTask& task) {
   return location.service != task.service_name && !store.indexes.services_by_name(location.service).empty() &&
-         location.node && !satisfies_placement(task.spec, *location.node);
+         !is_job_name(store, location.service) && location.node &&
+         !satisfies_placement(task.spec, *location.node);
 }
 
 static bool was_assigned_with_volume(const Store& store, const ClusterTask* task, const std::string& volume) {
@@ -111,6 +112,7 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
     } else if (is_reported_empty(*location) && !nodes_with_foreign_data(volume).empty()) {
       unrecorded.push_back(volume);
       empty_locations_.push_back(std::move(*location));
+      needs_reports_ = true;  // The last writes on the recorded node may not have been reported yet.
     } else {
       needs_reports_ |= is_first_use && location->node &&
                         !draft.reported_volumes->nodes_with_data(volume).contains(location->node->meta.id);
@@ -119,10 +121,12 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
     }
   }
   if (!unrecorded.empty()) add_found_locations(std::move(unrecorded), service->spec.name);
-  for (VolumeLocation& location : locations_) {
+  for (size_t i = 0; i < locations_.size(); ++i) {
+    VolumeLocation& location = locations_[i];
     for (const VolumeLocation& empty : empty_locations_)
       if (empty.volume == location.volume) location.left_on = empty.left_on;
-    if (first_uses.contains(location.volume)) add_other_copies(location);
+    if (first_uses.contains(location.volume))
+      add_other_copies(location, i + found_count_ >= locations_.size());
   }
   // The directory may be on shared storage, so its node is only preferred, and leaving it causes no warning.
   if (auto location = locations_.empty() ? find_bind_mount_data(draft.base, *service, task) : std::nullopt) {
@@ -155,12 +159,17 @@ std::vector<const Node*> LocalVolumePlacement::nodes_with_foreign_data(const std
   return nodes;
 }
 
-void LocalVolumePlacement::add_other_copies(const VolumeLocation& location) {
+void LocalVolumePlacement::add_other_copies(const VolumeLocation& location, bool is_found) {
   // The record of a removed node cannot list copies, and the task has a warning about that node anyway.
   if (!location.node || location.has_rejoined) return;
+  // Without a record, a copy that another service mounts may be the one that preceded both services.
+  const auto is_unrelated = [&](const Node& node) {
+    return (!is_found || !satisfies_placement(task_.spec, node)) &&
+           is_copy_of_other_service(draft_.base, node, location.volume, task_);
+  };
   for (const Node* node : nodes_with_foreign_data(location.volume))
     if (node->meta.id != location.node->meta.id && std::ranges::count(location.left_on, node->meta.id) == 0 &&
-        !is_copy_of_other_service(draft_.base, *node, location.volume, task_))
+        !is_unrelated(*node))
       other_copies_[location.volume].push_back(node);
 }
 
@@ -177,24 +186,29 @@ std::vector<VolumeLocation> LocalVolumePlacement::unrecorded_locations() const {
 }
 
 // Attributes each volume to the best node that has it. An eligible node comes first, then one with recorded
-// volumes of the task, then the one with the most volumes, and then the least loaded.
+// volumes of the task, then the one with the most volumes, then one whose copy no other service can have
+// created, and then the least loaded.
 void LocalVolumePlacement::add_found_locations(std::vector<std::string> volumes,
                                                const std::string& service_name) {
   std::map<std::string, std::vector<std::string>> volumes_by_node;
   for (const std::string& volume : volumes)
     for (const Node* node : nodes_with_foreign_data(volume)) volumes_by_node[node->meta.id].push_back(volume);
 
-  std::set<std::tuple<bool, bool, size_t, size_t, std::string>> ranking;
+  std::set<std::tuple<bool, bool, size_t, bool, size_t, std::string>> ranking;
   for (const auto& [id, names] : volumes_by_node) {
     const Node* node = draft_.node(id);
     const bool has_records = std::ranges::count(locations_, node, &VolumeLocation::node) > 0;
     const bool is_rejected = failed_filter_(*node).has_value();
     // The message of a waiting task must not change with the load.
     const size_t load = is_rejected ? 0 : draft_.inventory.task_count_on(id);
-    ranking.emplace(is_rejected, !has_records, volumes.size() - names.size(), load, id);
+    const auto is_mounted = [&](const std::string& name) {
+      return is_mounted_by_service(draft_.base, *node, name);
+    };
+    const bool is_shared = !is_rejected && std::ranges::any_of(names, is_mounted);
+    ranking.emplace(is_rejected, !has_records, volumes.size() - names.size(), is_shared, load, id);
   }
 
-  for (const auto& [is_rejected, lacks_records, missing_count, load, id] : ranking)
+  for (const auto& [is_rejected, lacks_records, missing_count, is_shared, load, id] : ranking)
     for (const std::string& volume : volumes_by_node[id]) {
       if (std::erase(volumes, volume) == 0) continue;
       const Node* node = draft_.node(id);
@@ -203,6 +217,7 @@ void LocalVolumePlacement::add_found_locations(std::vector<std::string> volumes,
       needs_reports_ |= is_rejected;
     }
   needs_reports_ |= !volumes.empty();
+  unlocated_volumes_ = std::move(volumes);
 }
 
 Duration LocalVolumePlacement::report_timeout() const {
@@ -295,6 +310,26 @@ Wait LocalVolumePlacement::explain_wait(const VolumeLocation& location) const {
   return wait;
 }
 
+// Names the nodes that could run the task and may have data that was not found. Older releases never report.
+std::string LocalVolumePlacement::unreported_nodes_warning(const Node& chosen) const {
+  if (unlocated_volumes_.empty()) return {};
+  std::vector<std::string> names;
+  for (const auto& [id, node] : draft_.base.nodes) {
+    if (id == chosen.meta.id || draft_.reported_volumes->has_reported(id) || is_older(node, kRelease13) ||
+        !satisfies_placement(task_.spec, node))
+      continue;
+    if (names.size() == kMaxCopiesInWarning) {
+      names.back() += " and others";
+      break;
+    }
+    names.push_back(display_name(node));
+  }
+  if (names.empty()) return {};
+  return fmt::format("could not check {} for earlier data: this node starts with nothing in {} {}",
+                     join(names, ", "), unlocated_volumes_.size() == 1 ? "volume" : "volumes",
+                     join(unlocated_volumes_, ", "));
+}
+
 std::string LocalVolumePlacement::warning_on(const Node& node) const {
   if (follows_bind_mount_) return {};
   std::vector<std::string> warnings;
@@ -313,6 +348,7 @@ std::string LocalVolumePlacement::warning_on(const Node& node) const {
           fmt::format("{} joined the swarm again: volume {} is empty if the machine was reinstalled",
                       location.hostname, location.volume));
   }
+  if (std::string text = unreported_nodes_warning(node); !text.empty()) warnings.push_back(std::move(text));
   return join(warnings, "; ");
 }
 
@@ -363,7 +399,7 @@ static bool has_several_nodes(const Store& store, const TaskSpec& spec) {
 }
 
 std::string local_volume_warning(const Store& store, const ServiceSpec& spec) {
-  if (volume_affinity(store, spec) != VolumeAffinity::kPreferred) return {};
+  if (is_job(spec.mode) || volume_affinity(store, spec) != VolumeAffinity::kPreferred) return {};
   const auto volumes = local_volume_names(store, make_sample_task(spec));
   if (volumes.empty() || !has_several_nodes(store, spec.task)) return {};
   return fmt::format(

@@ -43,7 +43,8 @@ class LocalVolumePlacement {
 
  private:
   void add_found_locations(std::vector<std::string> volumes, const std::string& service_name);
-  void add_other_copies(const VolumeLocation& location);
+  void add_other_copies(const VolumeLocation& location, bool is_found);
+  std::string unreported_nodes_warning(const Node& chosen) const;
   std::vector<const Node*> nodes_with_foreign_data(const std::string& volume) const;
   bool is_reported_empty(const VolumeLocation& location) const;
   bool is_eligible(const VolumeLocation& location) const;
@@ -57,6 +58,7 @@ class LocalVolumePlacement {
   std::vector<VolumeLocation>
       locations_;  // the recorded ones in the order of the mounts, then the found ones
   size_t found_count_ = 0;
+  std::vector<std::string> unlocated_volumes_;  // neither recorded nor found
   std::vector<VolumeLocation> empty_locations_;
   std::map<std::string, std::vector<const Node*>> other_copies_;  // by volume; only those not yet on record
   bool needs_reports_ = false;       // A report may still change the location of a volume.

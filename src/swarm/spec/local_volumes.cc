@@ -46,6 +46,8 @@ VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& s
 }
 
 VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec) {
+  if (spec.mode == ServiceMode::kReplicatedJob && (spec.max_concurrent == 1 || spec.total_completions == 1))
+    return labelled_volume_affinity(store, spec);
   // An autoscaled service may get more replicas, whatever its spec says.
   if (spec.mode != ServiceMode::kReplicated || spec.replicas != 1 || spec.labels.contains(kAutoscaleLabel))
     return VolumeAffinity::kNone;

@@ -22,7 +22,8 @@ Result<> check_volume_affinity(const Store& store, const Labels& labels);
 bool uses_required_affinity(const Store& store);
 // Returns the affinity that the labels of the service or the swarm select.
 VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& spec);
-// Returns the affinity that applies to the service. It is kNone unless the service has a single replica.
+// Returns the affinity that applies to the service. It is kNone unless the service has a single replica,
+// or is a replicated job that runs one task at a time.
 VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec);
 
 // Returns the names of the task's `local` volumes that keep their data on its node, with templates expanded.

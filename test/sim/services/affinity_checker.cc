@@ -9,7 +9,9 @@ namespace panal::sim {
 
 static bool has_affinity(const Store& store, const ClusterTask& task) {
   const Service* service = store.service(task.service_id);
-  return service && volume_affinity(store, service->spec) != VolumeAffinity::kNone &&
+  // A job follows the record of the service that shares its volume, not its own last task.
+  return service && !is_job(service->spec.mode) &&
+         volume_affinity(store, service->spec) != VolumeAffinity::kNone &&
          !local_volume_names(store, task).empty();
 }
 
