@@ -406,9 +406,12 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
   }
   for (const auto& [id, task] : store.tasks) {
     const Node* node = store.node(task.node_id);
-    if (task.volume_warning.empty() || !should_run(task) || !is_placed(task) || !node ||
-        !reported.insert(task.service_name).second)
-      continue;
+    if (task.volume_warning.empty() || !node) continue;
+    // The warning of a job lasts until its next iteration.
+    const Service* job = task.belongs_to_job ? store.service(task.service_id) : nullptr;
+    const bool is_current =
+        job ? task.spec_version == job->spec_version : should_run(task) && is_placed(task);
+    if (!is_current || !reported.insert(task.service_name).second) continue;
     report.problems.push_back({.kind = ProblemKind::kVolumeDataLeft,
                                .message = describe(task.service_name, task.volume_warning),
                                .fix = "If the data is on another node, move the service back with a "

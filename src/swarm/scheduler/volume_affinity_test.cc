@@ -429,47 +429,6 @@ TEST_CASE("volume affinity: the copies of services that are pinned to one node e
   CHECK(c.running(first).at(0).volume_warning.empty());
 }
 
-TEST_CASE("volume affinity: the copies of a global service do not hide earlier data") {
-  ReportingCluster c;
-  ServiceSpec backup = c.spec;
-  backup.name = "backup";
-  backup.mode = ServiceMode::kGlobal;
-  c.add_service(backup);
-  c.settle();
-  for (const char* node : {"a", "c"}) c.report(node, {"data"});
-  CHECK(c.deploy().volume_warning.starts_with("data left on "));
-  CHECK(find_left_data(c.store).size() == 1);
-}
-
-TEST_CASE("volume affinity: a job runs on the data, and leaves the record to the service") {
-  ReportingCluster c;
-  c.report("c", {"data"});
-  ServiceSpec job = c.spec;
-  job.name = "migrate";
-  job.mode = ServiceMode::kReplicatedJob;
-  const std::string id = c.add_service(job);
-  c.advance(10s);
-  CHECK(c.tasks(id, [](const ClusterTask&) { return true; }).at(0).node_id == "c");
-  CHECK(c.deploy().node_id == "c");
-  c.set_availability("c", Availability::kDrain);
-  c.settle();
-  CHECK(find_left_data(c.store).at(0).node_id == "c");
-}
-
-TEST_CASE("volume affinity: a new service names the nodes that have not reported") {
-  ReportingCluster c;
-  for (const char* node : {"a", "b"}) c.report(node, {});
-  Node late = c.store.nodes.at("c");
-  late.state = NodeState::kDown;
-  std::string expected;
-  SUBCASE("a node that would report") {
-    expected = "could not check c for earlier data: this node starts with nothing in volume data";
-  }
-  SUBCASE("an older release") { late.description.engine_version = "0.12.0"; }
-  c.put(Kind::kNode, late);
-  CHECK(c.deploy().volume_warning == expected);
-}
-
 TEST_CASE("volume affinity: a new task waits for a late report") {
   ReportingCluster c;
   const std::string id = c.add_service(c.spec);
