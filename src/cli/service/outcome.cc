@@ -89,8 +89,9 @@ std::string describe_volume_warnings(const client::ServiceInfo& service,
   using State = client::TaskInfo::State;
   std::set<std::string> warnings;
   for (const client::TaskInfo& task : tasks)
-    if (task.state == State::kRunning && task.desired_state == State::kRunning &&
-        !task.volume_warning.empty())
+    if (!task.volume_warning.empty() &&
+        (service.is_job() ? task.job_iteration == service.job_iteration
+                          : task.state == State::kRunning && task.desired_state == State::kRunning))
       warnings.insert(task.volume_warning);
   std::string out;
   for (const std::string& warning : warnings)
