@@ -332,10 +332,20 @@ static const Service* find_returning_service(const Store& store, const LeftData&
   return nullptr;
 }
 
-static void advise_on_left_data(const Store& store, const LeftData& left, Problem& problem) {
+static void advise_on_left_data(const Store& store, const LeftData& left, const std::vector<LeftData>& all,
+                                Problem& problem) {
   const std::string node = node_name(store, left.node_id), current = node_name(store, left.current_node_id);
   const Service* service = find_returning_service(store, left);
   const Node& owner = *store.node(left.node_id);
+  std::vector<std::string> returns;  // for every service that has left this copy
+  for (const LeftData& other : all) {
+    if (other.volume != left.volume || other.node_id != left.node_id ||
+        other.has_own_copy != left.has_own_copy)
+      continue;
+    if (const Service* returning = find_returning_service(store, other))
+      for (const std::string& command : commands_to_return(store, *returning, owner))
+        if (std::ranges::count(returns, command) == 0) returns.push_back(command);
+  }
   const std::string start = owner.state == NodeState::kDown ? "start " + node + " and " : "";
   const std::string dismiss = "panal volume dismiss " + shell_quote(left.volume) + " " +
                               shell_quote(node == current ? left.node_id : node);
@@ -357,7 +367,7 @@ static void advise_on_left_data(const Store& store, const LeftData& left, Proble
         "commands.",
         current, node, start);
     problem.fix += file_advice;
-    problem.commands = commands_to_return(store, *service, owner);
+    problem.commands = returns;
     problem.commands.insert(problem.commands.begin(), dismiss);
     return;
   } else if (service) {
@@ -368,7 +378,7 @@ static void advise_on_left_data(const Store& store, const LeftData& left, Proble
         "command.",
         start, current, node);
     problem.fix += file_advice;
-    problem.commands = commands_to_return(store, *service, owner);
+    problem.commands = returns;
   } else {
     problem.fix = fmt::format(
         "Copy what you need from it. If you do not need it, remove the volume on {}, or dismiss this "
@@ -385,7 +395,8 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     return fmt::format("Service {} may have started without its earlier data ({}).", service, warning);
   };
   std::set<std::string> reported, objects;
-  for (const LeftData& left : find_left_data(store)) {
+  const std::vector<LeftData> all = find_left_data(store);
+  for (const LeftData& left : all) {
     reported.insert(left.service);
     const std::string node = node_name(store, left.node_id);
     const std::string object = "volume/" + left.volume + "/" + left.node_id;
@@ -402,7 +413,7 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
                                .node = node_name(store, left.current_node_id),
                                .object = object,
                                .caused_by = {ProblemSubject::node(left.node_id)}});
-    advise_on_left_data(store, left, report.problems.back());
+    advise_on_left_data(store, left, all, report.problems.back());
   }
   for (const auto& [id, task] : store.tasks) {
     const Node* node = store.node(task.node_id);

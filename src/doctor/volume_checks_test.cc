@@ -153,6 +153,29 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   CHECK(c.check().problems.empty());
 }
 
+TEST_CASE("doctor: every service that has left a copy returns to it") {
+  CheckedVolume c;
+  c.mount().driver_name.clear();
+  c.submit(c.create_command());
+  c.settle();
+  ServiceSpec side = c.spec;
+  side.name = "side";
+  c.add_service(side);
+  c.settle();
+  c.set_availability("a", Availability::kDrain);
+  c.settle();
+  c.set_availability("a", Availability::kActive);
+  CHECK(c.check().problems.at(0).commands.size() == 5);
+  c.spec.task.placement.constraints = {"node.hostname==a"};
+  c.update(c.service().meta.id, c.spec);
+  c.settle();
+  bool is_reported = false;
+  const DoctorReport report = c.check();
+  for (const Problem& problem : report.problems)
+    if (problem.object == "volume/data/a") is_reported = problem.message.starts_with("Service side ");
+  CHECK(is_reported);
+}
+
 TEST_CASE("doctor: after a return to the data, the first advice is to dismiss the interim copy") {
   CheckedVolume c;
   c.mount().driver_name.clear();

@@ -89,6 +89,29 @@ static std::string describe_volume_edit(const Volume& volume, const Mount& mount
                      advise_on_outdated_volume(make_outdated_volume(volume)));
 }
 
+// For a service whose tasks do not follow the data: names the Compose data that some of them would miss.
+static void warn_of_missed_compose_data(const Store& store, const ServiceSpec& spec, const std::string& name,
+                                        const std::map<std::string, NodeQueryResponse>& responses,
+                                        std::vector<std::string>& warnings) {
+  std::vector<std::string> holders;
+  bool is_missed = false;
+  for (const auto& [id, response] : responses) {
+    const Node* node = store.node(id);
+    if (!node) continue;
+    const auto found = std::ranges::find(response.volumes, name, &NodeVolume::name);
+    if (found == response.volumes.end())
+      is_missed |= is_schedulable(*node) && satisfies_placement(spec.task, *node);
+    else if (found->driver == "local" && found->options.empty() &&
+             found->labels.contains("com.docker.compose.project"))
+      holders.push_back(node_name(store, id));
+  }
+  if (is_missed && !holders.empty())
+    warnings.push_back(
+        fmt::format("volume {} has the data of a Compose project on {}: tasks of service {} on other nodes "
+                    "start with an empty volume",
+                    name, join(holders, ", "), spec.name));
+}
+
 Task<std::vector<std::string>> edited_volume_warnings(SwarmWriter& writer, ServiceSpec spec,
                                                       std::string service_id) {
   const Store& store = writer.manager().store();  // That of a dry run has no tasks.
@@ -102,12 +125,21 @@ Task<std::vector<std::string>> edited_volume_warnings(SwarmWriter& writer, Servi
   for (const std::string& name : added)
     if (!mounts.contains(name)) query.definitions.push_back(name);
   auto queries = address_volume_query(store, spec, store.service(service_id), query);
+  const bool may_miss_data =
+      service_id.empty() && !added.empty() && volume_affinity(store, spec) == VolumeAffinity::kNone;
+  if (may_miss_data)
+    for (const auto& [id, node] : store.nodes)
+      if (queries.size() < kMaxVolumeQueryNodes && node.state == NodeState::kReady)
+        queries.emplace(id, query);
   const auto responses = co_await query_nodes(writer.deps(), std::move(queries));
+  if (may_miss_data)
+    for (const std::string& name : added) warn_of_missed_compose_data(store, spec, name, responses, warnings);
 
   const bool is_limited = writer.rights().is_limited();
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> nodes;  // by volume and description
   for (const auto& [id, response] : responses)
     for (const NodeVolume& reported : response.volumes) {
+      if (const Node* node = store.node(id); node && !satisfies_placement(spec.task, *node)) continue;
       if (reported.has_standalone_container && reported.driver == "local" &&
           !reported.options.contains("device") && added.contains(reported.name)) {
         const std::string conflict = fmt::format(

@@ -152,6 +152,10 @@ std::vector<std::string> drain_warnings(const Store& store, const Node& node) {
   for (const auto& [name, volumes] : affected)
     if (const Service* service = find_service_named(store, name))
       warnings.push_back(describe_drain(store, node, *service, volumes));
+  for (const LocalVolumeUse& use : node.local_volumes)
+    if (is_job_name(store, use.service) && !store.volume_by_name(use.volume))
+      warnings.push_back(describe_staying_data(std::set<std::string>{use.volume}, node) + ", where job " +
+                         use.service + " cannot reach it while the node is drained.");
   return warnings;
 }
 

@@ -165,11 +165,13 @@ std::vector<LeftData> find_left_data(const Store& store) {
   std::vector<LeftData> found;
   for (const auto& [id, node] : store.nodes)
     for (const LocalVolumeUse& use : node.local_volumes)
-      for (const std::string& left : use.left_on)
-        // If the node has a record of the volume, another service uses it there.
-        if (store.node(left) && !store.indexes.nodes_by_local_volume(use.volume).contains(left))
-          found.push_back({use.volume, use.service, left, id,
-                           use.previous_hostname.empty() || std::ranges::count(use.left_on, id) > 0});
+      for (const std::string& left : use.left_on) {
+        const bool has_own_copy = use.previous_hostname.empty() || std::ranges::count(use.left_on, id) > 0;
+        // A copy that another service uses matters only to a service that had to go on without its data.
+        const bool is_used = store.indexes.nodes_by_local_volume(use.volume).contains(left);
+        if (store.node(left) && !(is_used && has_own_copy))
+          found.push_back({use.volume, use.service, left, id, has_own_copy});
+      }
   return found;
 }
 

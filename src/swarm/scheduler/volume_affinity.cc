@@ -20,12 +20,32 @@ static constexpr Duration kFirstVolumeReportTimeout = 5s;
 // For one volume. `doctor` lists all of them.
 static constexpr size_t kMaxCopiesInWarning = 3;
 
-// Whether the location is that of another service's volume with the same name, on a node that the task must
-// not use. The members of a database cluster are often pinned to one node each in this way.
+// Whether `other` means a volume of its own by that name. The members of a database cluster are often pinned
+// to one node each. A service that could run beside the task shares the volume if it only reads it, or
+// belongs to the same stack.
+static bool keeps_own_volume(const Store& store, const Service& other, const std::string& volume,
+                             const ClusterTask& task) {
+  const auto stack_name = [](const Service* service) -> std::string {
+    if (!service) return {};
+    const auto label = service->spec.labels.find("com.docker.stack.namespace");
+    return label == service->spec.labels.end() ? std::string() : label->second;
+  };
+  const auto only_reads = [&](const Mount& mount) { return mount.source == volume && mount.read_only; };
+  const std::string stack = stack_name(&other);
+  if (std::ranges::none_of(other.spec.task.container.mounts, only_reads) &&
+      (stack.empty() || stack != stack_name(store.service(task.service_id))))
+    return true;
+  return std::ranges::none_of(store.nodes, [&](const auto& entry) {
+    return satisfies_placement(task.spec, entry.second) && satisfies_placement(other.spec.task, entry.second);
+  });
+}
+
+// Whether the location is that of another service's own volume, on a node that the task must not use.
 static bool is_separate_volume(const Store& store, const VolumeLocation& location, const ClusterTask& task) {
-  return location.service != task.service_name && !store.indexes.services_by_name(location.service).empty() &&
-         !is_job_name(store, location.service) && location.node &&
-         !satisfies_placement(task.spec, *location.node);
+  const auto& ids = store.indexes.services_by_name(location.service);
+  return location.service != task.service_name && !ids.empty() && !is_job_name(store, location.service) &&
+         location.node && !satisfies_placement(task.spec, *location.node) &&
+         keeps_own_volume(store, *store.service(*ids.begin()), location.volume, task);
 }
 
 static bool was_assigned_with_volume(const Store& store, const ClusterTask* task, const std::string& volume) {
@@ -45,7 +65,13 @@ static bool is_mounted_by_service(const Store& store, const Node& node, const st
 static bool is_separate_data(const Store& store, const Node& node, const std::string& volume,
                              const ClusterTask& task) {
   if (store.indexes.nodes_by_local_volume(volume).contains(node.meta.id)) return true;
-  return !satisfies_placement(task.spec, node) && is_mounted_by_service(store, node, volume);
+  if (satisfies_placement(task.spec, node)) return false;
+  return std::ranges::any_of(store.indexes.tasks_by_node(node.meta.id), [&](const std::string& id) {
+    const ClusterTask* other = store.task(id);
+    const Service* service = store.service(other->service_id);
+    return service && was_assigned_with_volume(store, other, volume) &&
+           keeps_own_volume(store, *service, volume, task);
+  });
 }
 
 // Whether another service uses the node's copy, or is about to because the task's constraints leave it to

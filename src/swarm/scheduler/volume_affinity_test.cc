@@ -429,6 +429,17 @@ TEST_CASE("volume affinity: the copies of services that are pinned to one node e
   CHECK(c.running(first).at(0).volume_warning.empty());
 }
 
+TEST_CASE("volume affinity: a reader that starts first does not hide the data from a pinned service") {
+  ReportingCluster c;
+  c.report("c", {"data"});
+  c.spec.task.container.mounts[0].read_only = true;
+  c.deploy();
+  c.spec.name = "app";
+  c.spec.task.container.mounts[0].read_only = false;
+  c.spec.task.placement.constraints = {"node.hostname==a"};
+  CHECK(c.deploy().volume_warning.starts_with("data left on c"));
+}
+
 TEST_CASE("volume affinity: a new task waits for a late report") {
   ReportingCluster c;
   const std::string id = c.add_service(c.spec);

@@ -52,7 +52,8 @@ std::optional<PortFault> find_port_fault(const PortUse& use, const PortFacts& li
   fault.is_suspect = listens_elsewhere || has_served_port;
   fault.is_overdue =
       has_lost_port(fault) || listeners.uptime >= (listens_elsewhere ? Uptime::kSettled : Uptime::kLong);
-  fault.may_be_slow_start = listeners.uptime != Uptime::kLong && !has_loopback_port && !has_served_port;
+  // Some servers listen on loopback while they initialize.
+  fault.may_be_slow_start = listeners.uptime != Uptime::kLong && !has_served_port;
   return fault;
 }
 

@@ -48,6 +48,13 @@ TEST_CASE("port fault: a port that this run has served matters while another one
   CHECK_FALSE(find_port_fault({.published = {9100}}, listeners).has_value());
 }
 
+TEST_CASE("port fault: a port on loopback may be a slow start") {
+  PortFacts listeners{.reachable = {}, .loopback = {80}, .uptime = Uptime::kSettled};
+  CHECK(find_port_fault({.published = {80}}, listeners).value().may_be_slow_start);
+  listeners.uptime = Uptime::kLong;
+  CHECK_FALSE(find_port_fault({.published = {80}}, listeners).value().may_be_slow_start);
+}
+
 TEST_CASE("port fault: a debug port is not elsewhere if the previous release worked with it") {
   CHECK(overdue_uptime({.published = {80}, .served = {80, 5005}}, {5005}) == "long");
   CHECK(overdue_uptime({.routed = {80}, .served = {80, 5005}}, {5005}) == "long");
