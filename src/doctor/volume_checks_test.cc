@@ -158,6 +158,7 @@ TEST_CASE("doctor: every service that has left a copy returns to it") {
   c.mount().driver_name.clear();
   c.submit(c.create_command());
   c.settle();
+  const std::string db = c.service().meta.id;
   ServiceSpec side = c.spec;
   side.name = "side";
   c.add_service(side);
@@ -167,7 +168,7 @@ TEST_CASE("doctor: every service that has left a copy returns to it") {
   c.set_availability("a", Availability::kActive);
   CHECK(c.check().problems.at(0).commands.size() == 5);
   c.spec.task.placement.constraints = {"node.hostname==a"};
-  c.update(c.service().meta.id, c.spec);
+  c.update(db, c.spec);
   c.settle();
   bool is_reported = false;
   const DoctorReport report = c.check();

@@ -7,6 +7,7 @@
 #include "api/ui/node_query.h"
 #include "base/text.h"
 #include "image/registry_message.h"
+#include "model/cluster_state.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/spec/task_template.h"
