@@ -354,6 +354,8 @@ static void advise_on_left_data(const Store& store, const LeftData& left, const 
           ? " If a stack file has the constraint that excludes " + node +
                 ", remove it there too, or the next deployment leaves that data again."
           : "";
+  const bool is_in_use = store.indexes.nodes_by_local_volume(left.volume).contains(left.node_id);
+  const std::string removal = is_in_use ? "" : "remove the volume on " + node + ", or ";
   // A machine has a new node ID after a restore or another join, and may then use the very same volume.
   if (node == current) {
     problem.fix =
@@ -362,8 +364,8 @@ static void advise_on_left_data(const Store& store, const LeftData& left, const 
   } else if (service && left.has_own_copy) {
     problem.fix = fmt::format(
         "If the data on {0} is the right one, copy what you need from {1}, and then remove the volume there, "
-        "or "
-        "dismiss this problem with the first command. Only to use the data on {1} instead, {2}run the other "
+        "or dismiss this problem with the first command. Only to use the data on {1} instead, {2}run the "
+        "other "
         "commands.",
         current, node, start);
     problem.fix += file_advice;
@@ -373,17 +375,13 @@ static void advise_on_left_data(const Store& store, const LeftData& left, const 
   } else if (service) {
     problem.fix = fmt::format(
         "To return to that data, {}run all commands but the last. What the service has written since stays "
-        "on "
-        "{}. If you do not need the data, remove the volume on {}, or dismiss this problem with the last "
-        "command.",
-        start, current, node);
+        "on {}. If you do not need the data, {}dismiss this problem with the last command.",
+        start, current, removal);
     problem.fix += file_advice;
     problem.commands = returns;
   } else {
-    problem.fix = fmt::format(
-        "Copy what you need from it. If you do not need it, remove the volume on {}, or dismiss this "
-        "problem.",
-        node);
+    problem.fix =
+        fmt::format("Copy what you need from it. If you do not need it, {}dismiss this problem.", removal);
   }
   problem.commands.push_back(dismiss);
 }

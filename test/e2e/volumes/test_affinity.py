@@ -104,6 +104,12 @@ class VolumeAffinityTest(SwarmCase, Database):
         self.create("db", "--mount", "src=earlier,dst=/data", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
         self.assert_has_data(self.wait_on(None))
 
+    def test_replicas_that_miss_the_data_of_a_project_get_a_warning(self):
+        self.docker("volume", "create", "--label", "com.docker.compose.project=shop", "shop_files", node=2).check()
+        created = self.docker("service", "create", "-d", "--name", "web", "--replicas", "2", "--mount", "src=shop_files,dst=/data",
+                              "--stop-signal", "KILL", "alpine", "sleep", "1000").check()
+        self.assertIn("volume shop_files has the data of a Compose project on node2", created.err)
+
     def test_an_edited_volume_and_start_first_get_warnings(self):
         manager = self.cluster.host(1)
         mount = "src=scratch,dst=/data,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size={}"
