@@ -52,6 +52,7 @@ Result<pid_t> start_process(const ProcessOptions& options) {
   const std::vector<char*> argv = make_argv(options);
   // getenv() finds the first entry of a name, so the extra variables take precedence.
   std::vector<char*> variables;
+  variables.reserve(options.extra_environment.size());
   for (const std::string& variable : options.extra_environment)
     variables.push_back(const_cast<char*>(variable.c_str()));
   for (char** inherited = environ; *inherited; ++inherited) variables.push_back(*inherited);

@@ -18,7 +18,7 @@ namespace {
 
 // Returns the path of a secret or config in the container.
 std::string mounted_file_path(const YamlNode& reference, std::string_view section) {
-  const std::string target = reference.text_of(reference.find("target") ? "target" : "source");
+  std::string target = reference.text_of(reference.find("target") ? "target" : "source");
   if (target.starts_with('/')) return target;
   return (section == "secrets" ? "/run/secrets/" : "/") + target;
 }

@@ -60,6 +60,7 @@ Selection must_select(const SelectionRequest& request, const Project& project = 
 
 std::string joined_containers(const std::vector<ProjectContainer>& containers) {
   std::vector<std::string> names;
+  names.reserve(containers.size());
   for (const ProjectContainer& container : containers) names.push_back(container.name);
   return join(names, " ");
 }
