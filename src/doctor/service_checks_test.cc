@@ -291,6 +291,17 @@ TEST_CASE("doctor: a slow crash loop is a problem until a task has run for five 
   CHECK(c.problems().empty());
 }
 
+TEST_CASE("doctor: one long run among quick failures does not delay the recovery") {
+  CheckedCluster c;
+  const std::string id = c.add_service(c.make_spec("web", 1));
+  for (const Duration lifetime : {Duration(100s), Duration(30s), Duration(30s)}) {
+    c.advance(lifetime);
+    end_checked_task(c, id, TaskState::kFailed);
+  }
+  c.advance(2min);
+  CHECK(c.problems().empty());
+}
+
 TEST_CASE("doctor: a task that completes after more than ten seconds and is restarted has not failed") {
   CheckedCluster c;
   const std::string id = c.add_service(c.make_spec("worker", 1));

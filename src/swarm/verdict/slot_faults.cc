@@ -91,14 +91,13 @@ static bool has_done_useful_run(const ClusterTask& task) {
   return task.status.state == TaskState::kComplete && ran_longer_than(task, kShortestUsefulRun.count());
 }
 
-// Returns how long a task must run to end a crash loop. As for a container, a minute proves nothing if one of
-// the last failed runs has lasted as long.
+// Returns how long a task must run to end a crash loop. A minute proves nothing if each of the last runs has
+// lasted as long. One such run is no evidence, because a reboot of its node also fails a task.
 static Duration slot_recovery_time(const SlotState& slot) {
   for (const ClusterTask* task : {slot.previous, slot.earlier[0], slot.earlier[1]})
-    if (has_task_failed(task) && ran_longer_than(*task, kLastingRunTime.count()) &&
-        !ran_longer_than(*task, kStableRun.count()))
-      return kStableRun;
-  return kLastingRunTime;
+    if (task && !(has_task_failed(task) && ran_longer_than(*task, kLastingRunTime.count())))
+      return kLastingRunTime;
+  return slot.previous ? kStableRun : kLastingRunTime;
 }
 
 static bool may_continue_crash_loop(const SlotState& slot, WallTime now) {
