@@ -239,7 +239,7 @@ static Task<Result<>> handle_service_verdict(ApiDeps& deps, Call& call) {
 
   CO_TRY(const Service* current, control::find_service(manager->store(), query.service_id));
   WorkloadVerdict verdict = judge_workload(manager->store(), *current, findings, deps.loop.wall_now());
-  // A wait must tell these tasks from those that listen on nothing yet. The lists show both as starting.
+  // A wait treats unreported ports differently from closed ones. The lists show both as starting.
   const auto ports = findings.ports.find(query.service_id);
   if (ports != findings.ports.end() && ports->second.unreported_tasks > 0 &&
       verdict.state == WorkloadState::kStarting && verdict.reason == WorkloadReason::kNone) {
