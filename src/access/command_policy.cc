@@ -63,8 +63,8 @@ class CommandPolicy {
   Result<> check() {
     if (rights_.user().role != UserRole::kDeploy)
       return rights_.deny_without_admin("a change with the role read");
-    if (command_.atomic && !rights_.owns(command_.atomic->stack))
-      return rights_.deny("the stack " + command_.atomic->stack, "stack", command_.atomic->stack);
+    if (command_.transition && !rights_.owns(command_.transition->stack))
+      return rights_.deny("the stack " + command_.transition->stack, "stack", command_.transition->stack);
     for (Change& change : command_.changes) TRYV(check_change(change));
     return {};
   }

@@ -10,6 +10,25 @@ static Result<Json> require_history(Result<Json> response) {
               "the daemon keeps no history of stacks: that requires Panal 0.11.0 or later");
 }
 
+static DeploymentInfo decode_deployment(const Json& json) {
+  DeploymentInfo out;
+  out.id = string_at(json, {"ID"});
+  from_name(string_at(json, {"Mode"}), out.mode);
+  if (!from_name(string_at(json, {"State"}), out.state)) out.state = DeploymentState::kSuperseded;
+  out.user = string_at(json, {"User"});
+  out.started = parse_rfc3339(string_at(json, {"Started"})).value_or(WallTime{});
+  out.base_revision = int_at(json, {"Base"});
+  out.applied_steps = int_at(json, {"Applied"});
+  out.plan.pruned = strings_at(json, {"Prune"});
+  out.failure = {string_at(json, {"Message"}), string_at(json, {"FailedService"}),
+                 string_at(json, {"FailedTask"}), string_at(json, {"Output"})};
+  out.warnings = strings_at(json, {"Warnings"});
+  out.has_displaced = bool_at(json, {"HasDisplaced"});
+  out.running_job = string_at(json, {"RunningJob"});
+  out.progress = string_map_at(json, {"Progress"});
+  return out;
+}
+
 StackApi::StackApi(const Client& client, const std::string& stack)
     : client_(client), path_("/panal/stacks/" + url_encode(stack)) {}
 
@@ -24,20 +43,21 @@ Result<StackHistoryInfo> StackApi::history() const {
                              .time = parse_rfc3339(string_at(revision, {"Time"})).value_or(WallTime{}),
                              .cause = string_at(revision, {"Cause"}),
                              .user = string_at(revision, {"User"}),
+                             .deployment = string_at(revision, {"Deployment"}),
                              .has_failed = bool_at(revision, {"Failed"}),
                              .changed = strings_at(revision, {"Changed"})});
-  if (AtomicState state{}; from_name(string_at(json, {"Atomic", "State"}), state))
-    out.atomic = {.id = string_at(json, {"Atomic", "ID"}),
-                  .state = state,
-                  .base_revision = static_cast<uint64_t>(int_at(json, {"Atomic", "Base"})),
-                  .message = string_at(json, {"Atomic", "Message"}),
-                  .pruned = strings_at(json, {"Atomic", "Prune"})};
+  if (const Json* atomic = find_at(json, {"Atomic"})) out.atomic = decode_deployment(*atomic);
   return out;
 }
 
 Result<JsonArray> StackApi::specs(const std::string& revision) const {
   TRY(const Json json, require_history(client_.get(path_ + "/revisions/" + url_encode(revision))));
   return array_at(json, {"Specs"});
+}
+
+Result<Json> StackApi::differences(const std::string& from, const std::string& to) const {
+  TRY(const Json json, client_.get(path_ + "/revisions/" + url_encode(to) + "?compare=" + url_encode(from)));
+  return object_at(json, {"Differences"});
 }
 
 Result<JsonArray> StackApi::preview(const JsonArray& steps) const {
@@ -50,18 +70,50 @@ Result<JsonArray> StackApi::preview(const JsonArray& steps) const {
 Result<StackApi::Rollback> StackApi::roll_back(const std::string& revision, Mode mode) const {
   const std::string query = "?revision=" + url_encode(revision) + (mode == Mode::kDryRun ? "&dry-run=1" : "");
   TRY(const Json json, require_history(client_.post(path_ + "/rollback" + query)));
-  return Rollback{static_cast<uint64_t>(int_at(json, {"Revision"})), array_at(json, {"Services"})};
+  return Rollback{static_cast<uint64_t>(int_at(json, {"Revision"})), array_at(json, {"Services"}),
+                  strings_at(json, {"Content"}), strings_at(json, {"Warnings"})};
+}
+
+Result<std::optional<std::vector<DeploymentInfo>>> StackApi::deployments() const {
+  const auto json = client_.get(path_ + "/deployments");
+  if (!json) {
+    // A proxy in front of the socket may deny the routes that Docker lacks.
+    const Code code = json.error().code;
+    if (is_daemon_response(json.error()) &&
+        (code == Code::kNotFound || code == Code::kUnsupported || code == Code::kInvalid))
+      return std::nullopt;
+    return fail(json.error());
+  }
+  std::vector<DeploymentInfo> list;
+  for (const Json& entry : array_at(*json, {})) list.push_back(decode_deployment(entry));
+  return list;
+}
+
+Result<StackApi::Accepted> StackApi::deploy(const JsonObject& request, Mode mode) const {
+  TRY(const Json json,
+      client_.post(path_ + "/deploy" + (mode == Mode::kDryRun ? "?dry-run=1" : ""), request));
+  if (array_at(json, {"Results"}).size() != request.at("Steps").as_array().size())
+    return fail(Code::kInternal, "the daemon's response does not match the deployment");
+  return Accepted{string_at(json, {"ID"}), array_at(json, {"Results"})};
+}
+
+Result<std::string> StackApi::cancel(const std::string& id, bool force) const {
+  const auto json = client_.post(path_ + "/cancel?id=" + id + (force ? "&force=1" : ""));
+  if (json) return string_at(*json, {"ID"});
+  if (!json.error().is(kUnknownRoute)) return fail(json.error());
+  return fail(Code::kUnsupported,
+              "the daemon cannot cancel deployments: that requires Panal 0.14.0 or later");
 }
 
 Result<bool> StackApi::begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const {
-  const JsonObject request{{"State", name_of(AtomicState::kSending)}, {"Prune", to_json(pruned)}};
+  const JsonObject request{{"State", name_of(DeploymentState::kSending)}, {"Prune", to_json(pruned)}};
   TRYV(require_history(client_.post(path_ + "/deployments/" + id, request)));
   if (pruned.empty()) return true;
   TRY(const StackHistoryInfo stored, history());
-  return stored.atomic && !stored.atomic->pruned.empty();
+  return stored.atomic && !stored.atomic->plan.pruned.empty();
 }
 
-Result<> StackApi::set_atomic_state(const std::string& id, AtomicState state,
+Result<> StackApi::set_atomic_state(const std::string& id, DeploymentState state,
                                     const std::string& message) const {
   TRYV(require_history(client_.post(path_ + "/deployments/" + id,
                                     JsonObject{{"State", name_of(state)}, {"Message", message}})));

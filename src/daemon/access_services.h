@@ -2,6 +2,7 @@
 #pragma once
 #include "api/access/audit_log.h"
 #include "api/access/user_directory.h"
+#include "api/stacks/failure_recorder.h"
 #include "daemon/read_socket.h"
 #include "daemon/user_listener.h"
 #include "io/user_certificates.h"
@@ -23,6 +24,7 @@ class AccessServices {
   ApiDeps& deps_;
   UserDirectory users_;
   AuditLog audit_;
+  DeploymentFailureRecorder deployment_failures_{deps_};
   const std::unique_ptr<UserCertificates> certificates_;
   UserListener listener_;
   ReadSocket read_socket_;

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "swarm/allocator/encryption_keys.h"
+#include "swarm/stacks/deployment_runner.h"
 #include "swarm/volumes/observations.h"
 
 namespace panal {
@@ -13,6 +14,7 @@ static constexpr Duration kMaxIdleTime = 2s;
 static constexpr Duration kBatchDelay = 10ms;  // Lets updates that arrive together share an iteration.
 static constexpr Duration kCommitRetryDelay = 100ms;
 static constexpr Duration kPolicyInterval = 1s;
+static constexpr Duration kDeploymentInterval = 250ms;
 static constexpr Duration kKeyCheckInterval = 1min;
 // The shortest pause of the leader after which a healthy node can appear to have timed out.
 static constexpr Duration kMinStall = kMinHeartbeatTimeout - kHeartbeatInterval;
@@ -66,6 +68,8 @@ LeaderLoop::LeaderLoop(Deps deps)
     : deps_(std::move(deps)),
       prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake, stop_) {}
 
+LeaderLoop::~LeaderLoop() = default;
+
 // Notifies the node monitor if this manager becomes the leader directly after its start or after a loss of
 // quorum. Both happen after a power cut, but not when only the previous leader has failed.
 void LeaderLoop::detect_outage() {
@@ -109,6 +113,7 @@ Task<void> LeaderLoop::run() {
 void LeaderLoop::begin_term() {
   planner_ = std::make_unique<Planner>(store());
   planner_->watch(deps_.raft.mutable_store());
+  deployments_ = std::make_unique<DeploymentRunner>(std::bind_front(&Proposer::authorize, &deps_.proposer));
   term_start_ = deps_.loop.now();
   last_node_check_ = term_start_;
   deps_.nodes.begin_term(term_start_);
@@ -122,7 +127,7 @@ void LeaderLoop::end_term() {
   planner_.reset();
   prefetcher_.clear();
   transport_controller_ = {};
-  atomic_watcher_ = {};
+  deployments_.reset();
   deps_.policies = {};
   deps_.nodes.end_term();
   deps_.volumes.end_term();
@@ -210,18 +215,23 @@ Command LeaderLoop::next_command(WallTime now) {
   planner_->on_volumes_observed(deps_.volumes.take_changes());
   Plan plan = planner_->plan(now, deps_.entropy, agents);
   next_plan_at_ = plan.deadline;
-  return plan.command.empty() ? plan_policies(now, agents) : std::move(plan.command);
+  if (!plan.command.empty()) return std::move(plan.command);
+  Command step = run_deployments(now);
+  return step.empty() ? plan_policies(now, agents) : std::move(step);
 }
 
-// Ends atomic deployments and runs the label policies, such as autoscaling, and returns their changes.
+Command LeaderLoop::run_deployments(WallTime now) {
+  if (!store().indexes.deploying_stacks.members().empty())
+    next_plan_at_ = std::min(next_plan_at_.value_or(WallTime::max()), now + kDeploymentInterval);
+  return deployments_->next_command({store(), deps_.entropy, now}, {deps_.facts, deps_.served_ports});
+}
+
+// Runs the label policies, such as autoscaling, and returns their changes.
 // Returns an empty command if they have run within the last kPolicyInterval.
 Command LeaderLoop::plan_policies(WallTime now, const AgentProgress& agents) {
   if (deps_.loop.now() < next_policy_run_) return {};
   next_policy_run_ = deps_.loop.now() + kPolicyInterval;
   scope_.spawn(resolve_followed_tag());
-  const LeaderFacts facts{deps_.facts, deps_.served_ports};
-  if (Command ending = atomic_watcher_.next_command({store(), deps_.entropy, now}, facts); !ending.empty())
-    return ending;
 
   Plan plan = planner_->plan_policies(now, deps_.entropy, [&](Draft& draft) {
     run_policies(draft, agents, deps_.policies, deps_.loop.now());

@@ -4,7 +4,8 @@
 // 1. Observations: the task statuses and node states that the dispatcher has collected.
 // 2. The transport: the next phase of a switch, or another relay.
 // 3. The planner, which reconciles services, allocates addresses and schedules tasks.
-// 4. The policies that service labels enable, such as autoscaling.
+// 4. The deployments of stacks.
+// 5. The policies that service labels enable, such as autoscaling.
 //
 // The pure code in swarm/ makes every decision. A command holds only at the index that it was planned from,
 // so a concurrent write makes the loop plan again. An idle swarm writes nothing.
@@ -18,9 +19,11 @@
 #include "manager/transport_controller.h"
 #include "swarm/planner.h"
 #include "swarm/policy/policy_runner.h"
-#include "swarm/stacks/atomic_watcher.h"
+#include "swarm/verdict/service_ports.h"
 
 namespace panal {
+
+class DeploymentRunner;
 
 // Resolves an image tag to a digest of the form "sha256:...", and to the platforms of that image.
 using DigestResolver = std::function<Task<Result<ResolvedImage>>(std::string image, std::string registry_auth,
@@ -48,6 +51,7 @@ class LeaderLoop {
     DigestResolver resolve_digest;  // Null if this node cannot resolve tags.
   };
   explicit LeaderLoop(Deps deps);
+  ~LeaderLoop();
 
   void start() { scope_.spawn(rotate_keys()); }
   // Starts the loop if this manager has become the leader, and wakes it if it is running.
@@ -66,6 +70,7 @@ class LeaderLoop {
 
   void extend_grace_after_stall();
   Command next_command(WallTime now);
+  Command run_deployments(WallTime now);
   Command plan_policies(WallTime now, const AgentProgress& agents);
   NodeMonitor::RaftStatus raft_status(raft::Id id) const;
   Task<void> resolve_followed_tag();
@@ -77,10 +82,10 @@ class LeaderLoop {
   CancelToken stop_;
   ImagePrefetcher prefetcher_;
   TransportController transport_controller_;
-  AtomicWatcher atomic_watcher_;
-  std::unique_ptr<Planner> planner_;          // Null unless the loop is running.
-  bool has_known_leader_ = false;             // since this manager started
-  std::optional<MonoTime> leaderless_since_;  // unset while a leader is known
+  std::unique_ptr<Planner> planner_;               // Null unless the loop is running.
+  std::unique_ptr<DeploymentRunner> deployments_;  // Likewise.
+  bool has_known_leader_ = false;                  // since this manager started
+  std::optional<MonoTime> leaderless_since_;       // unset while a leader is known
   MonoTime term_start_;
   MonoTime last_node_check_;
   std::optional<WallTime> next_plan_at_;  // When the planner must run even without a change.

@@ -111,21 +111,22 @@ static bool needs_grants(const Store& store, const Change& change) {
 }
 
 // The manager that has built the command may not have known the latest grants.
-static Result<> reauthorize(const Store& store, UserCache& users, Command& command) {
+Result<> Proposer::authorize(Command& command) {
+  const Store& store = raft_.store();
   const bool depends_on_users = has_user_objects(store.object_table()) &&
                                 std::ranges::count(command.changes, Kind::kService, &Change::kind) > 0;
   if (command.author.user.empty() && !depends_on_users) return {};
-  const Result<> read = users.update(store.object_table());
+  const Result<> read = users_.update(store.object_table());
   if (!read && std::ranges::any_of(command.changes,
                                    [&store](const Change& change) { return needs_grants(store, change); }))
     return fail(read.error());
-  return access::authorize_command(store, users.users(), command);
+  return access::authorize_command(store, users_.users(), command);
 }
 
 // The reference check is valid only after all conflicting writes are applied, including those of the previous
 // leader, so this first waits for them.
 Task<Result<>> Proposer::commit(Command command) {
-  CO_TRYV(reauthorize(raft_.store(), users_, command));
+  CO_TRYV(authorize(command));
   References references = references_of(raft_.store(), command);
   // A command that both adds and removes a reference conflicts with all others that have it.
   const auto claim_exclusively = [&references](const char* reference) {

@@ -35,6 +35,8 @@ class Proposer {
   void resume_writes();
   // Checks the command's references and appends it, even while writes are paused. Leader only.
   Task<Result<>> commit(Command command);
+  // Fails if commit() would deny the command to its author.
+  Result<> authorize(Command& command);
 
  private:
   Task<void> wait_while_paused();

@@ -319,6 +319,8 @@ struct Service {
   // The digest that the image's tag last resolved to under panal.follow-tag. It keeps the leader from rolling
   // out the same digest again after a rollback.
   std::string followed_digest;
+  // The images that rollbacks have replaced. An update that names no image does not follow a tag to them.
+  std::vector<std::string> rejected_images;
   std::optional<RebalanceStatus> rebalance;
 };
 // Returns the number of tasks that a replicated service should have.

@@ -11,10 +11,29 @@ static constexpr auto kRevisionCauses = std::to_array<std::string_view>(
 std::string_view name_of(RevisionCause cause) { return kRevisionCauses[static_cast<size_t>(cause)]; }
 bool from_name(std::string_view name, RevisionCause& out) { return find_enum(kRevisionCauses, name, out); }
 
-static constexpr auto kAtomicStates = std::to_array<std::string_view>(
-    {"sending", "watching", "failed", "succeeded", "rolled-back", "rollback-failed", "superseded"});
-std::string_view name_of(AtomicState state) { return kAtomicStates[static_cast<size_t>(state)]; }
-bool from_name(std::string_view name, AtomicState& out) { return find_enum(kAtomicStates, name, out); }
+static constexpr auto kDeploymentStates =
+    std::to_array<std::string_view>({"sending", "watching", "failed", "succeeded", "rolled-back",
+                                     "rollback-failed", "superseded", "applied", "stopped"});
+std::string_view name_of(DeploymentState state) { return kDeploymentStates[static_cast<size_t>(state)]; }
+bool from_name(std::string_view name, DeploymentState& out) {
+  return find_enum(kDeploymentStates, name, out);
+}
+
+static constexpr auto kDeploymentModes =
+    std::to_array<std::string_view>({"client-writes", "atomic", "plain"});
+std::string_view name_of(DeploymentMode mode) { return kDeploymentModes[static_cast<size_t>(mode)]; }
+bool from_name(std::string_view name, DeploymentMode& out) { return find_enum(kDeploymentModes, name, out); }
+
+std::string StepDependency::describe_failure(const std::string& reason) const {
+  return "optional dependency \"" + service + "\" failed to start: " + reason;
+}
+
+Result<> check_can_complete(const ServiceSpec& spec) {
+  if (is_job(spec.mode) || spec.task.restart.condition != RestartCondition::kAny) return {};
+  return fail(Code::kInvalid,
+              "service \"" + spec.name +
+                  "\" cannot complete, because a swarm restarts its tasks; set deploy.mode: replicated-job");
+}
 
 PANAL_RECORD_MEMBERS(StackHistory);
 
@@ -34,18 +53,8 @@ bool StackHistory::has_services() const {
   return std::ranges::count(specs, 0, &RecordedSpec::last_revision) > 0;
 }
 
-bool StackHistory::has_failed(const Revision& revision) const {
-  return revision.is_undone || std::ranges::any_of(specs, [&revision](const RecordedSpec& recorded) {
-           return recorded.has_failed && recorded.first_revision == revision.number;
-         });
-}
-
-uint64_t StackHistory::previous() const {
-  uint64_t number = 0;
-  for (const Revision& revision : revisions)
-    if (revision.number < latest() && !has_failed(revision) && !specs_of(revision.number).empty())
-      number = revision.number;
-  return number;
+const StackDeployment* StackHistory::active_deployment() const {
+  return !deployments.empty() && deployments.back().is_active() ? &deployments.back() : nullptr;
 }
 
 }  // namespace panal

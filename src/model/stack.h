@@ -1,6 +1,7 @@
 // A stack is the set of objects that share a namespace label. The swarm keeps the latest revisions of each
 // stack's services. docs/internals/stacks.md describes how they are recorded.
 #pragma once
+#include "base/result.h"
 #include "model/cluster.h"
 
 namespace panal {
@@ -13,6 +14,9 @@ constexpr const char* kDeploymentHeader = "x-panal-deployment";
 
 constexpr size_t kMaxRevisions = 10;
 constexpr size_t kRevisionsWithImages = 3;  // the latest ones, whose images are in use
+constexpr size_t kKeptReleases = 3;         // distinct working revisions, which outlast both of these limits
+constexpr size_t kKeptDeployments = 10;
+constexpr size_t kMaxDeploymentBytes = 32 << 20, kMaxDeploymentSteps = 5000;  // of one request
 
 // Returns an empty string for an object that is in no stack.
 inline std::string stack_of(const Labels& labels) {
@@ -46,6 +50,7 @@ struct Revision {
   std::string deployment = {};  // Later changes with this ID extend the revision while it is the latest.
   uint64_t restored = 0;        // for kRollback: the revision that it returned to; 0: the empty stack
   bool is_undone = false;       // It belongs to an atomic deployment that failed.
+  bool has_worked = false;      // The leader has seen all of its services work at the same time.
 };
 
 // A service's spec in consecutive revisions, which therefore store it once.
@@ -54,44 +59,107 @@ struct RecordedSpec {
   std::string registry_auth = {};
   uint64_t first_revision = 0;
   uint64_t last_revision = 0;  // 0: the service still has this spec
-  bool has_failed = false;     // The update to this spec was paused or rolled back.
+  bool has_failed = false;     // Its update was paused or rolled back, or its tasks have failed.
+  bool has_worked = false;
 
   bool is_in(uint64_t revision) const {
     return first_revision <= revision && (last_revision == 0 || revision <= last_revision);
   }
 };
 
-enum class AtomicState {
-  kSending,   // The client has not sent all of its requests.
-  kWatching,  // The leader waits for the services.
+// A version of a secret or config that a deployment or a rollback has replaced. No spec has the version that
+// a route uses.
+struct ReplacedVersion {
+  std::string name, id, successor_id;
+  uint64_t last_revision = 0;
+};
+
+enum class DeploymentMode {
+  kClientWrites,  // It is atomic, and its client writes each service. Any other write supersedes it.
+  kAtomic,        // The leader writes the services, and undoes everything if one fails.
+  kPlain,         // The leader writes the services, and waits only for their dependencies.
+};
+std::string_view name_of(DeploymentMode);
+bool from_name(std::string_view, DeploymentMode&);
+
+// A deployment only moves to later states.
+enum class DeploymentState {
+  kSending,   // The leader does not have all of it yet.
+  kWatching,  // The leader writes the services and waits for them.
   kFailed,    // The leader is about to roll back.
   kSucceeded,
   kRolledBack,
   kRollbackFailed,
-  kSuperseded,  // Another request has changed the stack, so the leader leaves it alone.
+  kSuperseded,  // Another request has changed or removed the stack, so the leader leaves it alone.
+  kApplied,     // A plain deployment has written all services, which may not work.
+  kStopped,     // A plain deployment has not written all services.
 };
-std::string_view name_of(AtomicState);
-bool from_name(std::string_view, AtomicState&);
+std::string_view name_of(DeploymentState);
+bool from_name(std::string_view, DeploymentState&);
 
-// A deployment that the leader undoes as a whole if one of its services fails.
-struct AtomicDeployment {
+struct StepDependency {
+  std::string service;
+  bool must_complete = false;  // Otherwise, it must be healthy.
+  bool is_optional = false;
+
+  // Returns the warning for an optional one.
+  std::string describe_failure(const std::string& reason) const;
+};
+// Fails if the swarm would restart the service's tasks after they have completed.
+Result<> check_can_complete(const ServiceSpec& spec);
+
+// The write of one service. Once it is applied, only the name of its spec remains.
+struct DeploymentStep {
+  RecordedSpec service;
+  std::vector<StepDependency> dependencies = {};
+};
+
+struct DeploymentPlan {
+  std::vector<DeploymentStep> steps = {};
+  // The IDs of the services to remove: before another one needs their place, and after the success.
+  std::vector<std::string> displaced = {}, pruned = {};
+};
+
+struct DeploymentFailure {
+  std::string message = {};
+  std::string service = {}, task_id = {};  // Either may be empty.
+  std::optional<std::string> output = {};  // the task's last lines; unset: not read yet
+};
+
+// What other requests have done to a service during a deployment.
+struct ConcurrentEdit {
+  std::optional<RecordedSpec> service;  // as it would be without the deployment; unset: removed
+  std::vector<std::string> users = {};
+};
+
+struct StackDeployment {
   std::string id = {};
-  AtomicState state = AtomicState::kSending;
-  uint64_t base_revision = 0;  // the target of its rollback; 0: the empty stack
-  WallTime started = {}, last_request = {};
-  std::string message = {};              // why it has failed
-  std::vector<std::string> pruned = {};  // the IDs of the services that its success removes
-  std::string pruned_by = {};            // the user, as in Revision
+  DeploymentMode mode = DeploymentMode::kClientWrites;
+  DeploymentState state = DeploymentState::kSending;
+  std::string user = {};  // as in Revision
+  // The latest revision at its start, and after a rollback the restored one. 0: the empty stack.
+  uint64_t base_revision = 0;
+  WallTime started = {}, last_request = {}, state_changed = {};
+  DeploymentPlan plan = {};
+  uint64_t applied_steps = 0;
+  std::map<std::string, ConcurrentEdit> edits = {};  // by the name of the service
+  DeploymentFailure failure = {};
+  bool stops_jobs = false;  // Its rollback does not wait for them.
+  std::vector<std::string> warnings = {};
 
-  bool is_active() const { return state <= AtomicState::kFailed; }
+  bool is_active() const { return state <= DeploymentState::kFailed; }
+  bool is_atomic() const { return mode != DeploymentMode::kPlain; }
+  bool has_plan() const { return mode != DeploymentMode::kClientWrites; }
 };
 
 struct StackHistory {
   PANAL_RECORD(StackHistory);
   Meta meta;                        // The ID is the stack's name.
-  std::vector<Revision> revisions;  // oldest first
+  std::vector<Revision> revisions;  // oldest first, like the other lists
   std::vector<RecordedSpec> specs;
-  std::optional<AtomicDeployment> atomic;  // the latest one
+  std::vector<ReplacedVersion> replaced_versions;
+  std::vector<ClusterNetwork> removed_networks;  // those that `specs` refer to
+  std::vector<StackDeployment> deployments;      // Only the last one can be active.
 
   // Returns 0 if there is no revision.
   uint64_t latest() const { return revisions.empty() ? 0 : revisions.back().number; }
@@ -99,9 +167,8 @@ struct StackHistory {
   // Returns the specs of a revision by the name of their service.
   std::map<std::string, const RecordedSpec*> specs_of(uint64_t revision) const;
   bool has_services() const;
-  bool has_failed(const Revision& revision) const;
-  // Returns the newest earlier revision that has services and has not failed, or 0.
-  uint64_t previous() const;
+  const StackDeployment* active_deployment() const;
+  std::string last_deployment_id() const { return deployments.empty() ? "" : deployments.back().id; }
 };
 
 // Who has requested a command.
@@ -111,12 +178,25 @@ struct Author {
   std::optional<uint64_t> restored_revision = {};  // set if the command rolls a stack back
 };
 
-// Starts an atomic deployment with the state kSending, or moves it to a later state.
-struct AtomicTransition {
+// Starts a deployment with the state kSending, or records its progress. The store ignores one that comes too
+// late.
+struct DeploymentTransition {
   std::string stack, id;
-  AtomicState state = AtomicState::kSending;
-  std::string message = {};
-  std::vector<std::string> pruned = {};  // for kSending
+  DeploymentState state = DeploymentState::kSending;
+  DeploymentMode mode = DeploymentMode::kClientWrites;
+  std::string predecessor = {};  // for kSending: the ID of the last deployment
+  DeploymentPlan plan = {};      // for the first kWatching; with kClientWrites, for kSending
+  uint64_t applied_steps = 0;
+  DeploymentFailure failure = {};
+  bool stops_jobs = false;
+  std::vector<std::string> warnings = {};
+};
+
+// What the leader has seen of a stack's latest revision.
+struct StackObservation {
+  std::string stack;
+  std::vector<std::string> working = {}, failed = {};  // the names of services
+  bool is_all_working = false;
 };
 
 }  // namespace panal

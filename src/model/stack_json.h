@@ -14,6 +14,7 @@ void fields(A& a, Revision& r) {
   a.opt("Deployment", r.deployment);
   a.opt("Restored", r.restored);
   a.opt("Undone", r.is_undone);
+  a.opt("Worked", r.has_worked);
 }
 template <class A>
 void fields(A& a, RecordedSpec& s) {
@@ -22,32 +23,94 @@ void fields(A& a, RecordedSpec& s) {
   a("First", s.first_revision);
   a.opt("Last", s.last_revision);
   a.opt("Failed", s.has_failed);
+  a.opt("Worked", s.has_worked);
 }
 template <class A>
-void fields(A& a, AtomicDeployment& d) {
+void fields(A& a, ReplacedVersion& v) {
+  a("Name", v.name);
+  a("ID", v.id);
+  a("Successor", v.successor_id);
+  a("Last", v.last_revision);
+}
+template <class A>
+void fields(A& a, StepDependency& d) {
+  a("Service", d.service);
+  a.opt("Completed", d.must_complete);
+  a.opt("Optional", d.is_optional);
+}
+template <class A>
+void fields(A& a, DeploymentStep& s) {
+  a("Service", s.service);
+  a.opt("DependsOn", s.dependencies);
+}
+template <class A>
+void fields(A& a, DeploymentPlan& p) {
+  a.opt("Steps", p.steps);
+  a.opt("Displaced", p.displaced);
+  a.opt("Pruned", p.pruned);
+}
+template <class A>
+void fields(A& a, DeploymentFailure& f) {
+  a.opt("Message", f.message);
+  a.opt("FailedService", f.service);
+  a.opt("FailedTask", f.task_id);
+  if (A::kReading || f.output) a("Output", f.output);
+}
+template <class A>
+void fields(A& a, ConcurrentEdit& e) {
+  a.opt("Service", e.service);
+  a.opt("Users", e.users);
+}
+template <class A>
+void fields(A& a, StackDeployment& d) {
   a("ID", d.id);
+  a("Mode", d.mode);
   a("State", d.state);
+  a.opt(d.has_plan() ? "User" : "PrunedBy", d.user);
   a("Base", d.base_revision);
   time_field(a, "Started", d.started);
   time_field(a, "LastRequest", d.last_request);
-  a.opt("Message", d.message);
-  a.opt("Pruned", d.pruned);
-  a.opt("PrunedBy", d.pruned_by);
+  time_field(a, "StateChanged", d.state_changed);
+  fields(a, d.plan);
+  a.opt("Applied", d.applied_steps);
+  a.opt("Edits", d.edits);
+  fields(a, d.failure);
+  a.opt("StopsJobs", d.stops_jobs);
+  a.opt("Warnings", d.warnings);
 }
 template <class A>
 void fields(A& a, StackHistory& h) {
   a("Meta", h.meta);
   a("Revisions", h.revisions);
   a("Specs", h.specs);
-  a.opt("Atomic", h.atomic);
+  a.opt("ReplacedVersions", h.replaced_versions);
+  a.opt("RemovedNetworks", h.removed_networks);
+  a.opt("Deployments", h.deployments);
+  // Releases before 0.14.0 have only this member, and only the mode kClientWrites.
+  std::optional<StackDeployment> last;
+  if (!A::kReading && !h.deployments.empty() && !h.deployments.back().has_plan()) last = h.deployments.back();
+  a.opt("Atomic", last);
+  if (last && h.deployments.empty()) h.deployments.push_back(*last);
 }
 template <class A>
-void fields(A& a, AtomicTransition& t) {
+void fields(A& a, DeploymentTransition& t) {
   a("Stack", t.stack);
   a("ID", t.id);
   a("State", t.state);
-  a.opt("Message", t.message);
-  a.opt("Pruned", t.pruned);
+  a("Mode", t.mode);
+  a.opt("Predecessor", t.predecessor);
+  fields(a, t.plan);
+  a.opt("Applied", t.applied_steps);
+  fields(a, t.failure);
+  a.opt("StopsJobs", t.stops_jobs);
+  a.opt("Warnings", t.warnings);
+}
+template <class A>
+void fields(A& a, StackObservation& o) {
+  a("Stack", o.stack);
+  a.opt("Working", o.working);
+  a.opt("Failed", o.failed);
+  a.opt("AllWorking", o.is_all_working);
 }
 
 }  // namespace panal

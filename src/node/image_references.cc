@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "image/reference.h"
-#include "store/stack_recorder.h"
+#include "store/stack_revisions.h"
 
 namespace panal {
 

@@ -80,8 +80,8 @@ void Indexes::for_each_key(Kind, const ClusterVolume& v, const Visit& visit) {
 }
 
 void Indexes::for_each_key(Kind, const StackHistory& history, const Visit& visit) {
-  if (history.atomic && history.atomic->is_active())
-    visit(atomic_stacks, "");
+  if (history.active_deployment())
+    visit(deploying_stacks, "");
   else if (!history.has_services())
     visit(removed_stacks, "");
 }
@@ -107,7 +107,7 @@ void Indexes::merge(Indexes& other) {
   services_by_label.merge(other.services_by_label);
   replacement_tasks.merge(other.replacement_tasks);
   services_by_stack.merge(other.services_by_stack);
-  atomic_stacks.merge(other.atomic_stacks);
+  deploying_stacks.merge(other.deploying_stacks);
   removed_stacks.merge(other.removed_stacks);
 }
 

@@ -67,8 +67,8 @@ struct Indexes {
   // A plain set of the tasks that are about to replace another task. Rebalancing waits until it is empty.
   Index replacement_tasks;
   Index services_by_stack;
-  // Plain sets of the stacks with an active atomic deployment, and of the others that have no service left.
-  Index atomic_stacks, removed_stacks;
+  // Plain sets of the stacks with an active deployment, and of the others that have no service left.
+  Index deploying_stacks, removed_stacks;
 
   // Returns the port's key in `services_by_port`, such as "tcp/8080".
   static std::string published_key(const PortConfig& port);

@@ -49,10 +49,30 @@ static bool is_in_use(const Store& store, const std::string& id) {
 bool is_needed_for_rollback(const Store& store, const std::string& id) {
   for (const auto& [service_id, service] : store.services)
     if (service.previous && referenced_ids(*service.previous).contains(id)) return true;
-  for (const auto& [stack, history] : store.stacks)
+  for (const auto& [stack, history] : store.stacks) {
+    if (std::ranges::count(history.replaced_versions, id, &ReplacedVersion::id) > 0) return true;
     for (const RecordedSpec& recorded : history.specs)
       if (referenced_ids(recorded.spec).contains(id)) return true;
-  return false;
+  }
+  return !check_no_deployment_needs(store, id);
+}
+
+Result<> check_no_deployment_needs(const Store& store, const std::string& id) {
+  const auto needs = [&id](const RecordedSpec& recorded) {
+    return referenced_ids(recorded.spec).contains(id);
+  };
+  for (const std::string& stack : store.indexes.deploying_stacks.members()) {
+    const StackHistory& history = store.stacks.at(stack);
+    const StackDeployment& deployment = *history.active_deployment();
+    const auto is_needed_by_undo = [&](const RecordedSpec& recorded) {
+      return deployment.is_atomic() && recorded.is_in(deployment.base_revision) && needs(recorded);
+    };
+    if (std::ranges::any_of(deployment.plan.steps, needs, &DeploymentStep::service) ||
+        std::ranges::any_of(history.specs, is_needed_by_undo))
+      return fail(Code::kInvalid,
+                  id + " is in use by the deployment of stack " + stack + ", which is in progress");
+  }
+  return {};
 }
 
 static bool is_stored(const Store& store, const std::string& id) {
@@ -82,8 +102,10 @@ Result<> check_references(const Store& store, const Command& command) {
   const bool is_cleanup = std::ranges::any_of(command.changes, [&store](const Change& change) {
     return change.object && is_referenceable(change.kind) && !is_stored(store, change.id);
   });
-  for (const auto& id : references.removed)
+  for (const auto& id : references.removed) {
     if (is_in_use(store, id) || (is_cleanup && is_needed_for_rollback(store, id))) return out_of_sequence();
+    TRYV(check_no_deployment_needs(store, id));
+  }
   return {};
 }
 

@@ -21,6 +21,8 @@ References references_of(const Store& store, const Command& command);
 
 // Returns true if the previous spec of any service, or a revision of any stack, references the object.
 bool is_needed_for_rollback(const Store& store, const std::string& id);
+// Fails if an active deployment, or its rollback, needs the secret, config or network with this ID.
+Result<> check_no_deployment_needs(const Store& store, const std::string& id);
 // Returns true if an object that only the previous spec references has been removed. A failed update then
 // pauses instead of rolling back.
 bool is_rollback_broken(const Store& store, const Service& service);

@@ -3,9 +3,10 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "model/cluster_json.h"
 #include "model/cluster_state.h"
+#include "store/deployment_record.h"
 #include "store/snapshot.h"
+#include "store/stack_revisions.h"
 
 namespace panal {
 
@@ -22,18 +23,6 @@ const Node* find_manager_without_history(const Store& store) {
   return nullptr;
 }
 
-bool is_same_in_history(ServiceSpec a, ServiceSpec b) {
-  for (ServiceSpec* spec : {&a, &b}) {
-    spec->sent_sections.reset();
-    spec->labels.erase(kStackImageLabel);
-    spec->task.force_update = 0;
-    spec->task.placement.image_platforms.clear();
-  }
-  // A task spec has a comparison that ignores its notation. The rest is compared in its encoding.
-  if (std::exchange(a.task, {}) != std::exchange(b.task, {})) return false;
-  return encode_json(a) == encode_json(b);
-}
-
 StackHistory stack_history(const Store& store, const std::string& stack) {
   if (const auto stored = store.stacks.find(stack); stored != store.stacks.end()) return stored->second;
   StackHistory history;
@@ -48,19 +37,6 @@ StackHistory stack_history(const Store& store, const std::string& stack) {
   return history;
 }
 
-std::vector<const RecordedSpec*> specs_with_images(const Store& store) {
-  std::vector<const RecordedSpec*> specs;
-  for (const auto& [stack, history] : store.stacks) {
-    if (store.indexes.removed_stacks.members().contains(stack)) continue;
-    const uint64_t base = history.atomic && history.atomic->is_active() ? history.atomic->base_revision : 0;
-    for (const RecordedSpec& recorded : history.specs)
-      if (recorded.last_revision != 0 &&
-          (recorded.last_revision + kRevisionsWithImages > history.latest() || recorded.is_in(base)))
-        specs.push_back(&recorded);
-  }
-  return specs;
-}
-
 namespace {
 
 RecordedSpec* find_current_spec(StackHistory& history, const std::string& service) {
@@ -68,14 +44,6 @@ RecordedSpec* find_current_spec(StackHistory& history, const std::string& servic
     return recorded.last_revision == 0 && recorded.spec.name == service;
   });
   return found == history.specs.end() ? nullptr : &*found;
-}
-
-void drop_old_revisions(StackHistory& history) {
-  if (history.revisions.size() <= kMaxRevisions) return;
-  history.revisions.erase(history.revisions.begin(), history.revisions.end() - kMaxRevisions);
-  std::erase_if(history.specs, [oldest = history.revisions.front().number](const RecordedSpec& recorded) {
-    return recorded.last_revision != 0 && recorded.last_revision < oldest;
-  });
 }
 
 // Records one command. The store still has the services from before it.
@@ -89,8 +57,13 @@ class StackRecorder {
       const Node* node = change.object ? std::get_if<Node>(&*change.object) : nullptr;
       if (node && is_manager_without_history(*node)) return drop_all_stacks();
       if (change.kind == Kind::kService) record(change);
+      if (change.kind == Kind::kSecret || change.kind == Kind::kConfig) record_version(change);
+      if (change.kind == Kind::kNetwork && !change.object) record_removed_network(change.id);
     }
-    if (command_.atomic && !find_manager_without_history(store_)) advance_atomic(*command_.atomic);
+    if (command_.transition && !find_manager_without_history(store_))
+      advance_deployment(edit(command_.transition->stack), command_);
+    for (const StackObservation& observation : command_.stack_observations) record_observation(observation);
+    for (const std::string& stack : grown_) drop_old_revisions(store_.stacks.at(stack));
     for (const std::string& stack : edited_) {
       store_.indexes.add(Kind::kStack, stack, store_.stacks.at(stack));
       store_.touched[Kind::kStack].insert(stack);
@@ -120,9 +93,15 @@ class StackRecorder {
   }
 
   void drop_expired_stacks() {
-    for (const std::string& stack : Index::Ids(store_.indexes.removed_stacks.members()))
-      if (has_elapsed(command_.time, store_.stacks.at(stack).meta.updated, kRemovedStackRetention))
+    for (const std::string& stack : Index::Ids(store_.indexes.removed_stacks.members())) {
+      const StackHistory& history = store_.stacks.at(stack);
+      const bool has_failure = !history.deployments.empty() && history.deployments.back().has_plan() &&
+                               history.deployments.back().state == DeploymentState::kRolledBack &&
+                               history.deployments.back().base_revision == 0;
+      if (has_elapsed(command_.time, history.meta.updated,
+                      has_failure ? kFailedStackRetention : kRemovedStackRetention))
         drop(stack);
+    }
   }
 
   void drop_all_stacks() {
@@ -153,6 +132,52 @@ class StackRecorder {
     }
   }
 
+  // A secret or config gets new content by passing its name on to another object.
+  void record_version(const Change& change) {
+    const auto& stored = change.kind == Kind::kSecret ? store_.secrets : store_.configs;
+    const auto before = stored.find(change.id);
+    const Revision revision = requested_revision();
+    if (before == stored.end() || revision.cause == RevisionCause::kUpdate) return;
+    for (const Change& other : command_.changes) {
+      if (other.kind != change.kind || !other.object || other.id == change.id) continue;
+      const auto& successor = std::get<SecretObject>(*other.object);
+      const std::string stack = stack_of(successor.labels);
+      if (successor.name != before->second.name || !store_.stacks.contains(stack)) continue;
+      StackHistory& history = edit(stack);
+      const StackDeployment* active = history.active_deployment();
+      // Managers before 0.14.0 make no revision for it, and all must agree on the numbers.
+      const bool is_revision = active ? active->has_plan() : revision.cause == RevisionCause::kRollback;
+      if (is_revision && history.has_services()) open_revision(history, revision);
+      const bool is_in_latest = extended_.contains(stack) || extends_latest(history, revision);
+      // Only changes that make no revision can reach this limit.
+      if (history.replaced_versions.size() >= kMaxDeploymentSteps)
+        history.replaced_versions.erase(history.replaced_versions.begin());
+      history.replaced_versions.push_back(
+          {successor.name, change.id, other.id, history.latest() - (is_in_latest ? 1 : 0)});
+    }
+  }
+
+  void record_removed_network(const std::string& id) {
+    const ClusterNetwork* network = store_.network(id);
+    if (!network) return;
+    for (const auto& [stack, history] : store_.stacks)
+      if (history.has_services() && refers_to_network(history, id))
+        edit(stack).removed_networks.push_back(
+            {.meta = network->meta, .network = network->network, .pools6 = network->pools6});
+  }
+
+  void record_observation(const StackObservation& observation) {
+    if (!store_.stacks.contains(observation.stack)) return;
+    StackHistory& history = edit(observation.stack);
+    for (const auto* names : {&observation.working, &observation.failed})
+      for (const std::string& name : *names)
+        if (RecordedSpec* recorded = find_current_spec(history, name)) {
+          recorded->has_worked = names == &observation.working;
+          recorded->has_failed = !recorded->has_worked;
+        }
+    if (observation.is_all_working && !history.revisions.empty()) history.revisions.back().has_worked = true;
+  }
+
   Revision requested_revision() const {
     const Author& author = command_.author;
     return {.cause = author.restored_revision    ? RevisionCause::kRollback
@@ -177,35 +202,52 @@ class StackRecorder {
   void refresh_spec(const std::string& stack, const Service& service) {
     if (!store_.stacks.contains(stack)) return;
     StackHistory& history = edit(stack);
-    if (history.atomic && history.atomic->id == command_.author.deployment)
-      history.atomic->last_request = command_.time;
-    if (RecordedSpec* recorded = find_current_spec(history, service.spec.name))
-      *recorded = {service.spec, service.registry_auth, recorded->first_revision, /*last_revision=*/0,
-                   /*has_failed=*/is_rollout_paused(service)};
+    if (history.active_deployment() && history.last_deployment_id() == command_.author.deployment)
+      history.deployments.back().last_request = command_.time;
+    RecordedSpec* recorded = find_current_spec(history, service.spec.name);
+    if (!recorded) return;
+    recorded->spec = service.spec;
+    recorded->registry_auth = service.registry_auth;
+    // Another attempt with a spec that has never worked proves nothing until the leader has observed it.
+    recorded->has_failed = is_rollout_paused(service) || (recorded->has_failed && !recorded->has_worked);
   }
 
-  // `service` is null if it has left the stack.
-  void set_spec(StackHistory& history, const std::string& name, const Service* service, Revision revision) {
-    note_change_in_atomic(history, revision);
-    // The leader prunes on behalf of the deployment's user.
-    if (command_.atomic && history.atomic && history.atomic->id == revision.deployment)
-      revision.user = history.atomic->pruned_by;
+  // Starts a revision for the command, unless it continues the latest one.
+  void open_revision(StackHistory& history, Revision revision) {
     if (extended_.insert(history.meta.id).second && !extends_latest(history, revision)) {
-      // A stack that was removed starts a new history.
-      if (!history.has_services()) forget_revisions(history);
+      forget_removed_stack(history);
+      // The leader prunes on behalf of the deployment's user.
+      if (command_.transition && revision.cause == RevisionCause::kDeploy && history.active_deployment())
+        revision.user = history.active_deployment()->user;
       revision.number = history.latest() + 1;
       revision.time = command_.time;
       history.revisions.push_back(std::move(revision));
+      grown_.insert(history.meta.id);
+    }
+    history.revisions.back().has_worked = false;
+  }
+
+  // `service` is null if it has left the stack.
+  void set_spec(StackHistory& history, const std::string& name, const Service* service,
+                const Revision& revision) {
+    if (!command_.transition) note_write_in_deployment(history, name, service, revision, command_.time);
+    open_revision(history, revision);
+    RecordedSpec* current = find_current_spec(history, name);
+    std::optional<RecordedSpec> next;
+    if (service) {
+      next = {service->spec, service->registry_auth, history.latest()};
+      next->has_worked = revision.cause != RevisionCause::kDeploy &&
+                         std::ranges::any_of(history.specs, [service](const RecordedSpec& earlier) {
+                           return earlier.has_worked && earlier.spec.name == service->spec.name &&
+                                  is_same_in_history(earlier.spec, service->spec);
+                         });
     }
 
-    if (RecordedSpec* current = find_current_spec(history, name)) {
-      if (current->first_revision == history.latest())
-        history.specs.erase(history.specs.begin() + (current - history.specs.data()));
-      else
-        current->last_revision = history.latest() - 1;
-    }
-    if (service) history.specs.push_back({service->spec, service->registry_auth, history.latest()});
-    drop_old_revisions(history);
+    if (current && current->first_revision == history.latest())
+      history.specs.erase(history.specs.begin() + (current - history.specs.data()));
+    else if (current)
+      current->last_revision = history.latest() - 1;
+    if (next) history.specs.push_back(std::move(*next));
   }
 
   static bool extends_latest(const StackHistory& history, const Revision& revision) {
@@ -215,58 +257,11 @@ class StackRecorder {
            (revision.cause == RevisionCause::kDeploy || revision.cause == latest.cause);
   }
 
-  static void forget_revisions(StackHistory& history) {
-    // An active atomic deployment may still return to one of them.
-    if (history.atomic && history.atomic->is_active() && history.atomic->base_revision != 0) return;
-    history.revisions.clear();
-    history.specs.clear();
-  }
-
-  void note_change_in_atomic(StackHistory& history, const Revision& revision) const {
-    const bool is_automatic = revision.cause >= RevisionCause::kServiceRollback;
-    if (!history.atomic || is_automatic || command_.atomic) return;
-    AtomicDeployment& atomic = *history.atomic;
-    if (atomic.id != revision.deployment) {
-      if (atomic.is_active() || atomic.state == AtomicState::kRolledBack)
-        atomic.state = AtomicState::kSuperseded;
-      return;
-    }
-    atomic.last_request = command_.time;
-    // This request was under way while the leader rolled back, so the leader must do that again.
-    if (atomic.state == AtomicState::kRolledBack) atomic.state = AtomicState::kFailed;
-  }
-
-  void advance_atomic(const AtomicTransition& transition) {
-    StackHistory& history = edit(transition.stack);
-    if (transition.state == AtomicState::kSending) return begin_atomic(history, transition);
-    if (!history.atomic || history.atomic->id != transition.id || !history.atomic->is_active() ||
-        transition.state <= history.atomic->state)
-      return;
-    history.atomic->state = transition.state;
-    if (!transition.message.empty()) history.atomic->message = transition.message;
-    if (transition.state == AtomicState::kWatching || transition.state == AtomicState::kSucceeded) return;
-    for (Revision& revision : history.revisions)
-      revision.is_undone |=
-          revision.number > history.atomic->base_revision && revision.cause != RevisionCause::kRollback;
-  }
-
-  // A deployment that replaces an active one inherits its base, which is the last revision known to work.
-  void begin_atomic(StackHistory& history, const AtomicTransition& transition) const {
-    const bool replaces_active = history.atomic && history.atomic->is_active();
-    if (!replaces_active && !history.has_services()) forget_revisions(history);
-    history.atomic =
-        AtomicDeployment{.id = transition.id,
-                         .base_revision = replaces_active ? history.atomic->base_revision : history.latest(),
-                         .started = replaces_active ? history.atomic->started : command_.time,
-                         .last_request = command_.time,
-                         .pruned = transition.pruned,
-                         .pruned_by = transition.pruned.empty() ? "" : command_.author.user};
-  }
-
   Store& store_;
   const Command& command_;
   std::set<std::string> edited_;
   std::set<std::string> extended_;  // the stacks whose latest revision belongs to this command
+  std::set<std::string> grown_;     // those of them for which it is a new one
 };
 
 }  // namespace

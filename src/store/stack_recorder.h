@@ -7,8 +7,10 @@
 namespace panal {
 
 // How long the history of a stack outlives its last service. A deployment that removes all services and
-// creates others continues it, and a client can learn why its first deployment was undone.
+// creates others continues it.
 constexpr Duration kRemovedStackRetention = std::chrono::minutes(10);
+// The same for a stack whose first deployment was undone, so that its user can learn why.
+constexpr Duration kFailedStackRetention = std::chrono::hours(24);
 
 // Updates `store.stacks` for a command that has passed its checks and is about to be written.
 void record_stack_changes(Store& store, const Command& command);
@@ -17,9 +19,5 @@ void record_stack_changes(Store& store, const Command& command);
 const Node* find_manager_without_history(const Store& store);
 // Returns the stack's history. Without a stored one, the current services form the only revision.
 StackHistory stack_history(const Store& store, const std::string& stack);
-// Returns the earlier specs whose images are in use: those in the latest revisions of the stacks that exist.
-std::vector<const RecordedSpec*> specs_with_images(const Store& store);
-// Whether a change from one spec to the other is worth a revision. A forced update, for example, is not.
-bool is_same_in_history(ServiceSpec a, ServiceSpec b);
 
 }  // namespace panal

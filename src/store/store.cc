@@ -116,7 +116,11 @@ void fields(A& a, Command& c) {
   a.opt("user", c.author.user);
   a.opt("deployment", c.author.deployment);
   if (A::kReading || c.author.restored_revision) a("restored", c.author.restored_revision);
-  a.opt("atomic", c.atomic);
+  // A manager before 0.14.0 reads only the first member.
+  const bool has_plan = c.transition && c.transition->mode != DeploymentMode::kClientWrites;
+  if (!has_plan) a.opt("atomic", c.transition);
+  if (has_plan || !c.transition) a.opt("transition", c.transition);
+  a.opt("observed", c.stack_observations);
 }
 
 std::string encode(const Command& command) { return encode_json(command); }

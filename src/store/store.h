@@ -38,10 +38,11 @@ struct Command {
   // Set for a plan of the leader. The command fails if the store has moved past this index.
   std::optional<uint64_t> base_index;
   Author author;
-  std::optional<AtomicTransition> atomic;
+  std::optional<DeploymentTransition> transition;
+  std::vector<StackObservation> stack_observations;
   void put(Kind kind, Object object, std::optional<uint64_t> base_version = std::nullopt);
   void remove(Kind kind, std::string id);
-  bool empty() const { return changes.empty() && !atomic; }
+  bool empty() const { return changes.empty() && !transition && stack_observations.empty(); }
 };
 std::string encode(const Command& command);
 Result<Command> decode_command(const std::string& bytes);

@@ -185,6 +185,8 @@ static Task<std::string> current_local_image(ApiDeps& deps, Service service, Ser
     if (co_await is_in_registry(deps, *ref, service.registry_auth)) co_return requested;
   }
   moved.digest = deps.layers.sha256(tagged->top_manifest());
+  const auto is_moved = [&moved](const std::string& image) { return image.ends_with(moved.digest); };
+  if (std::ranges::any_of(service.rejected_images, is_moved)) co_return requested;
   peers.resolved_platforms().put(moved.digest, tagged->platforms);
   co_return moved.familiar();
 }

@@ -1,5 +1,7 @@
 // Handles the logs of services and tasks. Each node reads the logs of its own containers, and the manager
 // that received the request merges them.
+#include "api/cluster/service_logs.h"
+
 #include <algorithm>
 
 #include "agent/task_container.h"
@@ -10,6 +12,7 @@
 #include "api/containers/streams.h"
 #include "base/host_port.h"
 #include "base/text.h"
+#include "io/timer.h"
 #include "model/cluster_json.h"
 #include "model/swarm_ports.h"
 #include "swarm/control/lookup.h"
@@ -308,6 +311,25 @@ static void add_source(const Manager& manager, const ClusterTask& task, Sources&
     out.tasks.push_back({task, rpc_host(manager.store().cluster.transport, *node)});
   else
     out.missing.insert("node " + task.node_id + " is not available");
+}
+
+Task<std::string> read_task_log_tail(ApiDeps& deps, const Manager& manager, std::string task_id) {
+  constexpr int kMaxLines = 10, kMaxLineBytes = 500;
+  Sources sources;
+  if (const ClusterTask* task = manager.store().task(task_id)) add_source(manager, *task, sources);
+  if (sources.tasks.empty()) co_return "";
+  TaskLogReader log(sources.tasks.front());
+  const CancelToken never;
+  Timer timeout(deps.loop, never);
+  timeout.start(3s, [&log] { log.cancel(); });
+  co_await log.open(deps.swarm.transport(), {.tail = kMaxLines});
+  std::string text;
+  for (int count = 0; log.line() && count < kMaxLines; ++count) {
+    text += to_utf8(log.line()->text.substr(0, kMaxLineBytes));
+    if (!text.ends_with('\n')) text += '\n';
+    co_await log.next();
+  }
+  co_return text;
 }
 
 // Handles GET /services/{id}/logs. More tasks may appear for as long as the service exists.

@@ -21,8 +21,7 @@
 
 namespace panal {
 
-// Validates X-Registry-Auth and returns it still encoded, or "" if it holds no credentials.
-static Result<std::string> registry_auth_header(const HttpRequest& request) {
+Result<std::string> registry_auth_header(const HttpRequest& request) {
   const std::string header = request.header("x-registry-auth");
   TRY(const RegistryAuth auth, parse_registry_auth(header));
   return auth.empty() ? std::string() : header;

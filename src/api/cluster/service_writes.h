@@ -12,6 +12,9 @@ struct ServiceWrite {
 // Changes a decoded spec before it is validated. It may be null.
 using CompleteSpec = std::function<void(ServiceSpec&)>;
 
+// Validates X-Registry-Auth and returns it still encoded, or "" if it holds no credentials.
+Result<std::string> registry_auth_header(const HttpRequest& request);
+
 Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequest& request,
                                              const Json& body, CompleteSpec complete = nullptr);
 

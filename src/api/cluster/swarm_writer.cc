@@ -2,7 +2,9 @@
 
 #include "access/command_policy.h"
 #include "api/access/user_directory.h"
+#include "store/stack_revisions.h"
 #include "swarm/control/lookup.h"
+#include "swarm/stacks/deployment.h"
 
 namespace panal {
 
@@ -33,6 +35,16 @@ Task<Result<Command>> SwarmWriter::propose(CommandBuilder build) {
   };
   if (!trial_) co_return co_await propose_with_retry(deps_, *manager_, build_and_sign);
   CO_TRY(Command command, build_and_sign(context()));
+  // The copy has no allocator, which would release the ports that a service no longer publishes.
+  for (Change& change : command.changes)
+    if (Service* service = change.object ? std::get_if<Service>(&*change.object) : nullptr)
+      std::erase_if(service->ports, [service](const PortConfig& allocated) {
+        return std::ranges::none_of(service->spec.ports, [&allocated](const PortConfig& port) {
+          return port.published == allocated.published ||
+                 (port.published == 0 && port.target == allocated.target);
+        });
+      });
+  command.author.deployment = "trial";  // All writes form one revision.
   CO_TRYV(trial_->apply(trial_->index + 1, command));
   co_return command;
 }
@@ -94,10 +106,22 @@ bool SwarmWriter::is_deployment_of(const Service& service) {
 
 Result<> SwarmWriter::check_deployment_is_open(const Command& command) const {
   const auto history = store().stacks.find(changed_stack(store(), command));
-  if (history == store().stacks.end()) return {};
-  const std::optional<AtomicDeployment>& atomic = history->second.atomic;
-  if (!atomic || atomic->id != command.author.deployment || atomic->state == AtomicState::kSending) return {};
-  return fail(Code::kConflict, "the atomic deployment has ended: " + atomic->message);
+  if (history == store().stacks.end() || history->second.deployments.empty() ||
+      command.author.deployment.empty())
+    return {};
+  const StackDeployment& last = history->second.deployments.back();
+  if (last.id == command.author.deployment) {
+    if (last.state == DeploymentState::kSending) return {};
+    return fail(Code::kConflict, "the atomic deployment has ended: " + last.failure.message);
+  }
+  // A second deployment would mix two releases. `stack rm` and a tool that scales can look like one, and
+  // pass.
+  const Change& change = command.changes.front();
+  const Service* before = store().service(change.id);
+  if (!last.has_plan() || !change.object ||
+      (before && is_same_release(before->spec, std::get<Service>(*change.object).spec)))
+    return {};
+  return control::check_stack_is_idle(store(), history->first);
 }
 
 void track_stack_listing(ApiDeps& deps, const Call& call, const Filters& filters) {

@@ -38,6 +38,7 @@ class SwarmWriter {
   }
   // Authorizes the command and sets its author, for a caller that proposes it by itself.
   Result<Command> sign(Command command);
+  void set_deployment(std::string id) { deployment_ = std::move(id); }
   // Whether this request, which updates the service, is part of a stack's deployment.
   bool is_deployment_of(const Service& service);
 

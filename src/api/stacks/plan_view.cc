@@ -12,6 +12,10 @@ Json stack_spec_view(const Store& store, ServiceSpec spec) {
   for (NetworkAttachment& attachment : spec.task.networks)
     if (const ClusterNetwork* network = find_network(store, attachment.target))
       attachment.target = network->network.name;
+  if (const auto history = store.stacks.find(stack_of(spec.labels)); history != store.stacks.end())
+    for (NetworkAttachment& attachment : spec.task.networks)
+      for (const ClusterNetwork& removed : history->second.removed_networks)
+        if (removed.meta.id == attachment.target) attachment.target = removed.network.name;
   return spec_view(std::move(spec), Defaults::kOmit);
 }
 

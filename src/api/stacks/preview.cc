@@ -9,6 +9,7 @@
 #include "swarm/control/lookup.h"
 #include "swarm/control/networks.h"
 #include "swarm/control/services.h"
+#include "swarm/stacks/deployment.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -16,35 +17,13 @@ namespace panal {
 namespace {
 
 constexpr size_t kMaxPreviewBytes = 64 << 20;
-constexpr size_t kMaxPreviewSteps = 5000;
-
-// One request of the deployment. Without a spec it is a removal, and without an ID a creation.
-struct PreviewStep {
-  Kind kind = Kind::kService;
-  std::string id;
-  Json spec;
-};
-template <class A>
-void fields(A& a, PreviewStep& step) {
-  a("Kind", step.kind);
-  a("ID", step.id);
-  a("Spec", step.spec);
-}
-
-// The client cannot know the IDs of the secrets and configs that the preview has created, or given new
-// content, so the names decide.
-void refer_to_current_versions(const Store& store, ContainerSpec& container) {
-  for (const Kind kind : {Kind::kSecret, Kind::kConfig})
-    for (NamedReference& reference : kind == Kind::kSecret ? container.secrets : container.configs)
-      if (const auto object = control::find_secret(store, kind, reference.name))
-        reference.id = (*object)->meta.id;
-}
 
 class StackPreview {
  public:
-  StackPreview(SwarmWriter& writer, const HttpRequest& request) : writer_(writer), request_(request) {}
+  StackPreview(SwarmWriter& writer, StepExecutor executor)
+      : writer_(writer), request_(writer.call().request()), executor_(executor) {}
 
-  Task<Result<JsonObject>> run(const PreviewStep& step) {
+  Task<Result<JsonObject>> run(const RequestedStep& step) {
     if (step.kind == Kind::kService) return try_service(step);
     return step.kind == Kind::kNetwork ? try_network(step) : try_secret(step);
   }
@@ -65,22 +44,27 @@ class StackPreview {
     return volumes;
   }
 
-  Task<Result<JsonObject>> try_service(const PreviewStep& step) {
+  Task<Result<JsonObject>> try_service(const RequestedStep& step) {
     if (!step.id.empty()) CO_TRYV(writer_.find_service(step.id));
     if (step.spec.is_null()) {
       CO_TRYV(co_await writer_.propose(control::remove_service, step.id));
       co_return JsonObject{};
     }
+    if (!step.registry_auth.empty()) request_.headers["x-registry-auth"] = step.registry_auth;
+    // The client cannot know the IDs of new secrets and configs, or of their new content.
     const auto complete = [this](ServiceSpec& spec) {
-      refer_to_current_versions(writer_.store(), spec.task.container);
+      control::refer_to_current_versions(writer_.store(), spec.task.container);
     };
     ServiceWrite written;
     if (step.id.empty()) {
       CO_TRY(written, co_await write_new_service(writer_, request_, step.spec, complete));
     } else {
       CO_TRY(const Service* current, writer_.find_service(step.id));
-      const control::ServiceUpdate update{
-          .version = current->meta.version, .spec = ServiceSpec(), .is_deployment = true};
+      CO_TRY(const std::string auth, registry_auth_header(request_));
+      const control::ServiceUpdate update{.version = current->meta.version,
+                                          .spec = ServiceSpec(),
+                                          .registry_auth = auth,
+                                          .is_deployment = true};
       CO_TRY(written, co_await write_service_update(writer_, request_, step.id, update, step.spec, complete));
     }
     JsonObject out = service_change_json(real_store(), written.id, writer_.store().service(written.id));
@@ -90,17 +74,13 @@ class StackPreview {
     co_return out;
   }
 
-  Task<Result<JsonObject>> try_network(const PreviewStep& step) {
-    CO_TRY(NetworkCreateOptions options, parse_network_request(writer_.deps(), request_, step.spec));
-    CO_TRYV(access::check_new_network(writer_.rights(), options.network));
-    if (!is_cluster_network(options)) co_return JsonObject{};
-    CO_TRY(const ClusterNetwork network, control::new_network(writer_.context(), std::move(options.network)));
-    CO_TRYV(co_await writer_.propose(control::create_network, network));
+  Task<Result<JsonObject>> try_network(const RequestedStep& step) {
+    CO_TRYV(co_await write_network_step(writer_, step));
     co_return JsonObject{};
   }
 
   // "Services" has those that new content would update, which need not be in the Compose file.
-  Task<Result<JsonObject>> try_secret(const PreviewStep& step) {
+  Task<Result<JsonObject>> try_secret(const RequestedStep& step) {
     if (step.kind != Kind::kSecret && step.kind != Kind::kConfig)
       co_return fail(Code::kInvalid, "a deployment cannot change a " + std::string(name_of(step.kind)));
     CO_TRY(const SecretRequest request, from_json<SecretRequest>(step.spec));
@@ -113,8 +93,14 @@ class StackPreview {
     CO_TRY(const SecretObject* current, writer_.find_secret(step.kind, step.id));
     const control::SecretUpdate update{current->meta.version, request.spec};
     const bool has_new_labels = current->labels != request.spec.labels;
-    CO_TRY(const Command command,
-           co_await writer_.propose(control::update_secret, step.kind, step.id, update));
+    if (current->name != request.spec.name)
+      co_return control::invalid_argument("only updates to Labels are allowed");
+    const auto build = [&](const control::Context& context) {
+      return executor_ == StepExecutor::kLeader
+                 ? control::deploy_secret(context, writer_.call().arg(), step.kind, request.spec)
+                 : control::update_secret(context, step.kind, step.id, update);
+    };
+    CO_TRY(const Command command, co_await writer_.propose(build));
     JsonArray services;
     for (const Change& change : command.changes)
       if (change.kind == Kind::kService)
@@ -124,30 +110,50 @@ class StackPreview {
   }
 
   SwarmWriter& writer_;
-  const HttpRequest& request_;
+  HttpRequest request_;
+  const StepExecutor executor_;
 };
 
 }  // namespace
+
+Result<> check_step_count(size_t count) {
+  if (count <= kMaxDeploymentSteps) return {};
+  return fail(Code::kTooLarge,
+              "a deployment can have at most " + std::to_string(kMaxDeploymentSteps) + " steps");
+}
+
+Task<Result<>> write_network_step(SwarmWriter& writer, const RequestedStep& step) {
+  CO_TRY(NetworkCreateOptions options,
+         parse_network_request(writer.deps(), writer.call().request(), step.spec));
+  CO_TRYV(access::check_new_network(writer.rights(), options.network));
+  if (!is_cluster_network(options)) co_return Result<>{};
+  CO_TRY(const ClusterNetwork network, control::new_network(writer.context(), std::move(options.network)));
+  CO_TRYV(co_await writer.propose(control::create_network, network));
+  co_return Result<>{};
+}
+
+Task<Result<JsonObject>> try_step(SwarmWriter& writer, const RequestedStep& step, StepExecutor executor) {
+  co_await writer.deps().loop.yield();
+  StackPreview preview(writer, executor);
+  co_return co_await preview.run(step);
+}
+
+JsonObject step_result_json(const Result<JsonObject>& result) {
+  return result ? *result
+                : JsonObject{{"Error", result.error().message}, {"Status", http_status(result.error().code)}};
+}
 
 Task<Result<>> handle_stack_preview(ApiDeps& deps, Call& call) {
   call.is_audited = false;
   deps.deployments->on_other_command(call.user_name(), call.arg());
   CO_TRY(const std::string body, co_await call.http.body(kMaxPreviewBytes));
-  CO_TRY(const auto steps, decode_json<std::vector<PreviewStep>>(body));
-  if (steps.size() > kMaxPreviewSteps)
-    co_return fail(Code::kTooLarge,
-                   "a preview can have at most " + std::to_string(kMaxPreviewSteps) + " steps");
+  CO_TRY(const auto steps, decode_json<std::vector<RequestedStep>>(body));
+  CO_TRYV(check_step_count(steps.size()));
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   writer.begin_dry_run();
-  StackPreview preview(writer, call.request());
   JsonArray results;
-  for (const PreviewStep& step : steps) {
-    auto result = co_await preview.run(step);
-    results.push_back(
-        result ? std::move(*result)
-               : JsonObject{{"Error", result.error().message}, {"Status", http_status(result.error().code)}});
-    co_await deps.loop.yield();
-  }
+  for (const RequestedStep& step : steps)
+    results.push_back(step_result_json(co_await try_step(writer, step, StepExecutor::kClient)));
   co_return co_await call.reply_json(200, results);
 }
 

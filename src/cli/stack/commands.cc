@@ -9,9 +9,8 @@
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "cli/compose/operations/containers.h"
-#include "cli/compose/swarm/atomic_plan.h"
 #include "cli/compose/swarm/deployer.h"
-#include "cli/compose/swarm/preview.h"
+#include "cli/compose/swarm/outcome.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
@@ -46,6 +45,7 @@ Result<compose::DeployOptions> stack_deploy_options(const Args& args) {
       .prune = args.get_bool("prune"),
       .images = {.force_build = args.get_bool("build"), .quiet_build = args.get_bool("quiet")},
       .send_credentials = args.get_bool("with-registry-auth"),
+      .shows_progress = !args.get_bool("quiet"),
       .warn = print_stack_warning};
   const bool detaches = args.has("detach") && args.get_bool("detach") && !args.get_bool("wait");
   if (args.get_bool("atomic"))
@@ -63,7 +63,7 @@ Result<compose::DeployOptions> stack_deploy_options(const Args& args) {
   return options;
 }
 
-// Exits with 1 if the swarm would reject a change.
+// Exits with 1 if the swarm would reject a change, or could not run a task.
 Result<int> preview_stack(const compose::Context& ctx, const compose::Project& project,
                           compose::DeployOptions options) {
   options.resolves_in_dry_run = true;
@@ -77,8 +77,8 @@ Result<int> preview_stack(const compose::Context& ctx, const compose::Project& p
   if (rejected > 0)
     return fail(Code::kInvalid, "the swarm would reject " + std::to_string(rejected) +
                                     " of these changes; nothing was changed");
-  if (options.atomic != compose::Atomic::kNo && options.prune)
-    TRYV(compose::plan_atomic_deployment(ctx, project, options));
+  if (std::ranges::any_of(plan, [](const auto& change) { return !change.obstacle.empty(); }))
+    return fail(Code::kInvalid, "some tasks could not run; nothing was changed");
   print_escaped_line(compose::changes_nothing(plan) ? "The deployment would change nothing."
                                                     : "This was a dry run, so nothing was changed.");
   return 0;
@@ -95,25 +95,40 @@ Result<int> deploy_stack(Session& session) {
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   const Args& args = session.args;
   if (args.get_bool("dry-run")) return preview_stack(ctx, project, options);
-  if (options.atomic != compose::Atomic::kNo) {
-    TRY(options.pruned_first, compose::plan_atomic_deployment(ctx, project, options));
-  }
   TRY(const int code, compose::deploy_stack(ctx, project, options));
   const bool is_quiet = args.get_bool("quiet");
-  if (code != 0 && options.atomic != compose::Atomic::kNo) {
-    const WaitPolicy policy{.rules = WaitRules::kStrict, .expects_rollback = true};
-    TRY(const int restored, wait_for_stack(session.client, stack, {.quiet = is_quiet, .policy = policy}));
-    return restored == 0 ? code : 1;
-  }
-  // --detach is true by default, so either --detach=false or --wait makes the command wait.
-  if (code != 0 || (args.get_bool("detach") && !args.get_bool("wait"))) return code;
   // Another service of the stack may still show the result of an earlier deployment.
   std::set<std::string> deployed;
   for (const YamlEntry& service : project.section("services").entries)
     deployed.insert(compose::scoped_name(stack, service.key));
+  if (code != 0 && options.atomic != compose::Atomic::kNo) {
+    const WaitPolicy policy{.rules = WaitRules::kStrict, .expects_rollback = true};
+    TRY(const int restored, wait_for_stack(session.client, stack, {.quiet = is_quiet, .policy = policy},
+                                           options.prune ? nullptr : &deployed));
+    return restored == 0 ? code : 1;
+  }
+  // --detach is true by default, so either --detach=false or --wait makes the command wait.
+  if (code != 0 || (args.get_bool("detach") && !args.get_bool("wait"))) return code;
   ServiceWaitOptions wait{.quiet = is_quiet};
   if (args.get_bool("wait")) wait.policy = {.rules = WaitRules::kStrict, .goal = WaitGoal::kServing};
   return wait_for_stack(session.client, stack, wait, &deployed);
+}
+
+Result<int> cancel_stack_deployment(Session& session) {
+  const std::string& stack = session.args.positional[0];
+  const client::StackApi api(session.client, stack);
+  TRY(const std::string id, api.cancel(/*id=*/"", session.args.get_bool("force")));
+  TRY(const client::DeploymentInfo outcome, compose::follow_deployment(api, id, nullptr));
+  if (outcome.state == DeploymentState::kStopped) {
+    print_escaped_line("The deployment has stopped. The services that it has written keep their new specs.");
+    return 0;
+  }
+  if (outcome.failure.message.empty()) return fail(Code::kConflict, "the deployment had already ended");
+  const Result<> undone =
+      compose::report_atomic_outcome(session.client, stack, outcome, {}, {.warn = print_stack_warning});
+  if (outcome.state != DeploymentState::kRolledBack) return fail(undone.error());
+  print_escaped_line(undone.error().message);
+  return 0;
 }
 
 Result<int> show_stack_config(Session& session) {
@@ -171,6 +186,8 @@ constexpr Flag kStackRollback[] = {
     {"dry-run", 0, FlagType::kBool, "Check the rollback and show what would change, but change nothing"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
 };
+constexpr Flag kStackCancel[] = {
+    {"force", 'f', FlagType::kBool, "Roll back even if that interrupts a running job"}};
 constexpr Flag kRemove[] = {
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to stop", "true"}};
 
@@ -240,6 +257,12 @@ CommandTable stack_commands() {
        "Create or update a stack from Compose files",
        {kFiles, kDeploy},
        deploy_stack},
+      {"stack cancel",
+       "",
+       "STACK",
+       "Stop the deployment in progress, and undo it if it is atomic",
+       {kStackCancel},
+       cancel_stack_deployment},
       {"stack config",
        "",
        "",

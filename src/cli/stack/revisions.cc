@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
-#include "cli/compose/swarm/preview.h"
+#include "base/terminal_text.h"
+#include "cli/compose/swarm/deployer.h"
+#include "cli/compose/swarm/outcome.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
@@ -28,6 +30,22 @@ void print_plan(const compose::Plan& plan) {
 static std::string describe_cause(const client::RevisionInfo& revision) {
   if (revision.cause != name_of(RevisionCause::kRollback)) return revision.cause;
   return revision.restored == 0 ? "rollback" : fmt::format("rollback to {}", revision.restored);
+}
+
+static void print_last_deployment(const client::StackHistoryInfo& history, const StackDeployment& last) {
+  if (last.is_active())
+    return print_escaped_line(last.is_atomic() ? "An atomic deployment is in progress."
+                                               : "A deployment is in progress.");
+  // One whose client has written the services has made one revision, and its rollback another.
+  const uint64_t last_revision = last.base_revision + (last.has_plan()                              ? 0
+                                                       : last.state == DeploymentState::kRolledBack ? 2
+                                                                                                    : 1);
+  const bool is_latest = history.revisions.empty() || history.revisions.back().number <= last_revision ||
+                         history.revisions.back().deployment == last.id;
+  if (!is_latest || last.failure.message.empty()) return;
+  print_escaped_line(fmt::format("The last {}deployment has failed: {}", last.is_atomic() ? "atomic " : "",
+                                 last.failure.message));
+  for (const std::string& line : compose::format_failure_output(last.failure)) print_escaped_line(line);
 }
 
 Result<int> list_revisions(Session& session) {
@@ -61,15 +79,10 @@ Result<int> list_revisions(Session& session) {
                            .quiet_field = "Revision"};
   TRYV(print_list(session, list_spec, rows));
 
-  if (!history.atomic || session.args.has("format") || session.args.get_bool("quiet")) return 0;
-  const AtomicDeployment& atomic = *history.atomic;
-  // It has made one revision, and its rollback another.
-  const uint64_t last_revision = atomic.base_revision + (atomic.state == AtomicState::kRolledBack ? 2 : 1);
-  const bool is_latest = history.revisions.empty() || history.revisions.back().number <= last_revision;
-  if (atomic.is_active())
-    print_escaped_line("An atomic deployment is in progress.");
-  else if (is_latest && !atomic.message.empty())
-    print_escaped_line("The last atomic deployment has failed: " + atomic.message);
+  if (session.args.has("format") || session.args.get_bool("quiet")) return 0;
+  TRY(const auto deployments, client::StackApi(session.client, stack).deployments());
+  const auto last = deployments && !deployments->empty() ? deployments->back() : history.atomic;
+  if (last) print_last_deployment(history, *last);
   return 0;
 }
 
@@ -84,10 +97,7 @@ Result<int> diff_stack(Session& session) {
   const uint64_t latest = history.revisions.empty() ? 0 : history.revisions.back().number;
   const std::string from = words.size() > 1 ? words[1] : std::to_string(latest - 1);
   const std::string to = words.size() > 2 ? words[2] : std::to_string(latest);
-  TRY(const JsonArray before, stack.specs(from));
-  TRY(const JsonArray after, stack.specs(to));
-
-  const compose::Plan plan = compose::diff_revisions(before, after);
+  TRY(const compose::Plan plan, compose::diff_revisions(stack, from, to));
   print_escaped_line(compose::changes_nothing(plan)
                          ? fmt::format("The revisions {} and {} are equal.", from, to)
                          : fmt::format("From revision {} to {}:", from, to));
@@ -101,27 +111,29 @@ Result<int> roll_back_stack(Session& session) {
   const Args& args = session.args;
   const std::string& stack = args.positional[0];
   const bool is_dry_run = args.get_bool("dry-run");
+  // The default target may change during a wait, so such a rollback is refused instead.
+  if (!is_dry_run && args.positional.size() > 1)
+    TRYV(compose::wait_for_turn(session.client, stack, compose::print_line));
   TRY(const auto rollback,
       client::StackApi(session.client, stack)
           .roll_back(args.positional.size() > 1 ? args.positional[1] : "",
                      is_dry_run ? client::StackApi::Mode::kDryRun : client::StackApi::Mode::kApply));
-  if (rollback.services.empty()) {
+  const compose::Plan plan = compose::read_rollback(rollback);
+  if (plan.empty()) {
     print_escaped_line(fmt::format("The stack {} already equals revision {}.", stack, rollback.revision));
     return 0;
   }
 
-  compose::Plan plan;
   std::set<std::string> names;
-  for (const Json& service : rollback.services) {
-    plan.push_back(compose::read_service_change(service));
-    names.insert(plan.back().name);
-  }
+  for (const Json& service : rollback.services) names.insert(string_at(service, {"Name"}));
   print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack,
                                  is_dry_run ? "would return" : "returns", rollback.revision));
   print_plan(plan);
   print_escaped_line(
       "A rollback runs no job and does not touch volume data. It stays as the later revisions have left it.");
   std::fflush(stdout);
+  for (const std::string& warning : rollback.warnings)
+    print_error("WARNING: " + escape_control_characters(warning));
   if (is_dry_run || args.get_bool("detach")) return 0;
   return wait_for_stack(
       session.client, stack,
@@ -167,6 +179,7 @@ static Result<> check_export(const Session& session, const std::string& stack, c
   // Every deployment runs a job again, and the user may lack the rights for this one.
   for (compose::PlannedChange& change : plan) {
     change.error.clear();
+    change.obstacle.clear();
     if (change.action == PlanAction::kUpdate && change.fields.empty()) change.action = PlanAction::kKeep;
   }
   if (compose::changes_nothing(plan)) return {};

@@ -6,7 +6,6 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "cli/compose/swarm/deployer.h"
-#include "cli/compose/swarm/preview.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/ui/http/proxy.h"
 #include "client/stacks.h"
@@ -81,24 +80,20 @@ std::string preview_stack(const compose::Context& ctx, const StackRequest& stack
     out["plan"] = compose::plan_json(*plan);
   else
     out["fault"] = diagnostic_json(plan.error());
+  for (const compose::PlannedChange& change : plan.value_or(compose::Plan()))
+    if (!change.obstacle.empty()) warn("service " + change.name + " cannot run: " + change.obstacle);
   out["warnings"] = std::move(warnings);
   return dump(out) + "\n";
 }
 
-// Returns the changes that the requested revision has made.
+// Returns the changes that the requested revision has made since the one that the history has before it.
 Result<compose::Plan> diff_revision(const client::StackApi& stack, const std::string& revision) {
-  const int64_t number = parse_int(revision).value_or(0);
-  TRY(const JsonArray after, stack.specs(revision));
-  TRY(const JsonArray before, number == 1 ? JsonArray{} : stack.specs(std::to_string(number - 1)));
-  return compose::diff_revisions(before, after);
-}
-
-Result<compose::Plan> roll_back(const client::StackApi& stack, const std::string& revision,
-                                client::StackApi::Mode mode) {
-  TRY(const auto rollback, stack.roll_back(revision, mode));
-  compose::Plan plan;
-  for (const Json& service : rollback.services) plan.push_back(compose::read_service_change(service));
-  return plan;
+  TRY(const client::StackHistoryInfo history, stack.history());
+  std::string before;
+  for (const client::RevisionInfo& earlier : history.revisions)
+    if (std::cmp_less(earlier.number, parse_int(revision).value_or(0)))
+      before = std::to_string(earlier.number);
+  return compose::diff_revisions(stack, before, revision);
 }
 
 constexpr std::string_view kRevisionRoutes[] = {"/stacks/diff", "/stacks/preview-rollback",
@@ -109,11 +104,14 @@ Result<std::string> serve_revision(const client::Client& client, const std::stri
                                    const StackRequest& request) {
   using enum client::StackApi::Mode;
   const client::StackApi stack(client, request.upload.stack);
-  TRY(const compose::Plan plan,
-      path == "/stacks/diff"
-          ? diff_revision(stack, request.revision)
-          : roll_back(stack, request.revision, path == "/stacks/rollback" ? kApply : kDryRun));
-  return dump(JsonObject{{"plan", compose::plan_json(plan)}}) + "\n";
+  if (path == "/stacks/diff") {
+    TRY(const compose::Plan plan, diff_revision(stack, request.revision));
+    return dump(JsonObject{{"plan", compose::plan_json(plan)}}) + "\n";
+  }
+  TRY(const auto rollback, stack.roll_back(request.revision, path == "/stacks/rollback" ? kApply : kDryRun));
+  return dump(JsonObject{{"plan", compose::plan_json(compose::read_rollback(rollback))},
+                         {"warnings", to_json(rollback.warnings)}}) +
+         "\n";
 }
 
 }  // namespace
@@ -200,7 +198,8 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
         }
         TRY(const compose::Project project, compose::load_upload(stack_request.upload));
         compose::DeployOptions options{.prune = stack_request.prune,
-                                       .send_credentials = stack_request.with_registry_auth};
+                                       .send_credentials = stack_request.with_registry_auth,
+                                       .shows_progress = false};
         options.report = report;
         options.warn = warn;
         options.report_failure = warn;

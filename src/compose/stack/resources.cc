@@ -1,4 +1,7 @@
 // Builds the requests that create the networks, secrets and configs of a stack.
+#include <algorithm>
+
+#include "base/json_path.h"
 #include "base/text.h"
 #include "compose/plan/convert.h"
 #include "compose/stack/stack.h"
@@ -41,6 +44,31 @@ Result<JsonObject> make_stack_network_request(const Project& project, const std:
   out["IPAM"] = JsonObject{{"Driver", ipam->find("driver") ? ipam->text_of("driver") : "default"},
                            {"Config", std::move(ranges)}};
   return out;
+}
+
+std::vector<std::string> diff_network_options(const Json& existing, const Json& request) {
+  constexpr std::pair<const char*, const char*> kValues[] = {{"Driver", "driver"},
+                                                             {"Internal", "internal"},
+                                                             {"Attachable", "attachable"},
+                                                             {"EnableIPv6", "enable_ipv6"}};
+  std::vector<std::string> names;
+  for (const auto& [key, name] : kValues)
+    if (find_at(request, {key}) && string_at(request, {key}) != string_at(existing, {key}))
+      names.emplace_back(name);
+  // The daemon adds options and addresses of its own.
+  if (!std::ranges::includes(string_map_at(existing, {"Options"}), string_map_at(request, {"Options"})))
+    names.emplace_back("driver_opts");
+  auto labels = string_map_at(request, {"Labels"});
+  labels.erase(kStackLabel);
+  if (!std::ranges::includes(string_map_at(existing, {"Labels"}), labels)) names.emplace_back("labels");
+  const auto exists = [&existing](const Json& wanted) {
+    return string_at(wanted, {"Subnet"}).empty() ||
+           std::ranges::any_of(array_at(existing, {"IPAM", "Config"}), [&wanted](const Json& range) {
+             return std::ranges::includes(string_map_at(range, {}), string_map_at(wanted, {}));
+           });
+  };
+  if (!std::ranges::all_of(array_at(request, {"IPAM", "Config"}), exists)) names.emplace_back("ipam");
+  return names;
 }
 
 JsonObject make_stack_file_request(const Project& project, const std::string& stack, std::string_view section,

@@ -30,6 +30,8 @@ std::vector<std::string> unsupported_stack_field_warnings(const Project& project
 
 Result<JsonObject> make_stack_network_request(const Project& project, const std::string& stack,
                                               const std::string& key);
+// Returns the Compose file's names of the settings in which an inspected network differs from that request.
+std::vector<std::string> diff_network_options(const Json& existing, const Json& request);
 // Returns the request body that creates a secret or a config. `section` is "secrets" or "configs". `content`
 // is the raw data; the function encodes it.
 JsonObject make_stack_file_request(const Project& project, const std::string& stack, std::string_view section,

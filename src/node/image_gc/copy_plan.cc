@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/stack_recorder.h"
+#include "store/stack_revisions.h"
 #include "swarm/spec/image_platforms.h"
 
 namespace panal {

@@ -77,7 +77,7 @@ void forget_nodes(Store& backup, Entropy& entropy) {
                 [](const auto& entry) { return entry.second.status.state != TaskState::kComplete; });
   for (auto& [id, service] : backup.services) service.rebalance.reset();
   // The tasks wait for their data, which an atomic deployment would take for a failure.
-  for (auto& [name, history] : backup.stacks) history.atomic.reset();
+  for (auto& [name, history] : backup.stacks) history.deployments.clear();
   backup.cluster.lost_volumes.clear();
   backup.cluster.has_outdated_backup = false;
 

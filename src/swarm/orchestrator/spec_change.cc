@@ -114,12 +114,21 @@ static void start_rollout(Service& service, UpdateState state, std::string messa
                                 .target_version = service.spec_version};
 }
 
+static void note_image_change(Service& service, const ServiceSpec& next, SpecChange change) {
+  constexpr size_t kMaxRejectedImages = 10;
+  std::vector<std::string>& rejected = service.rejected_images;
+  if (change == SpecChange::kRollback) rejected.push_back(service.spec.task.container.image);
+  std::erase(rejected, next.task.container.image);
+  if (rejected.size() > kMaxRejectedImages) rejected.erase(rejected.begin());
+}
+
 void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime now) {
   const bool is_rollback = change == SpecChange::kRollback;
   const bool replaces_tasks =
       !produce_same_tasks(service.spec.task, service.spec.ports, next.task, next.ports);
   const bool is_unfinished = has_unfinished_update(service);
 
+  note_image_change(service, next, change);
   init_autoscaling(service, next);  // This may change next.replicas.
   ServiceSpec before = std::exchange(service.spec, std::move(next));
   // A change that keeps the tasks, such as scaling, does not become the rollback target of an unfinished
@@ -151,6 +160,7 @@ void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime
 }
 
 void roll_back_service(Service& service, std::string reason, WallTime now) {
+  note_image_change(service, *service.previous, SpecChange::kRollback);
   init_autoscaling(service, *service.previous);
   service.spec = std::move(*service.previous);
   service.previous.reset();

@@ -198,6 +198,8 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
         return unsupported_error(hostname, version, feature);
   if (parse_release(version) < kRelease13 && !store.objects.empty())
     return unsupported_error(hostname, version, "the current format of users, backups and alerts");
+  if (parse_release(version) < kRelease14 && !store.indexes.deploying_stacks.members().empty())
+    return unsupported_error(hostname, version, "the deployment that is in progress");
   return {};
 }
 

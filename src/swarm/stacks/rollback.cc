@@ -2,10 +2,15 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "store/rules.h"
 #include "store/stack_recorder.h"
+#include "store/stack_revisions.h"
+#include "swarm/allocator/ipv6_pool.h"
 #include "swarm/control/http_routes.h"
 #include "swarm/control/lookup.h"
+#include "swarm/control/networks.h"
 #include "swarm/control/secret_versions.h"
 #include "swarm/control/service_validation.h"
 #include "swarm/control/service_volumes.h"
@@ -14,9 +19,18 @@
 
 namespace panal::control {
 
+Result<> check_history_is_kept(const Store& store) {
+  const Node* node = find_manager_without_history(store);
+  if (!node) return {};
+  return fail(Code::kUnsupported,
+              fmt::format("{} runs Panal {}, which does not support the history of stacks: upgrade it first",
+                          display_name(*node), node->description.engine_version));
+}
+
 Result<StackHistory> find_stack_history(const Store& store, const std::string& stack) {
+  TRYV(check_history_is_kept(store));
   StackHistory history = stack_history(store, stack);
-  if (history.revisions.empty() && !history.atomic)
+  if (history.revisions.empty() && history.deployments.empty())
     return fail(Code::kNotFound, "nothing found in stack: " + stack);
   return history;
 }
@@ -24,9 +38,10 @@ Result<StackHistory> find_stack_history(const Store& store, const std::string& s
 Result<const Revision*> find_revision(const StackHistory& history, uint64_t number) {
   if (const Revision* revision = history.find(number)) return revision;
   const std::string& stack = history.meta.id;
-  return fail(Code::kNotFound,
-              fmt::format("stack {0} has no revision {1}: \"panal stack history {0}\" lists the last {2}",
-                          stack, number, kMaxRevisions));
+  return fail(
+      Code::kNotFound,
+      fmt::format("stack {0} has no revision {1}: \"panal stack history {0}\" lists those that are kept",
+                  stack, number));
 }
 
 namespace {
@@ -46,10 +61,10 @@ class StackRollback {
                  context.local_routes,
                  context.check_runnable} {}
 
-  Result<Command> run(const std::string& stack, uint64_t revision) {
-    const StackHistory history = stack_history(store_, stack);
-    std::map<std::string, const RecordedSpec*> wanted = history.specs_of(revision);
-    for (const auto& [name, recorded] : wanted) TRYV(restore_versions(stack, recorded->spec));
+  Result<Command> run(const std::string& stack, const RollbackTarget& goal) {
+    std::map<std::string, const RecordedSpec*> wanted;
+    for (const auto& [name, recorded] : goal.specs) wanted[name] = &recorded;
+    if (goal.versions != RollbackTarget::Versions::kKept) TRYV(restore_versions(stack, goal));
 
     std::map<std::string, const Service*> updated;
     for (const std::string& id : store_.indexes.services_by_stack(stack)) {
@@ -69,25 +84,61 @@ class StackRollback {
       if (const auto restored = restore_service(*recorded, updated[name]); !restored)
         return fail(wrap("service " + name, restored.error()));
     TRYV(restore_volume_options());
+    if (goal.versions == RollbackTarget::Versions::kRestoredEverywhere) update_other_stacks(stack);
 
     command_.time = context_.now;
-    command_.author.restored_revision = revision;
+    command_.author.restored_revision = goal.revision;
     return std::move(command_);
   }
 
  private:
-  // Makes the versions that the spec uses the current ones of the stack's secrets and configs.
-  Result<> restore_versions(const std::string& stack, const ServiceSpec& spec) {
+  Result<> make_current(const std::string& stack, Kind kind, const NamedReference& reference) {
+    if (!restored_names_.emplace(kind, reference.name).second) return {};
+    const Command renames = restore_version(trial_, kind, reference, stack);
+    if (renames.empty()) return {};
+    restored_ids_[renames.changes.front().id] = reference.id;
+    command_.changes.insert(command_.changes.end(), renames.changes.begin(), renames.changes.end());
+    return trial_.apply(trial_.index + 1, renames);
+  }
+
+  // Restores the versions that the specs mount, and then the others, such as the passwords of routes.
+  Result<> restore_versions(const std::string& stack, const RollbackTarget& goal) {
+    const StackHistory history = stack_history(store_, stack);
     for (const Kind kind : {Kind::kSecret, Kind::kConfig}) {
-      const ContainerSpec& container = spec.task.container;
-      for (const NamedReference& reference : kind == Kind::kSecret ? container.secrets : container.configs) {
-        if (!restored_names_.emplace(kind, reference.name).second) continue;
-        Command renames = restore_version(trial_, kind, reference, stack);
-        command_.changes.insert(command_.changes.end(), renames.changes.begin(), renames.changes.end());
-        TRYV(trial_.apply(trial_.index + 1, renames));
+      for (const auto& [name, recorded] : goal.specs) {
+        const ContainerSpec& container = recorded.spec.task.container;
+        for (const NamedReference& reference : kind == Kind::kSecret ? container.secrets : container.configs)
+          TRYV(make_current(stack, kind, reference));
+      }
+      for (const ReplacedVersion& replaced : history.replaced_versions) {
+        const auto current = find_secret(store_, kind, replaced.name);
+        if (!current) continue;
+        const std::string id =
+            find_earlier_version(history, (*current)->meta.id, goal.revision, history.latest() + 1);
+        TRYV(make_current(stack, kind, {.id = id, .name = replaced.name}));
       }
     }
     return {};
+  }
+
+  void update_other_stacks(const std::string& stack) {
+    std::set<std::string> users;
+    for (const auto& [id, restored_id] : restored_ids_)
+      for (const Index* index : {&store_.indexes.services_by_secret, &store_.indexes.services_by_config})
+        users.insert((*index)(id).begin(), (*index)(id).end());
+    for (const std::string& id : users) {
+      Service service = *store_.service(id);
+      if (stack_of(service.spec.labels) == stack) continue;
+      ServiceSpec spec = service.spec;
+      for (auto* references : {&spec.task.container.secrets, &spec.task.container.configs})
+        for (NamedReference& reference : *references)
+          if (restored_ids_.contains(reference.id)) reference.id = restored_ids_.at(reference.id);
+      if (is_job(spec.mode))
+        service.spec = std::move(spec);  // takes effect in its next run
+      else
+        change_spec(service, std::move(spec), SpecChange::kRollback, context_.now);
+      command_.put(Kind::kService, service, service.meta.version);
+    }
   }
 
   Result<> restore_volume_options() {
@@ -107,8 +158,9 @@ class StackRollback {
   Result<> check_dependencies(const ServiceSpec& spec) const {
     for (const NetworkAttachment& network : spec.task.networks)
       if (!is_predefined_network(network.target) && !find_network(store_, network.target))
-        return fail(Code::kConflict, "its network " + network.target +
-                                         " was removed: deploy the Compose file of that revision instead");
+        return fail(Code::kConflict,
+                    "its network " + network.target +
+                        " was removed: create it again, or deploy the Compose file of that revision");
     for (const std::string& name : cluster_volume_names(store_, spec.task))
       if (!store_.volume_by_name(name))
         return fail(Code::kConflict, "its volume " + name + " was removed: undelete or restore it first");
@@ -156,13 +208,86 @@ class StackRollback {
   Store trial_;
   const Context context_;  // of `trial_`
   std::set<std::pair<Kind, std::string>> restored_names_;
+  std::map<std::string, std::string> restored_ids_;  // by the ID of the version that was current
   Command command_;
 };
 
 }  // namespace
 
-Result<Command> roll_back_stack(const Context& context, const std::string& stack, uint64_t revision) {
-  return StackRollback(context).run(stack, revision);
+RollbackTarget make_rollback_target(const StackHistory& history, uint64_t revision) {
+  RollbackTarget target{revision};
+  for (const auto& [name, recorded] : history.specs_of(revision)) target.specs[name] = *recorded;
+  return target;
+}
+
+Result<Command> restore_stack(const Context& context, const std::string& stack,
+                              const RollbackTarget& target) {
+  return StackRollback(context).run(stack, target);
+}
+
+Result<Command> roll_back_stack(const Context& context, const std::string& stack, uint64_t revision,
+                                std::vector<std::string>* warnings) {
+  const Store& store = context.store;
+  const StackHistory history = stack_history(store, stack);
+  RollbackTarget target = make_rollback_target(history, revision);
+  for (auto& [name, recorded] : target.specs) {
+    TaskSpec& task = recorded.spec.task;
+    for (NetworkAttachment& attachment : task.networks)
+      for (const ClusterNetwork& removed : history.removed_networks) {
+        if (removed.meta.id != attachment.target) continue;
+        const ClusterNetwork* namesake = find_network(store, removed.network.name);
+        attachment.target = namesake ? namesake->meta.id : removed.network.name;
+      }
+    for (const Kind kind : {Kind::kSecret, Kind::kConfig})
+      for (NamedReference& reference :
+           kind == Kind::kSecret ? task.container.secrets : task.container.configs) {
+        const auto namesake = find_secret(store, kind, reference.name);
+        if (secret_table(store, kind).contains(reference.id) || !namesake ||
+            (*namesake)->name != reference.name)
+          continue;
+        reference.id = (*namesake)->meta.id;
+        if (warnings)
+          warnings->push_back(fmt::format(
+              "service {} gets the current content of {} {}, because that of revision {} was removed", name,
+              name_of(kind), reference.name, revision));
+      }
+  }
+  return restore_stack(context, stack, target);
+}
+
+Result<Command> recreate_network(const Context& context, const std::string& stack, uint64_t revision) {
+  const StackHistory history = stack_history(context.store, stack);
+  for (const ClusterNetwork& removed : history.removed_networks) {
+    const auto uses_it = [&](const RecordedSpec& recorded) {
+      return recorded.is_in(revision) &&
+             std::ranges::count(recorded.spec.task.networks, removed.meta.id, &NetworkAttachment::target) > 0;
+    };
+    if (stack_of(removed.network.labels) != stack || find_network(context.store, removed.network.name) ||
+        std::ranges::none_of(history.specs, uses_it))
+      continue;
+    Network definition = removed.network;
+    definition.id.clear();
+    definition.vni = 0;
+    definition.pools = all_pools(removed);
+    TRY(ClusterNetwork network, new_network(context, std::move(definition)));
+    if (Result<Command> command = create_network(context, network)) return command;
+    network.network.pools.clear();  // Another network has taken its addresses.
+    return create_network(context, std::move(network));
+  }
+  return Command();
+}
+
+std::vector<std::string> find_unpinned_image_warnings(const Command& rollback) {
+  std::vector<std::string> warnings;
+  for (const Change& change : rollback.changes) {
+    if (change.kind != Kind::kService || !change.object) continue;
+    const ServiceSpec& spec = std::get<Service>(*change.object).spec;
+    if (!spec.task.container.image.contains("sha256:"))
+      warnings.push_back(fmt::format(
+          "service {} has no pinned image, so it runs what {} names now, which may be a later build",
+          spec.name, spec.task.container.image));
+  }
+  return warnings;
 }
 
 }  // namespace panal::control

@@ -1,107 +1,16 @@
 #include "store/stack_recorder.h"
-#include "swarm/control/lookup.h"
-#include "swarm/control/services.h"
-#include "swarm/stacks/atomic_watcher.h"
 #include "swarm/stacks/deployment_tracker.h"
-#include "swarm/stacks/rollback.h"
-#include "swarm/testing/fake_cluster_test.h"
+#include "swarm/stacks/stack_cluster_test.h"
 
 namespace panal::test {
-namespace {
-
-using Images = std::map<std::string, std::string>;  // by service
-
-struct StackCluster : Cluster {
-  explicit StackCluster(uint64_t seed = 1) : Cluster(seed) {
-    add_node("node");
-    add_network("ingress", "10.0.0.0/24", /*ingress=*/true);
-    should_fail = [](const ClusterTask& task) { return task.spec.container.image == "bad"; };
-  }
-
-  control::Context context() { return {.store = store, .entropy = random, .now = now}; }
-  const StackHistory& history() const { return store.stacks.at("shop"); }
-
-  ServiceSpec spec_of(const std::string& name, const std::string& image) {
-    ServiceSpec spec = make_spec("shop_" + name, 1);
-    spec.labels[kStackLabel] = "shop";
-    spec.task.container.image = image;
-    control::normalize_service_spec(context(), spec);
-    return spec;
-  }
-
-  void write(const ServiceSpec& spec, const std::string& deployment) {
-    const auto current = control::find_service(store, spec.name);
-    auto command = current ? control::update_service(context(), spec.name, {(*current)->meta.version, spec})
-                           : control::create_service(context(), *control::new_service(context(), spec));
-    REQUIRE(command);
-    command->author.deployment = deployment;
-    apply(std::move(*command));
-  }
-
-  // Like `stack deploy --prune`.
-  void deploy(const Images& wanted, const std::string& id) {
-    for (const auto& [name, image] : images()) {
-      if (wanted.contains(name)) continue;
-      Command removal = *control::remove_service(context(), "shop_" + name);
-      removal.author.deployment = id;
-      apply(std::move(removal));
-    }
-    for (const auto& [name, image] : wanted) write(spec_of(name, image), id);
-  }
-
-  void announce(const std::string& id, AtomicState state) {
-    Command command;
-    command.atomic = {"shop", id, state};
-    apply(std::move(command));
-  }
-
-  void watch(Duration time) {
-    for (const WallTime end = now + time; now < end;) {
-      advance(1s);
-      report_listeners();
-      if (Command command = watcher.next_command(context(), {facts, served}); !command.empty())
-        apply(std::move(command));
-    }
-  }
-
-  void report_listeners() {
-    NodeFacts report;
-    for (const ClusterTask& task : running("")) {
-      const auto found = listeners.find(task.spec.container.image);
-      if (found == listeners.end()) continue;
-      const Duration uptime = now - task.started_at;
-      report.tasks[task.meta.id] = {.reachable = found->second,
-                                    .loopback = {},
-                                    .uptime = uptime >= kLongUptime      ? Uptime::kLong
-                                              : uptime >= kSettledUptime ? Uptime::kSettled
-                                                                         : Uptime::kShort};
-    }
-    facts.record("node", std::move(report));
-    served.record(store, facts, "node");
-  }
-
-  Images images() const {
-    Images out;
-    for (const auto& [id, service] : store.services)
-      out[service.spec.name.substr(5)] = service.spec.task.container.image;
-    return out;
-  }
-
-  std::map<std::string, std::vector<uint16_t>> listeners;  // by image; those of the others are unknown
-  ReportedFacts facts;
-  ServedPorts served;
-  AtomicWatcher watcher;
-};
-
-}  // namespace
 
 TEST_CASE("stack history: a rollback restores each of the last ten revisions, also after a snapshot") {
   for (uint64_t seed = 1; seed <= seed_count(30); ++seed) {
     CAPTURE(seed);
     StackCluster cluster(seed);
-    std::vector<Images> revisions;
+    std::vector<StackImages> revisions;
     for (int step = 0; step < 25; ++step) {
-      Images wanted;
+      StackImages wanted;
       if (!revisions.empty() && cluster.random.chance(30)) {
         const size_t index =
             revisions.size() - 1 - cluster.random.below(std::min(revisions.size(), kMaxRevisions));
@@ -155,7 +64,7 @@ TEST_CASE(
   cluster.write(cluster.spec_of("b", "image:2"), "second");
   CHECK(cluster.history().latest() == 3);
   CHECK(cluster.history().revisions.back().cause == RevisionCause::kServiceRollback);
-  CHECK(cluster.history().previous() == 1);
+  CHECK(previous_revision(cluster.history()) == 1);
 }
 
 TEST_CASE("stack history: two services trade a port in a rollback") {
@@ -201,23 +110,23 @@ TEST_CASE("stack history: that of a removed stack expires, and an older manager 
 }
 
 TEST_CASE("atomic deployment: the leader decides how it ends") {
-  const Images good = {{"a", "image:1"}, {"b", "image:1"}};
+  const StackImages good = {{"a", "image:1"}, {"b", "image:1"}};
   StackCluster cluster;
   cluster.deploy(good, "first");
   cluster.settle();
-  cluster.announce("second", AtomicState::kSending);
-  Images expected = good;
-  AtomicState outcome = AtomicState::kRolledBack;
+  cluster.announce("second", DeploymentState::kSending);
+  StackImages expected = good;
+  DeploymentState outcome = DeploymentState::kRolledBack;
 
   SUBCASE("all services work") {
     cluster.deploy(expected = {{"a", "image:2"}, {"c", "image:1"}}, "second");
-    cluster.announce("second", AtomicState::kWatching);
-    outcome = AtomicState::kSucceeded;
+    cluster.announce("second", DeploymentState::kWatching);
+    outcome = DeploymentState::kSucceeded;
   }
   SUBCASE("an update fails") { cluster.deploy({{"a", "image:2"}, {"b", "bad"}}, "second"); }
   SUBCASE("a new service fails") {
     cluster.deploy({{"a", "image:2"}, {"c", "bad"}}, "second");
-    cluster.announce("second", AtomicState::kWatching);
+    cluster.announce("second", DeploymentState::kWatching);
   }
   SUBCASE("a new service exits with 0") {
     cluster.should_complete = [](const ClusterTask& task) { return task.spec.container.image == "brief"; };
@@ -226,30 +135,30 @@ TEST_CASE("atomic deployment: the leader decides how it ends") {
     SUBCASE("and is done") {
       spec.task.restart.condition = RestartCondition::kOnFailure;
       expected["c"] = "brief";
-      outcome = AtomicState::kSucceeded;
+      outcome = DeploymentState::kSucceeded;
     }
     cluster.write(spec, "second");
-    cluster.announce("second", AtomicState::kWatching);
+    cluster.announce("second", DeploymentState::kWatching);
   }
   SUBCASE("a new service has no node") {
     ServiceSpec spec = cluster.spec_of("c", "image:1");
     spec.task.placement.constraints = {"node.hostname==none"};
     cluster.write(spec, "second");
-    cluster.announce("second", AtomicState::kWatching);
+    cluster.announce("second", DeploymentState::kWatching);
   }
   SUBCASE("a network has no free address") {
     ServiceSpec spec = cluster.spec_of("c", "image:1");
     spec.replicas = 7;
     spec.task.networks = {{.target = cluster.add_network("small", "10.9.0.0/29"), .aliases = {}}};
     cluster.write(spec, "second");
-    cluster.announce("second", AtomicState::kWatching);
+    cluster.announce("second", DeploymentState::kWatching);
   }
   SUBCASE("a job fails") {
     ServiceSpec spec = cluster.spec_of("c", "bad");
     spec.mode = ServiceMode::kReplicatedJob;
     spec.task.restart.condition = RestartCondition::kNone;
     cluster.write(spec, "second");
-    cluster.announce("second", AtomicState::kWatching);
+    cluster.announce("second", DeploymentState::kWatching);
   }
   SUBCASE("the client goes") { cluster.write(cluster.spec_of("a", "image:2"), "second"); }
   SUBCASE("a request arrives after the rollback") {
@@ -259,18 +168,18 @@ TEST_CASE("atomic deployment: the leader decides how it ends") {
   }
   SUBCASE("a second deployment fails before the first has ended") {
     cluster.write(cluster.spec_of("a", "image:2"), "second");
-    cluster.announce("third", AtomicState::kSending);
+    cluster.announce("third", DeploymentState::kSending);
     cluster.write(cluster.spec_of("b", "bad"), "third");
   }
   SUBCASE("an operator steps in") {
     cluster.write(cluster.spec_of("a", "bad"), "second");
     cluster.write(cluster.spec_of("a", expected["a"] = "image:3"), "");
-    outcome = AtomicState::kSuperseded;
+    outcome = DeploymentState::kSuperseded;
   }
   cluster.watch(2min);
-  CHECK(cluster.history().atomic->state == outcome);
+  CHECK(cluster.deployment().state == outcome);
   CHECK(cluster.images() == expected);
-  CHECK(cluster.store.indexes.atomic_stacks.members().empty());
+  CHECK(cluster.store.indexes.deploying_stacks.members().empty());
 }
 
 TEST_CASE("atomic deployment: it waits for a port that is likely to stay closed, and for no other") {
@@ -279,29 +188,29 @@ TEST_CASE("atomic deployment: it waits for a port that is likely to stay closed,
   const auto deploy = [&cluster](const std::string& image, Duration time) {
     ServiceSpec spec = cluster.spec_of("web", image);
     spec.ports = {{.target = 3000, .published = 8080}};
-    cluster.announce(image, AtomicState::kSending);
+    cluster.announce(image, DeploymentState::kSending);
     cluster.write(spec, image);
-    cluster.announce(image, AtomicState::kWatching);
+    cluster.announce(image, DeploymentState::kWatching);
     cluster.watch(time);
-    return cluster.history().atomic->state;
+    return cluster.deployment().state;
   };
 
   SUBCASE("a first deployment listens on nothing") {
-    CHECK(deploy("silent", 20s) == AtomicState::kSucceeded);
+    CHECK(deploy("silent", 20s) == DeploymentState::kSucceeded);
   }
-  SUBCASE("the listeners are unknown") { CHECK(deploy("hidden", 20s) == AtomicState::kSucceeded); }
+  SUBCASE("the listeners are unknown") { CHECK(deploy("hidden", 20s) == DeploymentState::kSucceeded); }
   SUBCASE("an update listens elsewhere") {
-    REQUIRE(deploy("right", 20s) == AtomicState::kSucceeded);
-    CHECK(deploy("wrong", 1min) == AtomicState::kRolledBack);
-    CHECK(cluster.history().atomic->message ==
+    REQUIRE(deploy("right", 20s) == DeploymentState::kSucceeded);
+    CHECK(deploy("wrong", 1min) == DeploymentState::kRolledBack);
+    CHECK(cluster.deployment().failure.message ==
           "service shop_web: nothing listens on port 3000; the task listens on 80");
   }
   SUBCASE("an update needs three minutes to listen") {
-    REQUIRE(deploy("right", 20s) == AtomicState::kSucceeded);
-    CHECK(deploy("silent", 3min) == AtomicState::kWatching);
+    REQUIRE(deploy("right", 20s) == DeploymentState::kSucceeded);
+    CHECK(deploy("silent", 3min) == DeploymentState::kWatching);
     cluster.listeners["silent"] = {3000};
     cluster.watch(2s);
-    CHECK(cluster.history().atomic->state == AtomicState::kSucceeded);
+    CHECK(cluster.deployment().state == DeploymentState::kSucceeded);
   }
 }
 

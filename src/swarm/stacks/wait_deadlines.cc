@@ -72,6 +72,11 @@ Duration WaitDeadlines::observe(const std::string& id, WorkloadReason reason, Wa
   return now - entry.since;
 }
 
+bool WaitDeadlines::is_overdue(const Service& service, bool is_stuck, WallTime now) {
+  return observe("stuck/" + service.meta.id, is_stuck ? WorkloadReason::kOther : WorkloadReason::kNone,
+                 now) >= kRecoverableWaitTimeout;
+}
+
 Result<> WaitDeadlines::check(const Store& store, const Service& service, WallTime now) {
   const auto& task_ids = store.indexes.tasks_by_service(service.meta.id);
   const bool makes_progress = is_copying_volume(store, service.spec.task, now) ||

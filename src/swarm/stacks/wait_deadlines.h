@@ -1,4 +1,4 @@
-// Gives each wait of an atomic deployment a deadline. The time counts only while nothing makes progress that
+// Gives each wait of a deployment a deadline. The time counts only while nothing makes progress that
 // could end the wait. It is kept in the leader's memory, so it starts again with a new leader.
 #pragma once
 #include "model/workload_verdict.h"
@@ -10,7 +10,8 @@ class WaitDeadlines {
  public:
   // Fails with the text of a wait that has lasted too long. Call it every few seconds for each service.
   Result<> check(const Store& store, const Service& service, WallTime now);
-  void clear() { waits_.clear(); }
+  // Returns whether the service has been stuck for too long.
+  bool is_overdue(const Service& service, bool is_stuck, WallTime now);
 
  private:
   struct Entry {

@@ -126,7 +126,7 @@ void restore_declared_options(const Store& store, SpecRollback rollback, Cluster
 
 static bool is_being_deployed(const Store& store, const Service& service) {
   return has_unfinished_update(service) ||
-         store.indexes.atomic_stacks.members().contains(stack_of(service.spec.labels));
+         store.indexes.deploying_stacks.members().contains(stack_of(service.spec.labels));
 }
 
 static void raise_retention_counts(std::vector<RetentionRule>& rules,
@@ -136,12 +136,15 @@ static void raise_retention_counts(std::vector<RetentionRule>& rules,
       rule.count = std::max(rule.count, floor->count);
 }
 
+bool may_restore_options(const Store& store, const ClusterVolume& volume) {
+  return !volume.replaced_options.empty() &&
+         std::ranges::any_of(services_mounting(store, volume.name),
+                             [&store](const Service* service) { return is_being_deployed(store, *service); });
+}
+
 VolumeOptions effective_volume_options(const Store& store, const ClusterVolume& volume) {
   VolumeOptions options = volume.options;
-  const auto may_roll_back = [&store](const Service* service) { return is_being_deployed(store, *service); };
-  if (volume.replaced_options.empty() ||
-      std::ranges::none_of(services_mounting(store, volume.name), may_roll_back))
-    return options;
+  if (!may_restore_options(store, volume)) return options;
   for (const ReplacedVolumeOptions& replaced : volume.replaced_options)
     if (const auto earlier = parse_volume_options(replaced.actual)) {
       raise_retention_counts(options.keep, earlier->keep);

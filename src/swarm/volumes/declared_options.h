@@ -25,6 +25,8 @@ std::vector<const ClusterVolume*> volumes_in_rollback(const Store& store, SpecRo
 // Restores the options that the volume had when the service last had the spec `to`.
 void restore_declared_options(const Store& store, SpecRollback rollback, ClusterVolume& volume);
 
+// Whether an unfinished update or deployment could return the volume to earlier options.
+bool may_restore_options(const Store& store, const ClusterVolume& volume);
 // Returns the options that the nodes apply. No rollback can restore what has expired, so the counts of `keep`
 // and `backup` stay at their highest replaced values while an update or an atomic deployment is unfinished.
 VolumeOptions effective_volume_options(const Store& store, const ClusterVolume& volume);

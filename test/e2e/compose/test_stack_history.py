@@ -220,12 +220,20 @@ class AtomicWithoutClientTest(StackSteps, OwnClusterCase):
 
     def test_a_client_that_is_killed_halfway_leaves_no_partial_deployment(self):
         self.deploy(stack_file(a=service(), b=service()), "--atomic").check()
-        good = self.commands()
         slow = service("sleep 998", "healthcheck: {test: 'sleep 3', interval: 1s}")
         path = self.write("compose.yaml", stack_file(a=slow, b=service("sleep 998", "depends_on: {a: {condition: service_healthy}}")))
         with subprocess.Popen([PANAL, "stack", "deploy", "--atomic", "-c", path, "shop"], env=self.cluster.host(2).environment(), stdout=subprocess.PIPE) as client:
             client.stdout.readline()
             client.kill()
-        self.assertEqual(self.commands(), {"shop_a": "sleep 998", "shop_b": "sleep 999"})
+        until(lambda: self.atomic_state() == "succeeded", "the leader completes the deployment", 120 * lab.SLOW)
+        good = self.commands()
+        self.assertEqual(good, {"shop_a": "sleep 998", "shop_b": "sleep 998"})
+
+        # A client before 0.14.0 writes each service by itself.
+        host, deployment = self.cluster.host(2), "a" * 25
+        host.api("POST", f"/panal/stacks/shop/deployments/{deployment}", {"State": "sending"}).expect(204)
+        current = host.api("GET", "/services/shop_b").json
+        current["Spec"]["TaskTemplate"]["ContainerSpec"]["Args"] = ["sleep", "997"]
+        host.api("POST", f"/services/shop_b/update?version={current['Version']['Index']}", current["Spec"], headers={"X-Panal-Deployment": deployment}).expect(200)
         until(lambda: self.commands() == good, "the stack is rolled back", 120 * lab.SLOW)
         self.assertIn("the client has gone", self.panal("stack", "history", "shop").out)

@@ -2,11 +2,13 @@
 // secrets and configs, and then the services in dependency order.
 #pragma once
 #include "cli/compose/swarm/options.h"
+#include "cli/compose/swarm/plan.h"
 
 namespace panal::compose {
 
 // Returns the exit code: 0, or 2 if an awaited service or an atomic deployment was rolled back. A warning
 // then gives the reason.
 Result<int> deploy_stack(const Context& ctx, const Project& project, const DeployOptions& options);
+Result<Plan> preview_deployment(const Context& ctx, const Project& project, const DeployOptions& options);
 
 }  // namespace panal::compose

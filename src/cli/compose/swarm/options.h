@@ -26,15 +26,12 @@ struct DeployOptions {
   bool wait_for_dependencies = true;
   int wait_timeout_seconds = 0;  // for each service; 0 is unlimited
   Atomic atomic = Atomic::kNo;
-  // The services that `prune` removes before it writes any; unset: all. An atomic deployment removes the
-  // others once it has succeeded.
-  std::optional<std::set<std::string>> pruned_first = {};
 
   ImageOptions images = {};  // PullPolicy::kMissing keeps the digest of an unchanged image.
   ResolveImage resolve_image = ResolveImage::kAlways;
   bool resolves_in_dry_run = false;  // Otherwise, a dry run assumes that no tag has moved.
   bool send_credentials = false;     // gives the nodes the user's registry credentials
-  bool shows_progress = true;        // of `wait`, on stderr
+  bool shows_progress = true;        // on stderr
 
   MessageSink report = print_line;
   MessageSink warn = compose::warn;

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/json_path.h"
 #include "compose/stack/change_values.h"
@@ -25,6 +26,7 @@ PlannedChange read_service_change(const Json& json) {
   const Json *before = find_at(json, {"Before"}), *after = find_at(json, {"After"});
   PlannedChange change{.kind = "service", .name = string_at(json, {"Name"})};
   change.runs_job = bool_at(json, {"RunsJob"});
+  change.obstacle = string_at(json, {"Obstacle"});
   if (before) change.spec_before = *before;
   if (after) change.spec_after = *after;
   if (before && after) change.fields = describe_spec_changes(*before, *after);
@@ -44,20 +46,48 @@ PlannedChange read_service_change(const Json& json) {
   return change;
 }
 
-Plan diff_revisions(const JsonArray& before, const JsonArray& after) {
+// Adds the secrets and configs whose new content shows in no service.
+static void add_content_changes(const std::vector<std::string>& names, Plan& plan) {
+  std::set<std::string> mounted;
+  for (const PlannedChange& change : plan)
+    for (const auto& [list, key] : {std::pair("Secrets", "SecretName"), std::pair("Configs", "ConfigName")})
+      for (const Json& reference : array_at(change.spec_after, {"TaskTemplate", "ContainerSpec", list}))
+        if (change.action != Action::kKeep) mounted.insert(string_at(reference, {key}));
+  for (const std::string& name : names)
+    if (!mounted.contains(name))
+      plan.push_back(
+          {.action = Action::kUpdate, .kind = "secret", .name = name, .fields = {{.field = "content"}}});
+}
+
+Plan read_rollback(const client::StackApi::Rollback& rollback) {
+  Plan plan;
+  for (const Json& service : rollback.services) plan.push_back(read_service_change(service));
+  add_content_changes(rollback.content, plan);
+  return plan;
+}
+
+Result<Plan> diff_revisions(const client::StackApi& stack, const std::string& from, const std::string& to) {
+  TRY(const JsonArray before, from.empty() ? JsonArray{} : stack.specs(from));
+  TRY(const JsonArray after, stack.specs(to));
+  TRY(const Json differences, stack.differences(from, to));
+  const std::vector<std::string> different = strings_at(differences, {"Services"});
   std::map<std::string, JsonObject> by_name;
   for (const Json& spec : before) by_name[string_at(spec, {"Name"})]["Before"] = spec;
   for (const Json& spec : after) by_name[string_at(spec, {"Name"})]["After"] = spec;
   Plan plan;
   for (auto& [name, change] : by_name) {
     change["Name"] = name;
-    plan.push_back(read_service_change(change));
+    PlannedChange& entry = plan.emplace_back(read_service_change(change));
+    if (entry.action != Action::kKeep || std::ranges::count(different, name) == 0) continue;
+    entry.action = Action::kUpdate;
+    entry.fields.push_back({.field = "hidden values or notation"});
   }
+  add_content_changes(strings_at(differences, {"Content"}), plan);
   return plan;
 }
 
 static bool is_unchanged(const PlannedChange& change) {
-  return change.action == Action::kKeep && change.error.empty();
+  return change.action == Action::kKeep && change.error.empty() && change.obstacle.empty();
 }
 
 bool changes_nothing(const Plan& plan) { return std::ranges::all_of(plan, is_unchanged); }
@@ -86,9 +116,12 @@ std::vector<std::string> format_plan(const Plan& plan) {
     if (!change.image.empty()) lines.push_back("  image: " + change.image);
     for (const FieldChange& field : change.fields)
       lines.push_back("  " + field.field + ": " + describe_field(field));
-    if (change.restarts) lines.push_back("  " + describe_restarts(*change.restarts));
+    if (change.restarts && change.obstacle.empty())
+      lines.push_back("  " + describe_restarts(*change.restarts));
     if (change.runs_job) lines.emplace_back("  The job runs.");
-    if (!change.error.empty()) lines.push_back("  REJECTED: " + change.error);
+    if (!change.obstacle.empty()) lines.push_back("  CANNOT RUN: " + change.obstacle);
+    for (const std::string& line : split(change.error, '\n'))
+      if (!line.empty()) lines.push_back("  REJECTED: " + line);
   }
   return lines;
 }

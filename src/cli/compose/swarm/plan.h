@@ -2,6 +2,7 @@
 // web UI shows it.
 #pragma once
 #include "base/json.h"
+#include "client/stacks.h"
 #include "compose/stack/diff.h"
 
 namespace panal::compose {
@@ -15,14 +16,17 @@ struct PlannedChange {
   std::optional<std::vector<std::string>> restarts = {};  // the tasks that are replaced; unset: unknown
   bool runs_job = false;
   std::string error = {};                            // why the swarm would reject the change
+  std::string obstacle = {};                         // why no node could run a task
+  bool goes_first = false;                           // as in StackStep
   Json spec_before = nullptr, spec_after = nullptr;  // of a service
 };
 using Plan = std::vector<PlannedChange>;
 
 // Reads {Name, Before, After, Restarts, RunsJob, Volumes}, of which one spec may be missing.
 PlannedChange read_service_change(const Json& json);
-// Compares the specs of two revisions.
-Plan diff_revisions(const JsonArray& before, const JsonArray& after);
+// An empty `from` stands for the stack without services.
+Result<Plan> diff_revisions(const client::StackApi& stack, const std::string& from, const std::string& to);
+Plan read_rollback(const client::StackApi::Rollback& rollback);
 
 bool changes_nothing(const Plan& plan);
 // Returns the lines for a terminal. They leave out the objects that stay as they are.

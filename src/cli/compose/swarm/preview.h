@@ -1,13 +1,17 @@
-// Previews a deployment. It runs the real deployment code and records its requests, which the daemon then
-// tries on a copy of the swarm's state.
+// Previews a deployment, whose steps the daemon tries on a copy of the swarm's state.
 #pragma once
-#include "cli/compose/swarm/options.h"
 #include "cli/compose/swarm/plan.h"
+#include "cli/compose/swarm/stack_steps.h"
 
 namespace panal::compose {
 
-// A daemon that cannot try the requests causes a warning. The plan then lacks the restarts, the rejections
-// and the new content of secrets.
-Result<Plan> preview_deployment(const Context& ctx, const Project& project, DeployOptions options);
+// Who carries out the steps. The client does for Docker, for older managers and for a very large stack.
+enum class Sender { kLeader, kClient };
+
+// The plan begins with an entry for each step. A daemon that cannot try them causes a warning. The plan then
+// lacks the restarts, the rejections and the new content of secrets.
+Result<Plan> preview_steps(const client::Client& client, const std::string& stack, const StackSteps& steps,
+                           const DeployOptions& options, Sender sender);
+Result<> check_nothing_is_rejected(const Plan& plan);
 
 }  // namespace panal::compose

@@ -8,17 +8,13 @@
 
 #include "base/terminal_text.h"
 #include "cli/compose/swarm/removal.h"
-#include "cli/format/values.h"
+#include "cli/compose/swarm/service_lines.h"
 #include "cli/service/failure_report.h"
 #include "cli/service/poller.h"
-#include "cli/service/progress_printer.h"
 
 namespace panal::compose {
 
 namespace {
-
-// A line that wraps could not be redrawn.
-constexpr size_t kMaxServiceLineWidth = 79;
 
 std::string describe_wait_status(const client::ServiceInfo& service, const cli::WaitStatus& status) {
   using enum cli::WaitPhase;
@@ -49,7 +45,6 @@ std::string describe_wait_status(const client::ServiceInfo& service, const cli::
 struct AwaitedService {
   std::string name;
   cli::ServicePoller poller;
-  std::string line = {};
   bool is_over = false;
   bool can_reopen = false;     // It is still polled, because all services must work at the same time.
   bool has_succeeded = false;  // at any time
@@ -60,7 +55,7 @@ class StackWaiter {
  public:
   StackWaiter(const client::Client& client, const std::string& stack, const std::vector<std::string>& names,
               const StackWaitOptions& options)
-      : client_(client), stack_(stack), options_(options), printer_(!options.shows_progress) {
+      : client_(client), stack_(stack), options_(options), lines_(names.size(), options.shows_progress) {
     services_.reserve(names.size());
     for (const std::string& name : names)
       services_.push_back({name, cli::ServicePoller(client, options.policy)});
@@ -94,7 +89,6 @@ class StackWaiter {
         leader_time_seen_ = now;
       }
 
-    std::vector<std::string> lines;
     for (AwaitedService& awaited : services_) {
       const auto service = std::ranges::find(listed, awaited.name, &client::ServiceInfo::name);
       if (std::exchange(awaited.can_reopen, false)) awaited.is_over = false;
@@ -102,9 +96,8 @@ class StackWaiter {
         finish(awaited, "removed",
                Error{Code::kNotFound, "service " + awaited.name + " was removed during the deployment"});
       if (!awaited.is_over) poll_service(awaited, *service, now);
-      lines.push_back(cli::ellipsize(awaited.line, kMaxServiceLineWidth));
     }
-    if (redraws()) printer_.show(lines);
+    lines_.redraw();
     return {};
   }
 
@@ -113,7 +106,7 @@ class StackWaiter {
         awaited.poller.poll({.service = service, .leader_time = leader_time_ + (now - leader_time_seen_)});
     if (!status) return finish(awaited, "failed", wrap("service " + awaited.name, status.error()));
     if (!status->warning.empty()) {
-      printer_.erase();
+      lines_.erase();
       options_.warn(escape_control_characters(status->warning));
     }
 
@@ -132,12 +125,12 @@ class StackWaiter {
       error = Error{Code::kTimeout, fmt::format("application not healthy after {}s: {}",
                                                 options_.timeout.count(), awaited.name)};
     } else {
-      return set_line(awaited, describe_wait_status(service, *status));
+      return lines_.set(awaited.name, describe_wait_status(service, *status));
     }
     finish(awaited, status->is_over() ? describe_wait_status(service, *status) : "timed out", error);
     if (!options_.report_failure) return;
     const std::vector<std::string> lines = cli::explain_failure(client_, service);
-    printer_.erase();
+    lines_.erase();
     for (const std::string& line : lines) options_.report_failure(line);
   }
 
@@ -146,9 +139,7 @@ class StackWaiter {
         service.update_state == client::ServiceInfo::UpdateState::kRollbackPaused)
       return "the update of service " + service.name + " failed: " + service.update_message;
     if (options_.policy.rules != cli::WaitRules::kCompose || !status.progress.exit_code) return status.error;
-    // This is Docker Compose's message, with the service's name in the file.
-    return fmt::format("service \"{}\" didn't complete successfully: exit {}",
-                       service.name.substr(stack_.size() + 1), *status.progress.exit_code);
+    return describe_failed_job(stack_, service.name, *status.progress.exit_code);
   }
 
   void finish(AwaitedService& awaited, const std::string& text, std::optional<Error> error) {
@@ -156,22 +147,13 @@ class StackWaiter {
       last_success_ = std::chrono::steady_clock::now();
     awaited.is_over = true;
     awaited.error = std::move(error);
-    set_line(awaited, text);
+    lines_.set(awaited.name, text);
   }
-
-  void set_line(AwaitedService& awaited, const std::string& text) {
-    std::string line = escape_control_characters(awaited.name + ": " + text);
-    std::ranges::replace(line, '\n', ' ');
-    if (line != awaited.line && options_.shows_progress && !redraws()) cli::print_error(line);
-    awaited.line = std::move(line);
-  }
-
-  bool redraws() const { return printer_.is_terminal() && services_.size() <= cli::kMaxProgressRows; }
 
   const client::Client& client_;
   const std::string& stack_;
   const StackWaitOptions& options_;
-  cli::ProgressPrinter printer_;
+  ServiceLines lines_;
   std::vector<AwaitedService> services_;
   MonoTime last_success_ = std::chrono::steady_clock::now();
   WallTime leader_time_;
@@ -180,10 +162,33 @@ class StackWaiter {
 
 }  // namespace
 
+std::string describe_failed_job(const std::string& stack, const std::string& service, int64_t exit_code) {
+  return fmt::format("service \"{}\" didn't complete successfully: exit {}", service.substr(stack.size() + 1),
+                     exit_code);
+}
+
 Result<std::vector<Error>> wait_for_services(const client::Client& client, const std::string& stack,
                                              const std::vector<std::string>& names,
                                              const StackWaitOptions& options) {
   return StackWaiter(client, stack, names, options).run();
+}
+
+Result<> wait_in_deployment(const client::Client& client, const std::string& stack,
+                            const std::vector<std::string>& names, cli::WaitGoal goal,
+                            const DeployOptions& options, const std::function<void()>& on_poll) {
+  const bool is_final = goal == cli::WaitGoal::kServing || goal == cli::WaitGoal::kStable;
+  StackWaitOptions wait{.policy = {.rules = cli::WaitRules::kCompose, .goal = goal},
+                        .shows_progress = options.shows_progress && is_final,
+                        .timeout = std::chrono::seconds(options.wait_timeout_seconds),
+                        .warn = options.warn};
+  if (options.atomic == Atomic::kNo) wait.report_failure = options.report_failure;
+  wait.on_poll = [&]() -> Result<> {
+    if (on_poll) on_poll();
+    if (options.is_cancelled()) return fail(Code::kCancelled, "interrupted while waiting for services");
+    return {};
+  };
+  TRY(const std::vector<Error> errors, wait_for_services(client, stack, names, wait));
+  return errors.empty() ? Result<>{} : fail(errors.front());
 }
 
 }  // namespace panal::compose

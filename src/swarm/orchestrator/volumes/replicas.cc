@@ -9,6 +9,7 @@
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/volumes/group.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/volumes/declared_options.h"
 #include "swarm/volumes/transitions.h"
 
 namespace panal {
@@ -177,10 +178,15 @@ static std::string explain_missing_replicas(const VolumeGroup& group, const Clus
 static std::vector<std::string> place_replicas(const VolumeGroup& group, ClusterVolume& volume,
                                                const std::vector<std::string>& shared) {
   // Replication sends snapshots, so a primary that cannot take any has no replicas.
-  const size_t desired = group.supports_snapshots(volume.primary) ? volume.options.replicas : 0;
+  size_t desired = group.supports_snapshots(volume.primary) ? volume.options.replicas : 0;
   std::vector<std::string> useful;
   for (const std::string& id : volume.replicas)
     if (is_useful(group, volume, *group.draft.node(id))) useful.push_back(id);
+  // No rollback could bring a deleted replica back.
+  if (useful.size() > desired && may_restore_options(group.draft.base, volume)) {
+    desired = useful.size();
+    group.wake_after(2s);  // The end of a deployment writes nothing that the planner watches.
+  }
   drop_separate_replicas(group, volume, useful, shared, desired);
   retire_surplus(group, volume, useful, desired);
   retire_replaced(group, volume, useful, desired);

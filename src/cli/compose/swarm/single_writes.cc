@@ -1,0 +1,184 @@
+#include "cli/compose/swarm/single_writes.h"
+
+#include <random>
+
+#include "cli/compose/operations/containers.h"
+#include "cli/compose/swarm/atomic_failures.h"
+#include "cli/compose/swarm/outcome.h"
+#include "cli/compose/swarm/service_wait.h"
+#include "client/networks.h"
+
+namespace panal::compose {
+
+namespace {
+
+constexpr int kMaxUpdateAttempts = 5;
+
+class SingleWriter {
+ public:
+  SingleWriter(const client::Client& client, const std::string& stack, const StackSteps& steps,
+               const DeployOptions& options)
+      : client_(client.with_header(kDeploymentHeader, id_)),
+        follow_up_(client.with_header(kDeploymentHeader, new_deployment_id())),
+        stack_(stack),
+        steps_(steps),
+        options_(options),
+        failures_(client_, stack) {}
+
+  Result<> send() {
+    for (const StackStep& step : steps_) {
+      if (step.is_removal() && !step.goes_first) continue;
+      const Result<> sent = step.kind == StepKind::kService   ? write_service(step)
+                            : step.kind == StepKind::kNetwork ? create_network(step)
+                                                              : write_file(step);
+      if (!sent && !step.is_optional) return sent;
+      if (!sent) options_.warn(step.describe_skip(sent.error().message));
+    }
+    return {};
+  }
+
+  Result<> send_atomically() {
+    const client::StackApi api(follow_up_, stack_);
+    std::vector<std::string> pruned_ids;
+    for (const StackStep& step : steps_)
+      if (step.is_removal() && !step.goes_first) pruned_ids.push_back(step.current->id);
+    failures_.poll();
+    TRY(const bool swarm_prunes, api.begin_atomic(id_, pruned_ids));
+    if (!swarm_prunes)
+      options_.warn(
+          "A manager runs a release before 0.12.0, so this command must wait for the result to prune");
+    if (const Result<> sent = send(); !sent) {
+      // Without this request, the leader rolls back once it has given up on the client.
+      if (!api.set_atomic_state(id_, DeploymentState::kFailed, sent.error().message)) return sent;
+    } else {
+      TRYV(api.set_atomic_state(id_, DeploymentState::kWatching));
+      if (options_.atomic == Atomic::kDetached && swarm_prunes) return {};
+      options_.report(kAtomicWaitNotice);
+    }
+
+    TRY(const auto outcome, follow_deployment(api, id_, [this](const auto&) {
+          failures_.poll();
+          return true;
+        }));
+    for (const StackStep& step : steps_) {
+      if (outcome.state != DeploymentState::kSucceeded || !step.is_removal() || step.goes_first) continue;
+      if (!swarm_prunes) TRYV(ignore_not_found(follow_up_.services().remove(step.current->id)));
+      options_.report(step.describe());
+    }
+    return report_atomic_outcome(follow_up_, stack_, outcome, failures_.lines(), options_);
+  }
+
+ private:
+  Result<> create_network(const StackStep& step) const {
+    if (auto created = client_.networks().create(step.spec.as_object()); !created) {
+      created.error().message += step.hint;
+      return fail(created.error());
+    }
+    options_.report(step.describe());
+    return {};
+  }
+
+  // The daemon rejects new content without the label `panal.versions`. It never returns a secret's content,
+  // so only that rejection shows a change.
+  Result<> write_file(const StackStep& step) {
+    const client::SecretApi api = step.kind == StepKind::kSecret ? client_.secrets() : client_.configs();
+    if (!step.current) {
+      TRY(ids_[step.kind][step.name], api.create(step.spec.as_object()));
+      options_.report(step.describe());
+      return {};
+    }
+    Result<> updated = api.update(*step.current, step.spec.as_object());
+    if (!updated && updated.error().code == Code::kInvalid && step.versioned_spec() != step.spec.as_object())
+      updated = api.update(*step.current, step.versioned_spec());
+    if (!updated)
+      return fail(updated.error().code,
+                  step.name + ": " + updated.error().message +
+                      "; to deploy different content, give it a new name in the Compose file");
+    // New content gets a new ID, and the old ID now refers to the previous version.
+    TRY(const client::SecretInfo latest, api.inspect(step.name));
+    ids_[step.kind][step.name] = latest.id;
+    if (latest.id != step.current->id) options_.report(step.describe());
+    return {};
+  }
+
+  JsonObject with_written_ids(const Json& spec) {
+    ServiceRequest request(spec.as_object());
+    ContainerSpec& container = request.spec.task.container;
+    for (const StepKind kind : {StepKind::kSecret, StepKind::kConfig})
+      for (NamedReference& reference : kind == StepKind::kSecret ? container.secrets : container.configs)
+        if (ids_[kind].contains(reference.name)) reference.id = ids_[kind][reference.name];
+    return request.body();
+  }
+
+  // Retries on a version conflict. The swarm changes a service during a rollout, such as the one that a new
+  // secret has just started.
+  Result<client::WriteResult> update_service(const StackStep& step) {
+    client::SwarmObject current = *step.current;
+    for (int attempt = 1;; ++attempt) {
+      auto updated = client_.services().update(current, with_written_ids(step.spec), {.auth = step.auth});
+      if (updated || attempt == kMaxUpdateAttempts) return updated;
+      const auto latest = client_.services().inspect(current.id);
+      // An unchanged version means that the error was not a conflict.
+      if (!latest || latest->version == current.version) return updated;
+      current.version = latest->version;
+    }
+  }
+
+  Result<> wait_for_dependency(const StepDependency& dependency) {
+    if (dependency.must_complete) {
+      TRY(const client::ServiceInfo service, client_.services().inspect(dependency.service));
+      TRYV(check_can_complete(service.typed_spec));
+    }
+    return wait_in_deployment(client_, stack_, {dependency.service},
+                              dependency.must_complete ? cli::WaitGoal::kExited : cli::WaitGoal::kRunning,
+                              options_, [this] {
+                                if (options_.atomic != Atomic::kNo) failures_.poll();
+                              });
+  }
+
+  Result<> write_service(const StackStep& step) {
+    for (const StepDependency& dependency : step.dependencies) {
+      const Result<> met = wait_for_dependency(dependency);
+      if (!met && !dependency.is_optional) return met;
+      if (!met) options_.warn(dependency.describe_failure(met.error().message));
+    }
+    client::WriteResult response;
+    if (step.is_removal()) {
+      TRYV(ignore_not_found(client_.services().remove(step.current->id)));
+    } else {
+      TRY(response, step.current ? update_service(step)
+                                 : client_.services().create(with_written_ids(step.spec), step.auth));
+    }
+    options_.report(step.describe());
+    for (const std::string& warning : response.warnings) options_.warn(warning);
+    return {};
+  }
+
+  const std::string id_ = new_deployment_id();
+  const client::Client client_;
+  const client::Client follow_up_;  // An atomic deployment takes no requests once it has ended.
+  const std::string& stack_;
+  const StackSteps& steps_;
+  const DeployOptions& options_;
+  AtomicFailures failures_;
+  std::map<StepKind, std::map<std::string, std::string>> ids_;  // of the written secrets and configs, by name
+};
+
+}  // namespace
+
+// Has the form of the swarm's IDs.
+std::string new_deployment_id() {
+  constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
+  std::random_device random;
+  std::string id(25, '0');
+  for (char& digit : id) digit = kDigits[random() % kDigits.size()];
+  return id;
+}
+
+Result<> deploy_with_single_writes(const client::Client& client, const std::string& stack,
+                                   const StackSteps& steps, const DeployOptions& options) {
+  SingleWriter writer(client, stack, steps, options);
+  return options.atomic == Atomic::kNo ? writer.send() : writer.send_atomically();
+}
+
+}  // namespace panal::compose

@@ -1,0 +1,33 @@
+// Compares the revisions of a stack, and decides which ones its history keeps.
+#pragma once
+#include "store/store.h"
+
+namespace panal {
+
+// Whether a change from one spec to the other is worth a revision. A forced update, for example, is not.
+bool is_same_in_history(ServiceSpec a, ServiceSpec b);
+// Like is_same_in_history(), but ignores the number of replicas.
+bool is_same_release(ServiceSpec a, const ServiceSpec& b);
+
+// Returns the ID that the secret or config with the ID `id` in revision `later` had in revision `earlier`.
+std::string find_earlier_version(const StackHistory& history, std::string id, uint64_t earlier,
+                                 uint64_t later);
+// Returns the names of the secrets and configs whose content differs between two revisions.
+std::set<std::string> find_changed_versions(const StackHistory& history, uint64_t earlier, uint64_t later);
+
+// Whether the revision was undone, or has a spec that is known to fail.
+bool has_revision_failed(const StackHistory& history, const Revision& revision);
+// Returns the default target of a rollback, or 0.
+uint64_t previous_revision(const StackHistory& history);
+
+// Returns the revisions whose images are in use.
+std::set<uint64_t> revisions_with_images(const StackHistory& history);
+// Returns their specs, and those that deployments are about to write, for all stacks.
+std::vector<const RecordedSpec*> specs_with_images(const Store& store);
+
+bool refers_to_network(const StackHistory& history, const std::string& id);
+void drop_old_revisions(StackHistory& history);
+// Lets a stack without services start a new history, unless its deployment may still be undone.
+void forget_removed_stack(StackHistory& history);
+
+}  // namespace panal

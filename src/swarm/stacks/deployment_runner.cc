@@ -1,0 +1,228 @@
+#include "swarm/stacks/deployment_runner.h"
+
+#include <algorithm>
+
+#include "model/cluster_state.h"
+#include "model/exclusive_resources.h"
+#include "swarm/stacks/deployment.h"
+#include "swarm/stacks/revision_observer.h"
+
+namespace panal {
+
+static constexpr Duration kObservationInterval = 1s, kOldRevisionObservationInterval = 1min;
+
+// Decides on one deployment in one state of the store.
+class DeploymentRunner::Turn {
+ public:
+  Turn(const control::Context& context, const LeaderFacts& facts, const StackHistory& history,
+       const AuthorizeCommand& authorize, Waits& waits)
+      : context_(context),
+        store_(context.store),
+        facts_(facts),
+        history_(history),
+        deployment_(*history.active_deployment()),
+        authorize_(authorize),
+        waits_(waits) {}
+
+  Command next_command() {
+    if (deployment_.state == DeploymentState::kFailed) return undo_deployment(context_, history_, authorize_);
+    if (std::exchange(waits_.step, deployment_.applied_steps) != deployment_.applied_steps ||
+        !waits_.step_since)
+      waits_.step_since = context_.now;
+    Outcome<Command> command = deployment_.state == DeploymentState::kSending              ? await_sender()
+                               : deployment_.applied_steps < deployment_.plan.steps.size() ? take_step()
+                                                                                           : finish();
+    if (command) return std::move(*command);
+    return control::fail_deployment(context_, history_.meta.id, deployment_, std::move(command.error()));
+  }
+
+ private:
+  template <class T>
+  using Outcome = std::expected<T, DeploymentFailure>;
+  enum class Selection { kChanged, kUnchanged };
+
+  static std::unexpected<DeploymentFailure> blame(const std::string& service, const std::string& reason) {
+    return std::unexpected(DeploymentFailure{"service " + service + ": " + reason, service});
+  }
+
+  Command move_to(DeploymentState state, const std::vector<std::string>& removed_ids = {}) const {
+    Command command = control::move_deployment(context_, history_.meta.id, deployment_, state);
+    for (const std::string& id : removed_ids)
+      if (store_.indexes.services_by_stack(history_.meta.id).contains(id)) command.remove(Kind::kService, id);
+    return command;
+  }
+
+  const Service* find_service(const std::string& name) const {
+    const auto& ids = store_.indexes.services_by_name(name);
+    const Service* service = ids.empty() ? nullptr : store_.service(*ids.begin());
+    return service && stack_of(service->spec.labels) == history_.meta.id ? service : nullptr;
+  }
+
+  // A step leaves no rollback of an earlier deployment in the service's status.
+  bool is_rolled_back(const Service& service) const {
+    if (!is_rolling_back(service)) return false;
+    const RecordedSpec* current = history_.specs_of(history_.latest())[service.spec.name];
+    return current && current->first_revision > deployment_.base_revision;
+  }
+
+  Outcome<bool> has_reached(const std::string& name, ProgressGoal goal, WallTime since) {
+    using enum ServiceProgress::State;
+    const Service* service = find_service(name);
+    if (!service) return blame(name, "another request has removed it");
+    if (is_rolled_back(*service))
+      return std::unexpected(
+          describe_service_failure(store_, *service, service->update->message, deployment_.started));
+    const ServiceProgress progress = judge_progress(store_, facts_, *service, goal, since, context_.now);
+    if (progress.state == kFailed ||
+        waits_.deadlines.is_overdue(*service, progress.state == kStuck, context_.now))
+      return std::unexpected(progress.failure);
+    if (progress.state == kReached) return true;
+    if (const auto waits = waits_.deadlines.check(store_, *service, context_.now); !waits)
+      return blame(name, waits.error().message);
+    return false;
+  }
+
+  // Judges a part of the services that the deployment has written.
+  Outcome<bool> have_settled(Selection selection, WallTime since) {
+    std::set<std::string> changed, written;
+    for (const auto& [name, recorded] : history_.specs_of(history_.latest()))
+      if (recorded->first_revision > deployment_.base_revision ||
+          (deployment_.has_plan() && is_job(recorded->spec.mode)))
+        changed.insert(name);
+    for (size_t i = 0; i < deployment_.applied_steps; ++i)
+      written.insert(deployment_.plan.steps[i].service.spec.name);
+    if (!deployment_.has_plan()) written = changed;
+    for (const std::string& id : deployment_.plan.pruned)
+      if (const Service* pruned = store_.service(id)) written.erase(pruned->spec.name);
+
+    bool are_settled = true;
+    for (const std::string& name : written) {
+      if (changed.contains(name) != (selection == Selection::kChanged)) continue;
+      TRY(const bool is_settled, has_reached(name, ProgressGoal::kServing, since));
+      are_settled &= is_settled;
+    }
+    return are_settled;
+  }
+
+  Outcome<Command> await_sender() {
+    TRY(const bool are_settled, have_settled(Selection::kChanged, deployment_.started));
+    if (!are_settled) waits_.step_since = context_.now;
+    if (!has_elapsed(context_.now, std::max(*waits_.step_since, deployment_.last_request),
+                     kAbandonedDeploymentTimeout))
+      return Command();
+    return std::unexpected(DeploymentFailure{
+        deployment_.has_plan() ? "the manager that received it has not passed it on to the leader"
+                               : "the client has gone before it sent the whole stack"});
+  }
+
+  Outcome<bool> are_dependencies_met(const DeploymentStep& step, std::vector<std::string>& warnings) {
+    if (!step.dependencies.empty() && deployment_.is_atomic())
+      TRYV(have_settled(Selection::kChanged, deployment_.started));
+    bool are_met = true;
+    for (const StepDependency& dependency : step.dependencies) {
+      const Outcome<bool> is_met = has_reached(
+          dependency.service, dependency.must_complete ? ProgressGoal::kCompleted : ProgressGoal::kRunning,
+          *waits_.step_since);
+      if (!is_met && !dependency.is_optional) return is_met;
+      if (!is_met) warnings.push_back(dependency.describe_failure(is_met.error().message));
+      are_met &= is_met.value_or(true);
+    }
+    return are_met;
+  }
+
+  Outcome<Command> take_step() {
+    Command removal = move_to(DeploymentState::kWatching, deployment_.plan.displaced);
+    if (!removal.changes.empty() && !deployment_.is_atomic()) return removal;
+    const DeploymentStep& step = deployment_.plan.steps[deployment_.applied_steps];
+    const ServiceSpec& spec = step.service.spec;
+    std::vector<std::string> warnings;
+    TRY(const bool is_due, are_dependencies_met(step, warnings));
+    if (!is_due) return Command();
+
+    const Service* current = find_service(spec.name);
+    if (!current && deployment_.edits.contains(spec.name))
+      return blame(spec.name, "another request has removed it");
+    Result<Command> command = control::apply_deployment_step(context_, step);
+    if (command) {
+      command->author = {deployment_.user, deployment_.id};
+      if (const auto permitted = authorize_(*command); !permitted) command = fail(permitted.error());
+    }
+    // A displaced service keeps running until a step needs its place.
+    for (const Change& displaced : removal.changes)
+      if (!command ||
+          takes_over_from(store_.service(displaced.id)->spec, current ? &current->spec : nullptr, spec))
+        return removal;
+    if (!command) return blame(spec.name, command.error().message);
+    command->transition = removal.transition;
+    command->transition->applied_steps = deployment_.applied_steps + 1;
+    command->transition->warnings = std::move(warnings);
+    return std::move(*command);
+  }
+
+  Outcome<Command> finish() {
+    if (Command removal = move_to(DeploymentState::kWatching, deployment_.plan.displaced);
+        !removal.changes.empty())
+      return removal;
+    if (!deployment_.is_atomic()) return move_to(DeploymentState::kApplied);
+    TRY(const bool have_changes_settled, have_settled(Selection::kChanged, deployment_.started));
+    // Until then, an unchanged service may fail for want of a changed one, such as its database.
+    if (have_changes_settled && !waits_.settled_since) waits_.settled_since = context_.now;
+    if (!waits_.settled_since) return Command();
+    TRY(const bool have_others_settled, have_settled(Selection::kUnchanged, *waits_.settled_since));
+    return have_changes_settled && have_others_settled
+               ? move_to(DeploymentState::kSucceeded, deployment_.plan.pruned)
+               : Command();
+  }
+
+  const control::Context& context_;
+  const Store& store_;
+  const LeaderFacts& facts_;
+  const StackHistory& history_;
+  const StackDeployment& deployment_;
+  const AuthorizeCommand& authorize_;
+  Waits& waits_;
+};
+
+Command DeploymentRunner::observe_stacks(const control::Context& context, const LeaderFacts& facts) {
+  const Store& store = context.store;
+  Command command;
+  command.time = context.now;
+  const auto observe = [&](const StackHistory& history) {
+    if (auto seen = observe_stack(store, facts, history, context.now))
+      command.stack_observations.push_back(std::move(*seen));
+  };
+  if (has_elapsed(context.now, last_observation_, kObservationInterval)) {
+    last_observation_ = context.now;
+    const bool is_full = has_elapsed(context.now, last_full_observation_, kOldRevisionObservationInterval);
+    if (is_full) last_full_observation_ = context.now;
+    for (const auto& [stack, history] : store.stacks)
+      if (is_full || history.active_deployment() ||
+          !has_elapsed(context.now, history.meta.updated, kRevisionProbation))
+        observe(history);
+  } else {
+    // An undo must know what has worked right before the deployment, and the next one what this one has
+    // achieved.
+    for (const std::string& stack : store.indexes.deploying_stacks.members()) {
+      const StackDeployment& active = *store.stacks.at(stack).active_deployment();
+      if (active.applied_steps == 0 || active.applied_steps == active.plan.steps.size())
+        observe(store.stacks.at(stack));
+    }
+  }
+  return !command.empty() && control::check_deployments_supported(store) ? command : Command();
+}
+
+Command DeploymentRunner::next_command(const control::Context& context, const LeaderFacts& facts) {
+  if (Command observations = observe_stacks(context, facts); !observations.empty()) return observations;
+  const Index::Ids& stacks = context.store.indexes.deploying_stacks.members();
+  std::erase_if(waits_, [&stacks](const auto& entry) { return !stacks.contains(entry.first); });
+  for (const std::string& stack : stacks) {
+    const StackHistory& history = context.store.stacks.at(stack);
+    Waits& waits = waits_[stack];
+    if (waits.deployment_id != history.last_deployment_id()) waits = {history.last_deployment_id()};
+    if (Command command = Turn(context, facts, history, authorize_, waits).next_command(); !command.empty())
+      return command;
+  }
+  return {};
+}
+
+}  // namespace panal

@@ -1,0 +1,217 @@
+#include "swarm/stacks/deployment.h"
+
+#include "store/references.h"
+#include "swarm/stacks/placement_preview.h"
+#include "swarm/stacks/stack_cluster_test.h"
+
+namespace panal::test {
+namespace {
+
+// The revision 1 works.
+struct DeployingCluster : StackCluster {
+  DeployingCluster() {
+    should_complete = [this](const ClusterTask& task) {
+      return task.belongs_to_job && may_jobs_end && !should_fail(task);
+    };
+    REQUIRE(run(steps_of(first)) == DeploymentState::kSucceeded);
+  }
+
+  DeploymentPlan steps_of(const StackImages& wanted) {
+    DeploymentPlan plan;
+    for (const auto& [name, image] : wanted) {
+      plan.steps.push_back({{spec_of(name, image)}});
+      if (name == "0job") plan.steps.back().service.spec.mode = ServiceMode::kReplicatedJob;
+    }
+    return plan;
+  }
+
+  void start(const DeploymentPlan& plan, DeploymentMode mode = DeploymentMode::kAtomic,
+             const std::string& password = "") {
+    const std::string id = random.swarm_id();
+    apply(control::begin_deployment(context(), "shop", id, mode,
+                                    store.stacks.empty() ? "" : history().last_deployment_id()));
+    if (!password.empty()) {
+      Command write = *control::deploy_secret(context(), "shop", Kind::kSecret,
+                                              {"shop_pw", base64_encode(password), {{kStackLabel, "shop"}}});
+      write.author.deployment = id;
+      apply(write);
+    }
+    apply(*control::hand_over_deployment(context(), "shop", id, plan));
+  }
+
+  DeploymentState finish() {
+    for (int seconds = 0; seconds < 600 && deployment().is_active(); ++seconds) watch(1s);
+    watch(30s);
+    return deployment().state;
+  }
+  DeploymentState run(const DeploymentPlan& plan, DeploymentMode mode = DeploymentMode::kAtomic,
+                      const std::string& password = "") {
+    start(plan, mode, password);
+    return finish();
+  }
+
+  ServiceSpec spec(const std::string& name) const {
+    return (*control::find_service(store, "shop_" + name))->spec;
+  }
+  void scale(const std::string& name, uint64_t replicas) {
+    ServiceSpec scaled = spec(name);
+    scaled.replicas = replicas;
+    write(scaled, "");
+  }
+  std::string password() const { return (*control::find_secret(store, Kind::kSecret, "shop_pw"))->data; }
+
+  const StackImages first = {{"a", "image:1"}, {"b", "image:1"}}, failing = {{"a", "image:2"}, {"b", "bad"}};
+  bool may_jobs_end = true;
+};
+
+}  // namespace
+
+TEST_CASE("deployment: the verdict covers unchanged services and jobs") {
+  DeployingCluster cluster;
+  const char* name = "c";
+  SUBCASE("a service") {}
+  SUBCASE("a job") { name = "0job"; }
+  const DeploymentPlan plan = cluster.steps_of({{name, "bad"}});
+  REQUIRE(cluster.run(plan, DeploymentMode::kPlain) == DeploymentState::kApplied);
+  CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
+  CHECK(has_revision_failed(cluster.history(), *cluster.history().find(2)));
+}
+
+TEST_CASE("deployment: a service that waits for a long restart delay has a deadline") {
+  DeployingCluster cluster;
+  DeploymentPlan plan = cluster.steps_of({{"c", "bad"}});
+  plan.steps[0].service.spec.task.restart.delay = Duration(1h).count();
+  CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
+}
+
+TEST_CASE("deployment: an undo keeps the writes of others") {
+  DeployingCluster cluster;
+  DeploymentPlan plan = cluster.steps_of({{"a", "image:2"}, {"c", "bad"}});
+  plan.steps[0].service.spec.task.container.env = {"NEW=1"};
+  cluster.start(plan);
+  cluster.watch(3s);
+  for (uint64_t replicas = 14; replicas > 1; --replicas) cluster.scale("b", replicas);
+  cluster.write(cluster.spec_of("d", "image:1"), "");
+  ServiceSpec edited = cluster.spec("a");
+  edited.task.container.env.emplace_back("DEBUG=1");
+  cluster.write(edited, "", "ci");
+  std::vector<std::string> expected = {"DEBUG=1"};
+  SUBCASE("of a user with the rights for the result") {}
+  SUBCASE("except those of any other user") {
+    cluster.permission = fail(Code::kForbidden, "denied");
+    expected.clear();
+  }
+
+  Store copy;
+  REQUIRE(copy.restore(cluster.store.snapshot()));
+  CHECK(copy.hash() == cluster.store.hash());
+  CHECK(cluster.finish() == DeploymentState::kRolledBack);
+  CHECK(cluster.images() == StackImages{{"a", "image:1"}, {"b", "image:1"}, {"d", "image:1"}});
+  CHECK(cluster.spec("a").task.container.env == expected);
+  CHECK(cluster.spec("b").replicas == 2);
+}
+
+TEST_CASE("deployment: one runs at a time, and the removal of the stack ends it") {
+  DeployingCluster cluster;
+  cluster.start(cluster.steps_of(cluster.failing));
+  const std::string id = cluster.deployment().id;
+  cluster.apply(control::begin_deployment(cluster.context(), "shop", "second", DeploymentMode::kPlain, id));
+  cluster.announce("third", DeploymentState::kSending);
+  CHECK(cluster.deployment().id == id);
+  cluster.deploy({}, "");
+  CHECK(cluster.finish() == DeploymentState::kSuperseded);
+  CHECK(cluster.images().empty());
+}
+
+TEST_CASE("deployment: an undo repairs the failed service at once, and the rest after a running job") {
+  DeployingCluster cluster;
+  cluster.may_jobs_end = false;
+  cluster.start(cluster.steps_of({{"0job", "image:2"}, {"a", "image:2"}, {"b", "bad"}}));
+  cluster.watch(2min);
+  CHECK(cluster.images() == StackImages{{"0job", "image:2"}, {"a", "image:2"}, {"b", "image:1"}});
+  cluster.may_jobs_end = true;
+  CHECK(cluster.finish() == DeploymentState::kRolledBack);
+  CHECK(cluster.images() == cluster.first);
+}
+
+TEST_CASE("deployment: what a waiting step needs stays") {
+  DeployingCluster cluster;
+  cluster.may_jobs_end = false;
+  const std::string network = cluster.add_network("back", "10.9.0.0/24");
+  DeploymentPlan plan = cluster.steps_of({{"0job", "image:1"}, {"a", "image:2"}});
+  plan.steps[1].dependencies = {{.service = "shop_0job", .must_complete = true}};
+  plan.steps[1].service.spec.task.networks = {{.target = "back", .aliases = {}}};
+  cluster.start(plan);
+  cluster.watch(10min);
+  CHECK(cluster.images()["a"] == "image:1");
+  CHECK_FALSE(check_references(cluster.store, control::removal(cluster.context(), Kind::kNetwork, network)));
+  CHECK(specs_with_images(cluster.store).back()->spec.task.container.image == "image:2");
+  cluster.may_jobs_end = true;
+  CHECK(cluster.finish() == DeploymentState::kSucceeded);
+}
+
+TEST_CASE("deployment: neither an undo nor a rollback returns to a spec that has failed") {
+  DeployingCluster cluster;
+  cluster.run(cluster.steps_of(cluster.failing), DeploymentMode::kPlain);
+  cluster.scale("a", 3);
+  cluster.watch(30s);
+  SUBCASE("an undo") {
+    CHECK(cluster.run(cluster.steps_of({{"a", "image:3"}, {"b", "bad"}})) == DeploymentState::kRolledBack);
+    CHECK(cluster.images() == cluster.first);
+    CHECK(cluster.spec("a").replicas == 3);
+    CHECK(cluster.deployment().base_revision == 1);
+  }
+  SUBCASE("a rollback") {
+    CHECK(cluster.run(cluster.steps_of({{"a", "image:3"}, {"b", "image:3"}})) == DeploymentState::kSucceeded);
+    CHECK(previous_revision(cluster.history()) == 1);
+  }
+}
+
+TEST_CASE("deployment: three working releases outlast any number of scales and failures") {
+  DeployingCluster cluster;
+  for (const char* image : {"image:2", "image:3"}) cluster.run(cluster.steps_of({{"a", image}}));
+  for (int i = 0; i < 6; ++i) cluster.run(cluster.steps_of({{"a", "bad"}}));
+  CHECK(previous_revision(cluster.history()) == 2);
+  for (uint64_t replicas = 2; replicas < 14; ++replicas) cluster.scale("b", replicas);
+  CHECK(std::ranges::includes(revisions_with_images(cluster.history()), std::set<uint64_t>{1, 2}));
+  CHECK(cluster.history().revisions.size() <= kMaxRevisions + kKeptReleases);
+  cluster.apply(*control::roll_back_stack(cluster.context(), "shop", 1));
+  CHECK(cluster.images() == cluster.first);
+}
+
+TEST_CASE("deployment: a secret that no service mounts is restored, too") {
+  DeployingCluster cluster;
+  for (const char* password : {"one", "two"})
+    cluster.run(cluster.steps_of(cluster.first), DeploymentMode::kAtomic, password);
+  cluster.run(cluster.steps_of(cluster.failing), DeploymentMode::kAtomic, "three");
+  CHECK(cluster.password() == "two");
+  for (const char* password : {"one", "two"}) {
+    cluster.apply(*control::roll_back_stack(cluster.context(), "shop", previous_revision(cluster.history())));
+    CHECK(cluster.password() == password);
+  }
+}
+
+TEST_CASE("deployment: one that its manager has not handed over is undone") {
+  DeployingCluster cluster;
+  cluster.apply(control::begin_deployment(cluster.context(), "shop", "lost", DeploymentMode::kAtomic,
+                                          cluster.deployment().id));
+  CHECK(cluster.finish() == DeploymentState::kRolledBack);
+  CHECK_FALSE(control::hand_over_deployment(cluster.context(), "shop", "lost", {}));
+}
+
+TEST_CASE("deployment: a preview finds the tasks that no node can run") {
+  DeployingCluster cluster;
+  ServiceSpec a = cluster.spec("a"), b = cluster.spec_of("b", "image:2");
+  SUBCASE("a constraint") { a.task.placement.constraints = {"node.hostname==none"}; }
+  SUBCASE("a network without enough addresses") {
+    a.replicas = 7;
+    a.task.networks = {{.target = cluster.add_network("small", "10.9.0.0/29"), .aliases = {}}};
+  }
+  cluster.write(a, "");
+  cluster.write(b, "");
+  const auto reasons = find_unplaceable_services(cluster.store, cluster.context(), {"shop_a", "shop_b"});
+  CHECK(reasons.size() == 1);
+  CHECK(reasons.contains("shop_a"));
+}
+
+}  // namespace panal::test
