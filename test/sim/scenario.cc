@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "sim/alerts/alert_trial.h"
+#include "sim/stacks/deployment_trial.h"
 #include "sim/transports.h"
 #include "sim/unlocker.h"
 #include "sim/workload.h"
@@ -32,7 +33,7 @@ struct Outcome {
   uint64_t entries = 0, leaders = 0;
   int installs = 0, snapshot_starts = 0;
   uint64_t alert_trial_events = 0;
-  std::vector<std::string> alert_trial_steps;
+  std::vector<std::string> judged_steps;
 };
 
 void print_trace(const SimWorld& world) {
@@ -93,6 +94,8 @@ struct Scenario {
   std::string hang_leader();
   // Powers off one follower and at once demotes all the others. The swarm must keep its quorum.
   std::string demote_after_failure();
+  // Appends the names of what has occurred.
+  void judge_deployments(std::vector<std::string>& steps);
 
   SimWorld& world;
   const FaultPlan plan;
@@ -201,6 +204,12 @@ std::string Scenario::demote_after_failure() {
   return has_leader ? "" : "a demotion after a failure has cost the quorum";
 }
 
+void Scenario::judge_deployments(std::vector<std::string>& steps) {
+  Operator user(world, raft.store_checker().store(), [this] { return explain_unconverged(); });
+  std::ranges::move(run_deployment_trial(user, world.random.fork(14)), std::back_inserter(steps));
+  raft.compare_stores();
+}
+
 Outcome run(uint64_t seed, bool verbose) {
   const ClusterShape shape = draw_shape(Random(seed));
   SimWorld world(seed, shape, verbose);
@@ -246,7 +255,8 @@ Outcome run(uint64_t seed, bool verbose) {
       scenario.raft.compare_stores();
     }
     out.alert_trial_events = world.timeline.events - earlier_events;
-    out.alert_trial_steps = scenario.alerts.steps();
+    out.judged_steps = scenario.alerts.steps();
+    if (reason.empty() && world.violation().empty()) scenario.judge_deployments(out.judged_steps);
   }
   if (!reason.empty()) world.violate(reason);
   out.violation = world.violation();
@@ -275,7 +285,7 @@ std::string run_seed(uint64_t seed, const RunOptions& options) {
     outcome.violation = "two runs of this seed differ";
   g_world = nullptr;
   if (options.print_stats) {
-    for (const std::string& step : outcome.alert_trial_steps) ++g_step_counts[step];
+    for (const std::string& step : outcome.judged_steps) ++g_step_counts[step];
     fmt::print(
         "seed {}: {}, {} events, {} entries, {} leaders, {} installs, {} starts from a snapshot, "
         "{} acknowledged, {} refused, settled in {:.1f} s, {} of the events for judging alerts\n",

@@ -105,7 +105,7 @@ void Operator::wait_for(const Condition& condition, Duration limit) {
   while (world.violation().empty()) {
     const std::string missing = condition();
     if (missing.empty()) return;
-    if (world.timeline.now >= deadline) return world.violate("alerts: " + missing);
+    if (world.timeline.now >= deadline) return world.violate(missing);
     world.run_for(kOperatorPollInterval);
   }
 }

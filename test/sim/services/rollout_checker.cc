@@ -85,8 +85,8 @@ static bool gets_new_spec(const Store& store, const Command& command, const std:
     const auto requested_at = [](const Service& service) {
       return service.rebalance ? service.rebalance->started : WallTime{};
     };
-    return command.base_index ? next->followed_digest != old->followed_digest
-                              : requested_at(*next) == requested_at(*old);
+    return command.base_index && !command.transition ? next->followed_digest != old->followed_digest
+                                                     : requested_at(*next) == requested_at(*old);
   });
 }
 
