@@ -17,6 +17,7 @@
 #include "cli/options/filters.h"
 #include "cli/service/commands.h"
 #include "cli/service/list.h"
+#include "cli/stack/export.h"
 #include "cli/stack/revisions.h"
 #include "cli/stack/wait.h"
 #include "client/swarm.h"

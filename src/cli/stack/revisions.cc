@@ -2,24 +2,16 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
+#include <set>
 
 #include "base/terminal_text.h"
-#include "cli/compose/swarm/deployer.h"
 #include "cli/compose/swarm/outcome.h"
-#include "cli/compose/swarm/removal.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/stack/wait.h"
 #include "client/stacks.h"
-#include "client/swarm.h"
-#include "compose/print/print.h"
-#include "compose/stack/export.h"
-#include "compose/stack/stack.h"
 
 namespace panal::cli {
-
-using PlanAction = compose::PlannedChange::Action;
 
 void print_plan(const compose::Plan& plan) {
   for (const std::string& line : compose::format_plan(plan)) print_escaped_line(line);
@@ -140,67 +132,6 @@ Result<int> roll_back_stack(Session& session) {
       {.quiet = args.get_bool("quiet"),
        .policy = {.rules = WaitRules::kStrict, .goal = WaitGoal::kServing, .expects_rollback = true}},
       &names);
-}
-
-// ---- stack export
-
-static Result<compose::DeployedStack> read_deployed_stack(const client::Client& client,
-                                                          const std::string& name) {
-  compose::DeployedStack stack{.name = name};
-  TRY(const auto services, client.services().list_with_status(compose::stack_filter(name)));
-  if (services.empty()) return fail(Code::kNotFound, "nothing found in stack: " + name);
-  TRY(const Json networks, client.get("/networks"));
-  stack.networks = array_at(networks, {});
-  std::map<std::string, std::string> network_names;
-  for (const Json& network : stack.networks)
-    network_names[string_at(network, {"Id"})] = string_at(network, {"Name"});
-
-  for (const client::ServiceInfo& service : services)
-    stack.specs.push_back(compose::with_network_names(service.spec, network_names));
-  std::ranges::sort(stack.specs, {}, [](const Json& spec) { return string_at(spec, {"Name"}); });
-  for (const client::SecretApi& api : {client.secrets(), client.configs()}) {
-    TRY(const auto objects, api.list());
-    for (const client::SecretInfo& object : objects) stack.secret_names[object.id] = object.name;
-  }
-  return stack;
-}
-
-// Previews a deployment of the text, and warns of what a stack file cannot express.
-static Result<> check_export(const Session& session, const std::string& stack, const std::string& text) {
-  compose::LoadOptions options{.files = {"-"}, .name = stack, .working_dir = "/"};
-  options.environment["COMPOSE_DISABLE_ENV_FILE"] = "true";
-  TRY(const compose::Project project, compose::load_stack(options, [&text](const std::string& path) {
-        return path == "-" ? Result<std::string>(text) : fail(Code::kNotFound, path);
-      }));
-  const auto ignore = [](const std::string&) {};
-  TRY(compose::Plan plan,
-      compose::preview_deployment({session.client, session.config, session.bin_dir, session.connection},
-                                  project, {.prune = true, .warn = ignore, .warn_about_image = ignore}));
-  // Every deployment runs a job again, and the user may lack the rights for this one.
-  for (compose::PlannedChange& change : plan) {
-    change.error.clear();
-    change.obstacle.clear();
-    if (change.action == PlanAction::kUpdate && change.fields.empty()) change.action = PlanAction::kKeep;
-  }
-  if (compose::changes_nothing(plan)) return {};
-  print_error("WARNING: a stack file cannot express everything, so \"stack deploy\" with this one would:");
-  for (const std::string& line : compose::format_plan(plan)) print_error("  " + line);
-  return {};
-}
-
-Result<int> export_stack(Session& session) {
-  // A daemon without this route has no users.
-  if (string_at(session.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "read")
-    return fail(Code::kForbidden,
-                "an export needs the role deploy, because the role read sees no commands or values");
-  TRY(const compose::DeployedStack stack, read_deployed_stack(session.client, session.args.positional[0]));
-  const std::string text =
-      compose::to_yaml(compose::printable_model(compose::export_stack(stack), compose::OutputFormat::kYaml));
-  std::fwrite(text.data(), 1, text.size(), stdout);
-  std::fflush(stdout);
-  if (const auto checked = check_export(session, stack.name, text); !checked)
-    print_error("WARNING: the file was not checked against the stack: " + checked.error().message);
-  return 0;
 }
 
 }  // namespace panal::cli

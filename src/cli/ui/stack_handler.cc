@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cli/compose/swarm/deployer.h"
 #include "cli/compose/swarm/removal.h"
+#include "cli/stack/export.h"
 #include "cli/ui/http/proxy.h"
 #include "client/stacks.h"
 #include "compose/stack/stack.h"
@@ -63,6 +64,18 @@ JsonArray variables_json(const compose::UploadedFile& upload) {
     out.push_back(std::move(variable));
   }
   return out;
+}
+
+// Returns the response to POST /stacks/export: the file ("text"), and either the changes that its deployment
+// would make ("plan") or the reason that they are unknown ("fault").
+Result<std::string> serve_export(const compose::Context& ctx, const std::string& stack) {
+  TRY(const StackExport exported, read_stack_export(ctx, stack));
+  JsonObject out{{"text", exported.text}};
+  if (exported.changes)
+    out["plan"] = compose::plan_json(*exported.changes);
+  else
+    out["fault"] = JsonObject{{"message", exported.changes.error().message}};
+  return dump(out) + "\n";
 }
 
 // Returns the response to POST /stacks/look: the file's variables, the warnings, and either the planned
@@ -171,14 +184,18 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
   const HttpRequest& request = http.request();
   const bool is_preview = request.path == "/stacks/look", is_removal = request.path == "/stacks/remove";
   const bool is_about_revision = std::ranges::count(kRevisionRoutes, request.path) > 0;
+  const bool is_export = request.path == "/stacks/export";
   if (request.method != "POST" ||
-      !(is_preview || is_removal || is_about_revision || request.path == "/stacks/deploy"))
+      !(is_preview || is_removal || is_about_revision || is_export || request.path == "/stacks/deploy"))
     co_return fail(Code::kNotFound, "page not found");
   CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
   CO_TRY(const StackRequest stack_request, parse_stack_request(body));
   const compose::Context ctx = make_deploy_context(session_);
-  if (is_about_revision) {
-    const auto serve = [&] { return serve_revision(ctx.client, request.path, stack_request); };
+  if (is_about_revision || is_export) {
+    const auto serve = [&] {
+      return is_export ? serve_export(ctx, stack_request.upload.stack)
+                       : serve_revision(ctx.client, request.path, stack_request);
+    };
     CO_TRY(std::string response, co_await blocking(loop_, serve, Lane::kRemote));
     co_await http.reply(200, std::move(response));
     co_return Result<>{};

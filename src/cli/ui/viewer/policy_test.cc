@@ -61,6 +61,7 @@ TEST_CASE("viewers: other methods and paths are rejected even with the key") {
                                  "/lab",
                                  "/lab/nodes/node1/terminal",
                                  "/stacks/look",
+                                 "/stacks/export",
                                  "/session",
                                  "/terminal.js",
                                  "/../app.js",

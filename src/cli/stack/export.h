@@ -1,0 +1,18 @@
+// Turns a running stack into a Compose file, for `stack export` and the editor of the web UI.
+#pragma once
+#include "cli/compose/swarm/options.h"
+#include "cli/compose/swarm/plan.h"
+
+namespace panal::cli {
+
+struct StackExport {
+  std::string text;
+  // What a deployment of `text` would change, because a stack file cannot express it. An error means that
+  // this is unknown.
+  Result<compose::Plan> changes;
+};
+
+Result<StackExport> read_stack_export(const compose::Context& ctx, const std::string& name);
+Result<int> export_stack(Session& session);
+
+}  // namespace panal::cli
