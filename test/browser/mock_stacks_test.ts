@@ -91,3 +91,46 @@ clusterTest('a variable without a value must be filled in', { hash: '#/stacks' }
   await page.getByRole('textbox', { name: 'IMAGEN' }).fill('nginx');
   await waitUntil('it may go', () => deploy(page).isEnabled(), (may) => may);
 });
+
+clusterTest('opening a running stack keeps text that was typed meanwhile, and shows its warnings', { hash: '#/stacks/tienda' }, async (page, world) => {
+  world.create({ name: 'tienda_web', stack: 'tienda', mode: 'global', image: 'saludos:1', wanted: 1 });
+  const open = page.getByRole('button', { name: 'Open the running stack' });
+  await page.route('**/stacks/export', (route) => editor(page).fill(file).then(() => route.continue()), { times: 1 });
+  await open.click();
+  await page.getByRole('button', { name: 'Cancel' }).click();
+  assert.equal(await editor(page).inputValue(), file);
+
+  await editor(page).fill('');
+  await open.click();
+  assert.match(await beside(page).getByRole('alert').innerText(), /cannot express[^]*deploy.mode global → replicated/);
+  assert.match(await editor(page).inputValue(), /web:\s+image: saludos:1/);
+
+  await page.route('**/stacks/export', (route) => route.fulfill({ json: { text: file, fault: { message: 'no leader' } } }));
+  await open.click();
+  await page.getByText('could not be checked against the stack: no leader').waitFor();
+
+  await page.route('**/stacks/deploy', (route) => route.fulfill({ body: '{}\n' }));
+  await deploy(page).click();
+  await page.getByText('The deployment may still be in progress.').waitFor();
+});
+
+clusterTest('a stack history with gaps rolls back, and shows the warnings', { hash: '#/stacks/tienda' }, async (page, world) => {
+  const plan = [{ act: 'create', kind: 'service', name: 'tienda_cola' }];
+  const responses = {
+    'tienda/revisions': { Revisions: [3, 14].map((n) => ({ Number: n, Time: new Date().toISOString(), Services: 1 })) },
+    'diff': { plan },
+    'preview-rollback': { plan, warnings: ['a secret would keep its content'] },
+    'rollback': { plan, warnings: ['a secret has kept its content'] },
+  };
+  for (const [path, json] of Object.entries(responses)) await page.route(`**/stacks/${path}`, (route) => route.fulfill({ json }));
+  world.create({ name: 'tienda_web', stack: 'tienda', mode: 'replicated', image: 'saludos:1', wanted: 1 });
+  await page.getByRole('button', { name: /^Revision 14/ }).click();
+  await page.getByText('Compared with revision 3.').waitFor();
+  await page.getByRole('button', { name: /^Revision 3/ }).click();
+  await page.getByText('No earlier revision is kept').waitFor();
+  await page.getByRole('button', { name: 'Roll back to revision 3' }).click();
+  await page.getByText('a secret would keep its content').waitFor();
+  await page.getByRole('button', { name: 'Roll back', exact: true }).click();
+  await page.locator('.confirm-form').waitFor({ state: 'detached' });
+  await page.getByText('a secret has kept its content').waitFor();
+});

@@ -1,4 +1,4 @@
-// Tests creating, correcting, updating and removing a stack on a real node.
+// Tests creating, correcting, updating, opening and removing a stack on a real node.
 import assert from 'node:assert/strict';
 import { pageSuite, waitUntil } from './browser';
 import { type Opened, enterCode, lab, runPanal, startUi } from './lab';
@@ -18,6 +18,19 @@ const file = `services:
     imagee: saludos:1
     ports: ["3000:3000"]
     environment: [PASSWORD, "SALUDO=\${SALUDO}"]
+`;
+const fileWithState = `services:
+  db:
+    image: saludos:1
+    stop_signal: KILL
+    environment: {HASH: '$$2y$$10$$abc', HOME_DIR: '$\${HOME}', LINES: "a\\r\\nb\\n", ANSWER: 'no'}
+    labels: {price: '5$$'}
+    secrets: [{source: key, target: db.key, mode: 0400}]
+    configs: [settings]
+    volumes: ['data:/data', '/cache']
+secrets: {key: {environment: KEY}}
+configs: {settings: {content: 'root $$uri'}}
+volumes: {data: {labels: {tier: db}}}
 `;
 const docker = (...args: string[]): string => runPanal('--host', `unix:///var/lib/panal-lab/${engineLab}/node1/docker.sock`, ...args);
 const curl = () => lab(engineLab, 'exec', 'switch', 'curl', '-s', 'http://10.88.0.1:3000/');
@@ -69,11 +82,47 @@ step('a user with the role read gets no controls', async (page) => {
   await reader.goto(page.url());
   await reader.getByRole('button', { name: /^Revision 2/ }).click();
   await reader.getByText('saludos:1 → saludos:2').waitFor();
-  assert.equal(await reader.getByRole('button', { name: /Roll back|Remove|Update/ }).count(), 0);
+  assert.equal(await reader.getByRole('button', { name: /Roll back|Remove|Update|Open the running stack/ }).count(), 0);
   await reader.getByRole('link', { name: 'Resources' }).click();
   await reader.getByRole('heading', { name: /^Images/ }).waitFor();
   assert.equal(await reader.locator('.resources button').count(), 0);
   await reader.close();
+});
+
+step('the running stack opens in the editor, and deploying that text changes nothing', async (page) => {
+  const editor = page.getByRole('textbox', { name: 'Compose file' });
+  const open = async () => {
+    await page.getByRole('button', { name: 'Open the running stack' }).click();
+    await page.getByRole('button', { name: 'Replace text' }).click();
+    await page.getByText('This file was generated from the running services.').waitFor();
+  };
+  const update = async () => {
+    await page.getByRole('button', { name: 'Update tienda' }).click();
+    await page.getByRole('heading', { name: 'Deployed' }).waitFor();
+  };
+  const readState = () => ({
+    specs: docker('service', 'inspect', '--format', '{{json .Spec}}', 'tienda_web', 'tienda_db').trim().split('\n').map((line): unknown => JSON.parse(line)),
+    tasks: docker('service', 'ps', '--quiet', 'tienda_db'),
+    revisions: docker('stack', 'history', '--quiet', 'tienda'),
+    objects: [docker('secret', 'inspect', 'tienda_key'), docker('config', 'inspect', 'tienda_settings'), docker('volume', 'inspect', 'tienda_data')],
+  });
+  await editor.fill(fileWithState);
+  await page.getByLabel('KEY', { exact: true }).fill('secret');
+  await update();
+  await page.locator('.beside .service', { hasText: /^db/ }).getByText('1/1').waitFor({ timeout: timeoutMs });
+  const before = readState();
+
+  await open();
+  await page.getByText('db, web', { exact: true }).waitFor();
+  await page.getByText('No changes, unless').waitFor();
+  assert.equal(await editor.inputValue(), docker('stack', 'export', 'tienda'));
+  assert.equal(await page.locator('.beside').getByRole('alert').count(), 0);
+  await update();
+  assert.deepEqual(readState(), before);
+
+  docker('service', 'update', '--detach', '--oom-score-adj', '5', 'tienda_db');
+  await open();
+  assert.match(await page.locator('.beside').getByRole('alert').innerText(), /cannot express[^]*oom_score_adj 5/);
 });
 
 step('the stack is removed with its network', async (page) => {

@@ -1,5 +1,5 @@
 // A mock of the /stacks routes of `panal ui`. It understands only services with an image and a replica count.
-import type { StackError, StackPreview, PlanEntry } from '../src/stacks/stack_api';
+import type { StackError, StackExport, StackPreview, PlanEntry } from '../src/stacks/stack_api';
 import type { World } from './world';
 
 interface StackRequest {
@@ -55,6 +55,16 @@ function previewStack(world: World, request: StackRequest): StackPreview {
   return { variables, warnings: [], plan };
 }
 
+/** The mock's files have no modes, so it warns of a service that is not replicated. */
+function exportStack(world: World, stack: string): StackExport {
+  const services = [...world.services.values()].filter((service) => service.stack === stack);
+  const entries = services.map(({ name, image = '', wanted = 1 }) => `  ${name.slice(stack.length + 1)}:\n    image: ${image}\n    deploy:\n      replicas: ${wanted}\n`);
+  const plan = services.filter(({ mode }) => mode !== 'replicated').map(({ name, mode }): PlanEntry => (
+    { act: 'update', kind: 'service', name, changes: [{ field: 'deploy.mode', before: mode, after: 'replicated' }] }
+  ));
+  return { text: `services:\n${entries.join('')}`, plan };
+}
+
 function deploy(world: World, request: StackRequest): object[] {
   const { plan = [], fault } = previewStack(world, request);
   if (fault) return [{ fault }];
@@ -88,5 +98,6 @@ function remove(world: World, stack: string): object[] {
 export function handleStacks(world: World, path: string, body: unknown, send: (lines: object[]) => void): void {
   const request = body as StackRequest;
   if (path === '/stacks/look') send([previewStack(world, request)]);
+  else if (path === '/stacks/export') send([exportStack(world, request.stack)]);
   else send(path === '/stacks/deploy' ? deploy(world, request) : remove(world, request.stack));
 }

@@ -7,7 +7,7 @@ import { useViewState } from '../state/view_state';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { Item } from './plan';
-import { type PlanEntry, diffRevision, previewRollback, rollBack } from './stack_api';
+import { type PlanEntry, type RevisionPlan, diffRevision, previewRollback, rollBack } from './stack_api';
 
 const msg = defineMessages({
   title: ['History', 'Historial'],
@@ -22,6 +22,8 @@ const msg = defineMessages({
   willCreate: ['Will be created', 'Se creará'],
   willUpdate: ['Will be updated', 'Se actualizará'],
   willRemove: ['Will be removed', 'Se borrará'],
+  since: ['Compared with revision {n}. The revisions in between are no longer kept.', 'Comparada con la revisión {n}. Las revisiones intermedias ya no se conservan.'],
+  oldest: ['No earlier revision is kept to compare this one with.', 'No se conserva ninguna revisión anterior con la que comparar esta.'],
   same: ['The stack already equals this revision.', 'El stack ya coincide con esta revisión.'],
   back: ['Roll back to revision {n}', 'Volver a la revisión {n}'],
   volumes: ['Volumes keep their current data. A rollback does not undo a database migration.', 'Los volúmenes conservan sus datos actuales. Volver atrás no deshace una migración de la base de datos.'],
@@ -37,12 +39,12 @@ interface Revision {
   Services: number;
 }
 
-type LoadPlan = (stack: string, revision: number) => Promise<PlanEntry[]>;
+type LoadPlan = (stack: string, revision: number) => Promise<RevisionPlan>;
 
-function usePlan(load: LoadPlan, stack: string, revision: number): { plan?: PlanEntry[]; error?: string } {
+function usePlan(load: LoadPlan, stack: string, revision: number): Partial<RevisionPlan> & { error?: string } {
   const [result, setResult] = useState({});
   useEffect(() => {
-    load(stack, revision).then((plan) => setResult({ plan }), (error: unknown) => setResult({ error: error instanceof Error ? error.message : String(error) }));
+    load(stack, revision).then(setResult, (error: unknown) => setResult({ error: error instanceof Error ? error.message : String(error) }));
   }, [stack, revision]);
   return result;
 }
@@ -66,26 +68,42 @@ function Changes({ plan, stack, headings }: { plan: readonly PlanEntry[]; stack:
   );
 }
 
-function Rollback({ stack, revision, close }: { stack: string; revision: number; close: () => void }) {
-  const { plan, error } = usePlan(previewRollback, stack, revision);
+interface RollbackProps {
+  stack: string;
+  revision: number;
+  onRolledBack: (result: RevisionPlan) => void;
+}
+
+function Rollback({ stack, revision, onRolledBack, close }: RollbackProps & { close: () => void }) {
+  const { plan, warnings = [], error } = usePlan(previewRollback, stack, revision);
   return (
     <ConfirmForm
-      title={msg('back', { n: revision })} effects={[msg(plan?.length === 0 ? 'same' : 'volumes')]} warnings={error ? [error] : []} isReady={Boolean(plan?.length)}
-      command={`panal stack rollback ${shellQuote(stack)} ${revision}`} submitLabel={msg('go')} execute={() => refreshAfter(rollBack(stack, revision))} close={close}
+      title={msg('back', { n: revision })} effects={[msg(plan?.length === 0 ? 'same' : 'volumes')]} warnings={error ? [error] : warnings} isReady={Boolean(plan?.length)}
+      command={`panal stack rollback ${shellQuote(stack)} ${revision}`} submitLabel={msg('go')} execute={() => refreshAfter(rollBack(stack, revision).then(onRolledBack))} close={close}
     >
       {plan && <Changes plan={plan} stack={stack} headings={futureHeadings} />}
     </ConfirmForm>
   );
 }
 
-function Details({ stack, revision, canRestore }: { stack: string; revision: number; canRestore: boolean }) {
+function Diff({ stack, revision, previous }: { stack: string; revision: number; previous: number }) {
   const { plan, error } = usePlan(diffRevision, stack, revision);
-  const [isConfirming, setConfirming] = useState(false);
-  if (isConfirming) return <Rollback stack={stack} revision={revision} close={() => setConfirming(false)} />;
   return (
-    <div class="revision-details">
+    <>
+      {plan && previous !== revision - 1 && <p class="muted">{msg('since', { n: previous })}</p>}
       {plan && <Changes plan={plan} stack={stack} headings={pastHeadings} />}
       {error && <p class="muted">{error}</p>}
+    </>
+  );
+}
+
+/** `previous` is the next older revision in the history, whose numbers may have gaps, or 0 if there is none. */
+function Details({ stack, revision, previous, canRestore, onRolledBack }: RollbackProps & { previous: number; canRestore: boolean }) {
+  const [isConfirming, setConfirming] = useState(false);
+  if (isConfirming) return <Rollback stack={stack} revision={revision} onRolledBack={onRolledBack} close={() => setConfirming(false)} />;
+  return (
+    <div class="revision-details">
+      {previous > 0 || revision === 1 ? <Diff key={previous} stack={stack} revision={revision} previous={previous} /> : <p class="muted">{msg('oldest')}</p>}
       {canRestore && <button type="button" class="button" onClick={() => setConfirming(true)}>{msg('back', { n: revision })}</button>}
     </div>
   );
@@ -96,11 +114,14 @@ const newestFirst = ({ Revisions }: { Revisions: Revision[] }): Revision[] => [.
 export function History({ stack }: { stack: string }) {
   const { cluster } = useViewState();
   const [open, setOpen] = useState(0);
+  // The result is kept here, because a rollback can push its own target out of the history.
+  const [lastRollback, setLastRollback] = useState<RevisionPlan | null>(null);
   const { rows } = useResourceList(`/panal/stacks/${encodeURIComponent(stack)}/revisions`, true, 5000, newestFirst);
   if (!rows.length) return null;
   return (
     <section class="revisions">
       <h3>{msg('title')}</h3>
+      {lastRollback?.warnings?.map((item) => <p key={item} class="fault bad" role="alert">{item}</p>)}
       <ul>
         {rows.map(({ Number: n, Time, User, Restored, Failed, Services }, i) => (
           <li key={n}>
@@ -109,7 +130,7 @@ export function History({ stack }: { stack: string }) {
               <span class={`cut ${Failed ? 'bad' : 'muted'}`}>{[i === 0 && msg('current'), Failed && msg('failed'), Restored > 0 && msg('restored', { n: Restored }), User].filter(Boolean).join(', ')}</span>
               <span class="muted small"><Age since={Date.parse(Time) / 1000} format={(t) => msg('ago', { t })} /></span>
             </button>
-            {open === n && <Details stack={stack} revision={n} canRestore={i > 0 && Services > 0 && cluster.rights.has('deploy')} />}
+            {open === n && <Details stack={stack} revision={n} previous={rows[i + 1]?.Number ?? 0} onRolledBack={setLastRollback} canRestore={i > 0 && Services > 0 && cluster.rights.has('deploy')} />}
           </li>
         ))}
       </ul>

@@ -18,6 +18,7 @@ const msg = defineMessages({
   stays: ['They will keep running.', 'Seguirán en ejecución.'],
   newName: ['The content of an existing config cannot be changed. Give the config a new name with "name:", and the services will switch to it.', 'El contenido de una configuración existente no se puede cambiar. Dale un nombre nuevo con "name:" y los servicios pasarán a usarla.'],
   restarts: ['{n} task will restart.|{n} tasks will restart.', 'Se reiniciará {n} tarea.|Se reiniciarán {n} tareas.'],
+  runsJob: ['The job will run.', 'El trabajo se ejecutará.'],
   variables: ['Variables', 'Variables'],
   needed: ['required', 'obligatoria'],
 });
@@ -35,6 +36,7 @@ export function Item({ entry, stack }: { entry: PlanEntry; stack: string }) {
         <div key={field}><code>{field}</code> {(before || after) ? <span>{before || '0'} → {after || '0'}</span> : detail}</div>
       ))}
       {Boolean(entry.restarts?.length) && <div class="muted">{msg('restarts', { n: entry.restarts?.length ?? 0 })}</div>}
+      {entry.runs_job && <div class="muted">{msg('runsJob')}</div>}
       {entry.error && entry.act !== 'stuck' && <div class="bad">{entry.error}</div>}
     </li>
   );

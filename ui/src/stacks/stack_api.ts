@@ -1,6 +1,6 @@
 // The client for the /stacks routes. `panal ui` parses and deploys the Compose file (see docs/web-ui.md).
 import { signal } from '@preact/signals';
-import { ApiClient } from '../api/client';
+import { ApiClient, ApiError } from '../api/client';
 
 export interface Variable {
   name: string;
@@ -16,6 +16,8 @@ export interface StackError {
   column?: number;
   /** The file refers to other files, so it can only be deployed from a terminal. */
   needs_files?: boolean;
+  /** The connection ended before the result, so the operation may still succeed. */
+  isDisconnected?: boolean;
 }
 
 export interface PlanEntry {
@@ -26,6 +28,7 @@ export interface PlanEntry {
   changes?: { field: string; before: string; after: string; detail?: string }[];
   /** The tasks that the change replaces, if the daemon has predicted them. */
   restarts?: string[];
+  runs_job?: boolean;
   /** Why the swarm would reject the change. */
   error?: string;
 }
@@ -37,6 +40,19 @@ export interface StackPreview {
   fault?: StackError;
 }
 
+export interface StackExport {
+  text: string;
+  /** What a deployment of the text would change, because a stack file cannot express it. */
+  plan?: PlanEntry[];
+  /** Why the plan is unknown. */
+  fault?: StackError;
+}
+
+export interface RevisionPlan {
+  plan: PlanEntry[];
+  warnings?: string[];
+}
+
 /** A Compose file that is being edited. The swarm does not store it, so a reload discards it. */
 export interface Draft {
   text: string;
@@ -45,6 +61,8 @@ export interface Draft {
   values: Record<string, string>;
   prune: boolean;
   login: boolean;
+  /** The export that the text started from, until it is deployed. */
+  exported?: StackExport | undefined;
 }
 
 export const emptyDraft: Draft = { text: '', file: '', values: {}, prune: false, login: false };
@@ -67,12 +85,13 @@ const bodyOf = (stack: string, { text, values, prune, login }: Draft) => ({
 });
 
 export const previewStack = (stack: string, draft: Draft): Promise<StackPreview> => server.post('/look', bodyOf(stack, draft));
+export const exportStack = (stack: string): Promise<StackExport> => server.post('/export', { stack });
 
-const planOf = async (path: string, stack: string, revision: number): Promise<PlanEntry[]> => (await server.post<{ plan: PlanEntry[] }>(path, { stack, revision: String(revision) })).plan;
+const planOf = (path: string, stack: string, revision: number): Promise<RevisionPlan> => server.post(path, { stack, revision: String(revision) });
 
-export const diffRevision = (stack: string, revision: number): Promise<PlanEntry[]> => planOf('/diff', stack, revision);
-export const previewRollback = (stack: string, revision: number): Promise<PlanEntry[]> => planOf('/preview-rollback', stack, revision);
-export const rollBack = (stack: string, revision: number): Promise<PlanEntry[]> => planOf('/rollback', stack, revision);
+export const diffRevision = (stack: string, revision: number): Promise<RevisionPlan> => planOf('/diff', stack, revision);
+export const previewRollback = (stack: string, revision: number): Promise<RevisionPlan> => planOf('/preview-rollback', stack, revision);
+export const rollBack = (stack: string, revision: number): Promise<RevisionPlan> => planOf('/rollback', stack, revision);
 
 interface Step {
   told?: string;
@@ -97,9 +116,9 @@ async function follow(path: string, body: unknown, onLine: (line: Line) => void)
   try {
     await server.follow<Step>(path, body, onStep);
   } catch (error) {
-    return { message: error instanceof Error ? error.message : String(error) };
+    return { message: error instanceof Error ? error.message : String(error), isDisconnected: !(error instanceof ApiError) };
   }
-  return last.done ? null : last.fault ?? { message: 'panal ui has ended' };
+  return last.done ? null : last.fault ?? { message: 'panal ui has ended', isDisconnected: true };
 }
 
 export const deploy = (stack: string, draft: Draft, onLine: (line: Line) => void): Promise<StackError | null> => follow('/deploy', bodyOf(stack, draft), onLine);

@@ -13,6 +13,7 @@ import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { type Draft, type StackError, type Line, type StackPreview, deploy, drafts, emptyDraft, saveDraft, previewStack } from './stack_api';
 import { Editor } from './editor';
+import { ExportNotes, OpenStack } from './export';
 import { History } from './history';
 import { Plan, Variables } from './plan';
 import { Removal } from './removal';
@@ -22,7 +23,7 @@ const msg = defineMessages({
   name: ['Name', 'Nombre'],
   badName: ['Use lowercase letters, digits, - and _, starting with a letter or digit.', 'Usa minúsculas, dígitos, - y _, empezando por una letra o un dígito.'],
   taken: ['{stack} already exists and will be updated.', '{stack} ya existe y se actualizará.'],
-  noFile: ['The swarm does not store Compose files. To update this stack, paste or choose its file.', 'El swarm no guarda los archivos Compose. Para actualizar este stack, pega o elige su archivo.'],
+  noFile: ['The swarm does not store Compose files. To update this stack, open it in the editor, or paste or choose its file.', 'El swarm no guarda los archivos Compose. Para actualizar este stack, ábrelo en el editor, o pega o elige su archivo.'],
   begin: ['Paste or choose a Compose file. You can review the changes before you deploy.', 'Pega o elige un archivo Compose. Podrás revisar los cambios antes de desplegar.'],
   place: ['Line {line}, column {column}', 'Línea {line}, columna {column}'],
   sameAgain: ['No changes, unless an image tag now points to a newer image.', 'No hay cambios, salvo que la etiqueta de una imagen apunte ahora a una más nueva.'],
@@ -34,6 +35,7 @@ const msg = defineMessages({
   working: ['Deploying', 'Desplegando'],
   done: ['Deployed', 'Desplegado'],
   failed: ['The deployment failed. The steps listed above were completed.', 'El despliegue falló. Los pasos indicados arriba se completaron.'],
+  disconnected: ['The connection was lost. The deployment may still be in progress.', 'Se perdió la conexión. Puede que el despliegue siga en curso.'],
   running: ['Running', 'En ejecución'],
   remove: ['Remove the stack', 'Borrar el stack'],
   gone: ['Stack {stack} does not exist.', 'El stack {stack} no existe.'],
@@ -134,7 +136,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
     if (state !== 'working') setState('');
   };
   const onTextChange = (text: string, file?: string) => {
-    change({ ...draft, text, file: file ?? draft.file });
+    change({ ...draft, text, file: file ?? draft.file, exported: file || !text.trim() ? undefined : draft.exported });
     const baseName = (file ?? '').replace(/\.\w+$/, '').toLowerCase();
     if (!name && validName.test(baseName) && !baseName.includes('compose')) setName(baseName);
   };
@@ -147,6 +149,8 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
     setServerError(problem);
     setState(problem ? 'failed' : 'done');
     setDeployCount(deployCount + 1);
+    const latest = drafts.peek().get(stack);
+    if (!problem && latest?.exported) saveDraft(stack, { ...latest, exported: undefined });
     if (problem || stack) return;
     saveDraft('', null);
     saveDraft(name, draft);
@@ -155,7 +159,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
 
   // Keep the removed stack's text as the draft of a new stack.
   const onRemoved = () => {
-    if (!drafts.value.has('') && draft.text) saveDraft('', draft);
+    if (!drafts.value.has('') && draft.text) saveDraft('', { ...draft, exported: undefined });
     saveDraft(stack, null);
     open.value = '';
   };
@@ -180,6 +184,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
             {exists && state === '' && <span class="muted small">{msg('taken', { stack: name })}</span>}
           </>
         )}
+        {services.length > 0 && state !== 'working' && <OpenStack stack={stack} change={change} />}
       </div>
       <Editor text={draft.text} fault={draft.text ? problem : undefined} change={onTextChange} jumpToError={jumpToError} />
       <div class="beside">
@@ -190,6 +195,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
           </p>
         )}
         {!draft.text.trim() && <p class="muted">{msg(stack ? 'noFile' : 'begin')}</p>}
+        {draft.exported && <ExportNotes stack={stack} exported={draft.exported} />}
         {preview && <Variables variables={preview.variables} draft={draft} change={change} />}
         {preview?.plan && <Plan plan={preview.plan} stack={name || placeholderName} draft={draft} change={change} />}
         {preview?.plan?.every(({ act }) => act === 'keep') && <p>{msg('sameAgain')}</p>}
@@ -207,7 +213,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
           <section class="steps" ref={steps} role="status">
             <h3>{msg(state === 'failed' ? 'working' : state)}</h3>
             <ul>{lines.map(({ text, isWarning }, i) => <li key={i} class={isWarning ? 'bad' : ''}><code>{text}</code></li>)}</ul>
-            {state === 'failed' && lines.length > 0 && <p class="muted">{msg('failed')}</p>}
+            {state === 'failed' && (serverError?.isDisconnected ? <p>{msg('disconnected')}</p> : lines.length > 0 && <p class="muted">{msg('failed')}</p>)}
           </section>
         )}
         {services.length > 0 && <Running services={services} />}

@@ -1,5 +1,4 @@
-// The Stacks tab. The swarm does not store Compose files, so for an existing stack it shows the services and accepts a
-// new file.
+// The Stacks tab: the list of stacks and Compose projects, and the panel of the selected one.
 import { useEffect, useState } from 'preact/hooks';
 import { stack as open } from '../app/router';
 import { verdictsOf } from '../cluster/verdicts';
