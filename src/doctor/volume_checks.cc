@@ -365,8 +365,7 @@ static void advise_on_left_data(const Store& store, const LeftData& left, const 
     problem.fix = fmt::format(
         "If the data on {0} is the right one, copy what you need from {1}, and then remove the volume there, "
         "or dismiss this problem with the first command. Only to use the data on {1} instead, {2}run the "
-        "other "
-        "commands.",
+        "other commands.",
         current, node, start);
     problem.fix += file_advice;
     problem.commands = returns;
@@ -386,6 +385,15 @@ static void advise_on_left_data(const Store& store, const LeftData& left, const 
   problem.commands.push_back(dismiss);
 }
 
+static std::string describe_unused_copy(const Store& store, const LeftData& left) {
+  const std::string node = node_name(store, left.node_id);
+  const std::string use = fmt::format("Service {} uses volume {} on {}", left.service, left.volume,
+                                      node_name(store, left.current_node_id));
+  if (store.node(left.node_id)->state != NodeState::kReady)
+    return fmt::format("{}, but {} is not available and may have other data under that name.", use, node);
+  return fmt::format("{}, without the data left on {} under that name.", use, node);
+}
+
 // Reports the data that services have left on other nodes. Without such a record, as when the node was
 // removed, only the first task that has started without the data has a warning.
 static void check_local_volumes(const Store& store, DoctorReport& report) {
@@ -399,11 +407,9 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     const std::string node = node_name(store, left.node_id);
     const std::string object = "volume/" + left.volume + "/" + left.node_id;
     if (!objects.insert(object).second) continue;
-    const std::string message =
-        left.has_own_copy
-            ? fmt::format("Service {} uses volume {} on {}, without the data left on {} under that name.",
-                          left.service, left.volume, node_name(store, left.current_node_id), node)
-            : describe(left.service, describe_left_data(node, left.volume));
+    const std::string message = left.has_own_copy
+                                    ? describe_unused_copy(store, left)
+                                    : describe(left.service, describe_left_data(node, left.volume));
     report.problems.push_back({.kind = ProblemKind::kVolumeDataLeft,
                                .message = message,
                                .fix = {},

@@ -12,6 +12,11 @@ struct CheckedVolume : test::VolumeCluster {
     report_of("b").snapshot_time = now - 42s;
     send("b");
   }
+  void deploy_with_local_volume() {
+    mount().driver_name.clear();
+    submit(create_command());
+    settle();
+  }
   DoctorReport check() const {
     DoctorReport result;
     check_volumes(store, store.volume_by_name("data") ? std::vector{summary()} : std::vector<VolumeSummary>{},
@@ -129,9 +134,7 @@ TEST_CASE("doctor: the fix for a volume that waits for an unlisted copy adopts i
 
 TEST_CASE("doctor: left data is reported until it is dismissed") {
   CheckedVolume c;
-  c.mount().driver_name.clear();
-  c.submit(c.create_command());
-  c.settle();
+  c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
   c.settle();
   c.set_availability("a", Availability::kActive);
@@ -155,9 +158,7 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
 
 TEST_CASE("doctor: every service that has left a copy returns to it") {
   CheckedVolume c;
-  c.mount().driver_name.clear();
-  c.submit(c.create_command());
-  c.settle();
+  c.deploy_with_local_volume();
   const std::string db = c.service().meta.id;
   ServiceSpec side = c.spec;
   side.name = "side";
@@ -177,11 +178,28 @@ TEST_CASE("doctor: every service that has left a copy returns to it") {
   CHECK(is_reported);
 }
 
+TEST_CASE("doctor: a service that has never run on a shared volume gets the commands to move there") {
+  CheckedVolume c;
+  c.spec.labels["com.docker.stack.namespace"] = "shop";
+  c.deploy_with_local_volume();
+  ServiceSpec side = c.spec;
+  side.name = "side";
+  side.task.placement.constraints = {"node.hostname==b"};
+  const std::string id = c.add_service(side);
+  c.settle();
+  ++side.task.force_update;
+  c.update(id, side);
+  c.settle();
+  REQUIRE(c.check().problems.size() == 1);
+  const Problem problem = c.check().problems[0];
+  CHECK(problem.commands.at(0).contains("node.hostname==a"));
+  CHECK(problem.commands.back() == "panal volume dismiss data a");
+  CHECK(!problem.fix.contains("remove the volume"));
+}
+
 TEST_CASE("doctor: after a return to the data, the first advice is to dismiss the interim copy") {
   CheckedVolume c;
-  c.mount().driver_name.clear();
-  c.submit(c.create_command());
-  c.settle();
+  c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
   c.settle();
   c.set_availability("a", Availability::kActive);
@@ -198,9 +216,7 @@ TEST_CASE("doctor: after a return to the data, the first advice is to dismiss th
 
 TEST_CASE("doctor: data that was left on a node of the same name may be in use") {
   CheckedVolume c;
-  c.mount().driver_name.clear();
-  c.submit(c.create_command());
-  c.settle();
+  c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
   c.settle();
   for (auto& [id, node] : c.store.nodes) node.description.hostname = "restored";
@@ -212,9 +228,7 @@ TEST_CASE("doctor: data that was left on a node of the same name may be in use")
 
 TEST_CASE("doctor: a volume with outdated options is reported while a task runs with it") {
   CheckedVolume c;
-  c.mount().driver_name.clear();
-  c.submit(c.create_command());
-  c.settle();
+  c.deploy_with_local_volume();
   for (auto& [id, task] : c.store.tasks) task.status.outdated_volumes = {{"data", /*has_device=*/false}};
   REQUIRE(c.check().problems.size() == 1);
   CHECK(c.check().problems[0].kind.name() == "volume-options");

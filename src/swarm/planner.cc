@@ -173,6 +173,17 @@ void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
       queue_.insert(id);
 }
 
+static std::optional<ReportedVolumes> reported_volumes_of(const ReportedFacts* facts) {
+  if (!facts) return std::nullopt;
+  const auto has_reported = [facts](const std::string& node_id) {
+    // A volume that is missing from an incomplete list may still have data.
+    const NodeFacts* reported = facts->of(node_id);
+    return reported && reported->omitted_volumes == 0;
+  };
+  return ReportedVolumes{has_reported,
+                         [facts](const std::string& name) { return facts->nodes_with_volume(name); }};
+}
+
 Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) {
   process_writes();
   if (std::exchange(needs_full_pass_, false) || now < last_pass_time_) enqueue_all();
@@ -181,22 +192,16 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   if (!store_.volumes.empty() && inventory_.have_reservations_changed())
     enqueue_waiting_volumes(&WaitCondition::needs_resources);
   add_volume_subjects(store_, queue_);
+  const std::optional<ReportedVolumes> reports = reported_volumes_of(agents.facts);
   // Changes in the location of local volumes are committed first, because the scheduler reads the locations
   // from the store. The queue is kept for the next pass, which follows at once.
-  if (Command records = record_local_volumes(store_, queue_, now); !records.empty())
+  if (Command records = record_local_volumes(store_, queue_, now, reports); !records.empty())
     return {.command = std::move(records), .deadline = now};
   Plan plan;
   bool is_full = false;
   {
     Draft draft(store_, inventory_, wait_conditions_, now, entropy);
-    if (const ReportedFacts* facts = agents.facts)
-      draft.reported_volumes =
-          ReportedVolumes{[facts](const std::string& node_id) {
-                            // A volume that is missing from an incomplete list may still have data.
-                            const NodeFacts* reported = facts->of(node_id);
-                            return reported && reported->omitted_volumes == 0;
-                          },
-                          [facts](const std::string& name) { return facts->nodes_with_volume(name); }};
+    draft.reported_volumes = reports;
     for (const auto& id : queue_) draft.add_subject(id);
     if (agents.volumes) reconcile_volumes(draft, *agents.volumes);
     orchestrate(draft, agents);

@@ -4,6 +4,9 @@
 
 #include "base/text.h"
 #include "model/cluster_state.h"
+#include "model/stack.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/volumes/mounts.h"
 
@@ -13,6 +16,8 @@ namespace panal {
 // The limit applies to each node, and to all removed nodes together.
 static constexpr size_t kMaxUnusedRecords = 256;
 static constexpr size_t kMaxNodesPerCommand = 200;
+// For one record. A large swarm always has nodes that are down, and each one here is a problem of its own.
+static constexpr size_t kMaxUncheckedNodes = 8;
 
 namespace {
 
@@ -67,7 +72,8 @@ bool is_unused_record(const Store& store, const LocalVolumeUse& use) {
 // Collects the changed nodes of one command.
 class RecordWriter {
  public:
-  explicit RecordWriter(const Store& store) : store_(store) {}
+  RecordWriter(const Store& store, const std::optional<ReportedVolumes>& reports)
+      : store_(store), reports_(reports) {}
 
   // Updates the records of the service's local volumes from its last writer. A service without volume
   // affinity keeps no records.
@@ -102,17 +108,22 @@ class RecordWriter {
     if (is_own && (!should_run(task) || (record->node && record->node->meta.id == task.node_id))) return;
 
     LocalVolumeUse use{.volume = volume, .service = service, .index = store_.index};
+    std::set<std::string> left_on;
+    if (!record) left_on = find_missed_nodes(volume, task);
     // Remember the node on which the data was left. Another service's record counts only if the task has a
     // `volume_warning`; otherwise, the task was placed before that record existed.
-    if (record && (is_own || !task.volume_warning.empty()))
-      if (const auto before = location_of(store_, *record); before.node != store_.node(task.node_id))
+    if (record && (is_own || !task.volume_warning.empty())) {
+      const VolumeLocation before = location_of(store_, *record);
+      if (before.node != store_.node(task.node_id) && !is_separate_volume(store_, before, task)) {
         use.previous_hostname = before.hostname;
+        if (record->node) left_on.insert(record->node->meta.id);
+      }
+    }
 
     const auto is_superseded = [&](const LocalVolumeUse& other) {
       return other.volume == volume && (other.service == service || is_unused_record(store_, other) ||
                                         is_job_name(store_, other.service));
     };
-    std::set<std::string> left_on;
     for (const auto& id : store_.indexes.nodes_by_local_volume(volume))
       for (const LocalVolumeUse& other : store_.node(id)->local_volumes) {
         if (!is_superseded(other)) continue;
@@ -127,11 +138,34 @@ class RecordWriter {
     add_local_volume_record(store_, edit_node(task.node_id), std::move(use));
   }
 
+  // Returns the nodes that the scheduler could not check for earlier data, unless they have reported none
+  // since. Only the service's first task has the warning, and it may have failed.
+  std::set<std::string> find_missed_nodes(const std::string& volume, const ClusterTask& task) const {
+    std::set<std::string> used, missed;
+    bool has_warning = false;
+    for (const std::string& id : store_.indexes.tasks_by_service(task.service_id)) {
+      used.insert(store_.task(id)->node_id);
+      has_warning |= !store_.task(id)->volume_warning.empty();
+    }
+    if (!reports_ || !has_warning) return missed;
+
+    const std::set<std::string> with_data = reports_->nodes_with_data(volume);
+    size_t unchecked_count = 0;
+    for (const auto& [id, node] : store_.nodes) {
+      if (used.contains(id)) continue;
+      if ((with_data.contains(id) && satisfies_placement(task.spec, node)) ||
+          (is_unchecked_node(*reports_, node, task) && ++unchecked_count <= kMaxUncheckedNodes))
+        missed.insert(id);
+    }
+    return missed;
+  }
+
   Node& edit_node(const std::string& node_id) {
     return changed_.try_emplace(node_id, *store_.node(node_id)).first->second;
   }
 
   const Store& store_;
+  const std::optional<ReportedVolumes>& reports_;
   std::map<std::string, Node> changed_;
 };
 
@@ -147,6 +181,31 @@ std::optional<VolumeLocation> find_local_volume(const Store& store, const std::s
 bool is_job_name(const Store& store, const std::string& service_name) {
   const auto& ids = store.indexes.services_by_name(service_name);
   return !ids.empty() && is_job(store.service(*ids.begin())->spec.mode);
+}
+
+bool keeps_own_volume(const Store& store, const Service& other, const std::string& volume,
+                      const ClusterTask& task) {
+  const Service* own = store.service(task.service_id);
+  const auto only_reads = [&](const Mount& mount) { return mount.source == volume && mount.read_only; };
+  const std::string stack = stack_of(other.spec.labels);
+  if (std::ranges::none_of(other.spec.task.container.mounts, only_reads) &&
+      (stack.empty() || !own || stack != stack_of(own->spec.labels)))
+    return true;
+  return std::ranges::none_of(store.nodes, [&](const auto& entry) {
+    return satisfies_placement(task.spec, entry.second) && satisfies_placement(other.spec.task, entry.second);
+  });
+}
+
+bool is_separate_volume(const Store& store, const VolumeLocation& location, const ClusterTask& task) {
+  const auto& ids = store.indexes.services_by_name(location.service);
+  return location.service != task.service_name && !ids.empty() && !is_job_name(store, location.service) &&
+         location.node && !satisfies_placement(task.spec, *location.node) &&
+         keeps_own_volume(store, *store.service(*ids.begin()), location.volume, task);
+}
+
+bool is_unchecked_node(const ReportedVolumes& reports, const Node& node, const ClusterTask& task) {
+  return !reports.has_reported(node.meta.id) && !is_older(node, kRelease13) &&
+         satisfies_placement(task.spec, node);
 }
 
 const ClusterTask* find_last_writer(const Store& store, const Service& service) {
@@ -189,6 +248,7 @@ Command forget_left_data(const Store& store, const std::string& volume, const st
         if (left != id && is_forgotten(left)) {
           warnings.insert(describe_left_data(node_name(store, left), volume));
           warnings.insert(describe_other_copy(node_name(store, left), volume));
+          warnings.insert(describe_unchecked_node(node_name(store, left), volume));
         }
       std::erase_if(use.left_on, is_forgotten);
     }
@@ -218,8 +278,14 @@ std::string describe_other_copy(const std::string& hostname, const std::string& 
          ", without what was written there";
 }
 
-Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now) {
-  RecordWriter writer(store);
+std::string describe_unchecked_node(const std::string& hostname, const std::string& volume) {
+  return "could not check " + hostname + " for earlier data: this node starts with nothing in volume " +
+         volume;
+}
+
+Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now,
+                             const std::optional<ReportedVolumes>& reports) {
+  RecordWriter writer(store, reports);
   for (const auto& id : service_ids)
     if (const Service* service = store.service(id); service && !writer.is_full()) writer.update(*service);
   return writer.command(now);

@@ -4,6 +4,7 @@
 // node. Nothing here does I/O.
 #pragma once
 #include "store/store.h"
+#include "swarm/plan/draft.h"
 
 namespace panal {
 
@@ -27,10 +28,23 @@ std::optional<VolumeLocation> find_local_volume(const Store& store, const std::s
 // stands in until one of them has its own.
 bool is_job_name(const Store& store, const std::string& service_name);
 
+// Whether `other` means a volume of its own by that name. The members of a database cluster are often pinned
+// to one node each. A service that could run beside the task shares the volume if it only reads it, or
+// belongs to the same stack.
+bool keeps_own_volume(const Store& store, const Service& other, const std::string& volume,
+                      const ClusterTask& task);
+// Whether the location is that of another service's own volume, on a node that the task must not use.
+bool is_separate_volume(const Store& store, const VolumeLocation& location, const ClusterTask& task);
+
+// Whether the node could run the task, and is expected to report its volumes but has not. Older releases
+// never report.
+bool is_unchecked_node(const ReportedVolumes& reports, const Node& node, const ClusterTask& task);
+
 // Returns the task that has the service's latest data, or null if no task has run.
 const ClusterTask* find_last_writer(const Store& store, const Service& service);
 
-// A `local` volume whose service has gone on with another one of the same name on another node.
+// A `local` volume whose service has gone on with another one of the same name on another node. A node that
+// could not be checked at the first start counts, too, until it is found to lack the volume.
 struct LeftData {
   std::string volume, service;
   std::string node_id, current_node_id;
@@ -45,10 +59,13 @@ Command forget_left_data(const Store& store, const std::string& volume, const st
 std::string describe_left_data(const std::string& hostname, const std::string& volume);
 // The same for a task whose node has data under that name, too.
 std::string describe_other_copy(const std::string& hostname, const std::string& volume);
+// The same for a node that has not reported whether it has data.
+std::string describe_unchecked_node(const std::string& hostname, const std::string& volume);
 
 // Returns the writes that bring the records of these services up to date. IDs of other objects are ignored.
 // A command has a limited size, so call it until it returns an empty one.
-Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now);
+Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now,
+                             const std::optional<ReportedVolumes>& reports = std::nullopt);
 
 // Adds a record to the node, and drops the oldest ones of removed services if it has too many.
 void add_local_volume_record(const Store& store, Node& node, LocalVolumeUse use);

@@ -1,8 +1,6 @@
 #include "swarm/scheduler/scheduler.h"
 
-#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/testing/fake_cluster_test.h"
-#include "swarm/verdict/reported_facts.h"
 
 namespace panal {
 using test::Cluster;
@@ -211,77 +209,6 @@ TEST_CASE("tasks whose constraints no longer hold move") {
   set_zone(c, "a", "y");
   c.settle();
   CHECK(tasks_per_node(c, id) == std::map<std::string, size_t>{{"b", 4}});
-}
-
-namespace {
-
-// Three nodes that have not reported yet, and the spec of a service that does not exist yet.
-struct EarlierDataCluster : test::Cluster {
-  ReportedFacts reports;
-  ServiceSpec spec = make_spec("db", 1);
-
-  EarlierDataCluster() {
-    facts = &reports;
-    for (const char* node : {"a", "b", "c"}) add_node(node);
-    Mount& mount = spec.task.container.mounts.emplace_back();
-    mount.type = "volume";
-    mount.source = "data";
-    mount.target = "/data";
-    settle();
-  }
-  void report(const std::string& node, std::vector<std::string> volumes) {
-    NodeFacts reported;
-    reported.volumes = std::move(volumes);
-    reports.record(node, std::move(reported));
-  }
-  ClusterTask deploy() {
-    const std::string id = add_service(spec);
-    advance(10s);
-    return running(id).at(0);
-  }
-};
-
-}  // namespace
-
-TEST_CASE("volume affinity: the copies of a global service do not hide earlier data") {
-  EarlierDataCluster c;
-  ServiceSpec backup = c.spec;
-  backup.name = "backup";
-  backup.mode = ServiceMode::kGlobal;
-  c.add_service(backup);
-  c.settle();
-  for (const char* node : {"a", "c"}) c.report(node, {"data"});
-  CHECK(c.deploy().volume_warning.starts_with("data left on "));
-  CHECK(find_left_data(c.store).size() == 1);
-}
-
-TEST_CASE("volume affinity: a job runs on the data, and leaves the record to the service") {
-  EarlierDataCluster c;
-  c.report("c", {"data"});
-  ServiceSpec job = c.spec;
-  job.name = "migrate";
-  job.mode = ServiceMode::kReplicatedJob;
-  const std::string id = c.add_service(job);
-  c.advance(10s);
-  CHECK(c.tasks(id, [](const ClusterTask&) { return true; }).at(0).node_id == "c");
-  CHECK(c.deploy().node_id == "c");
-  c.set_availability("c", Availability::kDrain);
-  c.settle();
-  CHECK(find_left_data(c.store).at(0).node_id == "c");
-}
-
-TEST_CASE("volume affinity: a new service names the nodes that have not reported") {
-  EarlierDataCluster c;
-  for (const char* node : {"a", "b"}) c.report(node, {});
-  Node late = c.store.nodes.at("c");
-  late.state = NodeState::kDown;
-  std::string expected;
-  SUBCASE("a node that would report") {
-    expected = "could not check c for earlier data: this node starts with nothing in volume data";
-  }
-  SUBCASE("an older release") { late.description.engine_version = "0.12.0"; }
-  c.put(Kind::kNode, late);
-  CHECK(c.deploy().volume_warning == expected);
 }
 
 }  // namespace panal

@@ -20,34 +20,6 @@ static constexpr Duration kFirstVolumeReportTimeout = 5s;
 // For one volume. `doctor` lists all of them.
 static constexpr size_t kMaxCopiesInWarning = 3;
 
-// Whether `other` means a volume of its own by that name. The members of a database cluster are often pinned
-// to one node each. A service that could run beside the task shares the volume if it only reads it, or
-// belongs to the same stack.
-static bool keeps_own_volume(const Store& store, const Service& other, const std::string& volume,
-                             const ClusterTask& task) {
-  const auto stack_name = [](const Service* service) -> std::string {
-    if (!service) return {};
-    const auto label = service->spec.labels.find("com.docker.stack.namespace");
-    return label == service->spec.labels.end() ? std::string() : label->second;
-  };
-  const auto only_reads = [&](const Mount& mount) { return mount.source == volume && mount.read_only; };
-  const std::string stack = stack_name(&other);
-  if (std::ranges::none_of(other.spec.task.container.mounts, only_reads) &&
-      (stack.empty() || stack != stack_name(store.service(task.service_id))))
-    return true;
-  return std::ranges::none_of(store.nodes, [&](const auto& entry) {
-    return satisfies_placement(task.spec, entry.second) && satisfies_placement(other.spec.task, entry.second);
-  });
-}
-
-// Whether the location is that of another service's own volume, on a node that the task must not use.
-static bool is_separate_volume(const Store& store, const VolumeLocation& location, const ClusterTask& task) {
-  const auto& ids = store.indexes.services_by_name(location.service);
-  return location.service != task.service_name && !ids.empty() && !is_job_name(store, location.service) &&
-         location.node && !satisfies_placement(task.spec, *location.node) &&
-         keeps_own_volume(store, *store.service(*ids.begin()), location.volume, task);
-}
-
 static bool was_assigned_with_volume(const Store& store, const ClusterTask* task, const std::string& volume) {
   return task && !task->node_id.empty() && task->status.state >= TaskState::kAssigned &&
          std::ranges::count(local_volume_names(store, *task), volume) > 0;
@@ -336,24 +308,18 @@ Wait LocalVolumePlacement::explain_wait(const VolumeLocation& location) const {
   return wait;
 }
 
-// Names the nodes that could run the task and may have data that was not found. Older releases never report.
+// Each node and volume has a part of its own, so that forget_left_data() can remove it.
 std::string LocalVolumePlacement::unreported_nodes_warning(const Node& chosen) const {
   if (unlocated_volumes_.empty()) return {};
-  std::vector<std::string> names;
+  std::vector<std::string> parts;
+  size_t node_count = 0;
   for (const auto& [id, node] : draft_.base.nodes) {
-    if (id == chosen.meta.id || draft_.reported_volumes->has_reported(id) || is_older(node, kRelease13) ||
-        !satisfies_placement(task_.spec, node))
-      continue;
-    if (names.size() == kMaxCopiesInWarning) {
-      names.back() += " and others";
-      break;
-    }
-    names.push_back(display_name(node));
+    if (id == chosen.meta.id || !is_unchecked_node(*draft_.reported_volumes, node, task_)) continue;
+    for (const std::string& volume : unlocated_volumes_)
+      parts.push_back(describe_unchecked_node(display_name(node), volume));
+    if (++node_count == kMaxCopiesInWarning) break;
   }
-  if (names.empty()) return {};
-  return fmt::format("could not check {} for earlier data: this node starts with nothing in {} {}",
-                     join(names, ", "), unlocated_volumes_.size() == 1 ? "volume" : "volumes",
-                     join(unlocated_volumes_, ", "));
+  return join(parts, "; ");
 }
 
 std::string LocalVolumePlacement::warning_on(const Node& node) const {

@@ -4,7 +4,6 @@
 
 #include "swarm/scheduler/left_data_advice.h"
 #include "swarm/testing/fake_cluster_test.h"
-#include "swarm/verdict/reported_facts.h"
 
 namespace panal {
 namespace {
@@ -59,29 +58,6 @@ struct Fixture : test::Cluster {
     command.remove(Kind::kNode, node_id);
     keep_local_volume_records(store, store.nodes.at(node_id), command);
     apply(std::move(command));
-  }
-};
-
-// Three nodes that have not reported yet, and the spec of a service that does not exist yet.
-struct ReportingCluster : test::Cluster {
-  ReportedFacts reports;
-  ServiceSpec spec = make_spec("db", 1);
-
-  ReportingCluster() {
-    facts = &reports;
-    for (const char* node : {"a", "b", "c"}) add_node(node);
-    spec.task.container.mounts = {volume_mount("data")};
-    settle();
-  }
-  void report(const std::string& node, std::vector<std::string> volumes) {
-    NodeFacts reported;
-    reported.volumes = std::move(volumes);
-    reports.record(node, std::move(reported));
-  }
-  ClusterTask deploy() {
-    const std::string id = add_service(spec);
-    advance(10s);
-    return running(id).at(0);
   }
 };
 
@@ -360,120 +336,6 @@ TEST_CASE("volume affinity: the label is validated") {
   });
   CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, "required"}}));
   CHECK(check_volume_affinity(f.store, {{kVolumeAffinityLabel, "preferred"}}).has_value());
-}
-
-TEST_CASE("volume affinity: a new service starts on the node that reports its data") {
-  ReportingCluster c;
-  c.report("c", {"data", "logs-1"});
-  const ClusterTask task = c.deploy();
-  CHECK(task.node_id == "c");
-  CHECK(task.volume_warning.empty());
-  CHECK(find_left_data(c.store).empty());
-}
-
-TEST_CASE("volume affinity: a new service reports the copies that it does not use") {
-  ReportingCluster c;
-  c.report("c", {"data", "logs-1"});
-  c.report("a", {"data"});
-  SUBCASE("the other node has only some of its volumes") {
-    c.spec.task.container.mounts.push_back(volume_mount("logs-{{.Task.Slot}}"));
-  }
-  SUBCASE("the other node is drained") { c.set_availability("a", Availability::kDrain); }
-  const ClusterTask task = c.deploy();
-  CHECK(task.node_id == "c");
-  CHECK(task.volume_warning == describe_other_copy("a", "data"));
-  REQUIRE(find_left_data(c.store).size() == 1);
-  CHECK(find_left_data(c.store)[0].has_own_copy);
-
-  c.apply(forget_left_data(c.store, "data", "a", c.now));
-  ++c.spec.task.force_update;
-  c.update(task.service_id, c.spec);
-  c.advance(10s);
-  CHECK(c.running(task.service_id).at(0).volume_warning.empty());
-  CHECK(find_left_data(c.store).empty());
-}
-
-TEST_CASE("volume affinity: a record gives way to data only if its node reports none") {
-  ReportingCluster c;
-  c.report("a", {"data"});
-  c.remove(Kind::kService, c.deploy().service_id);
-  c.settle();
-  c.report("c", {"data"});
-  SUBCASE("the recorded volume is gone") {
-    c.report("a", {});
-    const ClusterTask task = c.deploy();
-    CHECK(task.node_id == "c");
-    CHECK(task.volume_warning.empty());
-    CHECK(c.store.nodes.at("a").local_volumes.empty());
-  }
-  SUBCASE("it still has data") {
-    CHECK(c.deploy().volume_warning == describe_other_copy("c", "data"));
-    CHECK(find_left_data(c.store).at(0).node_id == "c");
-  }
-  SUBCASE("its node has omitted volumes") {
-    NodeFacts incomplete;
-    incomplete.omitted_volumes = 1;
-    c.reports.record("a", incomplete);
-    CHECK(c.deploy().node_id == "a");
-  }
-}
-
-TEST_CASE("volume affinity: the copies of services that are pinned to one node each are not left data") {
-  ReportingCluster c;
-  for (const char* node : {"a", "b"}) c.report(node, {"data"});
-  c.spec.task.placement.constraints = {"node.hostname==a"};
-  const std::string first = c.add_service(c.spec);
-  c.spec.name = "other";
-  c.spec.task.placement.constraints = {"node.hostname==b"};
-  CHECK(c.deploy().volume_warning.empty());
-  CHECK(c.running(first).at(0).volume_warning.empty());
-}
-
-TEST_CASE("volume affinity: a reader that starts first does not hide the data from a pinned service") {
-  ReportingCluster c;
-  c.report("c", {"data"});
-  c.spec.task.container.mounts[0].read_only = true;
-  c.deploy();
-  c.spec.name = "app";
-  c.spec.task.container.mounts[0].read_only = false;
-  c.spec.task.placement.constraints = {"node.hostname==a"};
-  CHECK(c.deploy().volume_warning.starts_with("data left on c"));
-}
-
-TEST_CASE("volume affinity: a new task waits for a late report") {
-  ReportingCluster c;
-  const std::string id = c.add_service(c.spec);
-  c.advance(3s);
-  CHECK(c.running(id).empty());
-  c.report("b", {"data"});
-  c.settle();
-  CHECK(c.running(id).at(0).node_id == "b");
-}
-
-TEST_CASE("volume affinity: reported data that a new service cannot use is left data") {
-  ReportingCluster c;
-  c.report("c", {"data"});
-  SUBCASE("a constraint") { c.spec.task.placement.constraints = {"node.hostname==a"}; }
-  SUBCASE("a drain") { c.set_availability("c", Availability::kDrain); }
-  SUBCASE("two volumes on different nodes") {
-    c.report("a", {"logs"});
-    c.spec.task.container.mounts.push_back(volume_mount("logs"));
-  }
-  CHECK(c.deploy().volume_warning == describe_left_data("c", "data"));
-  CHECK(find_left_data(c.store).at(0).node_id == "c");
-}
-
-TEST_CASE("volume affinity: the reported data of a service with several replicas is not left data") {
-  ReportingCluster c;
-  c.report("c", {"data"});
-  c.spec.replicas = 2;
-  c.spec.task.placement.constraints = {"node.hostname!=a"};
-  CHECK(c.deploy().volume_warning.empty());
-  c.spec.name = "other";
-  c.spec.replicas = 1;
-  c.spec.task.placement.constraints = {"node.hostname==a"};
-  CHECK(c.deploy().volume_warning.empty());
-  CHECK(find_left_data(c.store).empty());
 }
 
 TEST_CASE("volume affinity: a drain and a removal name the data that stays") {

@@ -1,6 +1,7 @@
 """A single replica stays with its `local` volume, and never silently starts without it."""
 
 import json
+import shlex
 import time
 import unittest
 
@@ -110,6 +111,15 @@ class VolumeAffinityTest(SwarmCase, Database):
                               "--stop-signal", "KILL", "alpine", "sleep", "1000").check()
         self.assertIn("volume shop_files has the data of a Compose project on node2", created.err)
 
+    def test_a_writer_gets_a_warning_while_a_container_runs_on_its_volume(self):
+        def warnings(name, options=""):
+            return self.docker("service", "create", "-d", "--name", name, "--replicas", "0", "--mount", "src=busy,dst=/data" + options, "alpine").check().err
+        self.docker("run", "-d", "--name", "old", "--network", "none", "-v", "busy:/data", "alpine", "sleep", "1000").check()
+        self.assertIn("volume busy on node1 is in use by a running container", warnings("writer"))
+        self.assertNotIn("in use", warnings("reader", ",readonly"))
+        self.docker("stop", "-t", "0", "old").check()
+        self.assertNotIn("in use", warnings("successor"))
+
     def test_an_edited_volume_and_start_first_get_warnings(self):
         manager = self.cluster.host(1)
         mount = "src=scratch,dst=/data,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size={}"
@@ -153,6 +163,28 @@ class VolumeAffinityOutageTest(OwnClusterCase, Database):
         # Only one node fails, so nothing suggests that it will return soon.
         self.cluster.power_off(2)
         self.assertIn("data left on node2", self.wait_on("node1")["Error"])
+
+    def test_a_node_that_was_down_at_the_first_start_is_checked_when_it_returns(self):
+        manager = self.cluster.host(1)
+
+        def problems():
+            return [problem for problem in manager.api("GET", "/panal/doctor").expect().json["Problems"] if problem["Check"] == "volumes"]
+        self.cluster.host(2).load("alpine")
+        self.docker("run", "--rm", "-v", "data:/data", "alpine", "sh", "-c", "echo kept > /data/row", node=2).check()
+        self.cluster.host(2).stop()
+        manager.restart()  # It forgets what node2 has reported.
+        self.cluster.wait_manager(1)
+        self.create_service("--mount", "src=fresh,dst=/fresh", "--update-monitor", "100ms")
+        self.assertIn("could not check node2", self.wait_on("node1")["Error"])
+        until(lambda: sum("node2 is not available" in problem["Message"] for problem in problems()) == 2, "both volumes are in doubt")
+
+        self.cluster.host(2).start()
+        expected = ["Service db uses volume data on node1, without the data left on node2 under that name."]
+        until(lambda: [problem["Message"] for problem in problems()] == expected, "only the volume that node2 has is reported")
+        self.assertNotIn("fresh", self.wait_on("node1")["Error"])
+        panal(manager, *shlex.split(problems()[0]["Commands"][1])[1:], "--detach").check()
+        self.wait_on("node2")
+        self.assertEqual(self.cluster.exec("db", "cat", "/data/row", number=2).check().line, "kept")
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Docker ignores volumes when it schedules")
