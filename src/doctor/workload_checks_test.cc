@@ -87,6 +87,23 @@ TEST_CASE("verdict: a service's wrong port is a problem after the grace period, 
   CHECK(c.verdict() == "stopped/");
 }
 
+TEST_CASE("verdict: a UDP port does not hide a wrong TCP port with another number") {
+  const auto verdict = [](uint16_t udp_port, const std::vector<uint16_t>& listeners) {
+    JudgedCluster c;
+    ServiceSpec spec = c.make_spec("web", 1);
+    spec.ports = {{.target = 80, .published = 8080}, {.target = udp_port, .published = 8081}};
+    spec.ports[1].protocol = "udp";
+    c.add_service(spec);
+    c.advance(1min);
+    c.listen(listeners, Uptime::kLong);
+    return c.verdict();
+  };
+  CHECK(verdict(53, {3000}) == "failing/port-closed");
+  CHECK(verdict(53, {80, 3000}) == "working/");
+  CHECK(verdict(53, {}) == "working/");
+  CHECK(verdict(80, {3000}) == "working/");
+}
+
 TEST_CASE("verdict: a port that the previous release served matters, but not to a new leader") {
   JudgedCluster c;
   ServiceSpec spec = c.make_spec("web", 1);

@@ -7,6 +7,7 @@
 #include "agent/task_container.h"
 #include "model/port_check_label.h"
 #include "swarm/verdict/fact_limits.h"
+#include "swarm/verdict/other_protocols.h"
 
 namespace panal {
 
@@ -214,7 +215,8 @@ NodeFacts FactObserver::collect_facts() {
   for (auto it = entries_.begin(); it != entries_.end();) {
     const auto& [id, entry] = *it;
     const LiveContainer& live = live_container(id);
-    auto container = make_container_facts(live.record, live.memory, entry.history, routed_ports(live.record));
+    const std::set<uint16_t> routed = routed_ports(live.record);
+    auto container = make_container_facts(live.record, live.memory, entry.history, routed);
     if (!container && !is_up(live.record.state.phase)) {
       it = entries_.erase(it);
       continue;
@@ -223,6 +225,10 @@ NodeFacts FactObserver::collect_facts() {
     const std::optional<PortFacts> listeners = entry.ports ? entry.ports->facts() : std::nullopt;
     if (container) {
       container->listeners = listeners;
+      // The node decides this, because the facts do not have the numbers of those ports.
+      container->publishes_other_protocols =
+          listeners &&
+          may_serve_only_other_protocols(live.record.ports, &PublishedPort::port, routed, *listeners);
       facts.containers.push_back(std::move(*container));
     } else if (listeners && live.record.managed_by_swarm) {
       facts.tasks[task_id_of(live.record)] = *listeners;

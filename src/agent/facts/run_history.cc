@@ -87,8 +87,9 @@ void RunHistory::end_run(const Container& c) {
   failures_ = has_succeeded || has_lasted ? 0 : std::min(failures_ + 1, kMaxFailureCount);
 }
 
-// Returns how long a run must last to end the series of failures. A minute proves nothing if the failed runs
-// have lasted as long.
+// Returns how long a run must last to end the series of failures. A minute proves nothing if a recent failed
+// run has lasted as long. Unlike for a task, one such run is evidence, because end_run() ignores those that a
+// reboot has ended.
 Duration RunHistory::recovery_time() const {
   return short_runs_ >= std::min(failures_, kFastLoopRuns) ? kLastingRunTime : kStableRun;
 }

@@ -68,7 +68,7 @@ TEST_CASE("port fault: publishing the right port does not hide a route's wrong o
   CHECK(find_port_fault({.published = {3000}, .routed = {80}}, listeners).value().is_overdue);
 }
 
-TEST_CASE("port fault: beside a UDP port, only a TCP port on loopback is evidence") {
+TEST_CASE("port fault: if a UDP port may be all that it serves, only a TCP port on loopback is evidence") {
   const PortUse use{.published = {443}, .publishes_other_protocols = true};
   CHECK(overdue_uptime(use, {943}) == "none");
   CHECK(overdue_uptime(use, {}, {443}) == "settled");

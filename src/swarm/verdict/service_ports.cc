@@ -7,6 +7,7 @@
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/verdict/other_protocols.h"
 
 namespace panal {
 
@@ -14,15 +15,11 @@ namespace panal {
 // a large swarm report less often.
 static constexpr Duration kPortReportTime = 5s, kPortReportTimePerNode = 2ms;
 
-static PortUse published_port_use(const ServiceSpec& spec) {
-  PortUse use;
-  for (const PortConfig& port : spec.ports) {
-    if (port.protocol == "tcp")
-      use.published.insert(static_cast<uint16_t>(port.target));
-    else
-      use.publishes_other_protocols = true;
-  }
-  return use;
+static std::set<uint16_t> published_tcp_targets(const ServiceSpec& spec) {
+  std::set<uint16_t> targets;
+  for (const PortConfig& port : spec.ports)
+    if (port.protocol == "tcp") targets.insert(static_cast<uint16_t>(port.target));
+  return targets;
 }
 
 // Some servers keep opening random ports.
@@ -33,7 +30,7 @@ static void remember_ports(const PortFacts& listeners, std::set<uint16_t>& ports
 
 void ServedPorts::begin_release(const Store& store, const ReportedFacts& facts, const ClusterTask& task,
                                 Releases& releases) {
-  const std::set<uint16_t> published = published_port_use(store.service(task.service_id)->spec).published;
+  const std::set<uint16_t> published = published_tcp_targets(store.service(task.service_id)->spec);
   // A release that has served nothing does not replace the memory of one that has.
   if (std::ranges::any_of(releases.latest, [&published](uint16_t port) { return published.contains(port); }))
     releases.previous = std::move(releases.latest);
@@ -112,7 +109,7 @@ ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, c
   ServicePorts ports;
   if (!has_checked_ports(store, service)) return ports;
   const std::vector<HttpRoute> routes = forwarding_routes(store, service);
-  PortUse use = published_port_use(service.spec);
+  PortUse use{.published = published_tcp_targets(service.spec)};
   uint64_t running = 0;
   for (const std::string& id : store.indexes.tasks_by_service(service.meta.id)) {
     const ClusterTask& task = *store.task(id);
@@ -131,6 +128,8 @@ ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, c
     use.routed.clear();
     for (const HttpRoute& route : routes) use.routed.insert(route_port_of(route, task));
     use.routed.erase(0);
+    use.publishes_other_protocols =
+        may_serve_only_other_protocols(service.spec.ports, &PortConfig::target, use.routed, *listeners);
     // A rollback gives up the ports that only the newer release has served.
     if (!is_rolling_back(service)) use.served = facts.served.before(task);
     std::optional<PortFault> fault = find_port_fault(use, *listeners);

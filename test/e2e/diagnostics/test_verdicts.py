@@ -32,6 +32,8 @@ class VerdictTest(ProblemCase):
             self.create(name, "--constraint", "node.hostname==node1", "--stop-signal", "KILL", *options, image="alpine", command=server)
         self.docker("run", "-d", "--name", "local", "-p", "8084:80", "alpine", "httpd", "-f", "-p", "127.0.0.1:80").check()
         self.docker("run", "-d", "--name", "unchecked", "-p", "8085:80", "--label", "panal.check-ports=no", "alpine", *server).check()
+        for name, udp_port in (("udp-only", "80/udp"), ("beside-udp", "53/udp")):
+            self.docker("run", "-d", "--name", name, "-p", "80", "-p", udp_port, "alpine", *server).check()
         self.docker("run", "-d", "--name", "slow", "-p", "8086:80", "alpine", "sleep", "999").check()
         self.docker("run", "-d", "--name", "loop", "--restart", "always", "alpine", "false").check()
         self.assertCode(self.docker("run", "alpine", "false"), 1)
@@ -39,7 +41,7 @@ class VerdictTest(ProblemCase):
             self.docker("run", "-d", "--name", name, "--label", f"panal.ingress={name}.test port=3000 tls=off", "alpine", *command).check()
         self.docker("stop", "-t", "0", "halted").check()
 
-        expected = {("service-port-closed", "wrong"), ("container-port-closed", "local"), ("container", "loop")}
+        expected = {("service-port-closed", "wrong"), ("container-port-closed", "local"), ("container-port-closed", "beside-udp"), ("container", "loop")}
         until(lambda: expected <= set(self.workload_problems(2)), "the follower lists the problems", 90)
         problems = self.workload_problems(2)
         self.assertEqual((set(problems), set(self.workload_problems(1))), (expected, expected))
@@ -47,7 +49,7 @@ class VerdictTest(ProblemCase):
         self.assertIn("exited with code 1", problems["container", "loop"]["Message"])
         self.assertEqual(problems["container", "loop"]["RunOn"], "node1")
         self.assertEqual([self.verdict(name) for name in ("wrong", "unused", "ignored")], [("failing", "port-closed"), ("working", ""), ("working", "")])
-        self.assertEqual(Scrape(self.cluster.host(2)).by("panal_workloads", "type", state="failing"), {"service": 1, "job": 0, "container": 2})
+        self.assertEqual(Scrape(self.cluster.host(2)).by("panal_workloads", "type", state="failing"), {"service": 1, "job": 0, "container": 3})
 
         until(lambda: self.sites(2) == {"exited.test": "failing"}, "the other manager knows the failing site")
         self.assertEqual(self.sites(1), {"exited.test": "failing", "halted.test": "stopped"})
@@ -55,6 +57,6 @@ class VerdictTest(ProblemCase):
         wrong = problems["service-port-closed", "wrong"]
         self.assertIn("nothing listens on port 80; the task listens on 3000", wrong["Message"])
         self.run_fix(self.cluster.host(1), {"Commands": [wrong["Commands"][0].replace(" update ", " update --detach ")]})
-        self.docker("rm", "-f", "local").check()
+        self.docker("rm", "-f", "local", "beside-udp").check()
         self.docker("stop", "loop").check()
         until(lambda: not self.workload_problems(2), "the problems end")
