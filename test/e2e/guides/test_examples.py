@@ -29,18 +29,25 @@ def copy_of(host, name):
     return folder
 
 
-def run(host, name, *command, **variables):
+def run(host, name, *command, timeout=60, **variables):
     """In a copy of the example, with `panal` on the way."""
     environment = host.environment()
     if STOCK_ONLY:
         del environment["DOCKER_BUILDKIT"]
     environment.update(PATH=lab.BIN + ":" + environment["PATH"], **variables)
-    done = subprocess.run(command, cwd=copy_of(host, name), env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=60 * lab.SLOW)
+    done = subprocess.run(command, cwd=copy_of(host, name), env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=timeout * lab.SLOW)
     return lab.Result(list(command), done.returncode, done.stdout, done.stderr)
 
 
 class SingleHostTest(EngineCase):
     images = ("python", "alpine")
+
+    def assert_all_work(self, count):
+        def states():
+            return [workload["State"] for workload in self.host.api("GET", "/panal/status").expect().json["Workloads"]]
+        until(lambda: states() == ["working"] * count, "all containers work")
+        problems = self.host.api("GET", "/panal/problems").expect().json["Problems"]
+        self.assertEqual([problem for problem in problems if problem["Check"] in ("containers", "ingress", "volumes")], [])
 
     def test_hostname_and_pinger(self):
         run(self.host, "hostname-and-pinger", "panal", "compose", "up", "-d", "--build", "--wait").check()
@@ -51,10 +58,12 @@ class SingleHostTest(EngineCase):
         until(lambda: "64 bytes from" in run(self.host, "hostname-and-pinger", "panal", "compose", "logs", "pinger").out, "the pinger has an answer")
         taken = self.docker("compose", "up", "-d", cwd=copy_of(self.host, "hostname-and-pinger")).check()
         self.assertNotIn("Recreate", taken.err, "Docker Compose takes the project over as it is")
+        self.assert_all_work(4)
 
     def test_scraper(self):
         run(self.host, "scraper", "panal", "compose", "up", "-d", "--build").check()
         until(lambda: scraped(lambda: net.get(self.host, lab.HOST_ADDRESS, 8000)) == 63, "every page of the site has been read")
+        self.assert_all_work(5)
 
 
 def scraped(get):
