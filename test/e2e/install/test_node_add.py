@@ -90,6 +90,10 @@ class NodeAddFaultTest(_NodeAddCase):
         other.install().check()
         other.sh("panal swarm init").check()
         self.assertFails(self.add("10.77.0.2"), "it is in another swarm")
+        other.sh("systemctl stop 'panal*' && mkdir -p '/srv/my data' && mv /var/lib/panal/swarm '/srv/my data'").check()
+        for name, text in (("data-root", "/srv/my data"), ("last-data-root", "/srv/my data"), ("daemon.json", '{"data-root": "/srv/my data"}')):
+            other.sh(f"mkdir -p /etc/panal && cd /etc/panal && rm -f data-root last-data-root && echo '{text}' > {name}").check()
+            self.assertFails(self.add("10.77.0.2"), "it has the data of a swarm member, but no running daemon")
         self.assertFails(self.add("--release /etc/passwd 10.77.0.3"), "is not an archive")
 
         def block(rule):

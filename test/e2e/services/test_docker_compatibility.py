@@ -7,6 +7,7 @@ import unittest
 import lab
 from case import OwnClusterCase, SwarmCase
 from lab import until
+from panal_cli import panal
 
 SECOND = 10**9
 
@@ -338,4 +339,7 @@ class MembershipTest(_CompatibilityCase, OwnClusterCase):
         joining = self.cluster.host(2).stream("swarm", "join", "10.77.0.50:2377")  # no host has this address
         self.addCleanup(joining.stop)
         until(lambda: self.cluster.host(2).api("GET", "/info").json["Swarm"]["LocalNodeState"] == "pending", "the node keeps trying")
+        for command in (("init",), ("join", self.cluster.address(1) + ":2377")):
+            self.assertFails(panal(self.cluster.host(2), "swarm", *command), "still trying to join a swarm", "'panal swarm leave' ends the attempt")
+        self.assertNotIn("still trying", panal(self.cluster.host(1), "swarm", "init").check(1).err)
         self.docker("swarm", "leave", "--force", node=2).check()

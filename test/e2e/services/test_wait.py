@@ -1,8 +1,10 @@
 """The exit codes of `--wait` for services and stacks."""
 
+import subprocess
 
-from case import SwarmCase
-from panal_cli import panal
+from case import OwnClusterCase, SwarmCase
+from lab import until
+from panal_cli import PANAL, panal
 
 BUSY = ("sh", "-c", "trap 'exit 0' TERM; while :; do :; done")
 
@@ -34,3 +36,30 @@ class WaitTest(SwarmCase):
         self.assertFails(never, "task: non-zero exit (7)")
         brief = panal(host, "service", "create", "--wait", "--restart-delay", "100ms", "alpine", "echo", "usage")
         self.assertFails(brief, "its tasks keep exiting with code 0", "  | usage")
+
+
+class LeaderChangeTest(OwnClusterCase):
+    long = True
+    managers, workers = 3, 0
+    images = ("alpine",)
+
+    def start_wait(self, name, port):
+        """The task listens on port 3000, and is not healthy until it has the file /ready."""
+        command = (PANAL, "service", "create", "--wait", "--name", name, "-p", port, "--constraint", "node.hostname==node2", "--update-monitor", "100ms",
+                   "--health-cmd", "test -e /ready", "--health-start-period", "1h", "--health-start-interval", "500ms", "alpine", "httpd", "-f", "-p", "3000")
+        client = self.enterContext(subprocess.Popen(command, env=self.cluster.host(2).environment(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+        self.addCleanup(client.kill)
+        until(lambda: self.cluster.containers(name), "the task starts")
+        return client
+
+    def test_a_wait_ends_with_the_verdict_of_the_next_leader(self):
+        right, wrong = self.start_wait("right", "3000"), self.start_wait("wrong", "80")
+        self.cluster.exec("wrong", "touch", "/ready").check()
+        self.cluster.wait_tasks("wrong", 1)
+        self.assertEqual(self.cluster.leader(), 1)
+        self.cluster.power_off(1)
+        self.cluster.exec("right", "touch", "/ready").check()
+        for client, code, text in ((right, 0, "converged"), (wrong, 1, "nothing listens on port 80; the task listens on 3000")):
+            output = client.communicate()[0]
+            self.assertEqual(client.returncode, code, output)
+            self.assertIn(text, output)
