@@ -4,6 +4,8 @@ Each rule names an entry of test/conformance/differences.toml, which gives the r
 the facts that may differ, or nothing if it does not apply.
 """
 
+import re
+
 from compose.generator import CONVERGING
 
 EVERYTHING = [".*"]
@@ -69,6 +71,8 @@ def stopped_containers_follow_their_network(step):
         return (container.state, step.facts["docker"].get(f"{name}/state"), step.facts["docker"].get(f"{name}/change")) == ("running", "running", "kept")
     services = {container.service for name, container in replaced_by_panal(step).items() if step.model.network_of(container.service) == "back"
                 and container.networks != step.facts["panal"].get(f"{name}/networks") and not has_run_throughout(name, container)}
+    if services and re.search(r"network \S+ not found", step.errors["docker"]) and exit_codes(step) == (1, 0):
+        return EVERYTHING  # The container that Docker Compose has kept cannot start, because its network is gone.
     return facts_of(with_dependents(step, services))
 
 
@@ -100,7 +104,24 @@ def down_keeps_the_resources_of_named_services(step):
 @rule("compose-keeps-data")
 def a_changed_volume_needs_no_prompt(step):
     """Docker Compose prints its question to standard output."""
-    return ["output"] if "was left unchanged" in step.errors["panal"] else []
+    docker, panal = (step.facts[client].get("output", []) for client in ("docker", "panal"))
+    lines = [re.sub(r"Volume .* Recreate \(data will be lost\)\?", "", line) for line in docker]
+    return ["output"] if lines != docker and sorted(filter(None, lines)) == panal else []
+
+
+@rule("compose-scale-keeps-volumes")
+def scale_keeps_anonymous_volumes(step):
+    keys = [key for key, value in step.facts["docker"].items() if value == "recreated with new data" and step.facts["panal"].get(key) == "recreated"]
+    return [*keys, "anonymous volumes"] if step.command.verb == "scale" and keys else []
+
+
+@rule("compose-renamed-resources")
+def down_without_a_file_removes_every_name(step):
+    """Docker Compose remembers only one resource for each key of the file."""
+    def has_removed_both(noun, key):
+        return all(re.search(rf"{noun} \w+_{name}  Removed", step.errors["panal"]) for name in (key, "other"))
+    if (step.command.verb, step.command.scope) == ("down", "labels"):
+        return [fact for fact, noun, key in (("volumes", "Volume", "data"), ("networks", "Network", "back")) if has_removed_both(noun, key)]
 
 
 @rule("compose-selection")

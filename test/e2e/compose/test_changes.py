@@ -42,6 +42,14 @@ class ChangeTest(PanalComposeCase):
         self.host.exec("day-app-1", "sh", "-c", "echo -n own > /site").check()
         self.assertEqual(up("2", "22"), "own22b", "a container may rewrite its config")
 
+    def test_scale_keeps_anonymous_volumes(self):
+        self.define({"app": {**IDLE, "volumes": ["/data"]}})
+        self.panal("up", "-d").check()
+        self.host.exec("day-app-1", "touch", "/data/row").check()
+        self.define({"app": {**IDLE, "volumes": ["/data"], "working_dir": "/data"}})
+        self.panal("scale", "app=1").check()
+        self.assertEqual(self.host.exec("day-app-1", "ls").line, "row")
+
     def test_a_container_follows_its_volume_network_and_mounted_image(self):
         def up(volume):
             mounts = ["data:/data", {"type": "image", "source": "files", "target": "/files"}]

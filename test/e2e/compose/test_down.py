@@ -50,6 +50,15 @@ class DownTest(PanalComposeCase):
     def test_a_project_name_alone_selects_by_labels(self):
         self.assertLeaves(WITH_PROFILE, f"-p day --project-directory {self.host.scratch} down -v", set())
 
+    def test_a_project_name_alone_selects_both_names_of_a_renamed_resource(self):
+        for client, count in ((self.stock, 2), (self.panal, 0)):
+            self.host.remove_everything()
+            for name in ("old", "new"):
+                self.define({**PROJECT, "volumes": {"data": {"name": name}}, "networks": {"default": {"name": name + "-network"}}})
+                self.panal("create").check()
+            client("-p", "day", "--project-directory", self.host.scratch, "down", "-v").check()
+            self.assertEqual(len(self.remaining() - {"anonymous"}), count, self.remaining())
+
     def test_only_the_images_of_active_services_are_removed(self):
         self.define({"services": {"app": {"build": "."}, "db": {"build": ".", "profiles": ["db"]}}})
         for client in (self.stock, self.panal):

@@ -144,6 +144,12 @@ class RoutedTest(OptionsCase):
         self.box("routed-box", network="routed")
         self.assertNotEqual(self.host.exec("routed-box", "ping", "-c", "1", "-W", "1", self.endpoint("box")["IPAddress"]).code, 0)
 
+    def test_the_binding_with_a_host_port_comes_first(self):
+        self.create("mixed", 61, BRIDGE + "gateway_mode_ipv6=routed")
+        self.web("server", "--network", "mixed", "-p", "8080:3000")
+        self.assertEqual(self.host.inspect("server")["NetworkSettings"]["Ports"]["3000/tcp"],
+                         [{"HostIp": "0.0.0.0", "HostPort": "8080"}, {"HostIp": "::", "HostPort": ""}])
+
     def test_ports_are_open_without_the_default_route(self):
         self.create("routed", 61, *ROUTED)
         self.create("lan", 62)
