@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "client/process.h"
 #include "client/proxy.h"
+#include "client/ssh_sharing.h"
 #include "sys/loop/async_fd.h"
 
 namespace panal::client {
@@ -83,11 +84,14 @@ static Result<Fd> dial_ssh(const std::string& url) {
                 "a plain-text password is not supported in an ssh:// address; use an SSH key");
   // ssh could mistake a host that starts with a dash for an option.
   if (target.host.empty() || target.host[0] == '-') return fail(Code::kInvalid, "no host specified");
-  std::vector<std::string> command = {"ssh"};
+  std::vector<std::string> command;
   if (!target.user.empty()) command.insert(command.end(), {"-l", target.user});
   if (!target.port.empty()) command.insert(command.end(), {"-p", target.port});
   command.insert(command.end(), {"-o", "ConnectTimeout=30", "-T", "--", target.host});
   command.push_back(remote_command(target.path));
+  const std::vector<std::string> sharing = ssh_sharing_options(command);
+  command.insert(command.begin(), sharing.begin(), sharing.end());
+  command.insert(command.begin(), "ssh");
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return fail(sys_error(errno, "socketpair"));
