@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "access/denials.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "model/bind_grant.h"
@@ -67,18 +68,20 @@ static std::set<std::string> backed_up_paths(const ServiceSpec& spec) {
 }
 
 Result<> check_backed_up_binds(const Rights& rights, const ServiceSpec& spec, const Service* current) {
+  Denials denials;
   const std::set<std::string> before = current ? backed_up_paths(current->spec) : std::set<std::string>();
   const std::set<std::string> after = backed_up_paths(spec);
   const std::string label = std::string("the label ") + kBackedUpBindsLabel;
   // A restore writes to these paths.
   for (const std::string& path : after)
     if (!before.contains(path) && !find_granted_path(rights, {path, PathAccess::kWrite}))
-      return rights.deny_without_admin(label + " lists " + path + ", to which the user may not write");
+      denials.add(rights.deny_without_admin(label + " lists " + path + ", to which the user may not write"));
   for (const Mount& mount : spec.task.container.mounts)
     if (const std::string source = clean_absolute_path(mount.source);
         mount.type == "bind" && before.contains(source) && !after.contains(source))
-      return rights.deny("only the role admin can end the backups of " + source + ": keep it in " + label);
-  return {};
+      denials.add(
+          rights.deny("only the role admin can end the backups of " + source + ": keep it in " + label));
+  return denials.result();
 }
 
 }  // namespace panal::access

@@ -57,8 +57,8 @@ namespace {
 
 class CommandPolicy {
  public:
-  CommandPolicy(const ApiUser& user, const UserDocument& users, const Store& store, Command& command)
-      : rights_(&user, users, &store), store_(store), command_(command) {}
+  CommandPolicy(const Rights& rights, Command& command)
+      : rights_(rights), store_(rights.store()), command_(command) {}
 
   Result<> check() {
     if (rights_.user().role != UserRole::kDeploy)
@@ -111,7 +111,9 @@ class CommandPolicy {
     ServiceSpec& written = std::get<Service>(*change.object).spec;
     ServiceSpec spec = written;
     refer_to_stored_versions(spec.task.container);
-    TRYV(admit_service(rights_, spec, before));
+    // With a new version, the spec only seems unchanged.
+    TRYV(spec.task == written.task ? admit_service(rights_, spec, before)
+                                   : check_service(rights_, spec, before));
     written.task.confinement = std::move(spec.task.confinement);
     return {};
   }
@@ -119,7 +121,7 @@ class CommandPolicy {
   Result<> check_secret_change(const Change& change) const {
     const auto& objects = control::secret_table(store_, change.kind);
     const SecretObject* before = objects.contains(change.id) ? &objects.at(change.id) : nullptr;
-    TRYV(require_own(!before || rights_.sees(before->labels, before->name), change.kind));
+    TRYV(require_own(!before || rights_.sees(change.kind, *before), change.kind));
     if (!change.object) return {};
     const auto& after = std::get<SecretObject>(*change.object);
     // Routes refer to their passwords and certificates by name.
@@ -155,7 +157,7 @@ class CommandPolicy {
     return check_volume_update(rights_, *before, after);
   }
 
-  const Rights rights_;
+  const Rights& rights_;
   const Store& store_;
   Command& command_;
 };
@@ -174,7 +176,8 @@ bool confine_granted_binds(const UserDocument& users, TaskSpec& task) {
   return is_changed;
 }
 
-Result<> authorize_command(const Store& store, const UserDocument& users, Command& command) {
+Result<> authorize_command(const Store& store, const UserDocument& users, Command& command,
+                           StandaloneLabels standalone) {
   for (Change& change : command.changes) {
     if (change.kind != Kind::kService || !change.object) continue;
     ServiceSpec& spec = std::get<Service>(*change.object).spec;
@@ -187,7 +190,8 @@ Result<> authorize_command(const Store& store, const UserDocument& users, Comman
   const ApiUser* user = users.find(command.author.user);
   if (!user)
     return fail(Code::kUnauthorized, kAccessDenied, "the user " + command.author.user + " was removed");
-  return user->role == UserRole::kAdmin ? Result<>{} : CommandPolicy(*user, users, store, command).check();
+  const Rights rights(user, users, &store, std::move(standalone));
+  return rights.is_limited() ? CommandPolicy(rights, command).check() : Result<>{};
 }
 
 }  // namespace panal::access

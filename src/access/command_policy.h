@@ -7,7 +7,8 @@ namespace panal::access {
 
 // `users` are those of `store`. A command without a user passes, except that it must not take over names. It
 // also sets the MountConfinement of each service that the command writes.
-Result<> authorize_command(const Store& store, const UserDocument& users, Command& command);
+Result<> authorize_command(const Store& store, const UserDocument& users, Command& command,
+                           StandaloneLabels standalone = {});
 // Confines the bind mounts below a directory that a user may write to, and could put symbolic links in.
 // Returns whether it has changed the task.
 bool confine_granted_binds(const UserDocument& users, TaskSpec& task);

@@ -1,5 +1,6 @@
 #include "access/field_table.h"
 
+#include "access/denials.h"
 #include "base/json_path.h"
 #include "base/text.h"
 
@@ -118,10 +119,11 @@ Result<> check_fields(const Rights& rights, const std::string& path, const Json&
                       : value.is_object() ? !value.get_object().empty()
                                           : !is_blank(value);
   if (is_set && (field_class || value.is_primitive())) return rights.deny_without_admin(describe_field(path));
-  for (const Json& item : array_at(value, {})) TRYV(check_fields(rights, path, item));
+  Denials denials;
+  for (const Json& item : array_at(value, {})) denials.add(check_fields(rights, path, item));
   for (const auto& [key, member] : object_at(value, {}))
-    TRYV(check_fields(rights, path + "." + std::string(key), member));
-  return {};
+    denials.add(check_fields(rights, path + "." + std::string(key), member));
+  return denials.result();
 }
 
 }  // namespace panal::access

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "access/denials.h"
 #include "access/field_table.h"
 #include "base/text.h"
 #include "model/network_json.h"
@@ -29,15 +30,16 @@ Result<> check_new_name(const Rights& rights, std::string_view kind, const std::
 
 Result<> check_labels(const Rights& rights, const Labels& labels, std::span<const std::string_view> allowed) {
   if (!rights.is_limited()) return {};
+  Denials denials;
   for (const auto& [key, value] : labels) {
     if (key == kStackLabel && !rights.owns(value))
-      return rights.deny("the label " + key + "=" + value, "stack", value);
+      denials.add(rights.deny("the label " + key + "=" + value, "stack", value));
     const std::string lowercase = lower(key);
     const bool is_reserved = lowercase.starts_with("panal.") || lowercase.starts_with("com.docker.");
     if (is_reserved && key != kStackLabel && std::ranges::count(allowed, key) == 0)
-      return rights.deny_without_admin("the label " + key);
+      denials.add(rights.deny_without_admin("the label " + key));
   }
-  return {};
+  return denials.result();
 }
 
 Result<> check_new_network(const Rights& rights, const Network& network) {
@@ -59,20 +61,22 @@ static constexpr std::string_view kClusterOptions[] = {"replicas", "interval", "
 Result<> check_volume_options(const Rights& rights, const VolumeCreateRequest& volume) {
   static constexpr std::string_view kVolumeLabels[] = {"panal.backup"};
   if (!rights.is_limited()) return {};
-  TRYV(check_labels(rights, volume.labels, kVolumeLabels));
+  Denials denials;
+  denials.add(check_labels(rights, volume.labels, kVolumeLabels));
   const ClusterVolume* stored = rights.store().volume_by_name(volume.name);
   const bool is_cluster_volume = volume.driver == kClusterVolumeDriver || (volume.driver.empty() && stored);
   if (!is_cluster_volume && !volume.driver.empty() && volume.driver != "local")
-    return rights.deny_without_admin("the driver " + volume.driver + " of the volume " + volume.name);
+    denials.add(rights.deny_without_admin("the driver " + volume.driver + " of the volume " + volume.name));
 
   for (const auto& [key, value] : volume.options) {
     // The option "backup" makes a node write to a directory, so a user may only repeat what an admin has set.
     const bool is_unchanged =
         stored && stored->driver_options.contains(key) && stored->driver_options.at(key) == value;
     if (!is_cluster_volume || !(is_unchanged || std::ranges::count(kClusterOptions, key) > 0))
-      return rights.deny_without_admin("the option " + key + " in driver_opts of the volume " + volume.name);
+      denials.add(
+          rights.deny_without_admin("the option " + key + " in driver_opts of the volume " + volume.name));
   }
-  return {};
+  return denials.result();
 }
 
 Result<> check_volume_update(const Rights& rights, const ClusterVolume& before, const ClusterVolume& after) {
@@ -98,9 +102,7 @@ Result<> check_secret(const Rights& rights, Kind kind, const SecretObject* befor
   static constexpr std::string_view kSecretLabels[] = {kVersionsLabel, kVersionOfLabel};
   if (!rights.is_limited()) return {};
   TRYV(check_labels(rights, after.labels, kSecretLabels));
-  const auto is_own = [&rights](const SecretObject& object) {
-    return rights.sees(object.labels, object.name);
-  };
+  const auto is_own = [&](const SecretObject& object) { return rights.sees(kind, object); };
   // A version must not pass for one of another stack's object.
   const auto version_of = after.labels.find(kVersionOfLabel);
   const std::string& name = version_of == after.labels.end() ? after.name : version_of->second;

@@ -7,6 +7,8 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "swarm/control/lookup.h"
+#include "swarm/http_ingress/panal_labels.h"
+#include "swarm/spec/label_scope.h"
 
 namespace panal::access {
 
@@ -15,8 +17,15 @@ static const Store& store_or_empty(const Store* store) {
   return store ? *store : kEmpty;
 }
 
-Rights::Rights(const ApiUser* user, const UserDocument& users, const Store* store)
-    : user_(user), users_(users), store_(store_or_empty(store)) {}
+Rights::Rights(const ApiUser* user, const UserDocument& users, const Store* store,
+               StandaloneLabels standalone)
+    : user_(user), users_(users), store_(store_or_empty(store)), standalone_(std::move(standalone)) {}
+
+bool Rights::has_host(const std::string& host) const {
+  return std::ranges::any_of(grants().hosts, [&host](const std::string& grant) {
+    return grant == host || (grant.starts_with("*.") && host.ends_with(grant.substr(1)));
+  });
+}
 
 bool Rights::is_known_stack(const std::string& name) const {
   const auto is_granted = [&name](const auto& entry) { return entry.second.grants.stacks.contains(name); };
@@ -41,6 +50,41 @@ std::string Rights::stack_of_object(const Labels& labels, const std::string& nam
 std::string Rights::stack_of_task(const ClusterTask& task) const {
   const Service* service = store_.service(task.service_id);
   return stack_of(service ? service->spec.labels : task.service_labels);
+}
+
+static const std::string& name_without_version(const SecretObject& object) {
+  const auto label = object.labels.find(kVersionOfLabel);
+  return label == object.labels.end() ? object.name : label->second;
+}
+
+static bool uses_any_version(const Store& store, const ServiceSpec& spec, Kind kind,
+                             const std::string& name) {
+  const auto& objects = control::secret_table(store, kind);
+  for (const NamedReference& used :
+       kind == Kind::kSecret ? spec.task.container.secrets : spec.task.container.configs)
+    if (objects.contains(used.id) && name_without_version(objects.at(used.id)) == name) return true;
+  const auto names_it = [&](const std::string& used) {
+    return used == name || stack_of(spec.labels) + "_" + used == name;
+  };
+  return kind == Kind::kSecret && (std::ranges::any_of(password_secrets(spec.labels), names_it) ||
+                                   std::ranges::any_of(certificate_secrets(spec.labels), names_it));
+}
+
+bool Rights::sees(Kind kind, const SecretObject& object) const {
+  if (!sees(object.labels, object.name)) return false;
+  if (sees_all_stacks() || find_owner_label(object.labels)) return true;
+  bool is_used_by_user = false, is_used_by_others = false;
+  const auto visit = [&](const ServiceSpec& spec) {
+    if (uses_any_version(store_, spec, kind, name_without_version(object)))
+      (owns(stack_of(spec.labels)) ? is_used_by_user : is_used_by_others) = true;
+  };
+  for (const auto& [id, service] : store_.services) {
+    visit(service.spec);
+    if (service.previous) visit(*service.previous);
+  }
+  for (const auto& [stack, history] : store_.stacks)
+    for (const RecordedSpec& recorded : history.specs) visit(recorded.spec);
+  return is_used_by_user || !is_used_by_others;
 }
 
 bool Rights::sees(const Network& network) const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "access/denials.h"
 #include "base/text.h"
 #include "swarm/control/lookup.h"
 #include "swarm/http_ingress/panal_labels.h"
@@ -77,17 +78,6 @@ std::string host_of_url(const std::string& url) {
   return host.starts_with("tasks.") ? host.substr(host.find('.') + 1) : host;
 }
 
-// Returns the hosts that the labels route, as far as they can be read.
-std::set<std::string> routed_hosts(const Labels& labels) {
-  std::set<std::string> hosts;
-  for (const HttpRoute& route : parse_panal_routes({.labels = labels}, {}))
-    for (const RouteMatch& match : route.matches) hosts.insert(match.host);
-  for (const auto& [key, value] : labels)
-    if (is_traefik_key(key) && split_traefik_key(key).option == "rule")
-      for (const RouteMatch& match : parse_traefik_rule(value).matches) hosts.insert(match.host);
-  return hosts;
-}
-
 std::vector<const Service*> routed_services_of_others(const Rights& rights) {
   std::set<std::string> ids = routed_services(rights.store());
   ids.merge(services_with_traefik_labels(rights.store()));
@@ -101,32 +91,21 @@ std::vector<const Service*> routed_services_of_others(const Rights& rights) {
 class RoutePolicy {
  public:
   RoutePolicy(const Rights& rights, const ServiceSpec& spec, const Labels& labels)
-      : rights_(rights), spec_(spec), labels_(labels), others_(routed_services_of_others(rights)) {}
+      : rights_(rights), spec_(spec), labels_(labels) {}
 
   Result<> check() const {
-    TRYV(check_panal_routes());
+    Denials denials;
+    denials.add(check_panal_routes());
     for (const auto& [key, value] : labels_)
-      if (is_traefik_key(key)) TRYV(check_traefik_label(key, value));
-    return {};
+      if (is_traefik_key(key)) denials.add(check_traefik_label(key, value));
+    return denials.result();
   }
 
  private:
   Result<> check_host(const std::string& label, const std::string& host) const {
     if (host.empty()) return rights_.deny_without_admin("the label " + label + " does not name its hosts");
-    const std::set<std::string>& granted = rights_.grants().hosts;
-    if (granted.contains(host)) return {};
-    const bool is_covered = std::ranges::any_of(granted, [&host](const std::string& grant) {
-      return grant.starts_with("*.") && host.ends_with(grant.substr(1));
-    });
-    if (!is_covered) return rights_.deny("the host " + host + " in the label " + label, "host", host);
-    // A wildcard does not include the hosts that other stacks serve, where a longer path would win.
-    for (const Service* other : others_) {
-      const auto mentions = [&host](const auto& entry) { return lower(entry.second).contains(host); };
-      if (std::ranges::any_of(other->spec.labels, mentions) &&
-          routed_hosts(other->spec.labels).contains(host))
-        return rights_.deny("another stack serves the host " + host + " in the label " + label, "host", host);
-    }
-    return {};
+    if (rights_.has_host(host)) return {};
+    return rights_.deny("the host " + host + " in the label " + label, "host", host);
   }
 
   // The proxy returns the response of that service to the client, so it must be the user's own.
@@ -144,25 +123,27 @@ class RoutePolicy {
     const std::string& used = store.indexes.secrets_by_name(scoped).empty() ? name : scoped;
     const auto secret = control::find_secret(store, Kind::kSecret, used);
     // A missing secret needs a name of the stack, because the route would use any that is created later.
-    if (rights_.sees(secret && (*secret)->name == used ? (*secret)->labels : Labels{}, used)) return {};
+    if (secret && (*secret)->name == used ? rights_.sees(Kind::kSecret, **secret)
+                                          : rights_.sees(Labels{}, used))
+      return {};
     return rights_.deny_without_admin("a route uses the secret " + name + ", which the stack does not have");
   }
 
   Result<> check_panal_routes() const {
+    Denials denials;
     for (const HttpRoute& route : parse_panal_routes({.labels = labels_}, rights_.store().cluster.ingress)) {
-      for (const RouteMatch& match : route.matches) TRYV(check_host(route.label, match.host));
+      for (const RouteMatch& match : route.matches) denials.add(check_host(route.label, match.host));
       for (const Middleware& step : route.middlewares)
         if (const auto* auth = std::get_if<middleware::ForwardAuth>(&step))
-          TRYV(check_auth_service(route.label, auth->authority));
+          denials.add(check_auth_service(route.label, auth->authority));
     }
     for (const auto& names : {password_secrets(labels_), certificate_secrets(labels_)})
-      for (const std::string& name : names) TRYV(check_secret_name(name));
-    return {};
+      for (const std::string& name : names) denials.add(check_secret_name(name));
+    return denials.result();
   }
 
-  bool has_label(const std::string& section, const std::string& name, const std::string& option,
-                 const Labels& labels) const {
-    return std::ranges::any_of(labels, [&](const auto& entry) {
+  bool has_label(const std::string& section, const std::string& name, const std::string& option) const {
+    return std::ranges::any_of(labels_, [&](const auto& entry) {
       if (!is_traefik_key(entry.first)) return false;
       const TraefikKey key = split_traefik_key(entry.first);
       return key.section == section && key.name == name && (option.empty() || key.option == option);
@@ -171,19 +152,20 @@ class RoutePolicy {
 
   Result<> check_router_option(const std::string& label, const TraefikKey& key,
                                const std::string& value) const {
-    if (!has_label("routers", key.name, "rule", labels_))
+    if (!has_label("routers", key.name, "rule"))
       return rights_.deny_without_admin("the router " + key.name + " has no rule that names its hosts");
-    if (key.option == "service" && !has_label("services", lower(value), "", labels_))
+    if (key.option == "service" && !has_label("services", lower(value), ""))
       return rights_.deny_without_admin("the label " + label +
                                         " names a service that these labels do not define");
+    Denials denials;
     if (key.option.starts_with("tls.domains"))
-      for (const std::string& host : split(value, ',')) TRYV(check_host(label, lower(trim(host))));
-    if (key.option != "rule") return {};
+      for (const std::string& host : split(value, ',')) denials.add(check_host(label, lower(trim(host))));
+    if (key.option != "rule") return denials.result();
 
     const TraefikRule rule = parse_traefik_rule(value);
     if (!rule.error.empty()) return rights_.deny_without_admin("the label " + label + ": " + rule.error);
-    for (const RouteMatch& match : rule.matches) TRYV(check_host(label, match.host));
-    return {};
+    for (const RouteMatch& match : rule.matches) denials.add(check_host(label, match.host));
+    return denials.result();
   }
 
   Result<> check_traefik_label(const std::string& label, const std::string& value) const {
@@ -195,11 +177,6 @@ class RoutePolicy {
                                 : key.section.empty() && matches_any(kTraefikKeys, key.option);
     if (!is_allowed) return rights_.deny_without_admin("the label " + label);
     if (key.section.empty()) return {};
-    // These names are global in Traefik, and a second definition breaks or joins the first.
-    for (const Service* other : others_)
-      if (has_label(key.section, key.name, "", other->spec.labels))
-        return rights_.deny_without_admin("another stack uses the name " + key.name + " in the label " +
-                                          label);
     if (key.option == "forwardauth.address") return check_auth_service(label, value);
     return key.section == "routers" ? check_router_option(label, key, value) : Result<>{};
   }
@@ -207,16 +184,12 @@ class RoutePolicy {
   const Rights& rights_;
   const ServiceSpec& spec_;
   const Labels& labels_;
-  const std::vector<const Service*> others_;
 };
 
 }  // namespace
 
 Result<> check_routes(const Rights& rights, const ServiceSpec& spec, const Labels& labels) {
-  const auto is_routing = [](const auto& label) {
-    return is_http_route_label(label.first) || is_traefik_key(label.first);
-  };
-  return std::ranges::any_of(labels, is_routing) ? RoutePolicy(rights, spec, labels).check() : Result<>{};
+  return RoutePolicy(rights, spec, labels).check();
 }
 
 Result<> check_alias(const Rights& rights, const std::string& alias) {

@@ -1,5 +1,5 @@
-// Decides on the labels that route HTTP requests. It reads Traefik's labels even if the swarm does not,
-// because Traefik itself may.
+// Checks the labels that route HTTP requests against the user's grants. It reads Traefik's labels even if the
+// swarm does not, because Traefik itself may.
 #pragma once
 #include "access/rights.h"
 

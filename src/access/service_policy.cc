@@ -5,15 +5,20 @@
 #include <algorithm>
 
 #include "access/bind_policy.h"
+#include "access/denials.h"
+#include "access/dns_policy.h"
 #include "access/earlier_specs.h"
 #include "access/object_policy.h"
+#include "access/route_effects.h"
 #include "access/route_policy.h"
 #include "access/task_policy.h"
 #include "access/volume_names.h"
 #include "base/port_range.h"
 #include "base/text.h"
 #include "image/reference.h"
+#include "model/cluster_json.h"
 #include "model/workload_verdict.h"
+#include "swarm/control/services.h"
 #include "swarm/http_ingress/panal_labels.h"
 
 namespace panal::access {
@@ -27,10 +32,12 @@ static constexpr std::string_view kContainerLabels[] = {"panal.backup", kBackedU
 
 static Result<> check_service_labels(const Rights& rights, const ServiceSpec& spec, const Labels& labels,
                                      std::span<const std::string_view> allowed) {
+  Denials denials;
   Labels others = labels;
   std::erase_if(others, [](const auto& label) { return is_http_route_label(label.first); });
-  TRYV(check_labels(rights, others, allowed));
-  return check_routes(rights, spec, labels);
+  denials.add(check_labels(rights, others, allowed));
+  denials.add(check_routes(rights, spec, labels));
+  return denials.result();
 }
 
 static Result<> check_identity(const Rights& rights, const ServiceSpec& spec, const Service* current) {
@@ -45,33 +52,98 @@ static Result<> check_identity(const Rights& rights, const ServiceSpec& spec, co
 }
 
 static Result<> check_ports(const Rights& rights, const std::vector<PortConfig>& ports) {
+  Denials denials;
   for (const PortConfig& port : ports) {
     if (port.published == 0)
-      return rights.deny(fmt::format(
-          "port {} needs a published port that is granted, instead of a random one", port.target));
+      denials.add(rights.deny(fmt::format(
+          "port {} needs a published port that is granted, instead of a random one", port.target)));
     const auto contains = [number = int64_t{port.published}](const std::string& grant) {
       const auto range = PortRange::parse(grant);
       return range && range->first <= number && number <= range->last;
     };
-    if (std::ranges::none_of(rights.grants().ports, contains))
-      return rights.deny(fmt::format("the published port {}", port.published), "port",
-                         std::to_string(port.published));
+    if (port.published != 0 && std::ranges::none_of(rights.grants().ports, contains))
+      denials.add(rights.deny(fmt::format("the published port {}", port.published), "port",
+                              std::to_string(port.published)));
   }
+  return denials.result();
+}
+
+static std::vector<std::string> images_of(const TaskSpec& task) {
+  std::vector<std::string> images = {task.container.image};
+  for (const Mount& mount : task.container.mounts)
+    if (mount.type == "image") images.push_back(mount.source);
+  return images;
+}
+
+static bool names_tag(const TaskSpec& task, const ImageRef& tag) {
+  return std::ranges::any_of(images_of(task), [&tag](const std::string& image) {
+    const auto ref = parse_tagged_reference(image);
+    return ref && ref->familiar_name() == tag.familiar_name() && (tag.tag.empty() || ref->tag == tag.tag);
+  });
+}
+
+static bool has_image_name(const Rights& rights, const ImageRef& ref) {
+  const std::string name = ref.familiar_name();
+  const auto covers = [&name](const std::string& grant) {
+    return grant.ends_with('*') ? name.starts_with(grant.substr(0, grant.size() - 1)) : name == grant;
+  };
+  return (ref.domain == "docker.io" && rights.owns(rights.stack_of_name(name, "-_/"))) ||
+         std::ranges::any_of(rights.grants().images, covers);
+}
+
+// A tag that another stack runs cannot move, so naming another user's tag would block that user's builds.
+static Result<> check_image_use(const Rights& rights, const std::string& image, const Service* current) {
+  const auto ref = parse_tagged_reference(image);
+  if (!ref || ref->tag.empty() || has_image_name(rights, *ref) ||
+      (current && names_tag(current->spec.task, *ref)))
+    return {};
+  for (const auto& [name, user] : rights.users().users)
+    if (user.role == UserRole::kDeploy && has_image_name({&user, rights.users(), &rights.store()}, *ref))
+      return rights.deny(
+          fmt::format("the tag {0}:{1} belongs to another user: use {0}@DIGEST, or tag the image with a name "
+                      "that starts with {2}-",
+                      ref->familiar_name(), ref->tag, *rights.grants().stacks.begin()));
   return {};
 }
 
-Result<> admit_service(const Rights& rights, ServiceSpec& spec, const Service* current) {
+Result<> check_service(const Rights& rights, ServiceSpec& spec, const Service* current) {
   if (!rights.is_limited()) return {};
   TRYV(check_identity(rights, spec, current));
-  TRYV(check_service_labels(rights, spec, spec.labels, kServiceLabels));
-  TRYV(check_service_labels(rights, spec, spec.task.container.labels, kContainerLabels));
-  TRYV(check_ports(rights, spec.ports));
-  TRY(spec.task.confinement, check_task(rights, spec));
-  TRYV(check_backed_up_binds(rights, spec, current));
+  Denials denials;
+  denials.add(check_service_labels(rights, spec, spec.labels, kServiceLabels));
+  denials.add(check_service_labels(rights, spec, spec.task.container.labels, kContainerLabels));
+  denials.add(check_ports(rights, spec.ports));
+  if (auto confinement = check_task(rights, spec))
+    spec.task.confinement = std::move(*confinement);
+  else
+    denials.add(fail(confinement.error()));
+  denials.add(check_route_effects(rights, current ? current->spec.labels : Labels(), spec.labels));
+  denials.add(check_route_effects(rights, current ? current->spec.task.container.labels : Labels(),
+                                  spec.task.container.labels));
+  denials.add(check_dns_names(rights, spec, current));
+  for (const std::string& image : images_of(spec.task)) denials.add(check_image_use(rights, image, current));
+  denials.add(check_backed_up_binds(rights, spec, current));
   for (const NetworkAttachment& network : spec.task.networks)
-    for (const std::string& alias : network.aliases) TRYV(check_alias(rights, alias));
+    for (const std::string& alias : network.aliases) denials.add(check_alias(rights, alias));
   for (const Mount& mount : spec.task.container.mounts)
-    if (mount.type == "volume") TRYV(check_volume_control(rights, mount.source, spec.name));
+    if (mount.type == "volume") denials.add(check_volume_control(rights, mount.source, spec.name));
+  return denials.result();
+}
+
+// Leaves out the notation, and what the daemon adds to a spec.
+static std::string comparable_spec(const Store& store, ServiceSpec spec) {
+  spec.task.placement.image_platforms.clear();
+  spec.task.confinement = {};
+  spec.sent_sections.reset();
+  return encode_json(control::with_network_ids(store, std::move(spec)));
+}
+
+Result<> admit_service(const Rights& rights, ServiceSpec& spec, const Service* current) {
+  Result<> checked = check_service(rights, spec, current);
+  if (checked || !current || !rights.sees(*current) ||
+      comparable_spec(rights.store(), spec) != comparable_spec(rights.store(), current->spec))
+    return checked;
+  spec.task.confinement = current->spec.task.confinement;
   return {};
 }
 
@@ -96,8 +168,9 @@ static Result<> check_within_rights(const Rights& rights, const ServiceSpec& spe
   return {};
 }
 
-// Adds what the user has tried to a denial that is about a service with more rights.
+// Adds what the user has tried to the first denial of a service with more rights.
 static Error explain_control(const std::string& what, Error denial) {
+  denial.message = split(denial.message, '\n').front();
   denial.message.insert(denial.message.find(": ") + 2, what + ", which has more rights: ");
   return denial;
 }
@@ -155,12 +228,9 @@ Result<> check_volume_control(const Rights& rights, const std::string& volume,
 // ---- Images
 
 static std::set<std::string> registries_of(const TaskSpec& task) {
-  const auto domain = [](const std::string& image) {
-    return parse_reference(image).value_or(ImageRef{}).domain;
-  };
-  std::set<std::string> domains = {domain(task.container.image)};
-  for (const Mount& mount : task.container.mounts)
-    if (mount.type == "image") domains.insert(domain(mount.source));
+  std::set<std::string> domains;
+  for (const std::string& image : images_of(task))
+    domains.insert(parse_reference(image).value_or(ImageRef{}).domain);
   return domains;
 }
 
@@ -168,26 +238,12 @@ bool may_reuse_credentials(const Rights& rights, const TaskSpec& stored, const T
   return !rights.is_limited() || std::ranges::includes(registries_of(stored), registries_of(next));
 }
 
-static bool names_tag(const TaskSpec& task, const ImageRef& tag) {
-  const auto matches = [&tag](const std::string& image) {
-    const auto ref = parse_tagged_reference(image);
-    return ref && ref->familiar_name() == tag.familiar_name() && (tag.tag.empty() || ref->tag == tag.tag);
-  };
-  return matches(task.container.image) || std::ranges::any_of(task.container.mounts, [&](const Mount& mount) {
-           return mount.type == "image" && matches(mount.source);
-         });
-}
-
 Result<> check_image_name(const Rights& rights, const std::string& reference) {
   if (!rights.is_limited()) return {};
   // Without a tag, a push or a pull is about all tags of the repository.
   TRY(const ImageRef ref, parse_reference(reference));
   const std::string name = ref.familiar_name();
-  const auto covers = [&name](const std::string& grant) {
-    return grant.ends_with('*') ? name.starts_with(grant.substr(0, grant.size() - 1)) : name == grant;
-  };
-  const bool is_own = ref.domain == "docker.io" && rights.owns(rights.stack_of_name(name, "-_/"));
-  if (!is_own && std::ranges::none_of(rights.grants().images, covers))
+  if (!has_image_name(rights, ref))
     return rights.deny(fmt::format("the image name {} does not start with {}- and is not granted", name,
                                    *rights.grants().stacks.begin()),
                        "image", name);
@@ -196,7 +252,9 @@ Result<> check_image_name(const Rights& rights, const std::string& reference) {
   for (const auto& [id, service] : rights.store().services) {
     if (!names_tag(service.spec.task, ref) && !(service.previous && names_tag(service.previous->task, ref)))
       continue;
-    if (!rights.sees(service)) return rights.deny_without_admin("another stack runs the image " + reference);
+    if (!rights.sees(service))
+      return rights.deny("another stack runs the image " + reference +
+                         ", now or after a rollback: use another tag");
     if (const auto checked = check_within_rights(rights, service.spec); !checked)
       return fail(
           explain_control("the image " + reference + " is run by " + service.spec.name, checked.error()));

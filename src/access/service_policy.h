@@ -5,7 +5,9 @@
 namespace panal::access {
 
 // Checks a spec that the user writes, and records what its nodes must check in `spec.task.confinement`.
-// `current` is null for a new service.
+// `current` is null for a new service. The error has one line for each denial.
+Result<> check_service(const Rights& rights, ServiceSpec& spec, const Service* current);
+// Like check_service(), but a spec that leaves a service of the user's stack unchanged needs no grant.
 Result<> admit_service(const Rights& rights, ServiceSpec& spec, const Service* current);
 // Keeps the confinement of the mounts that an admin's update leaves as they are.
 void inherit_confinement(const TaskSpec& current, TaskSpec& next);

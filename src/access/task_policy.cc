@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "access/bind_policy.h"
+#include "access/denials.h"
 #include "access/field_table.h"
 #include "access/object_policy.h"
 #include "access/volume_names.h"
@@ -27,33 +28,41 @@ static constexpr std::string_view kSafeSysctls[] = {
 static constexpr std::string_view kSafeUlimits[] = {"nofile", "nproc", "stack"};
 // The other drivers connect from the host, or write to its journal.
 static constexpr std::string_view kLocalLogDrivers[] = {"json-file", "local", "none"};
+// These name no address or file, whichever driver receives them.
+static constexpr std::string_view kSafeLogOptions[] = {"max-size", "max-file", "compress", "mode",
+                                                       "max-buffer-size"};
 
 static bool is_listed(std::span<const std::string_view> list, std::string_view value) {
   return std::ranges::count(list, value) > 0;
 }
 
 static Result<> check_kernel_options(const Rights& rights, const ContainerSpec& container) {
+  Denials denials;
   for (const std::string& name : container.cap_add)
     if (!is_default_capability(name))
-      return rights.deny_without_admin("the capability " + name + " in cap_add");
+      denials.add(rights.deny_without_admin("the capability " + name + " in cap_add"));
   for (const auto& [key, value] : container.sysctls)
-    if (!is_listed(kSafeSysctls, key)) return rights.deny_without_admin("the sysctl " + key);
+    if (!is_listed(kSafeSysctls, key)) denials.add(rights.deny_without_admin("the sysctl " + key));
   for (const Ulimit& limit : container.ulimits)
-    if (!is_listed(kSafeUlimits, limit.name)) return rights.deny_without_admin("the ulimit " + limit.name);
-  if (container.oom_score_adj < 0) return rights.deny_without_admin("a negative oom_score_adj");
+    if (!is_listed(kSafeUlimits, limit.name) && (limit.soft != 0 || limit.hard != 0))
+      denials.add(rights.deny_without_admin("the ulimit " + limit.name));
+  if (container.oom_score_adj < 0) denials.add(rights.deny_without_admin("a negative oom_score_adj"));
   for (const std::string& mode : {container.privileges.seccomp.mode, container.privileges.apparmor.mode})
     if (!mode.empty() && mode != "default")
-      return rights.deny_without_admin("the seccomp or AppArmor mode " + mode + " in security_opt");
-  return {};
+      denials.add(rights.deny_without_admin("the seccomp or AppArmor mode " + mode + " in security_opt"));
+  return denials.result();
 }
 
 static Result<> check_logging(const Rights& rights, const std::optional<LogDriver>& driver) {
   if (!driver || driver == rights.store().cluster.log_driver || is_listed(kLocalLogDrivers, driver->name))
     return {};
+  if (!driver->name.empty()) return rights.deny_without_admin("the log driver " + driver->name);
   // Without a name, the options go to the node's default driver, which may be any.
-  if (driver->name.empty() && driver->options.empty()) return {};
-  return rights.deny_without_admin(driver->name.empty() ? "log options without a driver, such as json-file"
-                                                        : "the log driver " + driver->name);
+  Denials denials;
+  for (const auto& [key, value] : driver->options)
+    if (!is_listed(kSafeLogOptions, key))
+      denials.add(rights.deny("the log option " + key + " needs a driver, such as json-file"));
+  return denials.result();
 }
 
 // The runtime reads some of the kernel's files through the container's mounts.
@@ -66,59 +75,60 @@ static Result<> check_target(const Rights& rights, const std::string& target) {
 }
 
 static Result<> check_mount_on_host(const Rights& rights, const Mount& mount) {
-  TRYV(check_target(rights, mount.target));
+  Denials denials;
+  denials.add(check_target(rights, mount.target));
   if (mount.type == "bind") {
-    TRYV(check_bind(rights, mount));
+    if (const auto granted = check_bind(rights, mount); !granted) denials.add(fail(granted.error()));
   } else if (mount.type == "volume") {
     // The labels of another stack's mount are no access to the host.
-    TRYV(check_volume_options(rights, {mount.source, mount.driver_name, mount.driver_options, {}}));
+    denials.add(check_volume_options(rights, {mount.source, mount.driver_name, mount.driver_options, {}}));
   } else if (mount.type != "tmpfs" && mount.type != "image") {
-    return rights.deny_without_admin("the mount type " + mount.type);
+    denials.add(rights.deny_without_admin("the mount type " + mount.type));
   }
   for (const std::vector<std::string>& option : mount.tmpfs_options)
     if (option.size() != 1 || (option[0] != "exec" && option[0] != "noexec"))
-      return rights.deny_without_admin("the tmpfs option " + join(option, "="));
-  return {};
+      denials.add(rights.deny_without_admin("the tmpfs option " + join(option, "=")));
+  return denials.result();
 }
 
 Result<> check_host_access(const Rights& rights, const ServiceSpec& spec) {
+  Denials denials;
   const TaskSpec& task = spec.task;
-  TRYV(check_fields(rights, "Service", to_json(spec)));
+  denials.add(check_fields(rights, "Service", to_json(spec)));
   if (!task.runtime.empty() && task.runtime != "container")
-    return rights.deny_without_admin("the runtime " + task.runtime);
-  TRYV(check_kernel_options(rights, task.container));
-  TRYV(check_logging(rights, task.log_driver));
-  for (const Mount& mount : task.container.mounts) TRYV(check_mount_on_host(rights, mount));
+    denials.add(rights.deny_without_admin("the runtime " + task.runtime));
+  denials.add(check_kernel_options(rights, task.container));
+  denials.add(check_logging(rights, task.log_driver));
+  for (const Mount& mount : task.container.mounts) denials.add(check_mount_on_host(rights, mount));
   for (const NetworkAttachment& network : task.networks)
     if (network.target == "host" || network.target == "bridge")
-      return rights.deny_without_admin("the network " + network.target);
-  return {};
+      denials.add(rights.deny_without_admin("the network " + network.target));
+  return denials.result();
 }
 
 // ---- The objects of the swarm
 
 // The error for an object of another stack is the same as for one that does not exist.
 static Result<> check_files(const Rights& rights, const ContainerSpec& container) {
+  Denials denials;
   for (const Kind kind : {Kind::kSecret, Kind::kConfig}) {
     const auto& objects = kind == Kind::kSecret ? rights.store().secrets : rights.store().configs;
     for (const NamedReference& reference : kind == Kind::kSecret ? container.secrets : container.configs) {
       const auto object = objects.find(reference.id);
-      if (object == objects.end() || !rights.sees(object->second.labels, object->second.name))
-        return rights.deny_without_admin(
-            fmt::format("the stack has no {} {}", name_of(kind), reference.name));
+      if (object == objects.end() || !rights.sees(kind, object->second))
+        denials.add(
+            rights.deny_without_admin(fmt::format("the stack has no {} {}", name_of(kind), reference.name)));
       const bool is_relative = kind == Kind::kSecret && !reference.file_name.starts_with('/');
-      TRYV(check_target(rights, (is_relative ? "/run/secrets/" : "") + reference.file_name));
+      denials.add(check_target(rights, (is_relative ? "/run/secrets/" : "") + reference.file_name));
     }
   }
-  return {};
+  return denials.result();
 }
 
 static Result<> check_networks(const Rights& rights, const TaskSpec& task) {
-  if (task.joins_http_network && !rights.grants().networks.contains(kHttpIngressNetwork))
-    return rights.deny("a service with routes but no overlay network joins one that all stacks share",
-                       "network", kHttpIngressNetwork);
+  Denials denials;
   for (const NetworkAttachment& attachment : task.networks) {
-    if (attachment.target == "none") continue;
+    if (is_predefined_network(attachment.target)) continue;  // See check_host_access().
     const ClusterNetwork* found = find_network(rights.store(), attachment.target);
     const Network* network = found ? &found->network : nullptr;
     if (network && rights.grants().networks.contains(network->name)) continue;
@@ -127,9 +137,13 @@ static Result<> check_networks(const Rights& rights, const TaskSpec& task) {
     const bool is_known =
         found && (found->meta.id == attachment.target || rights.sees(network->labels, network->name));
     const std::string& name = is_known ? network->name : attachment.target;
-    return rights.deny("the stack has no overlay network " + name, "network", name);
+    denials.add(rights.deny("the stack has no overlay network " + name, "network", name));
   }
-  return {};
+  // After a denial, this flag would reveal whether that network exists.
+  if (denials.empty() && task.joins_http_network && !rights.grants().networks.contains(kHttpIngressNetwork))
+    denials.add(rights.deny("a service with routes but no overlay network joins one that all stacks share",
+                            "network", kHttpIngressNetwork));
+  return denials.result();
 }
 
 // Whether an admin has given the stack a volume with a name of its own.
@@ -167,23 +181,31 @@ static Result<std::string> check_named_volume(const Rights& rights, const Mount&
 }
 
 Result<MountConfinement> check_task(const Rights& rights, const ServiceSpec& spec) {
-  TRYV(check_host_access(rights, spec));
-  TRYV(check_files(rights, spec.task.container));
-  TRYV(check_networks(rights, spec.task));
+  Denials denials;
+  denials.add(check_host_access(rights, spec));
+  denials.add(check_files(rights, spec.task.container));
+  denials.add(check_networks(rights, spec.task));
   MountConfinement confinement;
+  const auto confine = [&](const Mount& mount, const Result<std::string>& limit) {
+    if (limit)
+      confinement.by_target[mount.target] = *limit;
+    else
+      denials.add(fail(limit.error()));
+  };
   std::set<std::string> targets;
   for (const Mount& mount : spec.task.container.mounts) {
     if (!targets.insert(mount.target).second)
-      return fail(Code::kInvalid, "Duplicate mount point: " + mount.target);
+      denials.add(fail(Code::kInvalid, "Duplicate mount point: " + mount.target));
     if (mount.type == "bind") {
-      TRY(confinement.by_target[mount.target], check_bind(rights, mount));
+      confine(mount, check_bind(rights, mount));
     } else if (mount.type == "volume") {
-      TRYV(check_volume_options(
+      denials.add(check_volume_options(
           rights, {mount.source, mount.driver_name, mount.driver_options, mount.volume_labels}));
       if (mount.source.empty()) continue;
-      TRY(confinement.by_target[mount.target], check_named_volume(rights, mount));
+      confine(mount, check_named_volume(rights, mount));
     }
   }
+  TRYV(denials.result());
   return confinement;
 }
 

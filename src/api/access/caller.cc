@@ -1,5 +1,7 @@
 #include "api/access/caller.h"
 
+#include <algorithm>
+
 #include "access/rights.h"
 #include "access/user_spec.h"
 #include "api/access/audit_log.h"
@@ -45,7 +47,9 @@ static bool is_recorded(const Call& call, const std::vector<std::string>& patter
 
 void audit_request(ApiDeps& deps, const Call& call, const std::vector<std::string>& pattern,
                    Permission permission, const Result<>& result) {
-  if (!call.user && !deps.users->has_users()) return;
+  // The request may have removed the last user.
+  const bool is_about_users = result && std::ranges::count(pattern, "users") > 0;
+  if (!call.user && !deps.users->has_users() && !is_about_users) return;
   const bool is_denied = result ? call.relayed_status == 403 : result.error().is(access::kAccessDenied);
   if (!is_denied && !is_recorded(call, pattern, permission)) return;
   const HttpRequest& request = call.request();

@@ -15,7 +15,17 @@ using access::Rights;
 Rights rights_of(ApiDeps& deps, const ApiUser* user) {
   static const UserDocument kNoUsers;
   const ManagerPtr manager = user ? deps.swarm.manager() : nullptr;
-  return {user, user ? deps.users->current() : kNoUsers, manager ? &manager->store() : nullptr};
+  return {user, user ? deps.users->current() : kNoUsers, manager ? &manager->store() : nullptr,
+          standalone_labels_of(deps)};
+}
+
+access::StandaloneLabels standalone_labels_of(ApiDeps& deps) {
+  return [&deps] {
+    std::vector<Labels> labels;
+    for (const auto& [id, live] : deps.containers.all())
+      if (!live->record.managed_by_swarm) labels.push_back(live->record.config.labels);
+    return labels;
+  };
 }
 
 bool must_redact(const ApiUser* user, Permission permission) {
@@ -45,7 +55,7 @@ static std::unexpected<Error> hidden(std::string_view kind, const std::string& n
 
 static Result<std::string> admit_secret(const Rights& rights, const Call& call, Kind kind) {
   const auto object = control::find_secret(rights.store(), kind, call.arg());
-  if (object && rights.sees((*object)->labels, (*object)->name)) return (*object)->meta.id;
+  if (object && rights.sees(kind, **object)) return (*object)->meta.id;
   // `stack rm` may name a version that has just gone with its object. The policy decides on any removal.
   if (!object && object.error().code == Code::kNotFound && call.request().method == "DELETE")
     return call.arg();
@@ -135,12 +145,22 @@ static Result<std::string> admit_subject(ApiDeps& deps, const Rights& rights, co
   return hidden("object", name);
 }
 
+// Whether a client with full access would find the object that the user has not found.
+static bool is_hidden(ApiDeps& deps, const Rights& rights, const Call& call, Permission permission) {
+  if (permission.subject == Subject::kContainer && deps.containers.find(call.arg())) return true;
+  permission.access = Access::kRead;
+  return admit_subject(deps, {nullptr, rights.users(), &rights.store()}, call, permission).has_value();
+}
+
 Result<> admit_request(ApiDeps& deps, Call& call, Permission permission) {
   const Rights rights = rights_of(deps, call.user);
   if (!rights.is_limited()) return {};
   TRYV(check_role(rights, call, permission.access));
   if (rights.sees_all_stacks() || permission.subject == Subject::kNone) return {};
-  TRY(call.args.front(), admit_subject(deps, rights, call, permission));
+  auto subject = admit_subject(deps, rights, call, permission);
+  if (!subject && subject.error().code == Code::kNotFound && is_hidden(deps, rights, call, permission))
+    return fail(with_reason(access::kAccessDenied, subject.error()));
+  TRY(call.args.front(), std::move(subject));
   return {};
 }
 
@@ -149,8 +169,9 @@ Result<> admit_on_node(ApiDeps& deps, const Call& call, Permission permission) {
   if (!rights.is_limited()) return {};
   if (permission.subject == Subject::kExec) {
     const auto exec = deps.containers.execs().find(call.arg());
-    if (!exec || (*exec)->creator != rights.user().name)
-      return fail(Code::kNotFound, "No such exec instance: " + call.arg());
+    const Error missing{Code::kNotFound, "No such exec instance: " + call.arg()};
+    if (!exec) return fail(missing);
+    if ((*exec)->creator != rights.user().name) return fail(with_reason(access::kAccessDenied, missing));
   }
   if (permission.subject != Subject::kContainer || permission.access != Access::kControl) return {};
   // An admin may have given the task a volume that leads to the host.

@@ -9,9 +9,10 @@ namespace panal {
 // The rights of a user, or those of a client with full access, in the current state. Do not keep them across
 // a co_await.
 access::Rights rights_of(ApiDeps& deps, const ApiUser* user);
+access::StandaloneLabels standalone_labels_of(ApiDeps& deps);
 
 // Replaces a name in the first argument with the object's ID, so that the handler cannot find another object.
-// An object that the user does not see is not found.
+// An object that the user does not see is not found, with the reason kAccessDenied.
 Result<> admit_request(ApiDeps& deps, Call& call, Permission permission);
 // The checks that only the node of a container or an exec can make. It also applies to forwarded requests.
 Result<> admit_on_node(ApiDeps& deps, const Call& call, Permission permission);

@@ -29,7 +29,7 @@ static Task<Result<>> handle_list_secrets(ApiDeps& deps, Call& call, Kind kind) 
     const bool is_match = filters.matches_prefix("id", id) && filters.matches_prefix("name", secret.name) &&
                           filters.matches_exactly("names", secret.name) &&
                           filters.matches_labels("label", secret.labels);
-    if (is_match && rights.sees(secret.labels, secret.name)) out.push_back(secret_json(kind, secret));
+    if (is_match && rights.sees(kind, secret)) out.push_back(secret_json(kind, secret));
   }
   co_return co_await call.reply_json(200, out);
 }

@@ -162,7 +162,7 @@ static Result<ServiceSpec> parse_updated_spec(const control::Context& context, c
   // Older releases stored the default by name. A different notation must not replace the tasks.
   std::string& isolation = spec.task.container.isolation;
   if (isolation.empty() && current.spec.task.container.isolation == "default") isolation = "default";
-  return control::with_network_ids(context.store, std::move(spec));
+  return spec;
 }
 
 static void drop_foreign_credentials(const access::Rights& rights, const Service& current,
@@ -190,6 +190,8 @@ Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpR
     CO_TRY(update.spec, parse_updated_spec(writer.context(), body, before));
     if (complete) complete(*update.spec);
     CO_TRYV(access::admit_service(writer.rights(), *update.spec, &before));
+    // A denial must name a network as the user wrote it, so this follows the admission.
+    update.spec = control::with_network_ids(writer.store(), std::move(*update.spec));
     drop_foreign_credentials(writer.rights(), before, update);
     warnings = spec_warnings(deps, writer.store(), *update.spec);
     CO_TRYV(check_http_routes(deps, writer.store(), *update.spec, &before, warnings));

@@ -1,6 +1,7 @@
 #include "api/cluster/swarm_writer.h"
 
 #include "access/command_policy.h"
+#include "api/access/gate.h"
 #include "api/access/user_directory.h"
 #include "store/stack_revisions.h"
 #include "swarm/control/lookup.h"
@@ -16,7 +17,9 @@ Task<Result<SwarmWriter>> SwarmWriter::open(ApiDeps& deps, Call& call) {
 SwarmWriter::SwarmWriter(ApiDeps& deps, Call& call, ManagerPtr manager)
     : deps_(deps), call_(call), manager_(std::move(manager)) {}
 
-access::Rights SwarmWriter::rights() const { return {call_.user, deps_.users->current(), &store()}; }
+access::Rights SwarmWriter::rights() const {
+  return {call_.user, deps_.users->current(), &store(), standalone_labels_of(deps_)};
+}
 
 Result<const Service*> SwarmWriter::find_service(const std::string& name) const {
   return rights().find_service(store(), name);
@@ -24,7 +27,7 @@ Result<const Service*> SwarmWriter::find_service(const std::string& name) const 
 
 Result<const SecretObject*> SwarmWriter::find_secret(Kind kind, const std::string& name) const {
   auto found = control::find_secret(store(), kind, name);
-  if (!found || rights().sees((*found)->labels, (*found)->name)) return found;
+  if (!found || rights().sees(kind, **found)) return found;
   return fail(Code::kNotFound, std::string(name_of(kind)) + " " + name + " not found");
 }
 
@@ -67,7 +70,7 @@ Result<Command> SwarmWriter::sign(Command command) {
       !name.empty() && !trial_ && !command.author.restored_revision)
     call_.object = std::move(name);
   if (call_.user || deps_.users->has_users())
-    TRYV(access::authorize_command(store(), deps_.users->current(), command));
+    TRYV(access::authorize_command(store(), deps_.users->current(), command, standalone_labels_of(deps_)));
   if (!trial_ && !deployment_) deployment_ = find_deployment(command);
   command.author.deployment = deployment_.value_or("");
   if (!command.author.deployment.empty()) TRYV(check_swarm_id(command.author.deployment));

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import subprocess
 import unittest
 
@@ -72,12 +73,16 @@ class DeployTest(UserCase):
 
         self.assertEqual(user.docker("stack", "ls", "--format", "{{.Name}}").check().lines, ["shop"])
         self.assertFails(user.docker("service", "rm", "bank_db"), "not found")
+        user.api("DELETE", "/services/missing").expect(404)
+        self.cluster.wait_tasks("bank_db", 1)
+        user.api("POST", "/containers/bank_db.1/exec", {"Cmd": ["true"]}).expect(404)
         self.assertFails(user.docker("run", "alpine", "true"), "only the role admin", code=125)
         user.docker("stack", "rm", "shop").check()
         self.assertIn("user=ci", events.read_until("user=ci"))
         entries = self.audit("--user", "ci")
         for entry in (("image build", "shop-web:1", "ok"), ("service create", "shop_web", "ok"), ("secret update", "shop_password", "ok"), ("container exec", "shop_web.1", "ok"),
-                      ("container exec", "shop_web.1", "denied"), ("stack rollback", "shop", "ok"), ("service remove", "bank_db", "failed"), ("container create", "", "denied")):
+                      ("container exec", "shop_web.1", "denied"), ("stack rollback", "shop", "ok"), ("service remove", "bank_db", "denied"),
+                      ("service remove", "missing", "failed"), ("container exec", "bank_db.1", "denied"), ("container create", "", "denied")):
             self.assertIn(("ci", *entry), entries)
         self.assertIn(("socket", "user create", "ci", "ok"), self.audit())
 
@@ -212,6 +217,23 @@ class ForcedCommandTest(OwnHostCase):
         self.assertFails(docker("volume", "rm", "data"), "access denied for user ana")
         panal(self.host, "user", "rm", "ana").check()
         self.assertFails(docker("volume", "ls"), "no such user")
+        entries = self.host.api("GET", "/panal/audit").json["Entries"]
+        self.assertIn(("user remove", "ana", "ok"), [(entry["Action"], entry["Object"], entry["Result"]) for entry in entries])
+
+    def test_a_command_logs_in_once(self):
+        """The proxy command runs sshd on its standard streams, so that nothing listens."""
+        root = pathlib.Path(self.host.scratch)
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", root / "key"], check=True)
+        (root / "sshd_config").write_text(f"HostKey {root}/key\nAuthorizedKeysFile {root}/key.pub\nStrictModes no\nUsePAM no\nKexAlgorithms curve25519-sha256\n"
+                                          f"ForceCommand {PANAL} -H unix://{self.host.socket} system dial-stdio\n")
+        (root / "ssh_config").write_text(f"ProxyCommand /usr/sbin/sshd -i -f {root}/sshd_config -E {root}/sshd.log\nIdentityFile {root}/key\n"
+                                         "StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel ERROR\n")
+        (root / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {root}/ssh_config "$@"\n')
+        (root / "ssh").chmod(0o755)
+        self.host.run_in("mkdir", "-p", "/run/sshd").check()
+        done = self.host.run_in("sh", "-c", f"echo hello | PATH={root} {PANAL} -H ssh://manager run -i --rm --network none alpine cat").check()
+        self.assertEqual((done.out, done.err), ("hello\n", ""))
+        self.assertEqual((root / "sshd.log").read_text().count("Accepted publickey"), 1)
 
 
 class ImageTest(UserCase):

@@ -12,6 +12,8 @@ class VolumeGuardTest(ShopCase):
         with self.subTest("a pruned service"):
             path = self.stack_file({"web": IDLE, "agent": {**IDLE, "volumes": ["scripts:/data", self.directory + ":/host"]}}, {"scripts": {}})
             self.docker("stack", "deploy", "-d", "-c", path, "shop").check()
+            self.user.docker("stack", "deploy", "-d", "-c", path, "shop").check()
+            self.user.panal("stack", "deploy", "--dry-run", "-c", path, "shop").check()
             self.stack_file({"web": {**IDLE, "volumes": ["scripts:/data"]}}, {"scripts": {}})
             self.assertFails(self.user.docker("stack", "deploy", "-d", "--prune", "-c", path, "shop"), "shop_scripts is mounted by shop_agent after a rollback to revision 1")
             self.assertFails(self.user.panal("stack", "deploy", "--atomic", "--prune", "-c", path, "shop"), "shop_scripts is mounted by shop_agent")
@@ -45,7 +47,7 @@ class VolumeGuardTest(ShopCase):
     def test_harmless_earlier_specs_do_not_lock_the_user_out(self):
         plain = spec("shop_db", volume("shop_data"))
         secret = self.docker("secret", "create", "shop_old", "-", input="old").check().line
-        self.accepted(self.host, spec("shop_db", volume("shop_data"), Ulimits=[{"Name": "core", "Soft": 0, "Hard": 0}],
+        self.accepted(self.host, spec("shop_db", volume("shop_data"), Ulimits=[{"Name": "core", "Soft": 1, "Hard": 1}],
                                       Secrets=[{"SecretID": secret, "SecretName": "shop_old", "File": {"Name": "old", "UID": "0", "GID": "0"}}]))
         self.accepted(self.user, plain)
         self.docker("secret", "rm", "shop_old").check()
