@@ -135,7 +135,7 @@ static Result<> check_namesakes(ApiDeps& deps, const Store& store, const Service
       if (control::secret_table(store, kind).contains(reference.id) || !namesake) continue;
       for (const auto& [name, user] : users.users) {
         const access::Rights rights(&user, users, &store);
-        if (user.role == UserRole::kDeploy && rights.sees((*namesake)->labels, reference.name) &&
+        if (user.role == UserRole::kDeploy && rights.sees(kind, **namesake) &&
             (!rights.owns(stack_of(spec.labels)) || !access::check_earlier_spec(rights, spec)))
           return fail(
               Code::kConflict,
