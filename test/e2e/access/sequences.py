@@ -15,7 +15,6 @@ from lab import Result, until
 from panal_cli import panal
 from users import User
 
-STEPS = 6
 IN_STACK = "?filters=" + urllib.parse.quote(json.dumps({"label": [STACK + "=blog"]}))
 Document = dict[str, Any]
 
@@ -36,11 +35,14 @@ class Sequence:
         self.script = f"/proc/{self.host.init_pid}/root{volume['Mountpoint']}/run"
 
     def run(self) -> collections.Counter[str]:
-        steps = {self.deploy: 6, self.update_service: 5, self.roll_back_stack: 3, self.roll_back_service: 2, self.remove_service: 1, self.change_neighbor: 2}
+        steps = {self.deploy: 3, self.update_service: 6, self.roll_back_service: 2, self.remove_service: 1, self.change_neighbor: 3}
+        plan = self.random.choices(list(steps), list(steps.values()), k=3)
+        plan.insert(self.pick(0, 1), self.deploy)
+        plan.insert(self.pick(3, 4), self.roll_back_stack)
         try:
             self.send_stack(self.admin, {"agent": self.agent, "web": self.service(route(self.pick("blog.example.test", self.contested + "/login")))}, "-d").check()
             self.check()
-            for step in self.random.choices(list(steps), list(steps.values()), k=STEPS):
+            for step in plan:
                 self.log.append(step.__name__)
                 outcome = step()
                 self.log.append("  " + outcome)
@@ -66,9 +68,11 @@ class Sequence:
     # ---- Checks
 
     def has_settled(self) -> bool:
-        services, tasks = self.services().values(), self.tasks()
-        return (all(task["Status"]["State"] in (task["DesiredState"], "failed", "shutdown") for task in tasks)
-                and all(service.get("UpdateStatus", {}).get("State") not in ("updating", "rollback_started") for service in services)
+        tasks = self.tasks()
+        if any(task["Status"]["State"] not in (task["DesiredState"], "failed", "shutdown") for task in tasks):
+            return False
+        services = self.services().values()
+        return (all(service.get("UpdateStatus", {}).get("State") not in ("updating", "rollback_started") for service in services)
                 and {service["ID"] for service in services if service["Spec"]["Mode"]["Replicated"]["Replicas"]} <= {task["ServiceID"] for task in tasks})
 
     def check(self) -> None:
@@ -101,8 +105,11 @@ class Sequence:
 
     @staticmethod
     def service(labels: dict[str, str]) -> Document:
+        # A route takes requests even without a task, and tasks are the largest cost.
+        replicas = int(not labels or "traefik.http.routers.blog.middlewares" in labels)
         return {"image": "alpine", "command": server("blog", "touch /scripts/run"), "stop_signal": "KILL", "networks": ["proxy"],
-                "deploy": {"labels": labels, "restart_policy": {"condition": "none"}, "update_config": {"monitor": "300ms"}, "rollback_config": {"monitor": "300ms"}}}
+                "deploy": {"replicas": replicas, "labels": labels, "restart_policy": {"condition": "none"},
+                           "update_config": {"monitor": "300ms"}, "rollback_config": {"monitor": "300ms"}}}
 
     def send_stack(self, client: Callable[..., Result], services: Document, *flags: str) -> Result:
         self.log.append(f"  {' '.join(flags)} {json.dumps(services)}")
@@ -129,12 +136,15 @@ class Sequence:
     # ---- Steps
 
     def deploy(self) -> str:
-        web = self.service(self.pick({}, self.labels()))
-        web |= self.pick({}, {}, {}, {"networks": {"proxy": {"aliases": [self.dns_name()]}}}, {"hostname": self.dns_name()}, {"volumes": ["scripts:/scripts"]})
-        web |= self.pick({}, {}, {"command": ["sh", "-c", "touch /scripts/run; exit 1"]})
-        others = self.pick(*[{}, {"agent": self.agent}] * 3, {"agent": self.agent | {"command": ["cat", "/host/marker"]}},
-                           {self.pick("api", "ledger", "solo", "wiki_web"): self.service({})})
-        done = self.send_stack(self.user.panal, {"web": web, **others}, self.pick("-d", "--atomic"), *self.pick((), ("--prune",)))
+        # A file has at most one doubtful part, so that no denial hides another.
+        doubtful = self.pick({}, {}, {}, {"web": self.service(self.labels())}, {"web": self.service(self.labels())}, self.pick(
+            {"web": self.service({}) | self.pick({"networks": {"proxy": {"aliases": [self.dns_name()]}}}, {"hostname": self.dns_name()})},
+            {"web": self.service({}) | {"volumes": ["scripts:/scripts"]}},
+            {"agent": self.agent | {"command": ["cat", "/host/marker"]}},
+            {self.pick("api", "ledger", "solo", "wiki_web"): self.service({})}))
+        services = {"web": self.service({}), **self.pick({}, {"agent": self.agent}), **doubtful}
+        services["web"] |= self.pick({}, {"command": ["sh", "-c", "touch /scripts/run; exit 1"]})
+        done = self.send_stack(self.user.panal, services, self.pick("-d", "--atomic"), *self.pick((), ("--prune",)))
         return self.outcome(done.code == 0, done.out + done.err)
 
     def update_service(self) -> str:
@@ -145,7 +155,9 @@ class Sequence:
             task = spec["TaskTemplate"]
             if field == "labels":
                 spec["Labels"] = {STACK: "blog", **labels}
-            elif field == "alias":
+                return
+            spec["Mode"] = {"Replicated": {"Replicas": 1}}
+            if field == "alias":
                 task["Networks"][0]["Aliases"] = [name]
             elif field == "hostname":
                 task["ContainerSpec"]["Hostname"] = name

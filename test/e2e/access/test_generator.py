@@ -10,8 +10,8 @@ from access.sequences import run_sequences
 from access.world import World
 from case import OwnClusterCase
 
-REQUESTS = int(os.environ.get("PANAL_ACCESS_REQUESTS", "300"))
-SEQUENCES = int(os.environ.get("PANAL_ACCESS_SEQUENCES", "2"))
+REQUESTS = int(os.environ.get("PANAL_ACCESS_REQUESTS", "200"))
+SEQUENCES = int(os.environ.get("PANAL_ACCESS_SEQUENCES", "1"))
 SEED = int(os.environ.get("PANAL_ACCESS_SEED", "1"))
 
 

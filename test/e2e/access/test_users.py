@@ -228,12 +228,14 @@ class ForcedCommandTest(OwnHostCase):
                                           f"ForceCommand {PANAL} -H unix://{self.host.socket} system dial-stdio\n")
         (root / "ssh_config").write_text(f"ProxyCommand /usr/sbin/sshd -i -f {root}/sshd_config -E {root}/sshd.log\nIdentityFile {root}/key\n"
                                          "StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel ERROR\n")
-        (root / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {root}/ssh_config "$@"\n')
+        (root / "ssh").write_text(f'#!/bin/sh\necho "$@" >> {root}/arguments\nexec /usr/bin/ssh -F {root}/ssh_config "$@"\n')
         (root / "ssh").chmod(0o755)
         self.host.run_in("mkdir", "-p", "/run/sshd").check()
         done = self.host.run_in("sh", "-c", f"echo hello | PATH={root} {PANAL} -H ssh://manager run -i --rm --network none alpine cat").check()
         self.assertEqual((done.out, done.err), ("hello\n", ""))
         self.assertEqual((root / "sshd.log").read_text().count("Accepted publickey"), 1)
+        control_path, = {word for word in (root / "arguments").read_text().split() if "ControlPath" in word}
+        self.host.run_in(f"{root}/ssh", control_path, "-O", "stop", "manager")
 
 
 class ImageTest(UserCase):
