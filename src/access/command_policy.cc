@@ -128,6 +128,7 @@ class CommandPolicy {
     if (change.kind == Kind::kSecret && (!before || before->name != after.name))
       for (const std::string& service : services_routing_with_secret(store_, after.name))
         TRYV(require_own(rights_.sees(**control::find_service(store_, service)), Kind::kService));
+    if (!before || before->name != after.name) TRYV(check_content_control(rights_, change.kind, after.name));
     return check_secret(rights_, change.kind, before, after);
   }
 

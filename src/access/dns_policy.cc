@@ -121,8 +121,8 @@ class DnsPolicy {
     const std::string stack = lower(stack_of(spec_.labels));
     const std::string owner = rights_.stack_of_name(name, "-_");
     const bool has_prefix = name.starts_with(stack + "-") || name.starts_with(stack + "_");
-    return is_valid_dns_component(name) &&
-           (name == short_name_of(spec_) || (owner.empty() ? has_prefix : rights_.owns(owner)));
+    return is_valid_dns_component(name) && (name == short_name_of(spec_) || name == stack ||
+                                            (owner.empty() ? has_prefix : rights_.owns(owner)));
   }
 
   // A neighbor may reach that service on another of its networks.

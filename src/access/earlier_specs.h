@@ -15,7 +15,8 @@ struct EarlierSpec {
 using SpecFilter =
     std::function<bool(const std::string& service, const Labels& labels, const TaskSpec& task)>;
 
-// Searches the histories of all stacks, the previous specs of services, and the tasks that have not ended.
+// Searches the histories and deployments of all stacks, the previous specs of services, and the tasks that
+// have not ended.
 std::vector<EarlierSpec> find_earlier_specs(const Store& store, const SpecFilter& filter);
 // Fails if a program in a task of this spec could reach more than the user.
 Result<> check_earlier_spec(const Rights& rights, ServiceSpec spec);

@@ -97,6 +97,8 @@ static Result<> check_image_use(const Rights& rights, const std::string& image, 
   if (!ref || ref->tag.empty() || has_image_name(rights, *ref) ||
       (current && names_tag(current->spec.task, *ref)))
     return {};
+  // A stack named "grafana" must not keep others from the public images of that publisher.
+  if (ref->domain == "docker.io" && ref->familiar_name().contains('/')) return {};
   for (const auto& [name, user] : rights.users().users)
     if (user.role == UserRole::kDeploy && has_image_name({&user, rights.users(), &rights.store()}, *ref))
       return rights.deny(
@@ -222,6 +224,22 @@ Result<> check_volume_control(const Rights& rights, const std::string& volume,
   for (const EarlierSpec& earlier : find_earlier_specs(rights.store(), mounts_it))
     if (const auto checked = check_earlier_spec(rights, earlier.spec); !checked)
       return deny_volume(rights, volume, earlier.spec, earlier.description, checked.error());
+  return {};
+}
+
+Result<> check_content_control(const Rights& rights, Kind kind, const std::string& name) {
+  const auto mounts_it = [&](const std::string&, const Labels&, const TaskSpec& task) {
+    return std::ranges::count(kind == Kind::kSecret ? task.container.secrets : task.container.configs, name,
+                              &NamedReference::name) > 0;
+  };
+  const std::string what = fmt::format("the {} {} is mounted by ", name_of(kind), name);
+  for (const EarlierSpec& earlier : find_earlier_specs(rights.store(), mounts_it)) {
+    const auto checked = check_earlier_spec(rights, earlier.spec);
+    if (checked) continue;
+    if (!rights.owns(stack_of(earlier.spec.labels)))
+      return rights.deny_without_admin(what + "a service of another stack");
+    return fail(explain_control(what + earlier.description, checked.error()));
+  }
   return {};
 }
 

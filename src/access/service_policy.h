@@ -22,6 +22,9 @@ Result<> check_task_control(const Rights& rights, const ClusterTask& task);
 // `through_service` is the one that the user updates or enters. Its stored spec counts as an earlier one.
 Result<> check_volume_control(const Rights& rights, const std::string& volume,
                               const std::string& through_service = "");
+// Fails if new content under this name could reach a service with more rights through one of its earlier or
+// coming specs.
+Result<> check_content_control(const Rights& rights, Kind kind, const std::string& name);
 // Fails unless the user may give an image this name, push it or remove it.
 Result<> check_image_name(const Rights& rights, const std::string& reference);
 

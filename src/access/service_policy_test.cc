@@ -69,6 +69,19 @@ struct ShopSwarm {
   std::string route_denial(const Labels& labels) const { return denial(stack_service("shop_web", labels)); }
 };
 
+TEST_CASE("access: the config of a coming or an earlier spec with host access is guarded") {
+  ShopSwarm swarm;
+  ServiceSpec agent = stack_service("shop_agent");
+  agent.task.container.cap_add = {"SYS_ADMIN"};
+  agent.task.container.configs = {{.name = "shop_script"}};
+  StackHistory& history = swarm.store.stacks["shop"];
+  SUBCASE("a deployment waits") { history.deployments.emplace_back().plan.steps.push_back({{agent}}); }
+  SUBCASE("it was pruned") { history.specs.push_back({agent, "", 1, 1}); }
+  swarm.store.indexes.add(Kind::kStack, "shop", history);
+  CHECK_FALSE(check_content_control(swarm.rights(), Kind::kConfig, "shop_script"));
+  CHECK(check_content_control(swarm.rights(), Kind::kConfig, "shop_other"));
+}
+
 TEST_CASE("access: no request moves from another owner to the user") {
   const Labels pattern = router_labels("a", R"(HostRegexp(`^[\w\-]+\d\.example\.test$`))");
   const std::pair<Labels, Labels> takeovers[] = {

@@ -221,7 +221,15 @@ static bool has_dependencies(const NodeTables& tables, const ClusterTask& task) 
 
 Task<Result<>> ClusterNetworks::prepare_task(const ClusterTask& task) {
   // The worker starts a task at once, but the tables of the same update may still be waiting for earlier ones
-  // to be applied.
+  // to be applied. Earlier tables may have its dependencies only for its predecessor, and the next ones drop
+  // them.
+  const bool needs_tables =
+      !task.networks.empty() || !task.spec.container.secrets.empty() || !task.spec.container.configs.empty();
+  const auto is_this_task = [&task](const ClusterTask& listed) { return listed.meta.id == task.meta.id; };
+  const auto is_listed = [&] {
+    return !needs_tables || interrupted_ || std::ranges::any_of(tables_.assignments.tasks, is_this_task);
+  };
+  (void)co_await tables_.changed.wait_until(loop_, is_listed, kEndpointTableTimeout);
   const auto is_ready = [&] { return has_dependencies(tables_, task) || interrupted_; };
   (void)co_await tables_.changed.wait_until(loop_, is_ready, kTaskDependencyTimeout);
 

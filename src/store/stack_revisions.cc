@@ -59,7 +59,11 @@ static bool introduces_failure(const StackHistory& history, const Revision& revi
 bool has_revision_failed(const StackHistory& history, const Revision& revision) {
   return introduces_failure(history, revision) ||
          std::ranges::any_of(history.specs, [&revision](const RecordedSpec& recorded) {
-           return recorded.has_failed && !recorded.has_worked && recorded.is_in(revision.number);
+           const bool stays_stopped = recorded.last_revision == 0 &&
+                                      recorded.spec.mode == ServiceMode::kReplicated &&
+                                      recorded.spec.replicas == 0;
+           return recorded.has_failed && !recorded.has_worked && !stays_stopped &&
+                  recorded.is_in(revision.number);
          });
 }
 

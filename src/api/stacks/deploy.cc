@@ -9,6 +9,9 @@
 #include "store/rules.h"
 #include "store/stack_recorder.h"
 #include "swarm/control/http_routes.h"
+#include "swarm/http_ingress/panal_labels.h"
+#include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/sources.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/placement_preview.h"
 
@@ -38,6 +41,10 @@ class DeploymentPlanner {
 
   Task<void> run() {
     for (const RequestedStep& step : request_.steps) results.push_back(co_await plan_step(step));
+    for (size_t i = 0; i < results.size(); ++i)
+      if (request_.steps[i].kind == Kind::kSecret && results[i])
+        if (const auto checked = check_routes_accept(string_at(request_.steps[i].spec, {"Name"})); !checked)
+          results[i] = fail(checked.error());
     for (const auto& [index, service] : removals_) {
       const bool goes_first = !request_.is_atomic || is_displaced(service.spec);
       (goes_first ? plan.displaced : plan.pruned).push_back(service.meta.id);
@@ -55,13 +62,18 @@ class DeploymentPlanner {
 
   // Fails with all rejections.
   Result<> check_is_accepted() const {
+    const bool is_all_valid =
+        std::ranges::all_of(results, [](const auto& result) { return result.has_value(); });
     Error error{Code::kInvalid, ""};
     for (size_t i = 0; i < results.size(); ++i) {
       const RequestedStep& step = request_.steps[i];
       Result<JsonObject> result = results[i];
-      if (result && request_.is_atomic && bool_at(*result, {"First"}) && !step.may_go_first)
+      if (is_all_valid && request_.is_atomic && bool_at(*result, {"First"}) && !step.may_go_first)
         result = fail(Code::kInvalid, "another service needs its place, which requires MayGoFirst");
-      if (result || (step.is_optional && !request_.is_atomic && step.kind != Kind::kService)) continue;
+      const bool is_used =
+          step.kind == Kind::kService ||
+          (!result && !services_routing_with_secret(trial_.store(), string_at(step.spec, {"Name"})).empty());
+      if (result || (step.is_optional && !request_.is_atomic && !is_used)) continue;
       if (result.error().is(access::kAccessDenied))
         error = {Code::kForbidden, error.message, &access::kAccessDenied};
       error.message += fmt::format(
@@ -84,6 +96,24 @@ class DeploymentPlanner {
     TRY(const Service* service, trial_.find_service(name));
     if (stack_of(service->spec.labels) == stack_) return service;
     return fail(Code::kInvalid, "service " + name + " is not in the stack " + stack_);
+  }
+
+  static std::set<std::string> find_route_errors(const Store& store, const std::string& service) {
+    std::set<std::string> errors;
+    for (const std::string& id : store.indexes.services_by_name(service))
+      if (const auto source = route_source(store, *store.service(id)))
+        for (const HttpRoute& route : parse_panal_routes(*source, store.cluster.ingress))
+          if (!route.error.empty()) errors.insert(route.error);
+    return errors;
+  }
+
+  // The secret is written first, so the check of a service takes its error for one that the service already
+  // had.
+  Result<> check_routes_accept(const std::string& secret) const {
+    for (const std::string& service : services_routing_with_secret(trial_.store(), secret))
+      for (const std::string& error : find_route_errors(trial_.store(), service))
+        if (!find_route_errors(actual(), service).contains(error)) return fail(Code::kInvalid, error);
+    return {};
   }
 
   Result<> check_dependency(const StepDependency& dependency) const {

@@ -37,6 +37,8 @@ static std::string describe_step_progress(const Store& store, const StackDeploym
                                           WallTime now) {
   const DeploymentStep& step = deployment.plan.steps[index];
   if (index >= deployment.applied_steps) {
+    for (const std::string& id : store.indexes.services_by_name(step.service.spec.name))
+      if (control::has_run_in_progress(store, *store.service(id))) return "its previous run has not finished";
     std::vector<std::string> names;
     names.reserve(step.dependencies.size());
     for (const StepDependency& dependency : step.dependencies) names.push_back(dependency.service);
@@ -83,6 +85,10 @@ static Task<Result<>> handle_cancel_deployment(ApiDeps& deps, Call& call) {
     const StackDeployment* active = control::find_active_deployment(context.store, stack);
     if (!active || (!id.empty() && id != active->id))
       return fail(Code::kNotFound, "no deployment of stack " + stack + " is in progress");
+    // The undo of an admin's deployment could bring back what that admin has withdrawn.
+    if (const access::Rights rights = writer.rights();
+        rights.is_limited() && active->user != call.user_name())
+      return rights.deny_without_admin("cancelling the deployment of another user");
     if (const Service* job = find_running_job(context.store, context.store.stacks.at(stack), context.now);
         job && active->is_atomic() && !stops_jobs)
       return fail(Code::kConflict,

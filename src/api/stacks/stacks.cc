@@ -112,6 +112,10 @@ static Task<Result<JsonArray>> check_rollback(SwarmWriter& writer, Command comma
     const Service* before = writer.manager().store().service(change.id);
     const Service* after = change.object ? &std::get<Service>(*change.object) : nullptr;
     if (!before && !after) continue;
+    if (before && control::has_run_in_progress(writer.manager().store(), *before))
+      co_return fail(Code::kConflict,
+                     fmt::format("the job {0} is running: wait for it, or stop it with: panal service rm {0}",
+                                 before->spec.name));
     JsonObject entry = service_change_json(writer.manager().store(), change.id, after);
     if (after) entry["After"] = stack_spec_view(writer.store(), after->spec);
     services.push_back(std::move(entry));

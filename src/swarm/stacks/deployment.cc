@@ -8,6 +8,8 @@
 #include "swarm/control/lookup.h"
 #include "swarm/control/services.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/policies.h"
+#include "swarm/verdict/service_verdict.h"
 
 namespace panal::control {
 
@@ -113,6 +115,25 @@ Result<Command> hand_over_deployment(const Context& context, const std::string& 
                                     DeploymentState::kWatching);
   command.transition->plan = std::move(plan);
   return command;
+}
+
+Result<> check_global_placement(const Store& store, const Service* current, const ServiceSpec& spec) {
+  const bool is_global = spec.mode == ServiceMode::kGlobal || spec.mode == ServiceMode::kGlobalJob;
+  if (!is_global || has_eligible_node(store, spec.task) ||
+      (current && !has_eligible_node(store, current->spec.task)))
+    return {};
+  return fail(Code::kConflict, "no available node satisfies its placement");
+}
+
+bool has_run_in_progress(const Store& store, const Service& service) {
+  if (!is_job(service.spec.mode) || has_schedule(service.spec)) return false;
+  return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id),
+                             [&store](const std::string& id) {
+                               const ClusterTask& task = *store.task(id);
+                               const Node* node = store.node(task.node_id);
+                               return should_run(task) && task.status.state == TaskState::kRunning &&
+                                      task.failures < kCrashLoopFailures && node && is_node_serving(*node);
+                             });
 }
 
 Result<Command> apply_deployment_step(const Context& context, const DeploymentStep& step) {

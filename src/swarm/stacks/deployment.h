@@ -35,6 +35,11 @@ Result<Command> hand_over_deployment(const Context& context, const std::string& 
                                      DeploymentPlan plan);
 // Points the references at the objects that now have their names.
 void refer_to_current_versions(const Store& store, ContainerSpec& container);
+// Fails if a global service or job would get no task at all, unless it has none now either. `current` may be
+// null.
+Result<> check_global_placement(const Store& store, const Service* current, const ServiceSpec& spec);
+// Whether a write of this job would interrupt its run. A job with a schedule keeps running.
+bool has_run_in_progress(const Store& store, const Service& service);
 // Returns the command that creates or updates the service.
 Result<Command> apply_deployment_step(const Context& context, const DeploymentStep& step);
 

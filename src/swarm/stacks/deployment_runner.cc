@@ -76,10 +76,26 @@ class DeploymentRunner::Turn {
     if (progress.state == kFailed ||
         waits_.deadlines.is_overdue(*service, progress.state == kStuck, context_.now))
       return std::unexpected(progress.failure);
+    if (progress.state == kReached && service->spec.mode == ServiceMode::kGlobalJob &&
+        goal == ProgressGoal::kCompleted)
+      if (const auto placed = control::check_global_placement(store_, nullptr, service->spec); !placed)
+        return blame(name, placed.error().message);
     if (progress.state == kReached) return true;
     if (const auto waits = waits_.deadlines.check(store_, *service, context_.now); !waits)
       return blame(name, waits.error().message);
     return false;
+  }
+
+  bool is_starting_slowly(const std::string& name) const {
+    const Service* service = find_service(name);
+    return service && std::ranges::any_of(
+                          store_.indexes.tasks_by_service(service->meta.id), [this](const std::string& id) {
+                            const ClusterTask& task = *store_.task(id);
+                            const bool is_starting = task.status.state == TaskState::kPreparing ||
+                                                     task.status.state == TaskState::kStarting;
+                            return is_starting && should_run(task) && task.attempt == 0 &&
+                                   has_elapsed(context_.now, task.status.time, 1s);
+                          });
   }
 
   // Judges a part of the services that the deployment has written.
@@ -95,6 +111,10 @@ class DeploymentRunner::Turn {
     for (const std::string& id : deployment_.plan.pruned)
       if (const Service* pruned = store_.service(id)) written.erase(pruned->spec.name);
 
+    // A service may exit for as long as another one, such as its database, is still starting.
+    if (std::ranges::any_of(written, std::bind_front(&Turn::is_starting_slowly, this)))
+      waits_.last_slow_start = context_.now;
+    since = std::max(since, waits_.last_slow_start);
     bool are_settled = true;
     for (const std::string& name : written) {
       if (changed.contains(name) != (selection == Selection::kChanged)) continue;
@@ -142,6 +162,15 @@ class DeploymentRunner::Turn {
     const Service* current = find_service(spec.name);
     if (!current && deployment_.edits.contains(spec.name))
       return blame(spec.name, "another request has removed it");
+    if (current && control::has_run_in_progress(store_, *current)) {
+      if (deployment_.is_atomic()) return Command();
+      warnings.push_back("the job " + spec.name +
+                         " was still running, and starts again; --atomic would wait for it");
+    }
+    if (const auto placed = control::check_global_placement(store_, current, spec); !placed) {
+      if (deployment_.is_atomic()) return blame(spec.name, placed.error().message);
+      warnings.push_back("service " + spec.name + ": " + placed.error().message);
+    }
     Result<Command> command = control::apply_deployment_step(context_, step);
     if (command) {
       command->author = {deployment_.user, deployment_.id};

@@ -26,6 +26,7 @@ class DeploymentRunner {
     // When the wait for the current step began, and when the changed services had all settled.
     std::optional<WallTime> step_since = {}, settled_since = {};
     uint64_t step = 0;
+    WallTime last_slow_start = {};
   };
   Command observe_stacks(const control::Context& context, const LeaderFacts& facts);
 

@@ -75,6 +75,39 @@ TEST_CASE("deployment: the verdict covers unchanged services and jobs") {
   REQUIRE(cluster.run(plan, DeploymentMode::kPlain) == DeploymentState::kApplied);
   CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
   CHECK(has_revision_failed(cluster.history(), *cluster.history().find(2)));
+  for (const auto& [id, task] : cluster.store.tasks)
+    CHECK_FALSE((task.belongs_to_job && should_run(task) && !is_terminal(task.status.state)));
+}
+
+TEST_CASE("deployment: a global service needs a node") {
+  DeployingCluster cluster;
+  DeploymentPlan plan = cluster.steps_of({{"c", "image:1"}});
+  plan.steps[0].service.spec.mode = ServiceMode::kGlobal;
+  REQUIRE(cluster.run(plan) == DeploymentState::kSucceeded);
+  plan.steps[0].service.spec.task.placement.constraints = {"node.hostname==typo"};
+  CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
+  CHECK(cluster.history().latest() == 2);
+}
+
+TEST_CASE("deployment: an undo does not downgrade a working service that has data") {
+  DeployingCluster cluster;
+  DeploymentPlan plan = cluster.steps_of(cluster.failing);
+  Mount& mount = plan.steps[0].service.spec.task.container.mounts.emplace_back();
+  mount.type = "bind";
+  mount.source = mount.target = "/data";
+  cluster.run(plan, DeploymentMode::kPlain);
+  CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
+  CHECK(cluster.images() == StackImages{{"a", "image:2"}, {"b", "image:1"}});
+}
+
+TEST_CASE("deployment: an undo goes back no further than its user's rights") {
+  DeployingCluster cluster;
+  cluster.run(cluster.steps_of(cluster.failing), DeploymentMode::kPlain);
+  cluster.start(cluster.steps_of(cluster.failing));
+  cluster.store.stacks.at("shop").deployments.back().user = "ci";
+  cluster.permission = fail(Code::kForbidden, "denied");
+  CHECK(cluster.finish() == DeploymentState::kRolledBack);
+  CHECK(cluster.images() == cluster.failing);
 }
 
 TEST_CASE("deployment: a service that waits for a long restart delay has a deadline") {
@@ -162,6 +195,8 @@ TEST_CASE("deployment: neither an undo nor a rollback returns to a spec that has
     CHECK(cluster.deployment().base_revision == 1);
   }
   SUBCASE("a rollback") {
+    cluster.scale("b", 0);
+    cluster.watch(30s);
     CHECK(cluster.run(cluster.steps_of({{"a", "image:3"}, {"b", "image:3"}})) == DeploymentState::kSucceeded);
     CHECK(previous_revision(cluster.history()) == 1);
   }
@@ -201,6 +236,10 @@ TEST_CASE("deployment: one that its manager has not handed over is undone") {
 
 TEST_CASE("deployment: a preview finds the tasks that no node can run") {
   DeployingCluster cluster;
+  ServiceSpec removed = cluster.spec_of("gone", "image:1");
+  removed.labels[kStackLabel] = "gone";
+  cluster.write(removed, "");
+  cluster.apply(*control::remove_service(cluster.context(), removed.name));
   ServiceSpec a = cluster.spec("a"), b = cluster.spec_of("b", "image:2");
   SUBCASE("a constraint") { a.task.placement.constraints = {"node.hostname==none"}; }
   SUBCASE("a network without enough addresses") {

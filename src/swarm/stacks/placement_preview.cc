@@ -3,6 +3,7 @@
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/planner.h"
+#include "swarm/stacks/deployment.h"
 #include "swarm/verdict/slot_faults.h"
 
 namespace panal {
@@ -14,7 +15,6 @@ std::map<std::string, std::string> find_unplaceable_services(const Store& actual
                                                              const control::Context& planned,
                                                              const std::set<std::string>& names) {
   Store store = planned.store.copy_without_tasks();
-  store.stacks.clear();
   for (const auto& [id, task] : actual.tasks) {
     const Service* service = store.service(task.service_id);
     if (!service || (names.contains(service->spec.name) &&
@@ -40,6 +40,10 @@ std::map<std::string, std::string> find_unplaceable_services(const Store& actual
     if (lasts && is_task_blocked(task) && names.contains(task.service_name))
       reasons.emplace(task.service_name, task.status.error.empty() ? task.status.message : task.status.error);
   }
+  for (const auto& [id, service] : store.services)
+    if (const auto placed = control::check_global_placement(store, actual.service(id), service.spec);
+        !placed && names.contains(service.spec.name))
+      reasons.emplace(service.spec.name, placed.error().message);
   return reasons;
 }
 

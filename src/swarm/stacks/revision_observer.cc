@@ -1,10 +1,27 @@
 #include "swarm/stacks/revision_observer.h"
 
 #include "model/cluster_state.h"
+#include "store/stack_revisions.h"
 #include "swarm/control/lookup.h"
 #include "swarm/stacks/service_progress.h"
 
 namespace panal {
+
+// Stopping a service or a job that has failed does not make its spec work.
+static bool is_stopped_failure(const StackHistory& history, const Service& service) {
+  const bool is_stopped = is_job(service.spec.mode) ? service.last_run == WallTime{}
+                                                    : service.spec.mode == ServiceMode::kReplicated &&
+                                                          desired_replicas(service) == 0;
+  bool has_failed = false;
+  for (const RecordedSpec& recorded : history.specs) {
+    if (!is_stopped || recorded.spec.name != service.spec.name ||
+        !is_same_release(recorded.spec, service.spec))
+      continue;
+    if (recorded.has_worked) return false;
+    has_failed |= recorded.has_failed;
+  }
+  return has_failed;
+}
 
 std::optional<StackObservation> observe_stack(const Store& store, const LeaderFacts& facts,
                                               const StackHistory& history, WallTime now) {
@@ -29,6 +46,10 @@ std::optional<StackObservation> observe_stack(const Store& store, const LeaderFa
     if (is_proven && !may_fail && !seen.is_all_working) continue;
     const auto service = control::find_service(store, recorded.spec.name);
     if (!service) return std::nullopt;
+    if (!recorded.has_worked && is_stopped_failure(history, **service)) {
+      if (!recorded.has_failed) seen.failed.push_back(recorded.spec.name);
+      continue;
+    }
     const Revision* origin = history.find(recorded.first_revision);
     const auto state = judge_progress(store, facts, **service, ProgressGoal::kServing,
                                       origin ? origin->time : WallTime(), now)

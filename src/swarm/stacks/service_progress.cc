@@ -56,6 +56,20 @@ TaskTally tally_tasks(const Store& store, const Service& service, ProgressGoal g
   return tally;
 }
 
+// Whether the last update has stopped a task that was running, and its spec is not that of a one-time
+// command.
+bool has_replaced_server(const Store& store, const Service& service) {
+  if (!service.update || service.spec.task.restart.condition != RestartCondition::kOnFailure ||
+      is_rolling_back(service))
+    return false;
+  return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), [&](const std::string& id) {
+    const ClusterTask& task = *store.task(id);
+    return !is_current_task(service, task) && !task.status.container_id.empty() && task.failures == 0 &&
+           !has_self_terminated(task) &&
+           (!is_terminal(task.status.state) || task.status.time >= service.update->started);
+  });
+}
+
 }  // namespace
 
 DeploymentFailure describe_service_failure(const Store& store, const Service& service,
@@ -91,6 +105,10 @@ ServiceProgress judge_progress(const Store& store, const LeaderFacts& facts, con
     return DeploymentFailure{"service " + workload.name + ": " + reason, workload.name, task_id};
   };
 
+  if (workload.state == WorkloadState::kStopped && goal == ProgressGoal::kServing && workload.desired > 0 &&
+      !verdict.slots.empty() && has_replaced_server(store, service))
+    return {kFailed, because("its tasks have exited with code 0, whereas the previous ones kept running",
+                             verdict.slots.front().newest->meta.id)};
   if (workload.state == WorkloadState::kStopped) return {kReached};
   if (ports.is_failing()) return {kFailed, because(describe_port_fault(*ports.fault, "task"), ports.task_id)};
   if (verdict.update.is_paused)

@@ -6,10 +6,12 @@
 #include "model/cluster_state.h"
 #include "store/spec_merge.h"
 #include "store/stack_revisions.h"
+#include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/policies.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/revision_observer.h"
 #include "swarm/stacks/rollback.h"
+#include "swarm/verdict/service_verdict.h"
 
 namespace panal {
 
@@ -38,7 +40,8 @@ class WorkingSpecFinder {
       if (const auto found = target.specs.find(step.service.spec.name); found != target.specs.end())
         deployed.push_back(&found->second);
     for (const RecordedSpec* base : deployed) {
-      const RecordedSpec* working = is_suspect(*base) ? find_predecessor(*base) : nullptr;
+      const RecordedSpec* working =
+          is_suspect(*base) && !may_have_newer_data(*base) ? find_predecessor(*base) : nullptr;
       if (!working) continue;
       for (const RecordedSpec& later : history_.specs)
         if (later.spec.name == base->spec.name && later.first_revision > working->last_revision &&
@@ -48,7 +51,7 @@ class WorkingSpecFinder {
 
     for (RecordedSpec* base : deployed) {
       const RecordedSpec* working = is_from_broken_revision(*base) ? find_predecessor(*base) : nullptr;
-      if (!working) continue;
+      if (!working || may_have_newer_data(*base)) continue;
       const uint64_t replicas = is_update(*base) ? base->spec.replicas : working->spec.replicas;
       *base = *working;
       base->spec.replicas = replicas;
@@ -58,6 +61,26 @@ class WorkingSpecFinder {
   }
 
  private:
+  // An earlier version, as of a database, may be unable to read what this one has written.
+  static bool may_have_newer_data(const RecordedSpec& recorded) {
+    const ServiceSpec& spec = recorded.spec;
+    const bool is_stopped = spec.mode == ServiceMode::kReplicated && spec.replicas == 0;
+    return !recorded.has_failed && !is_stopped &&
+           std::ranges::any_of(spec.task.container.mounts,
+                               [](const Mount& mount) { return !mount.read_only && mount.type != "tmpfs"; });
+  }
+
+  // The leader may have had no time to see a restored or scaled spec work.
+  bool is_proven(const RecordedSpec& recorded) const {
+    if (recorded.has_worked || recorded.has_failed) return recorded.has_worked;
+    const Revision* origin = history_.find(recorded.first_revision);
+    if (origin && origin->cause == RevisionCause::kRollback) return true;
+    return std::ranges::any_of(history_.specs, [&](const RecordedSpec& earlier) {
+      return earlier.has_worked && earlier.spec.name == recorded.spec.name &&
+             is_only_scaled(recorded, earlier);
+    });
+  }
+
   bool is_update(const RecordedSpec& recorded) const {
     const Revision* origin = history_.find(recorded.first_revision);
     return origin && origin->cause == RevisionCause::kUpdate;
@@ -78,7 +101,7 @@ class WorkingSpecFinder {
   // An older spec that has neither worked nor failed, as with a replica that has no node, is what its user
   // runs.
   bool is_suspect(const RecordedSpec& recorded) const {
-    if (recorded.has_worked) return false;
+    if (is_proven(recorded)) return false;
     const Revision* origin = history_.find(recorded.first_revision);
     return recorded.has_failed ||
            (origin && !has_elapsed(deployment_.started, origin->time, kRevisionProbation));
@@ -95,7 +118,7 @@ class WorkingSpecFinder {
           std::ranges::any_of(with_images_, [&earlier](uint64_t number) { return earlier.is_in(number); });
       const bool is_rejected = is_from_broken_revision(earlier) ||
                                (origin && origin->is_undone && origin->cause == RevisionCause::kDeploy);
-      if (earlier.has_worked && has_image && !is_rejected) return &earlier;
+      if (has_image && !is_rejected && is_proven(earlier)) return &earlier;
     }
     return nullptr;
   }
@@ -120,11 +143,14 @@ class DeploymentUndo {
   Command undo_all() {
     Result<Command> command = fail(Code::kNotFound, "the revision is no longer in the history");
     if (base_.revision == 0 || history_.find(base_.revision)) {
-      command = restore(with_edits(WorkingSpecFinder(history_).find(base_), Edits::kMerged));
+      command = restore(with_edits(working_target(), Edits::kMerged));
       if (!command) command = restore(with_edits(base_, Edits::kMerged));
       if (!command) command = restore(with_edits(base_, Edits::kOnlyScales));
     }
-    if (command) return std::move(*command);
+    if (command) {
+      stop_unfinished_jobs(*command);
+      return std::move(*command);
+    }
     Command failed =
         control::move_deployment(context_, history_.meta.id, deployment_, DeploymentState::kRollbackFailed);
     failed.transition->failure = deployment_.failure;
@@ -135,7 +161,7 @@ class DeploymentUndo {
   // The service that has failed need not stay down while a job finishes.
   Command undo_failed_service() {
     const std::string& name = deployment_.failure.service;
-    const RollbackTarget whole = with_edits(WorkingSpecFinder(history_).find(base_), Edits::kMerged);
+    const RollbackTarget whole = with_edits(working_target(), Edits::kMerged);
     if (!whole.specs.contains(name) || !current_.specs.contains(name) ||
         is_job(whole.specs.at(name).spec.mode) ||
         history_.find(history_.latest())->cause == RevisionCause::kRollback ||
@@ -154,11 +180,36 @@ class DeploymentUndo {
  private:
   enum class Edits { kMerged, kOnlyScales };
 
-  // A merged spec is one that nobody has written, so each of its authors must have the rights for all of it.
-  bool may_merge(const ConcurrentEdit& edit, ServiceSpec& spec) const {
+  // A spec from before the base revision may have what the deployment's user is no longer granted.
+  RollbackTarget working_target() const {
+    RollbackTarget target = WorkingSpecFinder(history_).find(base_);
+    for (auto& [name, recorded] : target.specs)
+      if (recorded.first_revision != base_.specs.at(name).first_revision &&
+          !may_write({deployment_.user}, recorded.spec))
+        return base_;
+    return target;
+  }
+
+  // A job with an unchanged spec would otherwise be retried beside the restored services.
+  void stop_unfinished_jobs(Command& command) const {
+    for (size_t i = 0; i < deployment_.applied_steps; ++i)
+      for (const std::string& id :
+           context_.store.indexes.services_by_name(deployment_.plan.steps[i].service.spec.name)) {
+        Service job = *context_.store.service(id);
+        if (!is_job(job.spec.mode) || has_schedule(job.spec) ||
+            std::ranges::count(command.changes, id, &Change::id) > 0 ||
+            judge_service(context_.store, job, {}, context_.now).workload.state == WorkloadState::kStopped)
+          continue;
+        change_spec(job, job.spec, SpecChange::kUpdate, context_.now);
+        withhold_job_run(job);
+        command.put(Kind::kService, std::move(job));
+      }
+  }
+
+  bool may_write(const std::vector<std::string>& users, ServiceSpec& spec) const {
     const auto& ids = context_.store.indexes.services_by_name(spec.name);
     Service service = ids.empty() ? Service() : *context_.store.service(*ids.begin());
-    for (const std::string& user : edit.users) {
+    for (const std::string& user : users) {
       service.spec = spec;
       Command command;
       command.author.user = user;
@@ -172,6 +223,10 @@ class DeploymentUndo {
   RollbackTarget with_edits(RollbackTarget target, Edits edits) {
     warnings_.clear();
     target.versions = RollbackTarget::Versions::kRestoredEverywhere;
+    for (const auto& [name, recorded] : target.specs)
+      if (recorded.first_revision > target.revision)
+        warnings_.push_back("service " + name + " keeps its spec of revision " +
+                            std::to_string(recorded.first_revision));
     for (const auto& [name, edit] : deployment_.edits) {
       if (!edit.service) {
         target.specs.erase(name);
@@ -183,10 +238,11 @@ class DeploymentUndo {
         merged.spec = merge_spec_change(base_.specs.at(name).spec, merged.spec, spec);
         if (merged.spec.task.container.image == spec.task.container.image)
           merged.registry_auth = restored->second.registry_auth;
+        // Nobody has written a merged spec, so each of its authors must have the rights for all of it.
         const bool is_current =
             current_.specs.contains(name) && is_same_in_history(merged.spec, current_.specs.at(name).spec);
         if (!is_current && !((edits == Edits::kMerged || is_same_release(merged.spec, spec)) &&
-                             may_merge(edit, merged.spec))) {
+                             may_write(edit.users, merged.spec))) {
           warnings_.push_back("the rollback also undoes another request's change of service " + name +
                               ", which does not fit the earlier spec");
           continue;

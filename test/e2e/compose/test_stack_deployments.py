@@ -57,6 +57,33 @@ class DeploymentTest(StackCase):
         until(lambda: not self.specs(), "the stack is removed", PATIENCE)
         self.assertIn("  | bad setting", self.panal("stack", "history", "shop").check().out)
 
+    def test_neither_a_rollback_nor_an_atomic_deployment_interrupts_a_job(self):
+        self.deploy(stack_file(web=service(deploy=IDLE))).check()
+        self.deploy(stack_file(job=GATED_JOB)).check()
+        self.wait_for_job()
+        self.assertFails(self.panal("stack", "rollback", "shop"), "the job shop_job is running")
+        client = self.start("next.yaml", stack_file(job="{image: alpine, command: 'true', deploy: {mode: replicated-job}}"), "--atomic")
+        self.assertIn("its previous run has not finished", client.stdout.readline())
+        self.cluster.exec("shop_job", "touch", "/open")
+        self.assertEqual(client.wait(PATIENCE * lab.SLOW), 0)
+
+    def test_a_server_that_exits_or_is_replaced_is_no_success(self):
+        def file(command, monitor="1s"):
+            return stack_file(web=service(command).replace("{delay", "{condition: on-failure, delay").replace("1s", monitor, 1))
+
+        client = self.start("first.yaml", file("sleep 998", "1h"), "--wait")
+        next(line for line in client.stdout if line.startswith("shop_web: "))
+        self.deploy(file("sleep 999"), "--atomic").check()
+        self.assertIn("before it was verified", client.stdout.read())
+        self.assertFails(self.deploy(file("echo usage"), "--atomic"), "the previous ones kept running", code=2)
+
+    def test_a_secret_that_would_break_its_route_is_rejected(self):
+        text = stack_file("secrets: {pw: {file: ./pw}}\n", web=service(deploy=IDLE + ", labels: {panal.ingress: 'shop.localhost port=80 tls=off auth=pw'}"))
+        self.write("pw", "u:$2y$05$" + "a" * 53)
+        self.deploy(text).check()
+        self.write("pw", "u:plain")
+        self.assertFails(self.deploy(text), "nothing was changed", "the secret shop_pw")
+
     def test_a_rejected_build_does_not_come_back(self):
         def image():
             return self.specs()["shop_web"]["TaskTemplate"]["ContainerSpec"]["Image"]

@@ -308,7 +308,7 @@ class ChangesTest(SwarmCase):
         environment = page.ask("GET", "/engine/services/sent_web").expect().json["Spec"]["TaskTemplate"]["ContainerSpec"]["Env"]
         self.assertEqual(environment, ["B=none", "SECRET"])
 
-    def test_a_closed_page_ends_a_deployment_that_only_waits(self) -> None:
+    def test_a_deployment_survives_a_closed_page(self) -> None:
         page = Page(self.cluster.host(1), "--no-browser").enter()
         text = ("services:\n  first: {image: hostname, deploy: {placement: {constraints: [node.labels.late==yes]}}}\n"
                 "  second: {image: hostname, depends_on: {first: {condition: service_healthy}}}\n")
@@ -323,9 +323,7 @@ class ChangesTest(SwarmCase):
         time.sleep(1 * SLOW)  # it looks five times a second whether somebody still wants it
         self.docker("node", "update", "--label-add", "late=yes", "node2").check()
         self.addCleanup(self.docker, "node", "update", "--label-rm", "late", "node2")
-        page.changes().until(lambda c: c.tasks("late_first"))
-        time.sleep(1 * SLOW)
-        self.assertEqual(page.ask("GET", "/engine/services/late_second").status, 404)
+        until(lambda: page.ask("GET", "/engine/services/late_second").status == 200, "the leader creates the second service")
 
     def test_an_idle_cluster_says_nothing(self):
         changes = Page(self.cluster.host(2), "--no-browser").enter().changes()

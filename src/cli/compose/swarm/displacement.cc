@@ -43,7 +43,9 @@ Result<> mark_displaced_services(const Context& ctx, const std::string& stack, S
                                  Sender sender) {
   const DeployOptions options{.atomic = Atomic::kAwaited, .warn = [](const std::string&) {}};
   TRY(const Plan plan, preview_steps(ctx.client, stack, steps, options, sender));
-  TRYV(check_nothing_is_rejected(plan));
+  // The daemon rejects the request itself, and records that in the audit log.
+  if (const auto accepted = check_nothing_is_rejected(plan); !accepted)
+    return sender == Sender::kLeader ? Result<>{} : accepted;
   for (size_t i = 0; i < steps.size() && steps[i].is_removal(); ++i) {
     StackStep& step = steps[i];
     step.goes_first = sender == Sender::kLeader ? plan[i].goes_first : has_successor(plan[i], plan);

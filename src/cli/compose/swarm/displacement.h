@@ -4,8 +4,8 @@
 
 namespace panal::compose {
 
-// Sets StackStep::goes_first. Fails if the swarm would reject a step, or if such a service has data that a
-// rollback could not bring back.
+// Sets StackStep::goes_first. Fails if the swarm would reject a single write, or if such a service has data
+// that a rollback could not bring back.
 Result<> mark_displaced_services(const Context& ctx, const std::string& stack, StackSteps& steps,
                                  Sender sender);
 

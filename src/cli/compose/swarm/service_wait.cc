@@ -45,6 +45,7 @@ std::string describe_wait_status(const client::ServiceInfo& service, const cli::
 struct AwaitedService {
   std::string name;
   cli::ServicePoller poller;
+  std::optional<ContainerSpec> container = {};  // at the first poll
   bool is_over = false;
   bool can_reopen = false;     // It is still polled, because all services must work at the same time.
   bool has_succeeded = false;  // at any time
@@ -102,6 +103,18 @@ class StackWaiter {
   }
 
   void poll_service(AwaitedService& awaited, const client::ServiceInfo& service, MonoTime now) {
+    using enum client::ServiceInfo::UpdateState;
+    const ContainerSpec& container = service.typed_spec.task.container;
+    if (!awaited.container) awaited.container = container;
+    const bool is_rollback = service.update_state == kRollbackStarted ||
+                             service.update_state == kRollbackPaused ||
+                             service.update_state == kRollbackCompleted;
+    // The verdict would be that of another release.
+    if (container != *awaited.container && !is_rollback && !awaited.has_succeeded &&
+        !options_.policy.expects_rollback)
+      return finish(awaited, "replaced",
+                    Error{Code::kConflict,
+                          "another request has updated service " + awaited.name + " before it was verified"});
     const auto status =
         awaited.poller.poll({.service = service, .leader_time = leader_time_ + (now - leader_time_seen_)});
     if (!status) return finish(awaited, "failed", wrap("service " + awaited.name, status.error()));
