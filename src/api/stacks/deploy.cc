@@ -2,6 +2,9 @@
 
 #include <fmt/core.h>
 
+#include "access/user_spec.h"
+#include "api/access/audit_log.h"
+#include "api/access/user_directory.h"
 #include "api/cluster/secret_request.h"
 #include "api/stacks/preview.h"
 #include "base/json_path.h"
@@ -49,6 +52,7 @@ class DeploymentPlanner {
       const bool goes_first = !request_.is_atomic || is_displaced(service.spec);
       (goes_first ? plan.displaced : plan.pruned).push_back(service.meta.id);
       (*results[index])["First"] = goes_first;
+      (*results[index])["Name"] = service.spec.name;
     }
   }
 
@@ -202,6 +206,25 @@ Task<Result<>> send_to_leader(SwarmWriter& writer, const std::string& id, const 
   co_return Result<>{};
 }
 
+// Records each accepted step like the single request that it stands for.
+void audit_steps(const SwarmWriter& writer, const DeployRequest& request, const DeploymentPlanner& planner) {
+  const Call& call = writer.call();
+  if (!call.user && !writer.deps().users->has_users()) return;
+  for (size_t i = 0; i < request.steps.size(); ++i) {
+    const RequestedStep& step = request.steps[i];
+    if (!planner.results[i]) continue;
+    writer.deps().audit->record(
+        {.user = call.user ? call.user->name : access::kSocketUser,
+         .action = fmt::format("{} {}", name_of(step.kind),
+                               step.spec.is_null() ? "remove"
+                               : step.id.empty()   ? "create"
+                                                   : "update"),
+         .object = string_at(step.spec.is_null() ? Json(*planner.results[i]) : step.spec, {"Name"}),
+         .result = "ok",
+         .remote = call.request().remote});
+  }
+}
+
 // Returns the ID. Only a deployment that has changed nothing fails with kConflict, so that its client can
 // repeat it.
 Task<Result<std::string>> start_deployment(SwarmWriter& writer, const DeployRequest& request,
@@ -218,7 +241,10 @@ Task<Result<std::string>> start_deployment(SwarmWriter& writer, const DeployRequ
     co_return fail(Code::kConflict, "another deployment of stack " + stack + " has come first");
 
   const Result<> sent = co_await send_to_leader(writer, deployment.id, request, planner);
-  if (sent) co_return deployment.id;
+  if (sent) {
+    audit_steps(writer, request, planner);
+    co_return deployment.id;
+  }
   // If this fails too, the leader gives up on the deployment by itself.
   (void)co_await writer.manager().propose(
       control::fail_deployment(writer.context(), stack, deployment, {sent.error().message}));
