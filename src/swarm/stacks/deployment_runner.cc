@@ -72,7 +72,8 @@ class DeploymentRunner::Turn {
     if (is_rolled_back(*service))
       return std::unexpected(
           describe_service_failure(store_, *service, service->update->message, deployment_.started));
-    const ServiceProgress progress = judge_progress(store_, facts_, *service, goal, since, context_.now);
+    const ServiceProgress progress =
+        judge_progress(store_, facts_, *service, goal, std::max(since, waits_.last_slow_start), context_.now);
     if (progress.state == kFailed ||
         waits_.deadlines.is_overdue(*service, progress.state == kStuck, context_.now))
       return std::unexpected(progress.failure);
@@ -114,7 +115,6 @@ class DeploymentRunner::Turn {
     // A service may exit for as long as another one, such as its database, is still starting.
     if (std::ranges::any_of(written, std::bind_front(&Turn::is_starting_slowly, this)))
       waits_.last_slow_start = context_.now;
-    since = std::max(since, waits_.last_slow_start);
     bool are_settled = true;
     for (const std::string& name : written) {
       if (changed.contains(name) != (selection == Selection::kChanged)) continue;

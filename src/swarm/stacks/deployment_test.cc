@@ -95,7 +95,16 @@ TEST_CASE("deployment: an undo does not downgrade a working service that has dat
   Mount& mount = plan.steps[0].service.spec.task.container.mounts.emplace_back();
   mount.type = "bind";
   mount.source = mount.target = "/data";
-  cluster.run(plan, DeploymentMode::kPlain);
+  SUBCASE("beside one that has failed") { cluster.run(plan, DeploymentMode::kPlain); }
+  SUBCASE("that has crashed since") {
+    cluster.run({.steps = {plan.steps[0]}});
+    cluster.start(plan);
+    Command crash = control::fail_deployment(cluster.context(), "shop", cluster.deployment(), {"failed"});
+    crash.stack_observations = {{.stack = "shop", .failed = {"shop_a"}}};
+    cluster.apply(crash);
+    cluster.now += 10s;
+    cluster.apply(undo_deployment(cluster.context(), cluster.history(), [](Command&) { return Result<>{}; }));
+  }
   CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
   CHECK(cluster.images() == StackImages{{"a", "image:2"}, {"b", "image:1"}});
 }

@@ -4,7 +4,8 @@
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/planner.h"
 #include "swarm/stacks/deployment.h"
-#include "swarm/verdict/slot_faults.h"
+#include "swarm/verdict/service_verdict.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -37,6 +38,9 @@ std::map<std::string, std::string> find_unplaceable_services(const Store& actual
     const WaitReason reason = task.status.wait_reason;
     const bool lasts =
         reason == WaitReason::kNoNode || reason == WaitReason::kAddress || reason == WaitReason::kDevice;
+    // Only the leader can place or move a cluster volume, which the task then follows.
+    if (lasts && !cluster_volume_names(store, task.spec).empty() && has_eligible_node(store, task.spec))
+      continue;
     if (lasts && is_task_blocked(task) && names.contains(task.service_name))
       reasons.emplace(task.service_name, task.status.error.empty() ? task.status.message : task.status.error);
   }

@@ -56,17 +56,18 @@ TaskTally tally_tasks(const Store& store, const Service& service, ProgressGoal g
   return tally;
 }
 
-// Whether the last update has stopped a task that was running, and its spec is not that of a one-time
-// command.
+// Whether the last update has stopped a task that was meant to keep running.
 bool has_replaced_server(const Store& store, const Service& service) {
-  if (!service.update || service.spec.task.restart.condition != RestartCondition::kOnFailure ||
+  if (!service.update || service.spec.task.restart.condition == RestartCondition::kAny ||
       is_rolling_back(service))
     return false;
+  const WallTime updated = service.update->started;
   return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), [&](const std::string& id) {
     const ClusterTask& task = *store.task(id);
-    return !is_current_task(service, task) && !task.status.container_id.empty() && task.failures == 0 &&
-           !has_self_terminated(task) &&
-           (!is_terminal(task.status.state) || task.status.time >= service.update->started);
+    const bool was_serving = task.started_at != WallTime{} && task.started_at < updated &&
+                             (task.failures < kMaxEarlyFailures || updated - task.started_at > 1min);
+    return !is_current_task(service, task) && was_serving && !has_self_terminated(task) &&
+           (!is_terminal(task.status.state) || task.status.time >= updated);
   });
 }
 

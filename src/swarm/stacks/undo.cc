@@ -62,12 +62,16 @@ class WorkingSpecFinder {
 
  private:
   // An earlier version, as of a database, may be unable to read what this one has written.
-  static bool may_have_newer_data(const RecordedSpec& recorded) {
+  bool may_have_newer_data(const RecordedSpec& recorded) const {
+    const bool has_run = !recorded.has_failed || recorded.has_worked ||
+                         std::ranges::any_of(history_.revisions, [&recorded](const Revision& revision) {
+                           return revision.has_worked && recorded.is_in(revision.number);
+                         });
     const ServiceSpec& spec = recorded.spec;
     const bool is_stopped = spec.mode == ServiceMode::kReplicated && spec.replicas == 0;
-    return !recorded.has_failed && !is_stopped &&
-           std::ranges::any_of(spec.task.container.mounts,
-                               [](const Mount& mount) { return !mount.read_only && mount.type != "tmpfs"; });
+    return has_run && !is_stopped && std::ranges::any_of(spec.task.container.mounts, [](const Mount& mount) {
+             return !mount.read_only && mount.type != "tmpfs";
+           });
   }
 
   // The leader may have had no time to see a restored or scaled spec work.
@@ -187,7 +191,12 @@ class DeploymentUndo {
       if (recorded.first_revision != base_.specs.at(name).first_revision &&
           !may_write({deployment_.user}, recorded.spec))
         return base_;
-    return target;
+    if (deployment_.user.empty() || target.revision == base_.revision) return target;
+    Result<Command> volumes = control::restore_stack(context_, history_.meta.id, target);
+    if (!volumes) return base_;
+    std::erase_if(volumes->changes, [](const Change& change) { return change.kind != Kind::kVolume; });
+    volumes->author.user = deployment_.user;
+    return authorize_(*volumes) ? target : base_;
   }
 
   // A job with an unchanged spec would otherwise be retried beside the restored services.

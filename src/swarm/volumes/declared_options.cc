@@ -120,6 +120,11 @@ void restore_declared_options(const Store& store, SpecRollback rollback, Cluster
   for (const char* key : {"keep", "backup"})
     if (volume.driver_options.contains(key) && !(from && from->contains(key)))
       options->emplace(key, volume.driver_options.at(key));
+  // So was a value that differs from the declared one.
+  for (const char* key : {"replicas", "size"})
+    if (from && volume.driver_options.contains(key) &&
+        (!from->contains(key) || from->at(key) != volume.driver_options.at(key)))
+      (*options)[key] = volume.driver_options.at(key);
   save_replaced_options(volume, service, from);
   (void)set_volume_options(volume, *options);  // They were validated when they were stored.
 }

@@ -99,6 +99,16 @@ class VolumeOptionsTest(StackCase):
                     self.panal(*rollback).check()
                     self.assertEqual(self.options(), PROTECTED)
 
+    def test_a_new_volume_is_no_obstacle_in_a_dry_run(self):
+        self.assertIn("create service shop_db", self.deploy(self.file(UNPROTECTED, deploy=""), "--dry-run").check().out)
+
+    def test_a_rollback_keeps_replicas_that_were_set_since(self):
+        for interval in ("1m", "2m"):
+            self.deploy(self.file({"replicas": "0", "interval": interval})).check()
+        self.set_options({"replicas": "1", "interval": "2m"})
+        self.panal("stack", "rollback", "-d", "shop").check()
+        self.assertEqual(self.options(), {"replicas": "1", "interval": "1m"})
+
     def test_a_rollback_restores_those_of_a_shared_volume(self):
         self.deploy(self.file({"replicas": "1"}, names=("b", "c"))).check()
         self.set_options(PROTECTED)
