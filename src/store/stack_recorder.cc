@@ -172,8 +172,10 @@ class StackRecorder {
     for (const auto* names : {&observation.working, &observation.failed})
       for (const std::string& name : *names)
         if (RecordedSpec* recorded = find_current_spec(history, name)) {
-          recorded->has_worked = names == &observation.working;
-          recorded->has_failed = !recorded->has_worked;
+          recorded->has_failed = names == &observation.failed;
+          // Once a spec has written data, a later crash must not send an undo further back.
+          recorded->has_worked = !recorded->has_failed ||
+                                 (recorded->has_worked && !recorded->spec.task.container.mounts.empty());
         }
     if (observation.is_all_working && !history.revisions.empty()) history.revisions.back().has_worked = true;
   }

@@ -65,8 +65,9 @@ static Task<Result<>> handle_list_deployments(ApiDeps& deps, Call& call) {
     JsonObject entry = deployment_json(deployment, rights_of(deps, call.user));
     entry["HasDisplaced"] = std::ranges::any_of(
         deployment.plan.displaced, [&store](const std::string& id) { return !store.service(id); });
-    if (const Service* job =
-            deployment.is_active() ? find_running_job(store, history->second, deps.loop.wall_now()) : nullptr)
+    if (const Service* job = deployment.is_active() && !deployment.stops_jobs
+                                 ? find_running_job(store, history->second, deps.loop.wall_now())
+                                 : nullptr)
       entry["RunningJob"] = job->spec.name;
     JsonObject& progress = entry["Progress"].emplace_object();
     for (size_t i = 0; i < deployment.plan.steps.size(); ++i)

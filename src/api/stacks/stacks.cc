@@ -38,15 +38,10 @@ static JsonObject revision_json(const StackHistory& history, const Revision& rev
         (recorded.last_revision != 0 && recorded.last_revision + 1 == revision.number))
       changed.insert(recorded.spec.name);
   if (changed.empty()) changed = find_changed_versions(history, revision.number - 1, revision.number);
-  return {{"Number", revision.number},
-          {"Time", rfc3339(revision.time)},
-          {"Cause", name_of(revision.cause)},
-          {"User", revision.user},
-          {"Restored", revision.restored},
-          {"Failed", has_revision_failed(history, revision)},
-          {"Worked", revision.has_worked},
-          {"Deployment", revision.deployment},
-          {"Services", history.specs_of(revision.number).size()},
+  return {{"Number", revision.number},         {"Time", rfc3339(revision.time)},
+          {"Cause", name_of(revision.cause)},  {"User", revision.user},
+          {"Restored", revision.restored},     {"Failed", has_revision_failed(history, revision)},
+          {"Deployment", revision.deployment}, {"Services", history.specs_of(revision.number).size()},
           {"Changed", json_array(changed)}};
 }
 

@@ -4,6 +4,7 @@
 
 #include "model/cluster_state.h"
 #include "model/exclusive_resources.h"
+#include "swarm/orchestrator/replica_count.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/revision_observer.h"
 
@@ -66,9 +67,14 @@ class DeploymentRunner::Turn {
   }
 
   Outcome<bool> has_reached(const std::string& name, ProgressGoal goal, WallTime since) {
-    using enum ServiceProgress::State;
     const Service* service = find_service(name);
     if (!service) return blame(name, "another request has removed it");
+    return has_reached(service, goal, since);
+  }
+
+  Outcome<bool> has_reached(const Service* service, ProgressGoal goal, WallTime since) {
+    using enum ServiceProgress::State;
+    const std::string& name = service->spec.name;
     if (is_rolled_back(*service))
       return std::unexpected(
           describe_service_failure(store_, *service, service->update->message, deployment_.started));
@@ -122,6 +128,37 @@ class DeploymentRunner::Turn {
       are_settled &= is_settled;
     }
     return are_settled;
+  }
+
+  // New content of a secret or config also updates the services that the file does not have.
+  Outcome<bool> have_content_users_settled() {
+    bool are_settled = true;
+    for (const ReplacedVersion& replaced : history_.replaced_versions) {
+      if (replaced.last_revision < deployment_.base_revision) continue;
+      for (const Index* users : {&store_.indexes.services_by_secret, &store_.indexes.services_by_config})
+        for (const std::string& id : (*users)(replaced.successor_id)) {
+          const Service* service = store_.service(id);
+          if (is_job(service->spec.mode) || std::ranges::count(deployment_.plan.pruned, id) > 0) continue;
+          TRY(const bool is_settled, has_reached(service, ProgressGoal::kServing, deployment_.started));
+          are_settled &= is_settled;
+        }
+    }
+    return are_settled;
+  }
+
+  // A one-time command cannot be told from a server that has quit.
+  Command succeed() const {
+    Command command = move_to(DeploymentState::kSucceeded, deployment_.plan.pruned);
+    for (const DeploymentStep& step : deployment_.plan.steps) {
+      const Service* service = find_service(step.service.spec.name);
+      if (!service || is_job(service->spec.mode)) continue;
+      if (const ReplicaCount count = count_replicas(store_, *service);
+          count.running == 0 && count.desired > 0)
+        command.transition->warnings.push_back(
+            "service " + service->spec.name +
+            " is not running: its tasks have exited with code 0, and its restart policy accepts that");
+    }
+    return command;
   }
 
   Outcome<Command> await_sender() {
@@ -198,9 +235,8 @@ class DeploymentRunner::Turn {
     if (have_changes_settled && !waits_.settled_since) waits_.settled_since = context_.now;
     if (!waits_.settled_since) return Command();
     TRY(const bool have_others_settled, have_settled(Selection::kUnchanged, *waits_.settled_since));
-    return have_changes_settled && have_others_settled
-               ? move_to(DeploymentState::kSucceeded, deployment_.plan.pruned)
-               : Command();
+    TRY(const bool have_users_settled, have_content_users_settled());
+    return have_changes_settled && have_others_settled && have_users_settled ? succeed() : Command();
   }
 
   const control::Context& context_;

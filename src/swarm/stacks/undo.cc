@@ -62,11 +62,8 @@ class WorkingSpecFinder {
 
  private:
   // An earlier version, as of a database, may be unable to read what this one has written.
-  bool may_have_newer_data(const RecordedSpec& recorded) const {
-    const bool has_run = !recorded.has_failed || recorded.has_worked ||
-                         std::ranges::any_of(history_.revisions, [&recorded](const Revision& revision) {
-                           return revision.has_worked && recorded.is_in(revision.number);
-                         });
+  static bool may_have_newer_data(const RecordedSpec& recorded) {
+    const bool has_run = recorded.has_worked || !recorded.has_failed;
     const ServiceSpec& spec = recorded.spec;
     const bool is_stopped = spec.mode == ServiceMode::kReplicated && spec.replicas == 0;
     return has_run && !is_stopped && std::ranges::any_of(spec.task.container.mounts, [](const Mount& mount) {

@@ -32,6 +32,12 @@ class DeploymentTest(StackCase):
             self.deploy(stack_file(f"configs: {{site: {{content: {version}}}}}\n", job=job, web=web), "--atomic").check()
         self.assertEqual(len(self.cluster.tasks("shop_web", running=False)), 2)
 
+    def test_the_verdict_covers_other_services_that_get_a_new_config(self):
+        web = service(fields="configs: [site]", deploy=IDLE)
+        self.deploy(stack_file("configs: {site: {content: one}}\n", web=web, old=service('sh -c "grep one /site && sleep 999"', "configs: [site]")), "--atomic").check()
+        self.assertFails(self.deploy(stack_file("configs: {site: {content: two}}\n", web=web), "--atomic"), "service shop_old", code=2)
+        self.assertEqual(self.docker("config", "inspect", "-f", '{{printf "%s" .Spec.Data}}', "shop_site").line, "one")
+
     def test_a_second_deployment_waits_until_the_first_is_cancelled(self):
         self.deploy(stack_file(web=service(deploy=IDLE))).check()
         first = self.start("first.yaml", stack_file(job=GATED_JOB, web=service("sleep 1", AFTER_JOB, IDLE)), "--atomic")
