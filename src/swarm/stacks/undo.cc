@@ -28,9 +28,11 @@ constexpr Duration kJobStartGrace = 30s;
 class WorkingSpecFinder {
  public:
   explicit WorkingSpecFinder(const StackHistory& history)
-      : history_(history),
-        deployment_(*history.active_deployment()),
-        with_images_(revisions_with_images(history)) {}
+      : history_(history), deployment_(*history.active_deployment()) {
+    for (const uint64_t revision : revisions_with_images(history))
+      for (const auto& [name, recorded] : history.specs_of(revision))
+        kept_images_.insert(recorded->spec.task.container.image);
+  }
 
   // A revision that has broken one of the deployment's services is undone for all of them, because their
   // versions belong together. No service is removed or created for it.
@@ -114,9 +116,7 @@ class WorkingSpecFinder {
           earlier.spec.mode != base.spec.mode)
         continue;
       const Revision* origin = history_.find(earlier.first_revision);
-      const bool has_image =
-          earlier.spec.task.container.image == base.spec.task.container.image ||
-          std::ranges::any_of(with_images_, [&earlier](uint64_t number) { return earlier.is_in(number); });
+      const bool has_image = kept_images_.contains(earlier.spec.task.container.image);
       const bool is_rejected = is_from_broken_revision(earlier) ||
                                (origin && origin->is_undone && origin->cause == RevisionCause::kDeploy);
       if (has_image && !is_rejected && is_proven(earlier)) return &earlier;
@@ -126,7 +126,7 @@ class WorkingSpecFinder {
 
   const StackHistory& history_;
   const StackDeployment& deployment_;
-  const std::set<uint64_t> with_images_;
+  std::set<std::string> kept_images_;
   std::set<uint64_t> broken_;  // revisions
 };
 
