@@ -7,6 +7,7 @@
 #include "cli/compose/swarm/outcome.h"
 #include "cli/compose/swarm/service_wait.h"
 #include "client/networks.h"
+#include "model/service_request.h"
 
 namespace panal::compose {
 
