@@ -33,15 +33,24 @@ struct BackupSettings {
   std::string schedule, time_zone;  // An empty schedule follows from `keep`.
   // Identifies this swarm's backups. A restored swarm has a new one, because the original may still run.
   std::string writer;
-  WallTime restored_at;  // The backups before this time also count as this swarm's.
+  // The backups of these writers, up to these sequence numbers, also count as this swarm's.
+  std::map<std::string, int64_t> inherited;
+  WallTime restored_at;         // Releases before 0.15.0 inherit the backups before this time instead.
+  bool includes_binds = false;  // all writable bind mounts
+  bool pauses_writers = false;  // of an item that has no label
   bool is_paused = false;
   // A user's request increments one of these. BackupState has those that were carried out.
   uint64_t requested_backup = 0, requested_check = 0;
   int check_percent = kDefaultCheckPercent;  // of the requested check
+  uint64_t requested_removal = 0;
+  BackupRemoval removal;
 
   bool is_active() const { return !target.url.empty() && !is_paused; }
   bool owns(const BackupSummary& backup) const {
-    return backup.writer == writer || backup.time < restored_at;
+    if (backup.writer == writer) return true;
+    if (inherited.empty()) return backup.time < restored_at;
+    const auto last = inherited.find(backup.writer);
+    return last != inherited.end() && backup.sequence <= last->second;
   }
 };
 
@@ -58,6 +67,41 @@ void fields(A& a, BackupSettings& s) {
   a.opt("RequestedBackup", s.requested_backup);
   a.opt("RequestedCheck", s.requested_check);
   a("CheckPercent", s.check_percent);
+  a.opt("Inherited", s.inherited);
+  a.opt("AllBindMounts", s.includes_binds);
+  a.opt("PauseWriters", s.pauses_writers);
+  a.opt("RequestedRemoval", s.requested_removal);
+  a.opt("Removal", s.removal);
+}
+
+// What a person's command has done to an item since the last backup.
+struct ItemDecision {
+  std::string item_id;
+  bool is_forgotten = false;
+  // Otherwise, this copy was restored there. Without one, a restore has left the item out.
+  std::string snapshot, node_id;
+  DataOrigin origin;
+
+  bool operator==(const ItemDecision&) const = default;
+};
+
+// The next backup applies and then removes them.
+struct BackupDecisions {
+  static constexpr const char* kObjectId = "backup-decisions";
+  std::vector<ItemDecision> items;
+};
+
+template <class A>
+void fields(A& a, ItemDecision& d) {
+  a("ItemID", d.item_id);
+  a.opt("Forgotten", d.is_forgotten);
+  a.opt("Snapshot", d.snapshot);
+  a.opt("NodeID", d.node_id);
+  a.opt("Origin", d.origin);
+}
+template <class A>
+void fields(A& a, BackupDecisions& d) {
+  a("Items", d.items);
 }
 
 }  // namespace panal

@@ -24,8 +24,41 @@ struct BackupCopy {
   std::string snapshot;  // the ID or its start; empty if there is no copy
   WallTime time;         // The copy has every write before this time.
   int64_t size_bytes = 0, added_bytes = 0;
-  std::string warning;  // why the copy may be inconsistent
+  std::string warning;                // why the copy may be inconsistent
+  bool has_lost_predecessor = false;  // The repository lacked the item's previous copy.
 };
+
+// A service's slot, a Compose service or a standalone container that uses an item.
+struct BackupOwner {
+  std::string service;
+  uint64_t slot = 0;      // 0 stands for all tasks of the service
+  std::string container;  // "PROJECT/SERVICE", or a container's name
+  bool has_left = false;  // The slot has since run on another node.
+
+  auto operator<=>(const BackupOwner&) const = default;
+};
+
+// Distinguishes an item's data from other data under the same name. It is empty before release 0.15.0.
+struct DataOrigin {
+  WallTime created;   // of the volume or the directory; zero if it is unknown
+  std::string inode;  // of a host path
+  // The file systems of a host path: the one that it is on, and then those below it.
+  std::vector<std::string> mounts;
+
+  bool operator==(const DataOrigin&) const = default;
+};
+
+// Why the backups have the last copy of an item.
+enum class DataLoss { kNone, kRemoved, kEmptied, kReplaced, kUnmounted, kNodeGone, kUncovered, kNotRestored };
+inline constexpr std::array<std::string_view, 8> kDataLossNames = {
+    "", "removed", "emptied", "replaced", "unmounted", "node-gone", "uncovered", "not-restored"};
+inline std::string_view name_of(DataLoss loss) { return kDataLossNames[static_cast<size_t>(loss)]; }
+inline bool from_name(std::string_view name, DataLoss& loss) {
+  if (!find_enum(kDataLossNames, name, loss)) loss = DataLoss::kRemoved;
+  return true;
+}
+// Returns a predicate, such as "has become empty".
+std::string_view describe(DataLoss loss);
 
 // A volume, a bind mount or an image in a backup.
 struct BackupItem {
@@ -38,10 +71,39 @@ struct BackupItem {
   std::string repository;
   BackupCopy copy;
   std::string error;  // why `copy` is older than the backup, or missing
+  std::string id;     // It stays the same from one backup to the next.
+  std::vector<BackupOwner> owners;
+  DataOrigin origin;
+  std::string driver;            // of a volume whose data a plugin has
+  bool is_file = false;          // The bind mount is no directory.
+  bool is_empty = false;         // The directory has no entry.
+  bool is_definition = false;    // The backup has the volume's options, but not its data.
+  bool is_node_image = false;    // Only a worker's own containers use the image.
+  bool is_labeled_live = false;  // Its user accepts that files change while they are read.
+  WallTime fully_read;           // when no file was last skipped as unchanged
+  DataLoss loss = DataLoss::kNone;
 
   // Whether several nodes can have different items of this name.
-  bool is_per_node() const { return kind == BackupKind::kLocalVolume || kind == BackupKind::kBind; }
+  bool is_per_node() const {
+    return kind == BackupKind::kLocalVolume || kind == BackupKind::kBind || is_node_image;
+  }
+  bool has_vanished() const { return loss != DataLoss::kNone; }
+  bool has_copy() const { return !copy.snapshot.empty(); }
+  // Returns the source of a bind mount, or the directory that a volume's options bind. It is otherwise empty.
+  std::string host_path() const;
+  // Whether `current` is that of the data which was copied, as opposed to other data of that name.
+  bool was_copied_from(const DataOrigin& current) const;
   std::string description() const { return std::string(name_of(kind)) + " " + name; }
+};
+
+// A node as a backup has found it.
+struct BackupNode {
+  std::string id, name;  // The ID is empty outside a swarm.
+  std::string machine;   // the ID of its engine, which outlasts a swarm
+  std::map<std::string, std::string> labels;
+  bool is_worker = false;
+  int64_t container_count = 0;
+  std::string containers;  // See recovery/node/standalone.h. It has secrets.
 };
 
 // Something that a backup should have, but lacks.
@@ -63,6 +125,10 @@ struct BackupManifest {
   std::vector<std::string> uncovered;  // what is left out on purpose, each with the reason
   // The repositories in which a check has ever found damage. Nothing more is written to them.
   std::vector<std::string> retired_repositories;
+  int64_t sequence = 0;  // See BackupSummary::sequence.
+  std::string cluster_id;
+  std::vector<BackupNode> nodes;        // also the former ones that an item refers to
+  std::vector<BackupItem> definitions;  // the volumes whose data is on a device or with a plugin
 };
 
 struct BackupSummary {
@@ -70,7 +136,9 @@ struct BackupSummary {
   WallTime time;
   bool is_complete = false;
   int64_t item_count = 0, size_bytes = 0;
-  std::string writer;  // See BackupSettings::writer.
+  std::string writer;                           // See BackupSettings::writer.
+  int64_t sequence = 0;                         // orders the backups of a target without a clock
+  bool is_foreign = false, is_damaged = false;  // as far as the swarm that lists it knows
 };
 
 // The outcome of one attempt to back up. The lists are cut short.
@@ -81,6 +149,7 @@ struct BackupAttempt {
   int64_t item_count = 0, size_bytes = 0, added_bytes = 0;
   std::vector<BackupGap> gaps;
   std::vector<std::string> uncovered, warnings;
+  std::vector<std::string> inconsistent;  // the warnings that no label has accepted
 
   bool is_complete() const { return !id.empty() && gaps.empty(); }
   const char* result() const { return is_complete() ? "complete" : error.empty() ? "partial" : "failed"; }
@@ -95,8 +164,14 @@ struct BackupState {
   uint64_t failures = 0;  // consecutive attempts that were not complete
   WallTime last_written, last_complete, last_check;
   std::string check_error, expiry_error;
-  std::vector<std::string> damaged_repositories;  // of the last check
-  uint64_t served_backup = 0, served_check = 0;   // the latest requests that have been carried out
+  std::vector<std::string> damaged_repositories;   // of the last check
+  uint64_t served_backup = 0, served_check = 0;    // the latest requests that have been carried out
+  std::vector<std::string> damaged_backups;        // the IDs of those that lack a copy
+  std::vector<std::string> unpruned_repositories;  // They may have copies that no backup lists.
+  std::vector<BackupItem> vanished;                // of the newest backup; the list is cut short
+  std::string other_writer;                        // It has recently written to the target.
+  uint64_t served_removal = 0;
+  std::string removal_error;
 };
 
 enum class RestoreStep { kPending, kRunning, kWaiting, kFailed, kDone, kSkipped };
@@ -112,8 +187,23 @@ struct RestoreItem {
   RestoreStep step = RestoreStep::kPending;
   std::string node_id, node;  // where it is restored
   std::string message;
+  DataOrigin origin;          // of the data on that node, once it is done
+  std::string newer_data_on;  // the name of a node that has returned with the original afterwards
+  std::vector<std::string> former_copies;  // the nodes that had a cluster volume, its primary first
 
   bool has_ended() const { return step == RestoreStep::kDone || step == RestoreStep::kSkipped; }
+};
+
+// A node of the backup, and the node that takes its place.
+struct FormerNode {
+  BackupNode node;          // without its containers' records
+  bool is_awaited = false;  // The user has said that it returns with its data.
+  std::string successor_id, successor;
+  bool has_labels = false;                         // The successor has got them.
+  RestoreStep containers = RestoreStep::kPending;  // ignored if it had none
+  std::vector<std::string> messages;               // about the containers
+
+  bool lacks_containers() const { return node.container_count > 0 && containers != RestoreStep::kDone; }
 };
 
 // The restore of a whole backup. It exists until the user resumes the backups.
@@ -124,6 +214,10 @@ struct RestoreState {
   bool has_swarm = false;
   std::vector<RestoreItem> items;
   std::vector<std::string> missing;  // the gaps of the backup, and what it does not cover
+  std::vector<FormerNode> nodes;
+  std::vector<std::string> notes;  // what else the user should know
+  bool is_rehearsal = false;
+  bool is_rollback = false;  // The user has chosen the backup, so it also replaces newer data.
 };
 
 // The response of GET /panal/backups. It has no secrets.
@@ -134,6 +228,7 @@ struct BackupStatus {
   WallTime next;  // when a backup is due
   BackupState state;
   RestoreState restore;
+  bool includes_binds = false, pauses_writers = false;
 };
 
 // ---- Requests
@@ -147,13 +242,15 @@ struct BackupLocation {
 
 // Empty fields keep their values.
 struct BackupSetup {
-  BackupLocation location;  // without a key
+  BackupLocation location;  // With a key, the target's backups are continued.
   std::string keep, schedule, time_zone;
+  std::string bind_mounts;  // "all" or "labeled"
+  std::string consistency;  // "pause" or "live"
 };
 
 struct BackupSetupResult {
   std::string key;  // only for the first target
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings, uncovered;
 };
 
 // Selects a backup, and in it what to restore.
@@ -165,6 +262,10 @@ struct BackupSelection {
   std::string new_name;    // to which it is restored
   std::string path;        // of a file in it
   std::string listen, advertise, data_path;  // for a whole swarm, as in `swarm init`
+  std::string destination;                   // the node to restore on
+  bool includes_group = false;               // The other items of the same owners are restored, too.
+  std::vector<std::string> survivors;        // the names of the nodes that will return with their data
+  bool is_rehearsal = false;
 };
 
 struct VolumeRestoreResult {
@@ -172,6 +273,20 @@ struct VolumeRestoreResult {
   WallTime time;
   std::string saved_as;  // the snapshot or volume that has the previous data
   std::string warning;   // what the restored files lack
+};
+
+struct ItemsRestoreResult {
+  std::vector<VolumeRestoreResult> items;
+  std::vector<std::string> notes;
+};
+
+// Names the items to forget, or the backups to delete.
+struct BackupRemoval {
+  std::vector<std::string> names;
+  std::string node;
+  bool is_forced = false;
+
+  bool operator==(const BackupRemoval&) const = default;
 };
 
 }  // namespace panal

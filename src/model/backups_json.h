@@ -12,6 +12,20 @@ void fields(A& a, BackupCopy& c) {
   a("SizeBytes", c.size_bytes);
   a.opt("AddedBytes", c.added_bytes);
   a.opt("Warning", c.warning);
+  a.opt("LostPredecessor", c.has_lost_predecessor);
+}
+template <class A>
+void fields(A& a, BackupOwner& o) {
+  a.opt("Service", o.service);
+  a.opt("Slot", o.slot);
+  a.opt("Container", o.container);
+  a.opt("Left", o.has_left);
+}
+template <class A>
+void fields(A& a, DataOrigin& o) {
+  optional_time_field(a, "CreatedAt", o.created);
+  a.opt("Inode", o.inode);
+  a.opt("Mounts", o.mounts);
 }
 template <class A>
 void fields(A& a, BackupItem& i) {
@@ -27,6 +41,27 @@ void fields(A& a, BackupItem& i) {
   a("Repository", i.repository);
   a("Copy", i.copy);
   a.opt("Error", i.error);
+  a.opt("ID", i.id);
+  a.opt("Owners", i.owners);
+  a.opt("Origin", i.origin);
+  a.opt("Driver", i.driver);
+  a.opt("File", i.is_file);
+  a.opt("Empty", i.is_empty);
+  a.opt("Definition", i.is_definition);
+  a.opt("NodeImage", i.is_node_image);
+  a.opt("LabeledLive", i.is_labeled_live);
+  a.opt("Vanished", i.loss);
+  optional_time_field(a, "FullyReadAt", i.fully_read);
+}
+template <class A>
+void fields(A& a, BackupNode& n) {
+  a.opt("ID", n.id);
+  a.opt("Name", n.name);
+  a.opt("Machine", n.machine);
+  a.opt("Labels", n.labels);
+  a.opt("Worker", n.is_worker);
+  a.opt("ContainerCount", n.container_count);
+  a.opt("Containers", n.containers);
 }
 template <class A>
 void fields(A& a, BackupGap& g) {
@@ -46,6 +81,10 @@ void fields(A& a, BackupManifest& m) {
   a("Gaps", m.gaps);
   a("Uncovered", m.uncovered);
   a.opt("RetiredRepositories", m.retired_repositories);
+  a.opt("Sequence", m.sequence);
+  a.opt("ClusterID", m.cluster_id);
+  a.opt("Nodes", m.nodes);
+  a.opt("Definitions", m.definitions);
 }
 template <class A>
 void fields(A& a, BackupSummary& s) {
@@ -55,6 +94,9 @@ void fields(A& a, BackupSummary& s) {
   a("Items", s.item_count);
   a("SizeBytes", s.size_bytes);
   a("Writer", s.writer);
+  a.opt("Sequence", s.sequence);
+  a.opt("Foreign", s.is_foreign);
+  a.opt("Damaged", s.is_damaged);
 }
 template <class A>
 void fields(A& a, BackupAttempt& b) {
@@ -68,6 +110,7 @@ void fields(A& a, BackupAttempt& b) {
   a("Gaps", b.gaps);
   a("Uncovered", b.uncovered);
   a("Warnings", b.warnings);
+  a.opt("Inconsistent", b.inconsistent);
 }
 template <class A>
 void fields(A& a, BackupState& s) {
@@ -83,6 +126,12 @@ void fields(A& a, BackupState& s) {
   a("ExpiryError", s.expiry_error);
   a("ServedBackup", s.served_backup);
   a("ServedCheck", s.served_check);
+  a.opt("DamagedBackups", s.damaged_backups);
+  a.opt("UnprunedRepositories", s.unpruned_repositories);
+  a.opt("Vanished", s.vanished);
+  a.opt("OtherWriter", s.other_writer);
+  a.opt("ServedRemoval", s.served_removal);
+  a.opt("RemovalError", s.removal_error);
 }
 template <class A>
 void fields(A& a, RestoreItem& i) {
@@ -91,6 +140,19 @@ void fields(A& a, RestoreItem& i) {
   a.opt("NodeID", i.node_id);
   a.opt("Node", i.node);
   a.opt("Message", i.message);
+  a.opt("Origin", i.origin);
+  a.opt("NewerDataOn", i.newer_data_on);
+  a.opt("FormerCopies", i.former_copies);
+}
+template <class A>
+void fields(A& a, FormerNode& n) {
+  a("Node", n.node);
+  a.opt("Awaited", n.is_awaited);
+  a.opt("SuccessorID", n.successor_id);
+  a.opt("Successor", n.successor);
+  a.opt("HasLabels", n.has_labels);
+  a.opt("Containers", n.containers);
+  a.opt("Messages", n.messages);
 }
 template <class A>
 void fields(A& a, RestoreState& r) {
@@ -99,6 +161,10 @@ void fields(A& a, RestoreState& r) {
   a("Swarm", r.has_swarm);
   a("Items", r.items);
   a("Missing", r.missing);
+  a.opt("FormerNodes", r.nodes);
+  a.opt("Notes", r.notes);
+  a.opt("Rehearsal", r.is_rehearsal);
+  a.opt("Rollback", r.is_rollback);
 }
 template <class A>
 void fields(A& a, BackupStatus& s) {
@@ -110,6 +176,8 @@ void fields(A& a, BackupStatus& s) {
   optional_time_field(a, "NextAt", s.next);
   a("State", s.state);
   a("Restore", s.restore);
+  a.opt("AllBindMounts", s.includes_binds);
+  a.opt("PauseWriters", s.pauses_writers);
 }
 template <class A>
 void fields(A& a, BackupLocation& l) {
@@ -123,11 +191,14 @@ void fields(A& a, BackupSetup& s) {
   a.opt("Keep", s.keep);
   a.opt("Schedule", s.schedule);
   a.opt("TimeZone", s.time_zone);
+  a.opt("BindMounts", s.bind_mounts);
+  a.opt("Consistency", s.consistency);
 }
 template <class A>
 void fields(A& a, BackupSetupResult& r) {
   a("Key", r.key);
   a("Warnings", r.warnings);
+  a.opt("Uncovered", r.uncovered);
 }
 template <class A>
 void fields(A& a, BackupSelection& s) {
@@ -141,6 +212,10 @@ void fields(A& a, BackupSelection& s) {
   a.opt("ListenAddr", s.listen);
   a.opt("AdvertiseAddr", s.advertise);
   a.opt("DataPathAddr", s.data_path);
+  a.opt("ToNode", s.destination);
+  a.opt("Group", s.includes_group);
+  a.opt("Survivors", s.survivors);
+  a.opt("Rehearsal", s.is_rehearsal);
 }
 template <class A>
 void fields(A& a, VolumeRestoreResult& r) {
@@ -149,6 +224,17 @@ void fields(A& a, VolumeRestoreResult& r) {
   optional_time_field(a, "Time", r.time);
   a("Previous", r.saved_as);
   a.opt("Warning", r.warning);
+}
+template <class A>
+void fields(A& a, ItemsRestoreResult& r) {
+  a("Items", r.items);
+  a("Notes", r.notes);
+}
+template <class A>
+void fields(A& a, BackupRemoval& r) {
+  a("Names", r.names);
+  a.opt("Node", r.node);
+  a.opt("Force", r.is_forced);
 }
 
 }  // namespace panal

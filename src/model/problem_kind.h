@@ -109,9 +109,13 @@ enum class ProblemKind {
   kBackupCheck,
   kBackupExpiry,
   kBackupLive,
+  kBackupDataVanished,
+  kBackupSecondWriter,
   kBackupDormant,
   kVolumesWithoutBackup,
   kRestore,
+  kRestoreNode,
+  kRestoreNewerData,
   kBackupDocumentUnreadable,
   // Alerts
   kAlertDelivery,

@@ -7,6 +7,9 @@
 
 namespace panal {
 
+// On a volume that has the data which a restore has replaced. The value names the restored volume.
+inline constexpr const char* kReplacedDataLabel = "panal.before-restore-of";
+
 struct Volume {
   std::string name, driver = "local", mountpoint;
   WallTime created;

@@ -88,6 +88,8 @@ class Volumes {
   // Has the name of a volume of the "local" driver that was created or removed, or whose data may have
   // changed. It may also name other volumes. Code that writes to a volume without a lock must emit it.
   Signal<const std::string&> changed;
+  // Has a volume that is gone because a person named it in a command. The code of that command emits it.
+  Signal<const Volume&> discarded;
 
  private:
   Result<std::shared_ptr<VolumeDriver>> find_driver(const std::string& name) const;

@@ -41,6 +41,7 @@ class BackupRun {
       : context_(context), archive_(archive), report_(std::move(report)) {}
 
   Task<Result<BackupManifest>> run(BackupSettings settings, std::vector<std::string> damaged_repositories) {
+    pauses_writers_ = settings.pauses_writers;
     CO_TRY(const BackupManifest previous, co_await read_previous(std::move(settings)));
     // The order of the backups must not depend on the clock.
     const WallTime time = std::max(context_.loop.wall_now(), previous.time + 1ms);
@@ -162,7 +163,8 @@ class BackupRun {
     NodeRequest request{.operation = "upload",
                         .service_labels = service_labels_,
                         .target = archive_.target(),
-                        .writer = archive_.writer()};
+                        .writer = archive_.writer(),
+                        .pauses_writers = pauses_writers_};
     std::map<uint64_t, size_t> awaited;
     for (const size_t index : indices) {
       Transfer transfer{plan_.manifest.items[index]};
@@ -217,7 +219,7 @@ class BackupRun {
   BackupPlan plan_;
   size_t upload_count_ = 0, finished_count_ = 0;
   int64_t finished_bytes_ = 0;
-  bool has_failed_upload_ = false;
+  bool has_failed_upload_ = false, pauses_writers_ = false;
 };
 
 }  // namespace

@@ -118,6 +118,7 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
     result.key = stored.target.url.empty() ? stored.key : "";
     // A backup shows whether new credentials work on all nodes.
     if (stored.target != archive.target()) ++stored.requested_backup;
+    stored.pauses_writers = stored.pauses_writers || is_new;
     stored.target = archive.target();
     return apply_schedule(setup, stored);
   }));

@@ -2,6 +2,7 @@
 
 #include "agent/volumes/volume_call.h"
 #include "recovery/node/download.h"
+#include "recovery/node/inventory.h"
 #include "recovery/node/suspension.h"
 #include "recovery/node/uploader.h"
 #include "swarm/spec/feature_gates.h"

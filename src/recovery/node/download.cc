@@ -2,7 +2,7 @@
 
 #include "agent/volumes/retention.h"
 #include "engine/images/load.h"
-#include "recovery/node/inventory.h"
+#include "recovery/node/mount_users.h"
 
 namespace panal {
 

@@ -24,9 +24,15 @@ struct NodeInventory {
     // For an image.
     bool is_in_registry = false, is_peer_copy = false;
     int64_t platform_count = 0;
+    // Deployments replace such a host path, so a new one is the same item.
+    bool is_replaceable = false;
   };
   std::vector<Entry> entries;
   std::vector<std::string> uncovered;
+  std::string machine;                // See BackupNode.
+  std::vector<BackupItem> discarded;  // the volumes that a person has removed by name
+  int64_t container_count = 0;
+  std::string containers;
 };
 
 struct Transfer {
@@ -35,12 +41,23 @@ struct Transfer {
 };
 
 struct NodeRequest {
-  std::string operation;  // "list", "upload" or "download"
+  std::string operation;  // "list", "upload", "download" or "containers"
   ServiceLabels service_labels;
   std::vector<std::string> images;  // list: the references of all services
   BackupTarget target;
   std::string writer;
-  std::vector<Transfer> transfers;  // A download has one.
+  std::vector<Transfer> transfers;  // A download has one, or the cluster volumes of a group.
+  bool includes_binds = false, pauses_writers = false;  // See BackupSettings.
+  // list: the node's items in the previous backup, and the names of those that a person has forgotten.
+  std::vector<BackupItem> known;
+  std::vector<std::string> forgotten;
+  // download: data that the copy was taken from stays as it is, and so do these paths below a bind mount.
+  bool keeps_original = false;
+  std::vector<std::string> nested_paths;
+  // containers: their records, and the volumes and host paths that have their data on this node.
+  std::string containers;
+  std::vector<std::string> restored;
+  bool is_rehearsal = false;
 
   RepositoryAccess access(const Transfer& transfer) const {
     return {target, transfer.item.repository, transfer.password, writer};
@@ -55,6 +72,10 @@ struct NodeReply {
   std::string error;
   std::string saved_as;  // download: the snapshot or volume that has the previous data
   std::string warning;   // download: what the restored files lack
+  DataOrigin origin;     // download: of the data that the item now has
+  bool has_kept_original = false;
+  bool is_target_full = false;     // upload: the cause of the error
+  std::vector<std::string> notes;  // containers: what did not return or start, and why
 };
 using SendReply = std::function<Task<Result<>>(NodeReply)>;
 
@@ -66,6 +87,7 @@ void fields(A& a, NodeInventory::Entry& e) {
   a.opt("InRegistry", e.is_in_registry);
   a.opt("PeerCopy", e.is_peer_copy);
   a.opt("Platforms", e.platform_count);
+  a.opt("Replaceable", e.is_replaceable);
 }
 template <class A>
 void fields(A& a, Transfer& t) {
@@ -80,6 +102,15 @@ void fields(A& a, NodeRequest& r) {
   a("Target", r.target);
   a.opt("Writer", r.writer);
   a.opt("Transfers", r.transfers);
+  a.opt("AllBindMounts", r.includes_binds);
+  a.opt("PauseWriters", r.pauses_writers);
+  a.opt("Known", r.known);
+  a.opt("Forgotten", r.forgotten);
+  a.opt("KeepOriginal", r.keeps_original);
+  a.opt("NestedPaths", r.nested_paths);
+  a.opt("Containers", r.containers);
+  a.opt("Restored", r.restored);
+  a.opt("Rehearsal", r.is_rehearsal);
 }
 template <class A>
 void fields(A& a, NodeReply& r) {
@@ -90,6 +121,14 @@ void fields(A& a, NodeReply& r) {
   a.opt("Error", r.error);
   a.opt("SavedAs", r.saved_as);
   a.opt("Warning", r.warning);
+  a.opt("Machine", r.inventory.machine);
+  a.opt("Discarded", r.inventory.discarded);
+  a.opt("ContainerCount", r.inventory.container_count);
+  a.opt("Containers", r.inventory.containers);
+  a.opt("Origin", r.origin);
+  a.opt("KeptOriginal", r.has_kept_original);
+  a.opt("TargetFull", r.is_target_full);
+  a.opt("Notes", r.notes);
 }
 
 }  // namespace panal

@@ -1,7 +1,7 @@
 // Pauses or stops containers while a backup reads their files. The database lists them first, so that the
 // next daemon resumes them after a crash.
 #pragma once
-#include "recovery/node/inventory.h"
+#include "recovery/node/mount_users.h"
 
 namespace panal {
 

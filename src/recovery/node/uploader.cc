@@ -43,8 +43,10 @@ Task<void> Uploader::run() {
 
 Task<void> Uploader::finish(size_t index, Result<BackupCopy> copy) {
   handled_.insert(index);
-  NodeReply reply{
-      .index = index, .copy = copy.value_or(BackupCopy{}), .error = copy ? "" : copy.error().message};
+  NodeReply reply{.index = index,
+                  .copy = copy.value_or(BackupCopy{}),
+                  .error = copy ? "" : copy.error().message,
+                  .is_target_full = !copy && copy.error().is(kTargetFull)};
   if (!co_await send_reply_(std::move(reply))) cancel_->cancel();
 }
 

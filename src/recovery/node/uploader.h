@@ -1,6 +1,6 @@
 // Uploads this node's items for one backup. A node runs one Uploader at a time.
 #pragma once
-#include "recovery/node/inventory.h"
+#include "recovery/node/mount_users.h"
 
 namespace panal {
 

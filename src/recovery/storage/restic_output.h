@@ -10,6 +10,7 @@ namespace panal {
 inline constexpr ErrorReason kRepositoryMissing{"the repository does not exist"};
 inline constexpr ErrorReason kWrongRepositoryPassword{"the password does not open the repository"};
 inline constexpr ErrorReason kRepositoryLocked{"the repository is locked"};
+inline constexpr ErrorReason kTargetFull{"the target has no space left"};
 inline constexpr ErrorReason kUnknownResticFlag{"this release of restic lacks a flag"};
 // restic has saved a snapshot, which lacks only files that were deleted while it ran.
 inline constexpr ErrorReason kFilesVanished{"files have vanished during the backup"};

@@ -1,0 +1,39 @@
+#include "model/backups.h"
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "base/text.h"
+
+namespace panal {
+
+std::string_view describe(DataLoss loss) {
+  static constexpr std::array<std::string_view, kDataLossNames.size()> kPredicates = {
+      "exists",
+      "no longer exists",
+      "has become empty",
+      "was removed and created again",
+      "is no longer the mount that it was",
+      "is gone with its node",
+      "is no longer covered",
+      "was not restored"};
+  return kPredicates[static_cast<size_t>(loss)];
+}
+
+std::string BackupItem::host_path() const {
+  if (kind == BackupKind::kBind) return name;
+  const auto device = options.find("device"), flags = options.find("o");
+  if (kind != BackupKind::kLocalVolume || !driver.empty() || device == options.end() ||
+      flags == options.end())
+    return {};
+  const bool is_bind = std::ranges::any_of(
+      split(flags->second, ','), [](const std::string& flag) { return flag == "bind" || flag == "rbind"; });
+  return is_bind && device->second.starts_with('/') ? "/" + clean_path(device->second) : "";
+}
+
+bool BackupItem::was_copied_from(const DataOrigin& current) const {
+  if (origin == DataOrigin{}) return current.created != WallTime{} && current.created <= copy.time;
+  return origin.created == current.created && origin.inode == current.inode;
+}
+
+}  // namespace panal

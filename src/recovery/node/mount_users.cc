@@ -1,0 +1,101 @@
+#include "recovery/node/mount_users.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/path.h"
+
+namespace panal {
+
+static constexpr Duration kDefaultBackupPause = 1min, kMaxBackupPause = 24h;
+
+std::string mounted_path(const MountPoint& mount) {
+  return clean_absolute_path(mount.source + "/" + mount.subpath);
+}
+
+MountUsers::MountUsers(const Containers& containers, ServiceLabels service_labels)
+    : service_labels_(std::move(service_labels)) {
+  for (const auto& [id, live] : containers.all())
+    for (const MountPoint& mount : live->record.mounts) {
+      if (mount.type != "volume" && mount.type != "bind") continue;
+      std::vector<LivePtr>& users = users_[mount.type == "bind" ? mounted_path(mount) : mount.name];
+      if (users.empty() || users.back() != live) users.push_back(live);
+      if (mount.type == "bind" && !mount.subpath.empty())
+        grants_[mounted_path(mount)] = clean_absolute_path(mount.source);
+    }
+}
+
+const std::vector<LivePtr>& MountUsers::of(const BackupItem& item) const {
+  static const std::vector<LivePtr> kNone;
+  const auto users = users_.find(item.name);
+  return users == users_.end() || item.kind == BackupKind::kImage ? kNone : users->second;
+}
+
+std::string label_value(const Labels& labels, const char* key) {
+  const auto label = labels.find(key);
+  return label == labels.end() ? "" : label->second;
+}
+
+std::string MountUsers::label_of(const Container& container, const char* key) const {
+  std::string own = label_value(container.config.labels, key);
+  if (!own.empty() || !container.managed_by_swarm) return own;
+  const auto service =
+      service_labels_.find(label_value(container.config.labels, "com.docker.swarm.service.name"));
+  return service == service_labels_.end() ? "" : label_value(service->second, key);
+}
+
+BackupMode MountUsers::mode_of(const BackupItem& item) const {
+  const std::vector<LivePtr>& users = of(item);
+  if (const std::string own = label_value(item.labels, kBackupLabel); !own.empty() || users.empty())
+    return parse_backup_mode(own);
+  BackupMode mode = BackupMode::kSkip;
+  for (const LivePtr& user : users)
+    mode = std::max(mode, parse_backup_mode(label_of(user->record, kBackupLabel)));
+  return mode;
+}
+
+Result<Duration> MountUsers::max_pause_of(const BackupItem& item) const {
+  Duration shortest = kMaxBackupPause;
+  for (const LivePtr& user : of(item)) {
+    const std::string text = label_of(user->record, kBackupMaxPauseLabel);
+    if (!is_up(user->record.state.phase)) continue;
+    const auto limit = text.empty() ? kDefaultBackupPause : parse_duration(trim(text));
+    if (!limit || *limit < 1s || *limit > kMaxBackupPause)
+      return fail(Code::kInvalid, fmt::format("the label {} must be from 1s to 24h", kBackupMaxPauseLabel));
+    shortest = std::min(*limit, shortest);
+  }
+  return shortest;
+}
+
+static std::unexpected<Error> leaves_grant(const std::string& path, const std::string& grant) {
+  return fail(Code::kForbidden, fmt::format("a symbolic link in {} leads out of {}", path, grant));
+}
+
+Result<> MountUsers::check_stays_in_grant(HostFiles& files, const std::string& path) const {
+  const auto grant = grants_.find(path);
+  if (grant == grants_.end() || !files.exists(grant->second)) return {};
+  TRY(const bool escapes, files.escapes_root(grant->second, clean_path(path.substr(grant->second.size()))));
+  if (escapes) return leaves_grant(path, grant->second);
+  return {};
+}
+
+Result<std::string> MountUsers::resolve_bind(const BackupEngine& engine, const std::string& path) const {
+  for (const std::string& own : {engine.data_root, engine.exec_root})
+    if (is_within(own, path))
+      return fail(Code::kInvalid, fmt::format("it contains Panal's own directory {}: mount the directories "
+                                              "beside that one, and list those in {}",
+                                              own, kBackupBindsLabel));
+  TRY(std::string real, engine.restic.files.real_path(path));
+  // Only a container's record tells whether the link may be followed.
+  if (real != path && !users_.contains(path))
+    return fail(Code::kConflict,
+                "its path has a symbolic link, and its container was removed during the backup");
+  if (const auto grant = grants_.find(path); grant != grants_.end()) {
+    TRY(const std::string real_grant, engine.restic.files.real_path(grant->second));
+    if (!is_within(real, real_grant)) return leaves_grant(path, grant->second);
+  }
+  return real;
+}
+
+}  // namespace panal
