@@ -203,9 +203,11 @@ Task<Result<>> EngineVolumes::remove_local(LocalVolumeLock lock) {
   // The engine refuses to remove a locked volume. Unlocking it is safe, because remove() drops the record
   // before anything else can run.
   deps_.volumes.unlock(lock.volume);
+  const Volume volume = **deps_.volumes.find(lock.volume);
   const auto removed = co_await deps_.volumes.remove(lock.volume, /*force=*/true);
   restore_lock(lock);
   CO_TRYV(removed);
+  deps_.volumes.discarded.emit(volume);
   co_return co_await deps_.volumes.sync();
 }
 

@@ -20,6 +20,11 @@ std::string_view describe(DataLoss loss) {
   return kPredicates[static_cast<size_t>(loss)];
 }
 
+bool BackupItem::has_data() const {
+  const bool has_entries = is_per_node() && origin != DataOrigin{} && !is_empty;
+  return has_copy() && (copy.size_bytes > 0 || has_entries);
+}
+
 std::string BackupItem::host_path() const {
   if (kind == BackupKind::kBind) return name;
   const auto device = options.find("device"), flags = options.find("o");

@@ -78,7 +78,7 @@ struct BackupItem {
   bool is_file = false;          // The bind mount is no directory.
   bool is_empty = false;         // The directory has no entry.
   bool is_definition = false;    // The backup has the volume's options, but not its data.
-  bool is_node_image = false;    // Only a worker's own containers use the image.
+  bool is_node_image = false;    // The image is that of one node's standalone containers.
   bool is_labeled_live = false;  // Its user accepts that files change while they are read.
   WallTime fully_read;           // when no file was last skipped as unchanged
   DataLoss loss = DataLoss::kNone;
@@ -89,6 +89,8 @@ struct BackupItem {
   }
   bool has_vanished() const { return loss != DataLoss::kNone; }
   bool has_copy() const { return !copy.snapshot.empty(); }
+  // Whether the copy has anything that could be lost.
+  bool has_data() const;
   // Returns the source of a bind mount, or the directory that a volume's options bind. It is otherwise empty.
   std::string host_path() const;
   // Whether `current` is that of the data which was copied, as opposed to other data of that name.
@@ -126,6 +128,7 @@ struct BackupManifest {
   // The repositories in which a check has ever found damage. Nothing more is written to them.
   std::vector<std::string> retired_repositories;
   int64_t sequence = 0;  // See BackupSummary::sequence.
+  std::string other_writer;  // It was writing to the target, too.
   std::string cluster_id;
   std::vector<BackupNode> nodes;        // also the former ones that an item refers to
   std::vector<BackupItem> definitions;  // the volumes whose data is on a device or with a plugin
@@ -139,6 +142,7 @@ struct BackupSummary {
   std::string writer;                           // See BackupSettings::writer.
   int64_t sequence = 0;                         // orders the backups of a target without a clock
   bool is_foreign = false, is_damaged = false;  // as far as the swarm that lists it knows
+  bool has_rival = false;  // Another swarm was writing to the target, too.
 };
 
 // The outcome of one attempt to back up. The lists are cut short.
@@ -150,6 +154,7 @@ struct BackupAttempt {
   std::vector<BackupGap> gaps;
   std::vector<std::string> uncovered, warnings;
   std::vector<std::string> inconsistent;  // the warnings that no label has accepted
+  bool is_target_full = false;
 
   bool is_complete() const { return !id.empty() && gaps.empty(); }
   const char* result() const { return is_complete() ? "complete" : error.empty() ? "partial" : "failed"; }
@@ -190,6 +195,7 @@ struct RestoreItem {
   DataOrigin origin;          // of the data on that node, once it is done
   std::string newer_data_on;  // the name of a node that has returned with the original afterwards
   std::vector<std::string> former_copies;  // the nodes that had a cluster volume, its primary first
+  bool needs_successor = false;  // It is skipped until a node takes the place of its old one.
 
   bool has_ended() const { return step == RestoreStep::kDone || step == RestoreStep::kSkipped; }
 };

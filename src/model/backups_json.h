@@ -83,6 +83,7 @@ void fields(A& a, BackupManifest& m) {
   a.opt("RetiredRepositories", m.retired_repositories);
   a.opt("Sequence", m.sequence);
   a.opt("ClusterID", m.cluster_id);
+  a.opt("OtherWriter", m.other_writer);
   a.opt("Nodes", m.nodes);
   a.opt("Definitions", m.definitions);
 }
@@ -111,6 +112,7 @@ void fields(A& a, BackupAttempt& b) {
   a("Uncovered", b.uncovered);
   a("Warnings", b.warnings);
   a.opt("Inconsistent", b.inconsistent);
+  a.opt("TargetFull", b.is_target_full);
 }
 template <class A>
 void fields(A& a, BackupState& s) {
@@ -143,6 +145,7 @@ void fields(A& a, RestoreItem& i) {
   a.opt("Origin", i.origin);
   a.opt("NewerDataOn", i.newer_data_on);
   a.opt("FormerCopies", i.former_copies);
+  a.opt("NeedsSuccessor", i.needs_successor);
 }
 template <class A>
 void fields(A& a, FormerNode& n) {

@@ -1,5 +1,7 @@
 #include "agent/volumes/trees.h"
 
+#include <algorithm>
+
 namespace panal {
 
 // The clones are the staged directories of pool volumes with this prefix, which no volume's ID has.
@@ -20,12 +22,12 @@ std::vector<ExportableVolume> VolumeTrees::list() const {
   for (const auto& [id, copy] : context_.copies.all()) {
     const ClusterVolume& volume = copy->volume;
     if (volume.removal || volume.is_removed) continue;
-    ExportableVolume entry{volume.name, volume.labels, volume.driver_options};
+    ExportableVolume entry{.name = volume.name, .labels = volume.labels, .options = volume.driver_options, .time = copy->synced_at(), .created = volume.meta.created, .is_unlisted = copy->ownership != Ownership::kAssigned};
     if (copy->role() == VolumeRole::kReplica) {
       const DataVersion version = common_version(context_.copies, *copy);
       if (!version.is_promotable) continue;
       entry.time = version.time;
-    } else if (copy->role() == VolumeRole::kPrimary || copy->ownership != Ownership::kAssigned) {
+    } else if (copy->role() == VolumeRole::kPrimary || entry.is_unlisted) {
       entry.is_primary = true;
     } else {
       continue;
@@ -100,24 +102,31 @@ Task<void> VolumeTrees::remove_clones() {
     if (id.starts_with(kClonePrefix)) (void)co_await context_.pool.remove(id);
 }
 
-Task<Result<std::string>> VolumeTrees::replace(ExportableVolume volume, int64_t size_bytes, Writer writer) {
-  CO_TRYV(co_await access_.ensure(volume.name, volume.labels, volume.options));
-  CO_TRY(const CopyPtr copy, co_await access_.find_primary(volume.name));
+Task<Result<std::string>> VolumeTrees::replace(std::vector<ExportableVolume> volumes, int64_t size_bytes, Writer writer) {
+  Group targets;
+  for (const ExportableVolume& volume : volumes) {
+    CO_TRYV(co_await access_.ensure(volume.name, volume.labels, volume.options));
+    CO_TRY(CopyPtr copy, co_await access_.find_primary(volume.name));
+    targets.push_back(std::move(copy));
+  }
+  std::ranges::sort(targets, {}, &VolumeCopy::id);
   bool is_unused = false;
-  const auto fill = [&](CopyPtr, std::string dir) -> Task<Result<>> {
-    CO_TRYV(co_await context_.pool.reserve(size_bytes));
-    CO_TRYV(co_await writer(std::move(dir)));
+  const auto fill = [&](CopyPtr copy, std::string dir) -> Task<Result<>> {
+    if (copy == targets.front()) CO_TRYV(co_await context_.pool.reserve(size_bytes));
+    CO_TRYV(co_await writer(copy->volume.name, std::move(dir)));
     CO_TRY(const VolumeUsage usage, co_await context_.pool.usage(copy->id()));
     is_unused = usage.file_count == 0 && context_.host.users(copy->id()).empty();
     co_return Result<>{};
   };
-  CO_TRY(std::string saved_as, co_await restores_.restore(Group(1, copy), fill));
-  if (is_unused) co_await discard_saved_data(copy, std::exchange(saved_as, {}));
+  CO_TRY(std::string saved_as, co_await restores_.restore(targets, fill));
+  if (is_unused && targets.size() == 1) co_await discard_saved_data(targets.front(), std::exchange(saved_as, {}));
 
   // Until a replica has the new data, a failover would undo the restore. The status shows a failed replica.
-  const auto links = copy->primary.links;
-  for (const auto& [node_id, link] : links)
-    (void)co_await sender_.wait_for_attempt(copy, link, link->requested, kRestoredReplicaWait);
+  for (const CopyPtr& copy : targets) {
+    const auto links = copy->primary.links;
+    for (const auto& [node_id, link] : links)
+      (void)co_await sender_.wait_for_attempt(copy, link, link->requested, kRestoredReplicaWait);
+  }
   co_return saved_as;
 }
 

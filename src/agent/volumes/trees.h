@@ -15,6 +15,8 @@ struct ExportableVolume {
   Labels labels, options;
   bool is_primary = false;
   WallTime time;  // A replica has every write before this time.
+  WallTime created;
+  bool is_unlisted = false;  // No swarm has assigned it.
 };
 
 struct ExportedVolume {
@@ -28,7 +30,7 @@ class VolumeTrees {
   using Reader = std::function<Task<void>(std::vector<ExportedVolume>)>;
   // Gets the manifest of the snapshot that a directory is cloned from. The file lasts until it returns.
   using ManifestVisitor = std::function<Task<Result<>>(std::string volume, std::string path)>;
-  using Writer = std::function<Task<Result<>>(std::string dir)>;
+  using Writer = std::function<Task<Result<>>(std::string volume, std::string dir)>;
 
   VolumeTrees(const VolumeContext& context, VolumeAccess& access, VolumeSnapshots& snapshots,
               VolumeSender& sender, VolumeRestores& restores)
@@ -38,9 +40,10 @@ class VolumeTrees {
   // A primary passes the volume's whole group at one instant, and a replica the data that a failover would
   // start with. The directories last until `reader` returns.
   Task<Result<>> read(std::string name, ManifestVisitor visit_manifest, Reader reader);
-  // Creates the volume if it is missing, and replaces its data with what `writer` puts in an empty directory.
-  // Returns the name under which the previous data is kept, which is empty if there was none.
-  Task<Result<std::string>> replace(ExportableVolume volume, int64_t size_bytes, Writer writer);
+  // Creates the volumes that are missing, and replaces their data with what `writer` puts in empty
+  // directories. They must be of one group. Returns the name under which the previous data is kept, which is
+  // empty if there was none.
+  Task<Result<std::string>> replace(std::vector<ExportableVolume> volumes, int64_t size_bytes, Writer writer);
 
  private:
   struct Source;

@@ -13,6 +13,11 @@
 
 namespace panal {
 
+// A failover or a restore has moved that data aside, and only a person may delete it.
+static bool has_displaced_data(const Volume& volume) {
+  return volume.labels.contains(kDivergedFromLabel) || volume.labels.contains(kReplacedDataLabel);
+}
+
 // Returns the engine's record if a request for `name` refers to it and not to a cluster volume, and null
 // otherwise. As in Docker, a local volume hides a cluster volume of the same name. A record with the driver
 // "panal" does not hide it, because that is this node's copy of the cluster volume.
@@ -32,7 +37,7 @@ static bool refers_to_cluster_volume(const ApiDeps& deps, const std::string& nam
 // is diverged data, which exists nowhere else.
 static bool is_dangling(ApiDeps& deps, const Volume& volume) {
   if (volume.driver == kClusterVolumeDriver && deps.swarm.is_member()) return false;
-  return !volume.labels.contains(kDivergedFromLabel) &&
+  return !has_displaced_data(volume) &&
          deps.containers.records().containers_using_volume(volume.name).empty();
 }
 
@@ -149,7 +154,11 @@ static Task<Result<>> remove_volume(ApiDeps& deps, Call& call) {
                    "remove " + call.arg() + ": volume is in use - [" + join(users, ", ") + "]");
   if (refers_to_cluster_volume(deps, call.arg()))
     co_return co_await remove_cluster_volume(deps, call, call.arg(), unreachable, deletion);
-  co_return co_await deps.volumes.remove(call.arg(), call.request().flag("force"));
+  const auto volume = deps.volumes.find(call.arg());
+  const std::optional<Volume> removed = volume ? std::optional(**volume) : std::nullopt;
+  CO_TRYV(co_await deps.volumes.remove(call.arg(), call.request().flag("force")));
+  if (removed) deps.volumes.discarded.emit(*removed);
+  co_return Result<>{};
 }
 
 // Removes the unused local volumes that match the filters, and skips those that it cannot remove.
@@ -160,11 +169,10 @@ static Task<Result<>> prune_volumes(ApiDeps& deps, Call& call) {
   const bool all = all_filter.value_or(api_minor_version(call.request()) < 42);
   // Like Docker, skip volumes with another driver or with driver options. Their data is usually stored
   // elsewhere.
-  // A volume with kDivergedFromLabel is also kept, because it holds writes that a failover left behind.
   std::vector<Volume> candidates;
   for (const auto& [name, volume] : deps.volumes.all())
     if ((all || volume.anonymous) && volume.driver == "local" && volume.options.empty() &&
-        !volume.labels.contains(kDivergedFromLabel) &&
+        !has_displaced_data(volume) &&
         deps.containers.records().containers_using_volume(name).empty() &&
         filters.matches_prune_labels(volume.labels))
       candidates.push_back(volume);

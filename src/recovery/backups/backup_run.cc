@@ -4,55 +4,45 @@
 
 #include <algorithm>
 
-#include "model/cluster_state.h"
-#include "node/image_gc/copy_plan.h"
-#include "recovery/backups/plan.h"
+#include "doctor/causes.h"
+#include "recovery/backups/item_records.h"
+#include "recovery/backups/survey.h"
+#include "recovery/storage/history.h"
 #include "recovery/state/swarm_backup.h"
 #include "store/document_form.h"
 
 namespace panal {
 namespace {
 
-constexpr size_t kConcurrentSurveys = 32, kConcurrentUploads = 8;
+constexpr size_t kConcurrentUploads = 8;
 constexpr size_t kMaxNodeTextBytes = 1000;
-
-Task<void> for_each_concurrently(size_t count, size_t limit, std::function<Task<void>(size_t)> work) {
-  size_t next = 0;
-  const auto worker = [&]() -> Task<void> {
-    while (next < count) co_await work(next++);
-  };
-  Scope scope;
-  for (size_t i = 0; i < limit; ++i) scope.spawn(worker());
-  co_await scope.join();
-}
-
-ServiceLabels find_service_labels(const Store& store) {
-  ServiceLabels found;
-  for (const auto& [id, service] : store.services)
-    for (const char* key : {kBackupLabel, kBackupBindsLabel, kBackupMaxPauseLabel})
-      if (const auto label = service.spec.labels.find(key); label != service.spec.labels.end())
-        found[service.spec.name].insert(*label);
-  return found;
-}
+// No file that was wrongly taken for unchanged stays so for longer.
+constexpr Duration kFullReadInterval = std::chrono::days(30);
 
 class BackupRun {
  public:
-  BackupRun(const BackupContext& context, BackupArchive& archive, ReportActivity report)
-      : context_(context), archive_(archive), report_(std::move(report)) {}
+  BackupRun(const BackupContext& context, BackupSettings settings, BackupArchive& archive, ReportActivity report, BackupOutcome& outcome)
+      : context_(context), settings_(std::move(settings)), archive_(archive), report_(std::move(report)), outcome_(outcome) {}
 
-  Task<Result<BackupManifest>> run(BackupSettings settings, std::vector<std::string> damaged_repositories) {
-    pauses_writers_ = settings.pauses_writers;
-    CO_TRY(const BackupManifest previous, co_await read_previous(std::move(settings)));
-    // The order of the backups must not depend on the clock.
-    const WallTime time = std::max(context_.loop.wall_now(), previous.time + 1ms);
-    const std::vector<NodeSurveyResult> nodes = co_await survey_nodes();
+  Task<Result<BackupManifest>> run(std::vector<ItemDecision> decisions, std::vector<std::string> damaged_repositories) {
+    CO_TRY(const auto backups, co_await archive_.list());
+    BackupManifest previous;
+    if (const BackupSummary* newest = find_newest_own(backups)) {
+      CO_TRY(previous, co_await archive_.read_manifest(newest->id));
+    }
+    auto forgotten = apply_decisions(decisions, previous);
+    const WallTime time = context_.loop.wall_now();
+    const NodeRequest list_request = make_list_request(context_, settings_);
+    service_labels_ = list_request.service_labels;
+    const auto nodes = co_await survey_nodes(context_, list_request, previous.items, std::move(forgotten), archive_.cancel());
     CO_TRYV(check_not_cancelled());
 
     const Store* store = context_.objects.store();
     std::string swarm = store ? encode_swarm_backup(*store, context_.swarm.membership(), time) : "";
     plan_ = plan_backup(store, nodes, previous);
     plan_.manifest.time = time;
-    plan_.manifest.has_swarm = store != nullptr;
+    plan_.manifest.sequence = backups.empty() ? 1 : backups.back().sequence + 1;
+    if (const BackupSummary* other = find_other_writer(backups)) plan_.manifest.other_writer = other->writer;
     if (!store) plan_.manifest.documents = objects_to_documents(context_.objects.table());
     plan_.manifest.retired_repositories = previous.retired_repositories;
     for (std::string& name : damaged_repositories)
@@ -70,7 +60,14 @@ class BackupRun {
     CO_TRYV(check_not_cancelled());
     // An upload may have failed because the target hangs, and only list() gives up on that.
     if (has_failed_upload_) CO_TRYV(co_await archive_.list());
-    CO_TRY(plan_.manifest.id, co_await archive_.add(plan_.manifest, std::move(swarm)));
+    for (BackupItem& item : plan_.manifest.items)
+      if (item.id.empty()) item.id = hex(context_.entropy.bytes(kItemIdLength / 2));
+    auto id = co_await archive_.add(plan_.manifest, std::move(swarm));
+    if (!id && id.error().is(kTargetFull)) {
+      outcome_.full_repositories.insert(kIndexRepository);
+      for (const auto& [index, name] : repositories_) outcome_.full_repositories.insert(name);
+    }
+    CO_TRY(plan_.manifest.id, std::move(id));
     co_return std::move(plan_.manifest);
   }
 
@@ -80,45 +77,13 @@ class BackupRun {
     return context_.objects.check_is_leader();
   }
 
-  Task<Result<BackupManifest>> read_previous(BackupSettings settings) {
-    CO_TRY(auto backups, co_await archive_.list());
-    std::erase_if(backups, [&settings](const BackupSummary& backup) { return !settings.owns(backup); });
-    if (backups.empty()) co_return BackupManifest{};
-    co_return co_await archive_.read_manifest(backups.back().id);
-  }
-
-  Task<std::vector<NodeSurveyResult>> survey_nodes() {
-    std::vector<NodeSurveyResult> nodes;
-    NodeRequest request{.operation = "list"};
-    if (const Store* store = context_.objects.store()) {
-      service_labels_ = request.service_labels = find_service_labels(*store);
-      for (const auto& [reference, image] : spec_images(*store)) request.images.push_back(reference);
-      for (const auto& [id, node] : store->nodes) nodes.push_back({id, display_name(node)});
-    } else {
-      nodes.push_back({"", context_.hostname});
-    }
-    const auto survey = [&](size_t i) -> Task<void> {
-      auto reply = co_await context_.nodes.ask(nodes[i].node_id, request, archive_.cancel());
-      if (reply) nodes[i].inventory = std::move(reply->inventory);
-      if (!reply) nodes[i].inventory = fail(reply.error());
-      nodes[i].is_down = !reply && is_down(nodes[i].node_id);
-    };
-    co_await for_each_concurrently(nodes.size(), kConcurrentSurveys, survey);
-    co_return nodes;
-  }
-
-  bool is_down(const std::string& node_id) const {
-    const Store* store = context_.objects.store();
-    return store && store->node(node_id) && store->node(node_id)->state == NodeState::kDown;
-  }
-
   // A copy that the backup lists without an upload, such as an image's, may have been lost meanwhile.
   Task<void> confirm_reused_copies(const std::vector<NodeSurveyResult>& nodes) {
     std::set<size_t> uploaded;
     for (const auto& [node_id, indices] : plan_.uploads) uploaded.insert(indices.begin(), indices.end());
     for (size_t index = 0; index < plan_.manifest.items.size(); ++index) {
       BackupItem& item = plan_.manifest.items[index];
-      if (uploaded.contains(index) || !item.error.empty()) continue;
+      if (uploaded.contains(index) || !item.error.empty() || item.has_vanished()) continue;
       Repository repository = archive_.repository(item.repository);
       Result<> confirmed = fail(Code::kInternal, "a check has found damage in its repository");
       if (!is_retired(item.repository)) confirmed = co_await repository.find({item.copy.snapshot});
@@ -127,7 +92,7 @@ class BackupRun {
       if (node != nodes.end() && node->inventory)
         plan_.uploads[item.node_id].push_back(index);
       else
-        record_gap(item, confirmed.error().message);
+        record_gap(index, confirmed.error().message);
     }
   }
 
@@ -135,21 +100,26 @@ class BackupRun {
     return std::ranges::count(plan_.manifest.retired_repositories, repository) > 0;
   }
 
-  std::string repository_for(const BackupItem& item) const {
+  // An item keeps its repository when it moves to another node, so `taken` may have a new item's first name.
+  std::string choose_repository(const BackupItem& item, const std::set<std::string>& taken) const {
+    if (!item.repository.empty() && !is_retired(item.repository)) return item.repository;
     const std::string first = archive_.repository_name(item);
     std::string name = first;
-    for (int generation = 2; is_retired(name); ++generation) name = fmt::format("{}-{}", first, generation);
+    for (int generation = 2; is_retired(name) || taken.contains(name); ++generation) name = fmt::format("{}-{}", first, generation);
     return name;
   }
 
   // Two nodes may upload versions of one image, and must not both create its repository.
   Task<Result<>> prepare_repositories() {
-    std::set<std::string> shared;
+    std::set<std::string> shared, taken;
+    for (const BackupItem& item : plan_.manifest.items)
+      if (item.kind != BackupKind::kImage && !item.has_vanished()) taken.insert(item.repository);
     for (const auto& [node_id, indices] : plan_.uploads)
       for (const size_t index : indices) {
         BackupItem& item = plan_.manifest.items[index];
-        if (item.copy.snapshot.empty()) item.repository = repository_for(item);
-        if (item.kind == BackupKind::kImage) shared.insert(repository_for(item));
+        const std::string& name = repositories_[index] = choose_repository(item, taken);
+        if (!item.has_copy()) item.repository = name;
+        if (item.kind == BackupKind::kImage) shared.insert(name);
       }
     for (const std::string& name : shared) {
       Repository repository = archive_.repository(name);
@@ -164,11 +134,12 @@ class BackupRun {
                         .service_labels = service_labels_,
                         .target = archive_.target(),
                         .writer = archive_.writer(),
-                        .pauses_writers = pauses_writers_};
+                        .pauses_writers = settings_.pauses_writers};
     std::map<uint64_t, size_t> awaited;
     for (const size_t index : indices) {
       Transfer transfer{plan_.manifest.items[index]};
-      transfer.item.repository = repository_for(transfer.item);
+      if (reads_all_files(index)) transfer.item.copy = {};
+      transfer.item.repository = repositories_.at(index);
       transfer.password = archive_.access(transfer.item.repository).password;
       awaited[request.transfers.size()] = index;
       request.transfers.push_back(std::move(transfer));
@@ -176,35 +147,42 @@ class BackupRun {
     const SendReply record = [&](NodeReply reply) -> Task<Result<>> {
       const auto entry = awaited.extract(reply.index);
       if (entry.empty()) co_return fail(Code::kInvalid, "the node has sent an unexpected reply");
-      record_upload(plan_.manifest.items[entry.mapped()], std::move(reply));
+      record_upload(entry.mapped(), std::move(reply));
       co_return Result<>{};
     };
     const auto called = co_await context_.nodes.call(node_id, std::move(request), record, archive_.cancel());
-    for (const auto& [position, index] : awaited)
-      record_upload(plan_.manifest.items[index],
-                    {.error = called ? "its upload has ended early" : called.error().message});
+    for (const auto& [position, index] : awaited) {
+      outcome_.busy_repositories.insert(repositories_.at(index));
+      record_upload(index, {.error = called ? "its upload has ended early" : called.error().message});
+    }
   }
 
-  void record_upload(BackupItem& item, NodeReply reply) {
-    if (reply.error.empty() && !is_snapshot_id(reply.copy.snapshot))
-      reply.error = "the node has named no snapshot";
+  bool reads_all_files(size_t index) const {
+    const BackupItem& item = plan_.manifest.items[index];
+    return item.repository != repositories_.at(index) || has_elapsed(plan_.manifest.time, item.fully_read, kFullReadInterval);
+  }
+
+  void record_upload(size_t index, NodeReply reply) {
+    if (reply.error.empty() && !is_snapshot_id(reply.copy.snapshot)) reply.error = "the node has named no snapshot";
     if (reply.error.empty()) {
-      item.repository = repository_for(item);
-      item.copy = std::move(reply.copy);
-      item.copy.warning = to_utf8(item.copy.warning.substr(0, kMaxNodeTextBytes));
+      if (reads_all_files(index)) plan_.manifest.items[index].fully_read = plan_.manifest.time;
+      outcome_.has_lost_copies |= std::exchange(reply.copy.has_lost_predecessor, false);
+      reply.copy.warning = to_utf8(reply.copy.warning.substr(0, kMaxNodeTextBytes));
+      plan_.record_copy(index, repositories_.at(index), std::move(reply.copy));
     } else {
       has_failed_upload_ = true;
-      record_gap(item, reply.error);
+      if (reply.is_target_full) outcome_.full_repositories.insert(repositories_.at(index));
+      record_gap(index, reply.error);
     }
     ++finished_count_;
-    finished_bytes_ += item.copy.size_bytes;
+    finished_bytes_ += plan_.manifest.items[index].copy.size_bytes;
     report_progress();
   }
 
-  void record_gap(BackupItem& item, const std::string& error) {
-    item.error = to_utf8(error.substr(0, kMaxNodeTextBytes));
-    plan_.manifest.gaps.push_back({item.node_id, item.node, is_down(item.node_id),
-                                   fmt::format("{} on {}: {}", item.description(), item.node, item.error)});
+  void record_gap(size_t index, const std::string& error) {
+    const Store* store = context_.objects.store();
+    plan_.record_gap(index, to_utf8(error.substr(0, kMaxNodeTextBytes)),
+                     store && is_node_down(*store, plan_.manifest.items[index].node_id));
   }
 
   void report_progress() const {
@@ -213,23 +191,26 @@ class BackupRun {
   }
 
   const BackupContext& context_;
+  const BackupSettings settings_;
   BackupArchive& archive_;
   const ReportActivity report_;
+  BackupOutcome& outcome_;
+  std::map<size_t, std::string> repositories_;  // of the uploads, by the index of the item
   ServiceLabels service_labels_;
   BackupPlan plan_;
   size_t upload_count_ = 0, finished_count_ = 0;
   int64_t finished_bytes_ = 0;
-  bool has_failed_upload_ = false, pauses_writers_ = false;
+  bool has_failed_upload_ = false;
 };
 
 }  // namespace
 
-Task<Result<BackupManifest>> take_backup(const BackupContext& context, BackupSettings settings,
-                                         BackupArchive& archive,
-                                         std::vector<std::string> damaged_repositories,
-                                         ReportActivity report) {
-  BackupRun run(context, archive, std::move(report));
-  co_return co_await run.run(std::move(settings), std::move(damaged_repositories));
+Task<BackupOutcome> take_backup(const BackupContext& context, BackupSettings settings, BackupArchive& archive,
+    std::vector<ItemDecision> decisions, std::vector<std::string> damaged_repositories, ReportActivity report) {
+  BackupOutcome outcome;
+  BackupRun run(context, std::move(settings), archive, std::move(report), outcome);
+  outcome.manifest = co_await run.run(std::move(decisions), std::move(damaged_repositories));
+  co_return outcome;
 }
 
 }  // namespace panal

@@ -5,10 +5,15 @@
 
 namespace panal {
 
+struct BackupOutcome {
+  Result<BackupManifest> manifest;
+  std::set<std::string> full_repositories;  // An upload to them has found the target full.
+  std::set<std::string> busy_repositories;  // Their node has not reported back, and may still be uploading.
+  bool has_lost_copies = false;             // The target lacks a copy that the previous backup lists.
+};
+
 // The items in `damaged_repositories` move to new ones, because restic does not write again what it lists.
-Task<Result<BackupManifest>> take_backup(const BackupContext& context, BackupSettings settings,
-                                         BackupArchive& archive,
-                                         std::vector<std::string> damaged_repositories,
-                                         ReportActivity report);
+Task<BackupOutcome> take_backup(const BackupContext& context, BackupSettings settings, BackupArchive& archive,
+    std::vector<ItemDecision> decisions, std::vector<std::string> damaged_repositories, ReportActivity report);
 
 }  // namespace panal

@@ -19,7 +19,9 @@ struct BackupContext {
   std::string hostname;
 
   BackupArchive open(const BackupSettings& settings, Cancel cancel) const {
-    return {engine.restic, settings.target, settings.key, settings.writer, std::move(cancel)};
+    BackupArchive archive(engine.restic, settings.target, settings.key, settings.writer, std::move(cancel));
+    archive.set_owner(settings);
+    return archive;
   }
 };
 
@@ -29,7 +31,18 @@ inline BackupState read_backup_state(const ObjectTable& objects, const std::stri
   BackupState state = read_stored<BackupState>(objects).value_or(
       BackupState{.target = target, .check_error = "its stored result cannot be read"});
   if (state.target == target) return state;
-  return {.target = target, .served_backup = state.served_backup, .served_check = state.served_check};
+  return {.target = target, .served_backup = state.served_backup, .served_check = state.served_check, .served_removal = state.served_removal};
+}
+
+// Without its decisions, a backup only keeps more.
+inline std::vector<ItemDecision> read_decisions(const ObjectStore& objects) {
+  return objects.get<BackupDecisions>().value_or(BackupDecisions{}).items;
+}
+
+inline void add_decisions(ObjectEdit& edit, const std::vector<ItemDecision>& added) {
+  BackupDecisions decisions = edit.get<BackupDecisions>().value_or(BackupDecisions{});
+  decisions.items.insert(decisions.items.end(), added.begin(), added.end());
+  if (!added.empty()) edit.put(decisions);
 }
 
 // Reports what the leader is doing, for the status.

@@ -1,18 +1,19 @@
-// Expires and checks the backups at a target. Only the leader does this, and never during a backup.
+// Deletes and checks the backups at a target. Only the leader does this, and never during a backup.
 #pragma once
 #include "recovery/backups/context.h"
 
 namespace panal {
 
-// Deletes the swarm's expired backups, and the copies that no remaining backup lists. `latest` is the backup
-// that has just been written.
-Task<Result<>> expire_backups(BackupArchive& archive, BackupSettings settings, BackupManifest latest);
+// Deletes the backups `ids`, and the copies that no remaining one of `backups` lists. It also prunes the
+// repositories in `unpruned`, which afterwards has those that have failed or are `busy`.
+Task<Result<>> delete_backups(BackupArchive& archive, std::vector<BackupSummary> backups, std::vector<std::string> ids,
+                              std::set<std::string> busy, std::set<std::string>& unpruned);
 
 struct CheckResult {
   std::string error;  // empty if all is intact
-  std::vector<std::string> damaged_repositories;
+  std::vector<std::string> damaged_repositories, damaged_backups;
 };
-// Checks that every copy of the newest backup exists, and reads a part of the data of its repositories.
+// Checks that every copy of the swarm's backups exists, and reads a part of the newest one's repositories.
 Task<CheckResult> check_backups(BackupArchive& archive, int percent_of_data, ReportActivity report);
 
 }  // namespace panal

@@ -9,14 +9,31 @@
 #include "recovery/state/item_users.h"
 #include "recovery/storage/archive.h"
 #include "swarm/volumes/mounts.h"
+#include "recovery/backups/item_records.h"
+#include "recovery/backups/own_registry.h"
+#include "recovery/state/data_loss.h"
 
 namespace panal {
 namespace {
 
-using ItemKey = std::tuple<BackupKind, std::string, std::string>;
+bool is_container(const BackupOwner& owner) { return !owner.container.empty(); }
 
-ItemKey key_of(const BackupItem& item) {
-  return {item.kind, item.name, item.is_per_node() ? item.node_id : ""};
+// A machine gets another node ID when it creates or joins a swarm.
+BackupManifest follow_rejoined_nodes(const Store* store, const std::vector<NodeSurveyResult>& nodes, BackupManifest previous) {
+  std::map<std::pair<std::string, std::string>, std::string> ids;  // by name and machine
+  for (const NodeSurveyResult& node : nodes) {
+    if (!node.inventory) continue;
+    if (!node.inventory->machine.empty()) ids[{node.node, node.inventory->machine}] = node.node_id;
+    // Older backups lack the machines, and a worker could claim any name.
+    const Node* stored = store ? store->node(node.node_id) : nullptr;
+    if (!stored || stored->spec.role == NodeRole::kManager) ids[{node.node, ""}] = node.node_id;
+  }
+  std::map<std::string, std::string> machines;
+  for (const BackupNode& node : previous.nodes) machines[node.id] = node.machine;
+  for (BackupItem& item : previous.items)
+    if (const auto id = ids.find({item.node, machines[item.node_id]}); id != ids.end() && (!store || !store->node(item.node_id)))
+      item.node_id = id->second;
+  return previous;
 }
 
 struct Holder {
@@ -27,6 +44,9 @@ struct Holder {
     BackupItem item = entry->item;
     item.node_id = node->node_id;
     item.node = node->node;
+    item.loss = DataLoss::kNone;
+    item.is_node_image = false;
+    std::erase_if(item.owners, [](const BackupOwner& owner) { return !owner.service.empty(); });
     return item;
   }
 };
@@ -35,9 +55,11 @@ class BackupPlanner {
  public:
   BackupPlanner(const Store* store, const std::vector<NodeSurveyResult>& nodes,
                 const BackupManifest& previous)
-      : store_(store), nodes_(nodes) {
-    for (const BackupItem& item : previous.items) previous_[key_of(item)] = &item;
+      : store_(store), previous_(previous), records_(previous.items) {
+    if (store) locations_.emplace(*store);
+    if (store) service_images_ = spec_images(*store);
     for (const NodeSurveyResult& node : nodes) {
+      nodes_[node.node_id] = &node;
       if (!node.inventory) continue;
       for (const NodeInventory::Entry& entry : node.inventory->entries)
         holders_[entry.item.kind][entry.item.name].push_back({&node, &entry});
@@ -46,14 +68,17 @@ class BackupPlanner {
   }
 
   BackupPlan run() {
-    for (const NodeSurveyResult& node : nodes_)
-      if (!node.inventory) add_absent_node(node);
-    if (store_) add_items_of_removed_nodes();
+    plan_.manifest.has_swarm = store_ != nullptr;
+    if (store_) plan_.manifest.cluster_id = store_->cluster.meta.id;
+    for (const auto& [id, node] : nodes_)
+      if (!node->inventory) add_absent_node(*node);
     if (store_) add_cluster_volumes();
     add_images();
     for (const BackupKind kind : {BackupKind::kClusterVolume, BackupKind::kLocalVolume, BackupKind::kBind})
       for (const auto& [name, holders] : holders_[kind])
         for (const Holder& holder : holders) add_own_item(holder);
+    for (auto& [place, leftover] : records_.leftovers()) keep_or_drop(std::move(leftover.record), leftover.cause);
+    add_nodes();
     if (omitted_count_ > 0)
       plan_.manifest.gaps.push_back(
           {.message = fmt::format("{} items exceed the limit of {}: label volumes with panal.backup=skip",
@@ -64,26 +89,81 @@ class BackupPlanner {
  private:
   enum class Source { kPreviousCopy, kUpload };
 
-  void add(BackupItem item, Source source) {
-    if (!added_.insert(key_of(item)).second) return;
-    const auto previous = previous_.find(key_of(item));
-    const bool is_known = previous != previous_.end();
+  void add(BackupItem item, Source source, bool is_replaceable = false) {
+    if (!added_.insert(place_of(item)).second) return;
+    BackupItem record = records_.take(item, is_replaceable).value_or(BackupItem{});
     // The limit applies only to new items, so that it never drops a last copy.
-    if (!is_known && previous_.size() + new_count_++ >= kMaxBackupItems) {
+    if (record.name.empty() && previous_.items.size() + new_count_++ >= kMaxBackupItems) {
       ++omitted_count_;
       return;
     }
-    const bool has_copy = is_known && previous->second->image_id == item.image_id;
-    item.copy = has_copy ? previous->second->copy : BackupCopy{};
-    item.copy.added_bytes = 0;
-    item.repository = has_copy ? previous->second->repository : "";
-    if (source == Source::kUpload) plan_.uploads[item.node_id].push_back(plan_.manifest.items.size());
+    const bool has_containers = !item.owners.empty();
+    for (const BackupOwner& owner : record.owners)
+      if (!has_containers || !is_container(owner)) item.owners.push_back(owner);
+    if (locations_ && item.kind != BackupKind::kImage) locations_->update_owners(item);
+    if (item.origin == DataOrigin{}) item.origin = record.origin;
+    item.id = record.id;
+    item.repository = record.repository;
+    item.fully_read = record.fully_read;
+    record.copy.added_bytes = 0;
+    item.copy = record.image_id == item.image_id ? record.copy : BackupCopy{};
+
+    const size_t index = plan_.manifest.items.size();
+    if (record.has_copy() && !item.has_copy()) plan_.replaced_images[index] = std::move(record);
+    if (source == Source::kUpload && (item.kind != BackupKind::kImage || !item.has_copy()))
+      plan_.uploads[item.node_id].push_back(index);
     plan_.manifest.items.push_back(std::move(item));
   }
 
-  void keep_last_copy(BackupItem item) {
-    item.error.clear();
-    add(std::move(item), Source::kPreviousCopy);
+  // A label that skips the item ends its backups, unless that is only because another container is gone.
+  void skip(const BackupItem& item, const Holder& holder) {
+    const bool is_labeled = !holder.entry->is_switched_off && !item.is_definition;
+    if (is_labeled) leave_out(*holder.node, item.description() + ": it has the label panal.backup=skip");
+    auto record = records_.take(item, holder.entry->is_replaceable);
+    const auto is_absent = [&item](const BackupOwner& owner) {
+      return is_container(owner) && std::ranges::count(item.owners, owner) == 0;
+    };
+    if (record && (record->has_vanished() || item.is_definition ||
+                   (!item.labels.contains(kBackupLabel) && std::ranges::any_of(record->owners, is_absent))))
+      keep_or_drop(std::move(*record), DataLoss::kUncovered);
+  }
+
+  // For a record that no current data continues.
+  void keep_or_drop(BackupItem record, DataLoss cause) {
+    const NodeSurveyResult* node = nodes_.contains(record.node_id) ? nodes_.at(record.node_id) : nullptr;
+    if (is_removed_on_purpose(record, node)) return;
+    record.is_in_use = false;
+    record.error.clear();
+    record.copy.added_bytes = 0;
+    if (node) record.node = node->node;
+    if (record.kind == BackupKind::kImage && !record.is_node_image) {
+      // The backup may have the only copy of an image that a service names.
+      if (!service_images_.contains(record.name) || holders_[BackupKind::kImage].contains(record.name)) return;
+    } else if (!record.has_vanished() && record.is_per_node() && node && !node->inventory) {
+      record.error = describe_absence(*node);
+    } else if (!record.has_data()) {
+      return;
+    } else if (!record.has_vanished()) {
+      record.loss = node ? cause : DataLoss::kNodeGone;
+    }
+    plan_.manifest.items.push_back(std::move(record));
+  }
+
+  bool is_removed_on_purpose(const BackupItem& record, const NodeSurveyResult* node) {
+    if (!node || !node->inventory) return false;
+    // Removing what has taken the place of vanished data says nothing about that data.
+    if (record.has_vanished()) return false;
+    if (was_discarded(record, node->inventory->discarded)) return true;
+    // Only `volume rm` takes a volume out of the store. It is also the way to give up a lost primary.
+    if (record.kind != BackupKind::kClusterVolume || !store_ || !previous_.has_swarm || !record.error.empty()) return false;
+    const ClusterVolume* volume = store_->volume_by_name(record.name);
+    return (previous_.cluster_id.empty() || previous_.cluster_id == plan_.manifest.cluster_id) &&
+           !unlisted_.contains(record.name) && (!volume || !record.was_copied_from({volume->meta.created}));
+  }
+
+  static std::string describe_absence(const NodeSurveyResult& node) {
+    return node.is_down ? fmt::format("node {} is down", node.node)
+                        : fmt::format("node {}: {}", node.node, node.inventory.error().message);
   }
 
   void leave_out(const NodeSurveyResult& node, const std::string& text) {
@@ -92,34 +172,36 @@ class BackupPlanner {
   }
 
   void add_absent_node(const NodeSurveyResult& node) {
-    const std::string error = node.is_down
-                                  ? fmt::format("node {} is down", node.node)
-                                  : fmt::format("node {}: {}", node.node, node.inventory.error().message);
+    const std::string error = describe_absence(node);
     plan_.manifest.gaps.push_back({node.node_id, node.node, node.is_down, error});
-    for (const auto& [key, item] : previous_) {
-      if (item->node_id != node.node_id || !item->is_per_node()) continue;
-      BackupItem carried = *item;
-      carried.is_in_use = false;
-      carried.error = error;
-      add(std::move(carried), Source::kPreviousCopy);
-    }
     // A restore must know of a volume that has never been copied, or its service would start empty.
     if (const Node* stored = store_ ? store_->node(node.node_id) : nullptr)
       for (const LocalVolumeUse& use : stored->local_volumes)
-        add({.name = use.volume, .node_id = node.node_id, .node = node.node, .error = error},
-            Source::kPreviousCopy);
+        if (BackupItem item{.name = use.volume, .node_id = node.node_id, .node = node.node, .error = error}; !records_.find(item))
+          add(std::move(item), Source::kPreviousCopy);
   }
 
-  // Until a service starts elsewhere, the backup may have the only copy of its data.
-  void add_items_of_removed_nodes() {
-    for (const auto& [key, item] : previous_) {
-      if (!item->is_per_node() || item->copy.snapshot.empty() || store_->node(item->node_id) ||
-          holders_[item->kind].contains(item->name) || services_needing(*store_, *item).empty())
-        continue;
-      leave_out({.node = item->node},
-                item->description() + ": the node was removed, so the backup has only its last copy");
-      keep_last_copy(*item);
+  void add_nodes() {
+    std::set<std::string> with_items;
+    for (const BackupItem& item : plan_.manifest.items) with_items.insert(item.node_id);
+    std::map<std::string, BackupNode> listed;
+    for (const BackupNode& node : previous_.nodes)
+      if (nodes_.contains(node.id) ? !nodes_.at(node.id)->inventory : with_items.contains(node.id)) listed[node.id] = node;
+    for (const BackupItem& definition : previous_.definitions)
+      if (listed.contains(definition.node_id)) plan_.manifest.definitions.push_back(definition);
+
+    for (const auto& [id, surveyed] : nodes_) {
+      BackupNode& node = listed[id];
+      if (const auto& inventory = surveyed->inventory)
+        node = {.machine = inventory->machine, .container_count = inventory->container_count, .containers = inventory->containers};
+      node.id = id;
+      node.name = surveyed->node;
+      if (const Node* stored = store_ ? store_->node(id) : nullptr) {
+        node.labels = stored->spec.labels;
+        node.is_worker = stored->spec.role == NodeRole::kWorker;
+      }
     }
+    for (auto& [id, node] : listed) plan_.manifest.nodes.push_back(std::move(node));
   }
 
   // Returns the primary, or else the newest replica.
@@ -139,16 +221,19 @@ class BackupPlanner {
     for (const auto& [id, volume] : store_->volumes) {
       if (!volume.has_data || volume.removal || volume.is_removed) continue;
       const Holder source = find_source(volume);
-      if (source.entry && source.entry->is_skipped) {
-        leave_out(*source.node, "volume " + volume.name + ": it has the label panal.backup=skip");
-        continue;
-      }
       BackupItem item{.kind = BackupKind::kClusterVolume,
                       .name = volume.name,
                       .node_id = source.node ? source.node->node_id : volume.primary,
                       .labels = volume.labels,
-                      .options = volume.driver_options};
+                      .options = volume.driver_options,
+ .origin = {.created = volume.meta.created}};
       item.node = node_name(*store_, item.node_id);
+      if (source.entry) item.owners = source.item().owners;
+      item.is_labeled_live = source.entry && source.entry->item.is_labeled_live;
+      if (source.entry && source.entry->is_skipped) {
+        skip(item, source);
+        continue;
+      }
       if (!source.entry || source.entry->is_replica) add_unavailable_primary(volume, source, item);
       add(std::move(item), source.entry ? Source::kUpload : Source::kPreviousCopy);
     }
@@ -164,27 +249,41 @@ class BackupPlanner {
   }
 
   void add_images() {
-    const auto wanted = store_ ? spec_images(*store_) : std::map<std::string, SpecImage>();
-    auto& held = holders_[BackupKind::kImage];
-    for (const auto& [reference, holders] : held) {
-      const auto rank = [](const Holder& holder) {
-        return std::tuple(holder.entry->is_in_registry, holder.entry->platform_count,
-                          !holder.entry->is_peer_copy);
-      };
-      const Holder best = std::ranges::max(holders, {}, rank);
-      const Node* node = store_ ? store_->node(best.node->node_id) : nullptr;
-      if (best.entry->is_in_registry ||
-          (node && node->spec.role != NodeRole::kManager && !wanted.contains(reference)))
-        continue;
-      const auto previous = previous_.find({BackupKind::kImage, reference, ""});
-      const bool is_stored = previous != previous_.end() && !previous->second->copy.snapshot.empty() &&
-                             previous->second->image_id == best.entry->item.image_id;
-      add(best.item(), is_stored ? Source::kPreviousCopy : Source::kUpload);
+    std::set<std::pair<std::string, BackupOwner>> containers;  // with the ID of their node
+    for (const auto& [reference, holders] : holders_[BackupKind::kImage])
+      for (const Holder& holder : holders)
+        for (const BackupOwner& owner : holder.entry->item.owners) containers.emplace(holder.node->node_id, owner);
+
+    for (const auto& [reference, holders] : holders_[BackupKind::kImage]) {
+      const bool is_registry_safe = !is_in_own_registry(store_, reference);
+      const Holder best = std::ranges::max(holders, {}, [](const Holder& holder) {
+        return std::tuple(holder.entry->is_in_registry, holder.entry->platform_count, !holder.entry->is_peer_copy);
+      });
+      if (service_images_.contains(reference) && !(best.entry->is_in_registry && is_registry_safe)) {
+        BackupItem item = best.item();
+        item.owners.clear();
+        add(std::move(item), Source::kUpload);
+      }
+      for (const Holder& holder : holders) {
+        BackupItem item = holder.item();
+        item.is_node_image = true;
+        const BackupItem* record = records_.find(item);
+        // A node reports an image that no service names only for its containers, or because of a record.
+        const bool is_wanted = !item.owners.empty() || (record ? !is_superseded(*record, containers) : !service_images_.contains(reference));
+        if (is_wanted && !(holder.entry->is_in_registry && is_registry_safe))
+          add(std::move(item), Source::kUpload);
+        else
+          records_.take(item, /*is_replaceable=*/true);
+      }
     }
-    // The backup may have the only copy of an image that a service names.
-    for (const auto& [key, item] : previous_)
-      if (item->kind == BackupKind::kImage && !held.contains(item->name) && wanted.contains(item->name))
-        keep_last_copy(*item);
+    std::erase_if(records_.leftovers(), [&containers](const auto& entry) {
+      return entry.second.record.is_node_image && is_superseded(entry.second.record, containers);
+    });
+  }
+
+  // Whether all containers of an image now use another one.
+  static bool is_superseded(const BackupItem& image, const std::set<std::pair<std::string, BackupOwner>>& containers) {
+    return !image.owners.empty() && std::ranges::all_of(image.owners, [&](const BackupOwner& owner) { return containers.contains({image.node_id, owner}); });
   }
 
   // Adds an item that only this node knows of.
@@ -194,20 +293,24 @@ class BackupPlanner {
                                                          : is_valid_name(item.name, /*min_length=*/1);
     const bool is_for_swarm = store_ && item.kind == BackupKind::kClusterVolume;
     if (!is_valid || (is_for_swarm && store_->volume_by_name(item.name))) return;
-    if (is_for_swarm)
-      leave_out(*holder.node,
-                "volume " + item.name + ": the swarm does not list it, so run \"panal volume adopt\"");
-    else if (holder.entry->is_skipped)
-      leave_out(*holder.node, item.description() + ": it has the label panal.backup=skip");
-    else
-      add(item, Source::kUpload);
+    if (is_for_swarm) {
+      unlisted_.insert(item.name);
+      return leave_out(*holder.node, "volume " + item.name + ": the swarm does not list it, so run \"panal volume adopt\"");
+    }
+    if (item.is_definition && plan_.manifest.definitions.size() < kMaxBackupItems) plan_.manifest.definitions.push_back(item);
+    if (holder.entry->is_skipped) return skip(item, holder);
+    add(item, Source::kUpload, holder.entry->is_replaceable);
   }
 
   const Store* const store_;
-  const std::vector<NodeSurveyResult>& nodes_;
-  std::map<ItemKey, const BackupItem*> previous_;
+  const BackupManifest& previous_;
+  ItemRecords records_;
+  std::optional<DataLocations> locations_;
+  std::map<std::string, SpecImage> service_images_;
+  std::map<std::string, const NodeSurveyResult*> nodes_;                      // by ID
   std::map<BackupKind, std::map<std::string, std::vector<Holder>>> holders_;  // by kind and name
-  std::set<ItemKey> added_;
+  std::set<ItemPlace> added_;
+  std::set<std::string> unlisted_;
   size_t new_count_ = 0, omitted_count_ = 0;
   BackupPlan plan_;
 };
@@ -216,7 +319,28 @@ class BackupPlanner {
 
 BackupPlan plan_backup(const Store* store, const std::vector<NodeSurveyResult>& nodes,
                        const BackupManifest& previous) {
-  return BackupPlanner(store, nodes, previous).run();
+  return BackupPlanner(store, nodes, follow_rejoined_nodes(store, nodes, previous)).run();
+}
+
+void BackupPlan::record_copy(size_t index, std::string repository, BackupCopy copy) {
+  // Empty directories or files may be all that is left.
+  if (manifest.items[index].copy.size_bytes > 0 && copy.size_bytes == 0) {
+    BackupItem last = manifest.items[index];
+    last.loss = DataLoss::kEmptied;
+    last.is_in_use = false;
+    last.error.clear();
+    manifest.items.push_back(std::move(last));
+    manifest.items[index].id.clear();
+  }
+  manifest.items[index].repository = std::move(repository);
+  manifest.items[index].copy = std::move(copy);
+}
+
+void BackupPlan::record_gap(size_t index, std::string error, bool is_node_down) {
+  BackupItem& item = manifest.items[index];
+  manifest.gaps.push_back({item.node_id, item.node, is_node_down, fmt::format("{} on {}: {}", item.description(), item.node, error)});
+  if (replaced_images.contains(index)) item = replaced_images.at(index);
+  item.error = std::move(error);
 }
 
 }  // namespace panal

@@ -4,7 +4,9 @@
 
 #include "base/log.h"
 #include "ca/rotation_status.h"
-#include "recovery/backups/backup_run.h"
+#include <algorithm>
+#include "recovery/backups/expiry_plan.h"
+#include "recovery/storage/history.h"
 #include "recovery/backups/maintenance.h"
 #include "swarm/spec/feature_gates.h"
 
@@ -23,6 +25,7 @@ BackupScheduler::Job BackupScheduler::find_due_job() const {
   const BackupSettings& settings = *stored;
   const BackupState state = read_backup_state(objects.table(), settings.target.url);
   const WallTime now = context_.loop.wall_now();
+  if (state.served_removal < settings.requested_removal) return Job::kRemoval;
   if (state.served_backup < settings.requested_backup) return Job::kBackup;
   if (state.served_check < settings.requested_check) return Job::kCheck;
   if (next_backup_time(settings, state, objects.store(), now) <= now) return Job::kBackup;
@@ -44,11 +47,11 @@ Task<void> BackupScheduler::run(CancelToken& stop) {
     }
     const auto cancel = std::make_shared<CancelToken>();
     BackupArchive archive = context_.open(*settings, cancel);
-    phase_ = job == Job::kBackup ? "taking a backup" : "checking the backups";
-    context_.progress.report(job == Job::kBackup ? "starting a backup" : "starting a check");
+    phase_ = job == Job::kBackup ? "taking a backup" : job == Job::kCheck ? "checking the backups" : "deleting backups";
+    context_.progress.report(job == Job::kBackup ? "starting a backup" : job == Job::kCheck ? "starting a check" : phase_);
     Scope scope;
     scope.spawn(supervise(*settings, cancel, stop));
-    co_await (job == Job::kBackup ? back_up(*settings, archive) : check(*settings, archive));
+    co_await (job == Job::kBackup ? back_up(*settings, archive) : job == Job::kCheck ? check(*settings, archive) : remove(*settings, archive));
     cancel->cancel();
     co_await scope.join();
     context_.progress.report("");
@@ -109,10 +112,31 @@ static void summarize_backup(const BackupManifest& manifest, BackupAttempt& atte
   for (const BackupItem& item : manifest.items) {
     attempt.size_bytes += item.copy.size_bytes;
     attempt.added_bytes += item.copy.added_bytes;
-    if (!item.copy.warning.empty() && attempt.warnings.size() < kMaxStatusEntries)
-      attempt.warnings.push_back(
-          fmt::format("{} on {}: {}", item.description(), item.node, item.copy.warning));
+    if (item.copy.warning.empty() || item.has_vanished()) continue;
+    attempt.warnings.push_back(fmt::format("{} on {}: {}", item.description(), item.node, item.copy.warning));
+    if (!item.is_labeled_live) attempt.inconsistent.push_back(attempt.warnings.back());
   }
+  attempt.warnings = first_entries(std::move(attempt.warnings));
+  attempt.inconsistent = first_entries(std::move(attempt.inconsistent));
+}
+
+static std::vector<BackupItem> summarize_vanished(const BackupManifest& manifest) {
+  std::vector<BackupItem> vanished;
+  for (const BackupItem& item : manifest.items)
+    if (item.has_vanished())
+      vanished.push_back({.kind = item.kind, .name = item.name, .node_id = item.node_id, .node = item.node, .copy = item.copy, .id = item.id, .loss = item.loss});
+  // A new loss must not be cut off.
+  std::ranges::stable_sort(vanished, std::greater(), [](const BackupItem& item) { return item.copy.time; });
+  return first_entries(std::move(vanished));
+}
+
+// Commands only append decisions.
+static Result<> remove_decisions(ObjectEdit& edit, const std::vector<ItemDecision>& applied) {
+  auto left = edit.get<BackupDecisions>().value_or(BackupDecisions{}).items;
+  left.erase(left.begin(), std::ranges::mismatch(left, applied).in1);
+  edit.remove(BackupDecisions::kObjectId);
+  add_decisions(edit, left);
+  return {};
 }
 
 static void log_backup(const BackupAttempt& attempt) {
@@ -128,10 +152,15 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
   const Store* store = context_.objects.store();
   const std::string ca_certificate = store ? store->cluster.ca_certificate : "";
   const BackupState before = read_backup_state(context_.objects.table(), settings.target.url);
+  // The user may have lowered --keep to make room.
+  if (before.last.is_target_full) co_await expire(archive, {});
+  const std::vector<ItemDecision> decisions = read_decisions(context_.objects);
   BackupAttempt attempt{.started = context_.loop.wall_now()};
-  const auto manifest =
-      co_await take_backup(context_, settings, archive, before.damaged_repositories,
+  const BackupOutcome outcome =
+      co_await take_backup(context_, settings, archive, decisions, before.damaged_repositories,
                            [this](std::string activity) { context_.progress.report(std::move(activity)); });
+  const Result<BackupManifest>& manifest = outcome.manifest;
+  attempt.is_target_full = !outcome.full_repositories.empty();
   if (archive.cancel()->is_cancelled() || !context_.objects.is_leader()) co_return;
   attempt.finished = context_.loop.wall_now();
   if (manifest) summarize_backup(*manifest, attempt);
@@ -146,22 +175,71 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
     state.last = attempt;
     state.failures = attempt.is_complete() ? 0 : state.failures + 1;
     state.served_backup = settings.requested_backup;
+    if (manifest) state.vanished = summarize_vanished(*manifest);
+    if (manifest) state.other_writer = manifest->other_writer;
     if (manifest) state.last_written = attempt.started;
     if (attempt.is_complete()) state.last_complete = attempt.started;
     // The monthly checks count from the first backup.
     if (manifest && state.last_check == WallTime{}) state.last_check = attempt.finished;
   });
-  // Older backups may be the only intact ones.
-  if (!manifest || !before.check_error.empty()) co_return;
+  // Applying them again does no harm.
+  if (manifest && !decisions.empty())
+    (void)co_await context_.objects.edit_all([&decisions](ObjectEdit& edit) { return remove_decisions(edit, decisions); });
+  if (outcome.has_lost_copies) co_await check(settings, archive);
+  if (manifest || attempt.is_target_full) co_await expire(archive, outcome);
+}
 
+Task<void> BackupScheduler::expire(BackupArchive& archive, const BackupOutcome& outcome) {
   // The user may have asked to keep more in the meantime.
-  const auto current = context_.objects.get<BackupSettings>();
-  if (!current) co_return;
-  settings.keep = current->keep;
-  const auto expired = co_await expire_backups(archive, settings, *manifest);
-  if (archive.cancel()->is_cancelled()) co_return;
+  const auto settings = context_.objects.get<BackupSettings>();
+  const BackupState before = read_backup_state(context_.objects.table(), archive.target().url);
+  if (!settings) co_return;
+  std::set<std::string> unpruned = outcome.full_repositories;
+  unpruned.insert(before.unpruned_repositories.begin(), before.unpruned_repositories.end());
+  const auto delete_expired = [&]() -> Task<Result<>> {
+    CO_TRY(const auto rules, parse_keep(settings->keep));
+    // After a failed check, older backups may be the only intact ones.
+    if (rules.empty() || !before.check_error.empty()) co_return Result<>{};
+    CO_TRY(const auto backups, co_await archive.list());
+    const BackupSummary* newest = find_newest_own(backups);
+    if (outcome.manifest && !outcome.manifest->id.empty() && (!newest || newest->id != outcome.manifest->id))
+      co_return fail(Code::kConflict, "the target does not list the new backup as the newest");
+    CO_TRY(auto ids, select_expired(backups, *settings));
+    co_return co_await delete_backups(archive, backups, std::move(ids), outcome.busy_repositories, unpruned);
+  };
+  const auto expired = co_await delete_expired();
+  co_await edit_state(archive.target().url, [&](BackupState& state) {
+    state.unpruned_repositories.assign(unpruned.begin(), unpruned.end());
+    if (!archive.cancel()->is_cancelled()) state.expiry_error = expired ? "" : expired.error().message;
+  });
+}
+
+// The status must not promise a backup that was deleted.
+static void forget_deleted_backups(const std::vector<BackupSummary>& remaining, BackupState& state) {
+  const auto is_deleted = [&remaining](const std::string& id) { return std::ranges::count(remaining, id, &BackupSummary::id) == 0; };
+  std::erase_if(state.damaged_backups, is_deleted);
+  if (!state.last.id.empty() && is_deleted(state.last.id)) state.last = {};
+  state.last_complete = {};
+  for (const BackupSummary& backup : remaining)
+    if (backup.is_complete && !backup.is_foreign) state.last_complete = backup.time;
+  if (!find_other_writer(remaining)) state.other_writer.clear();
+}
+
+Task<void> BackupScheduler::remove(BackupSettings settings, BackupArchive& archive) {
+  const BackupState before = read_backup_state(context_.objects.table(), settings.target.url);
+  std::set<std::string> unpruned(before.unpruned_repositories.begin(), before.unpruned_repositories.end());
+  const auto delete_named = [&]() -> Task<Result<>> {
+    CO_TRY(const auto backups, co_await archive.list());
+    CO_TRY(auto ids, select_for_removal(backups, settings.removal));
+    co_return co_await delete_backups(archive, backups, std::move(ids), /*busy=*/{}, unpruned);
+  };
+  const auto removed = co_await delete_named();
+  const auto remaining = co_await archive.list();
   co_await edit_state(settings.target.url, [&](BackupState& state) {
-    state.expiry_error = expired ? "" : expired.error().message;
+    state.unpruned_repositories.assign(unpruned.begin(), unpruned.end());
+    state.served_removal = settings.requested_removal;
+    state.removal_error = removed ? "" : removed.error().message;
+    if (remaining) forget_deleted_backups(*remaining, state);
   });
 }
 
@@ -187,6 +265,7 @@ Task<void> BackupScheduler::check(BackupSettings settings, BackupArchive& archiv
     state.last_check = context_.loop.wall_now();
     state.check_error = checked.error;
     state.damaged_repositories = checked.damaged_repositories;
+    state.damaged_backups = checked.damaged_backups;
     state.served_check = settings.requested_check;
   });
 }

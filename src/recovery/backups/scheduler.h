@@ -1,7 +1,7 @@
-// On the leader, takes the backups and runs the checks that are due or requested, one at a time. It is the
+// On the leader, takes the backups and runs the checks and deletions that are due or requested, one at a time. It is the
 // only writer of BackupState. A new leader repeats whatever was interrupted.
 #pragma once
-#include "recovery/backups/context.h"
+#include "recovery/backups/backup_run.h"
 
 namespace panal {
 
@@ -11,10 +11,12 @@ class BackupScheduler {
   Task<void> run(CancelToken& stop);
 
  private:
-  enum class Job { kNone, kBackup, kCheck };
+  enum class Job { kNone, kBackup, kCheck, kRemoval };
   Job find_due_job() const;
   Task<void> supervise(BackupSettings settings, Cancel cancel, CancelToken& stop);
   Task<void> back_up(BackupSettings settings, BackupArchive& archive);
+  Task<void> expire(BackupArchive& archive, const BackupOutcome& outcome);
+  Task<void> remove(BackupSettings settings, BackupArchive& archive);
   Task<void> check(BackupSettings settings, BackupArchive& archive);
   Task<void> record_ca_backup(std::string ca_certificate);
   Task<void> edit_state(std::string target, std::function<void(BackupState&)> change);

@@ -45,13 +45,14 @@ Result<std::vector<RetentionRule>> parse_keep(std::string_view text) {
 // therefore never displaces an earlier one of its own period, and weeks offline expire nothing.
 static void keep_by_period(const std::vector<BackupSummary>& backups, const RetentionRule& rule,
                            std::set<std::string>& kept) {
-  std::map<WallTime, const BackupSummary*, std::greater<>> chosen;
+  std::map<WallTime, const BackupSummary*> chosen;
   for (const BackupSummary& backup : backups)
-    if (const BackupSummary*& best = chosen[period_start(backup.time, rule.period)];
-        !best || !best->is_complete)
+    if (const BackupSummary*& best = chosen[period_start(backup.time, rule.period)]; !best || !best->is_complete)
       best = &backup;
-  for (const BackupSummary* backup : chosen | std::views::values | std::views::take(rule.count))
-    kept.insert(backup->id);
+  // The latest periods are those that were written last, whatever a wrong clock has called them.
+  std::set<const BackupSummary*, std::greater<>> newest_first;
+  for (const auto& [start, backup] : chosen) newest_first.insert(backup);
+  for (const BackupSummary* backup : newest_first | std::views::take(rule.count)) kept.insert(backup->id);
 }
 
 static void keep_by_rule(const std::vector<BackupSummary>& backups, const RetentionRule& rule,
@@ -79,7 +80,7 @@ std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& 
   }
   std::vector<std::string> expired;
   for (const BackupSummary& backup : backups)
-    if (!kept.contains(backup.id) && backups.back().time - backup.time >= grace) expired.push_back(backup.id);
+    if (!kept.contains(backup.id) && has_elapsed(backups.back().time, backup.time, grace)) expired.push_back(backup.id);
   return expired;
 }
 

@@ -6,6 +6,10 @@
 #include "recovery/node/suspension.h"
 #include "recovery/node/uploader.h"
 #include "swarm/spec/feature_gates.h"
+#include "recovery/node/ledger.h"
+#include "recovery/node/standalone.h"
+#include "recovery/state/data_loss.h"
+#include <algorithm>
 
 namespace panal {
 
@@ -18,6 +22,9 @@ static constexpr Duration kItemTransferTimeout = std::chrono::days(14);
 BackupNodes::BackupNodes(const BackupEngine& engine, SwarmNode& swarm) : engine_(engine), swarm_(swarm) {
   swarm_.transport().serve_stream(kBackupMethod, {"manager"},
                                   [this](Peer, RpcStream& stream) { return on_call(stream); });
+  discard_subscription_ = engine_.volumes.discarded.subscribe([this](const Volume& volume) {
+    if (!volume.anonymous) record_discarded(engine_, {.name = volume.name, .origin = {.created = volume.created}});
+  });
 }
 
 // ---- The manager's side
@@ -63,7 +70,13 @@ Task<Result<NodeReply>> BackupNodes::ask(std::string node_id, NodeRequest reques
 
 Task<Result<>> BackupNodes::call_other_node(Node node, NodeRequest request, SendReply on_reply,
                                             Cancel cancel) {
-  if (is_older(node, kRelease10))
+  const bool needs_release15 =
+      request.operation == "containers" ||
+      (request.operation == "download" && std::ranges::any_of(request.transfers, [&request](const Transfer& transfer) {
+        const BackupItem& item = transfer.item;
+        return request.transfers.size() > 1 || item.is_file || item.is_definition || (item.kind == BackupKind::kLocalVolume && !item.host_path().empty());
+      }));
+  if (is_older(node, needs_release15 ? kRelease15 : kRelease10))
     co_return fail(Code::kUnsupported, "it runs Panal " + node.description.engine_version + ": upgrade it");
   CO_TRY(const auto stream,
          co_await open_volume_call(swarm_.transport(), peer_address(swarm_.transport_settings(), node),
@@ -103,23 +116,41 @@ Task<Result<>> BackupNodes::on_call(RpcStream& stream) {
 Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Cancel cancel) {
   Loop& loop = engine_.restic.loop;
   if (request.operation == "list") {
-    const OwnImages own_images =
-        swarm_.manager() || !swarm_.is_member() ? OwnImages::kInclude : OwnImages::kOmit;
-    co_return co_await send_reply({.inventory = take_inventory(engine_, request, own_images)});
+    CO_TRY(NodeInventory inventory, co_await take_inventory(engine_, request));
+    co_return co_await send_reply({.inventory = std::move(inventory)});
   }
-  if (request.operation == "upload") {
-    const auto lock = co_await upload_mutex_.lock(loop);
-    Uploader uploader(engine_, std::move(request), std::move(send_reply), std::move(cancel));
-    co_await uploader.run();
-    co_return Result<>{};
-  }
-  if (request.operation != "download" || request.transfers.size() != 1)
-    co_return fail(Code::kUnsupported, "unknown operation of a backup");
+  if (request.operation == "upload") co_return co_await upload(std::move(request), std::move(send_reply), std::move(cancel));
   const auto lock = co_await download_mutex_.lock(loop);
-  const Transfer& transfer = request.transfers.front();
-  Repository repository(engine_.restic, request.access(transfer), cancel);
-  CO_TRY(std::string saved_as, co_await download_item(engine_, transfer.item, repository));
-  co_return co_await send_reply({.saved_as = std::move(saved_as), .warning = repository.extract_warning()});
+  if (request.operation == "containers") {
+    CO_TRY(auto notes, co_await restore_standalone(engine_, std::move(request)));
+    co_return co_await send_reply({.notes = std::move(notes)});
+  }
+  if (request.operation != "download" || request.transfers.empty())
+    co_return fail(Code::kUnsupported, "unknown operation of a backup");
+  CO_TRY(NodeReply reply, co_await download_items(engine_, request, std::move(cancel)));
+  co_return co_await send_reply(std::move(reply));
+}
+
+Task<Result<>> BackupNodes::upload(NodeRequest request, SendReply send_reply, Cancel cancel) {
+  const auto lock = co_await upload_mutex_.lock(engine_.restic.loop);
+  CO_TRY(const Ledger ledger, read_ledger(engine_.db));
+  std::map<std::string, std::string> real_paths;
+  for (const auto& [item, password] : request.transfers)
+    if (ledger.contains(item.name)) real_paths[item.host_path()] = ledger.at(item.name).real_path;
+
+  // Hours may have passed since the inventory.
+  const SendReply confirm_and_send = [&](NodeReply reply) -> Task<Result<>> {
+    const BackupItem& item = request.transfers.at(reply.index).item;
+    if (reply.error.empty() && item.is_per_node() && item.origin != DataOrigin{}) {
+      const auto found = co_await find_data(engine_, item);
+      if (!found || compare_origins(item, found->origin, item.is_file) != DataLoss::kNone)
+        reply.error = "it was replaced or unmounted during the backup";
+    }
+    co_return co_await send_reply(std::move(reply));
+  };
+  Uploader uploader(engine_, request, confirm_and_send, std::move(cancel), std::move(real_paths));
+  co_await uploader.run();
+  co_return Result<>{};
 }
 
 Task<void> BackupNodes::recover() {

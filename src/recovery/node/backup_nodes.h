@@ -22,10 +22,12 @@ class BackupNodes {
   Task<Result<>> call_other_node(Node node, NodeRequest request, SendReply on_reply, Cancel cancel);
   Task<Result<>> on_call(RpcStream& stream);
   Task<Result<>> handle(NodeRequest request, SendReply send_reply, Cancel cancel);
+  Task<Result<>> upload(NodeRequest request, SendReply send_reply, Cancel cancel);
 
   const BackupEngine& engine_;
   SwarmNode& swarm_;
   AsyncMutex upload_mutex_, download_mutex_;
+  Subscription discard_subscription_;
 };
 
 }  // namespace panal

@@ -1,8 +1,11 @@
 #include "recovery/node/download.h"
 
 #include "agent/volumes/retention.h"
-#include "engine/images/load.h"
 #include "recovery/node/mount_users.h"
+#include <algorithm>
+#include "base/path.h"
+#include "recovery/node/image_download.h"
+#include "recovery/node/inventory.h"
 
 namespace panal {
 
@@ -31,8 +34,9 @@ static Task<Result<std::string>> set_data_aside(const BackupEngine& engine, Volu
   const std::string name =
       unused_name(volume.name + "-before-restore-" + minute_stamp(engine.restic.loop.wall_now()),
                   [&engine](const std::string& other) { return engine.volumes.find(other).has_value(); });
+  const Labels labels = {{kReplacedDataLabel, volume.name}};
   bool is_created = false;
-  CO_TRY(const Volume* created, co_await engine.volumes.ensure(name, "local", {}, {}, is_created));
+  CO_TRY(const Volume* created, co_await engine.volumes.ensure(name, "local", labels, {}, is_created));
   const std::string dir = created->mountpoint;
   CO_TRYV(co_await engine.volumes.sync());
   CO_TRYV(engine.restic.files.rename(volume.mountpoint, dir));
@@ -81,51 +85,120 @@ static Task<Result<std::string>> download_local_volume(const BackupEngine& engin
   co_return saved_as;
 }
 
-// ---- The other kinds
+static Task<Result<>> create_volume_with_options(const BackupEngine& engine, BackupItem item) {
+  const std::string driver = item.driver.empty() ? "local" : item.driver;
+  bool is_created = false;
+  CO_TRY(const Volume* volume, co_await engine.volumes.ensure(item.name, driver, item.labels, item.options, is_created));
+  // A person may have pointed a volume without a copy to its new device.
+  if (volume->options != item.options && (volume->options.empty() || !item.is_definition))
+    co_return fail(Code::kConflict, "volume " + item.name + " exists with other options: remove it");
+  co_return co_await engine.volumes.sync();
+}
 
-static Task<Result<>> download_bind(const BackupEngine& engine, BackupItem item, Repository& repository) {
+// ---- Host paths
+
+// `kept` are relative to `dir`. Empty directories do not count, because the start of a container creates them.
+static bool has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept,
+                            const std::string& prefix = "") {
+  return std::ranges::any_of(files.list_dir(dir + "/" + prefix), [&](const std::string& name) {
+    const std::string path = prefix + name;
+    if (path == "lost+found" || std::ranges::count(kept, path) > 0) return false;
+    const auto info = files.stat(dir + "/" + path, HostFiles::Symlink::kNoFollow);
+    return !info || !info->is_directory() || has_other_files(files, dir, kept, path + "/");
+  });
+}
+
+static Task<Result<>> download_host_path(const BackupEngine& engine, BackupItem item,
+                                         std::vector<std::string> nested_paths, Repository& repository) {
   HostFiles& files = engine.restic.files;
-  CO_TRYV(MountUsers(engine.containers, {}).check_stays_in_grant(files, item.name));
-  const std::string marker = item.name + "/" + kUnfinishedMarker;
-  if (!files.list_dir(item.name).empty() && !files.exists(marker))
-    co_return fail(Code::kConflict, "the directory " + item.name + " is not empty: move it away");
-  CO_TRYV(files.make_dirs(item.name, 0755));
+  const std::string path = item.host_path(), marker = path + "/" + kUnfinishedMarker;
+  CO_TRYV(MountUsers(engine.containers, {}).check_stays_in_grant(files, path));
+  if (item.is_file) {
+    (void)files.remove_dir(path);  // A container creates a directory in place of a missing file.
+    if (files.exists(path)) co_return fail(Code::kConflict, path + " exists: move it away");
+    CO_TRYV(files.make_dirs(clean_absolute_path(path + "/.."), 0755));
+    co_return co_await repository.extract_file(item.copy.snapshot, path);
+  }
+  if (!files.exists(marker) && has_other_files(files, path, nested_paths))
+    co_return fail(Code::kConflict, "the directory " + path + " is not empty: move it away");
+  CO_TRYV(files.make_dirs(path, 0755));
   CO_TRYV(files.write_file(marker, ""));
-  CO_TRYV(co_await repository.extract(item.copy.snapshot, item.name));
+  CO_TRYV(co_await repository.extract(item.copy.snapshot, path, std::move(nested_paths)));
   co_return files.remove_file(marker);
 }
 
-static Task<Result<>> download_image(const BackupEngine& engine, BackupItem item, Repository& repository) {
-  const Producer dump = [&](Sink sink) {
-    return repository.dump(item.copy.snapshot, "/image.tar", std::move(sink));
-  };
-  const Consumer load = [&](Source source) -> Task<Result<>> {
-    CO_TRYV(co_await load_image_archive(engine.images, engine.layers, std::move(source), {}));
-    co_return Result<>{};
-  };
-  CO_TRYV(co_await run_pipe(engine.restic.loop, dump, load));
-  if (!item.image_tag.empty()) CO_TRYV(engine.images.tag(item.image_id, item.image_tag));
-  co_return co_await engine.restic.host.sync_file_system(engine.data_root);
+// ---- Requests
+
+static Task<Result<>> check_copy_exists(Repository& repository, std::string snapshot) {
+  auto found = co_await repository.find({snapshot});
+  if (!found && found.error().code == Code::kNotFound) found.error().message += ", and --at selects another backup";
+  co_return found;
 }
 
-Task<Result<std::string>> download_item(const BackupEngine& engine, BackupItem item, Repository& repository) {
-  if (auto found = co_await repository.find({item.copy.snapshot}); !found) {
-    if (found.error().code == Code::kNotFound) found.error().message += ", and --at selects another backup";
-    co_return fail(found.error());
+static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engine, const NodeRequest& request,
+                                                        Cancel cancel) {
+  std::vector<ExportableVolume> volumes;
+  std::map<std::string, const Transfer*> transfers;
+  int64_t size_bytes = 0;
+  for (const Transfer& transfer : request.transfers) {
+    const BackupItem& item = transfer.item;
+    Repository repository(engine.restic, request.access(transfer), cancel);
+    CO_TRYV(co_await check_copy_exists(repository, item.copy.snapshot));
+    volumes.push_back({item.name, item.labels, item.options});
+    transfers[item.name] = &transfer;
+    size_bytes += item.copy.size_bytes;
   }
+  NodeReply reply;
+  const auto extract = [&](std::string volume, std::string dir) -> Task<Result<>> {
+    if (!transfers.contains(volume)) co_return fail(Code::kConflict, "the volume was removed meanwhile");
+    Repository repository(engine.restic, request.access(*transfers[volume]), cancel);
+    CO_TRYV(co_await repository.extract(transfers[volume]->item.copy.snapshot, std::move(dir)));
+    if (reply.warning.empty()) reply.warning = repository.extract_warning();
+    co_return Result<>{};
+  };
+  CO_TRY(reply.saved_as, co_await engine.trees.replace(volumes, size_bytes, extract));
+  for (const ExportableVolume& volume : engine.trees.list())
+    if (volume.name == volumes.front().name) reply.origin.created = volume.created;
+  co_return reply;
+}
 
-  if (item.kind == BackupKind::kLocalVolume)
-    co_return co_await download_local_volume(engine, item, repository);
-  if (item.kind == BackupKind::kClusterVolume) {
-    const auto extract = [&](std::string dir) {
-      return repository.extract(item.copy.snapshot, std::move(dir));
-    };
-    co_return co_await engine.trees.replace({item.name, item.labels, item.options}, item.copy.size_bytes,
-                                            extract);
+static Task<bool> has_original_data(const BackupEngine& engine, BackupItem item, std::vector<std::string> nested_paths) {
+  const auto found = co_await find_data(engine, item);
+  if (!found || !item.was_copied_from(found->origin)) co_return false;
+  HostFiles& files = engine.restic.files;
+  const std::string& path = found->path.real_path;
+  co_return found->path.is_regular ||
+      (!files.exists(path + "/" + kUnfinishedMarker) && has_other_files(files, path, nested_paths));
+}
+
+Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeRequest& request, Cancel cancel) {
+  const BackupItem& item = request.transfers.front().item;
+  if (item.kind == BackupKind::kClusterVolume)
+    co_return co_await download_cluster_volumes(engine, request, std::move(cancel));
+  const bool is_image = item.kind == BackupKind::kImage, is_host_path = !item.host_path().empty();
+  NodeReply reply;
+  if (item.is_definition || (is_host_path && item.kind == BackupKind::kLocalVolume))
+    CO_TRYV(co_await create_volume_with_options(engine, item));
+  if (item.is_definition) co_return reply;
+
+  if (request.keeps_original && is_image)
+    reply.has_kept_original = engine.images.catalog().resolve_content(item.name).has_value();
+  else if (request.keeps_original)
+    reply.has_kept_original = co_await has_original_data(engine, item, request.nested_paths);
+  if (!reply.has_kept_original) {
+    Repository repository(engine.restic, request.access(request.transfers.front()), std::move(cancel));
+    CO_TRYV(co_await check_copy_exists(repository, item.copy.snapshot));
+    if (is_image) {
+      CO_TRYV(co_await download_image(engine, item, repository));
+    } else if (is_host_path) {
+      CO_TRYV(co_await download_host_path(engine, item, request.nested_paths, repository));
+    } else {
+      CO_TRY(reply.saved_as, co_await download_local_volume(engine, item, repository));
+    }
+    reply.warning = repository.extract_warning();
   }
-  CO_TRYV(co_await (item.kind == BackupKind::kBind ? download_bind(engine, item, repository)
-                                                   : download_image(engine, item, repository)));
-  co_return std::string();
+  if (!is_image) reply.origin = (co_await find_data(engine, item)).value_or(FoundData{}).origin;
+  co_return reply;
 }
 
 }  // namespace panal

@@ -1,153 +1,216 @@
 #include "recovery/node/inventory.h"
 
 #include <fmt/core.h>
-
 #include <algorithm>
-
+#include "base/log.h"
 #include "base/path.h"
 #include "image/reference.h"
 #include "node/image_gc/image_holder.h"
+#include "recovery/node/bind_selection.h"
+#include "recovery/node/ledger.h"
+#include "recovery/node/standalone.h"
 
 namespace panal {
-
 namespace {
+
+BackupOwner standalone_owner(const Container& container) {
+  const std::string project = label_value(container.config.labels, "com.docker.compose.project");
+  if (project.empty()) return {.container = clean_path(container.name)};
+  return {.container = project + "/" + label_value(container.config.labels, "com.docker.compose.service")};
+}
 
 class InventoryBuilder {
  public:
-  InventoryBuilder(const BackupEngine& engine, const ServiceLabels& service_labels)
-      : engine_(engine), users_(engine.containers, service_labels) {}
+  InventoryBuilder(const BackupEngine& engine, const NodeRequest& request)
+      : engine_(engine),
+        request_(request),
+        users_(engine.containers, request.service_labels),
+        binds_(select_binds(engine, users_, request)) {}
+
+  Task<Result<NodeInventory>> run() {
+    CO_TRY(const Ledger stored, read_ledger(engine_.db));
+    CO_TRY(inventory_.discarded, list_discarded(engine_));
+    recall(stored);
+    add_cluster_volumes();
+    add_images();
+    for (BackupItem& item : list_local_data()) co_await add_local_data(std::move(item));
+
+    std::erase_if(ledger_, [](const auto& row) { return row.second.real_path.empty() && !row.second.is_skipped; });
+    // A full disk must not prevent a backup.
+    if (const auto written = write_ledger(engine_.db, stored, ledger_); !written)
+      log::warn("failed to record the items of a backup", {{"error", written.error().message}});
+
+    for (auto& [name, line] : binds_.left_out) binds_.uncovered.insert(std::move(line));
+    inventory_.uncovered.assign(binds_.uncovered.begin(), binds_.uncovered.end());
+    inventory_.machine = engine_.machine_id;
+    StandaloneRecords containers = export_standalone(engine_);
+    inventory_.container_count = containers.count;
+    inventory_.containers = std::move(containers.text);
+    co_return std::move(inventory_);
+  }
+
+ private:
+  void recall(const Ledger& stored) {
+    for (const auto& [name, row] : stored) {
+      const auto volume = engine_.volumes.find(name);
+      if (name.starts_with('/') || (volume && (*volume)->created == row.created)) ledger_[name] = row;
+    }
+    for (const std::string& name : request_.forgotten)
+      if (ledger_.contains(name)) ledger_[name].real_path.clear();
+    for (const BackupItem& item : request_.known)
+      if (std::string path = item.host_path(); !path.empty() && ledger_[item.name].real_path.empty())
+        ledger_[item.name] = {.real_path = std::move(path), .is_labeled = !request_.includes_binds};
+    for (const auto& [name, wish] : binds_.included) {
+      ledger_[name].is_labeled |= wish.is_labeled;
+      ledger_[name].is_replaceable = !wish.is_writable;
+    }
+  }
+
+  bool is_included(const std::string& name) const {
+    return binds_.included.contains(name) || (ledger_.contains(name) && !ledger_.at(name).real_path.empty());
+  }
 
   void add_cluster_volumes() {
-    for (ExportableVolume& volume : engine_.trees.list())
-      add({.kind = BackupKind::kClusterVolume,
-           .name = std::move(volume.name),
-           .labels = std::move(volume.labels),
-           .options = std::move(volume.options),
-           .copy = {.time = volume.time}})
-          .is_replica = !volume.is_primary;
+    for (ExportableVolume& volume : engine_.trees.list()) {
+      NodeInventory::Entry& entry = add({.kind = BackupKind::kClusterVolume,
+                                         .name = std::move(volume.name),
+                                         .labels = std::move(volume.labels),
+                                         .options = std::move(volume.options),
+                                         .copy = {.time = volume.time},
+                                         .origin = {.created = volume.created}});
+      entry.is_replica = !volume.is_primary;
+      entry.is_unlisted = volume.is_unlisted;
+    }
   }
 
-  void add_local_volumes() {
+  std::vector<BackupItem> list_local_data() {
+    std::vector<BackupItem> items;
     for (const auto& [name, volume] : engine_.volumes.all()) {
       if (volume.anonymous || volume.driver == kClusterVolumeDriver) continue;
-      if (volume.driver != "local")
-        uncovered_.insert(fmt::format("volume {}: its data is with the plugin {}", name, volume.driver));
-      else if (volume.options.contains("device"))
-        uncovered_.insert(fmt::format("volume {}: its data is on the device that its options name", name));
+      BackupItem item{.kind = BackupKind::kLocalVolume, .name = name, .labels = volume.labels};
+      if (volume.driver != "local") item.driver = volume.driver;
+      const bool is_external = !item.driver.empty() || volume.options.contains("device");
+      if (is_external) item.options = volume.options;
+      if (is_external && (item.host_path().empty() || !is_included(name)))
+        add_definition(std::move(item));
       else
-        add({.kind = BackupKind::kLocalVolume, .name = name, .labels = volume.labels});
+        items.push_back(std::move(item));
     }
+    for (const auto& [name, row] : ledger_)
+      if (name.starts_with('/') && is_included(name)) items.push_back({.kind = BackupKind::kBind, .name = name});
+    return items;
   }
 
-  void add_mounts(const Container& container) {
-    std::vector<std::string> wanted;
-    for (const std::string& path : split(users_.label_of(container, kBackupBindsLabel), ','))
-      if (!trim(path).empty()) wanted.push_back(clean_absolute_path(std::string(trim(path))));
-    const bool is_ended_task = container.managed_by_swarm && !is_up(container.state.phase);
-    const std::string owner =
-        container.managed_by_swarm
-            ? "service " + label_value(container.config.labels, "com.docker.swarm.service.name")
-            : "container " + clean_path(container.name);
+  void add_definition(BackupItem item) {
+    binds_.left_out.try_emplace(
+        item.name, fmt::format("volume {}: its data is {}", item.name,
+                               item.driver.empty() ? "on the device that its options name" : "with the plugin " + item.driver));
+    item.is_definition = true;
+    // A leader before 0.15.0 would otherwise upload the empty mount point.
+    add(std::move(item)).is_skipped = true;
+  }
 
-    std::set<std::string> unmatched(wanted.begin(), wanted.end());
-    for (const MountPoint& mount : container.mounts) {
-      const std::string source = mounted_path(mount);
-      bool is_wanted = false;
-      for (const std::string& name :
-           {source, clean_absolute_path(mount.source), clean_absolute_path(mount.destination)}) {
-        is_wanted = is_wanted || std::ranges::count(wanted, name) > 0;
-        unmatched.erase(name);
-      }
-      const auto volume = engine_.volumes.find(mount.name);
-      if (mount.type == "volume" && volume && (*volume)->anonymous && !is_ended_task)
-        uncovered_.insert(
-            fmt::format("the anonymous volume at {} in {}: give it a name", mount.destination, owner));
-      if (mount.type != "bind") continue;
-      // The upload refuses a directory above the data root, which makes the backup partial.
-      const bool has_user_data = !is_system_path(source) || (is_above_data_root(source) && !is_ended_task);
-      if (is_wanted && has_user_data)
-        included_binds_.insert(source);
-      else if (is_wanted)
-        uncovered_.insert(fmt::format("bind mount {} of {}: it is a system path", source, owner));
-      else if (has_user_data && source != "/" && !is_ended_task)
-        other_binds_.emplace(source, owner);
+  Task<void> add_local_data(BackupItem item) {
+    const std::string path = item.host_path();
+    // After any other error, the upload fails, too, and reports it.
+    const auto found = co_await find_data(engine_, item);
+    const bool is_missing = !found && found.error().code == Code::kNotFound;
+    if (is_missing || (found && !found->path.is_directory && !found->path.is_regular)) {
+      if (binds_.included.contains(item.name))
+        binds_.left_out[item.name] = item.description() + (is_missing ? ": it does not exist" : ": it is neither a directory nor a regular file");
+      co_return;
     }
-    if (is_ended_task) return;
-    for (const std::string& path : unmatched)
-      uncovered_.insert(fmt::format("{} in the label {} of {}: no mount has this source or target", path,
-                                    kBackupBindsLabel, owner));
+    if (found) {
+      item.origin = found->origin;
+      item.is_file = found->path.is_regular;
+      item.is_empty = found->path.is_empty;
+    }
+    LedgerEntry& row = ledger_[item.name];
+    if (!path.empty() && !users_.of(item).empty()) {
+      const auto resolve = [&] { return users_.resolve_bind(engine_, path); };
+      row.real_path = (co_await blocking(engine_.restic.loop, resolve, Lane::kRemote)).value_or(row.real_path);
+    }
+    const bool is_switched_off = !path.empty() && !row.is_labeled && !request_.includes_binds;
+    if (!is_switched_off) binds_.left_out.erase(item.name);
+    if (is_switched_off && !item.options.empty()) co_return add_definition(std::move(item));
+
+    NodeInventory::Entry& entry = add(std::move(item));
+    entry.is_replaceable = !path.empty() && (row.is_replaceable || entry.item.is_file || row.real_path != path);
+    entry.is_skipped |= is_switched_off;
+    entry.is_switched_off = is_switched_off;
   }
 
-  void add_binds() {
-    for (const std::string& path : included_binds_) add({.kind = BackupKind::kBind, .name = path});
-    for (const auto& [path, owner] : other_binds_)
-      if (!included_binds_.contains(path))
-        uncovered_.insert(fmt::format("bind mount {} of {}: the label {} does not list it", path, owner,
-                                      kBackupBindsLabel));
+  void add_images() {
+    std::map<std::string, std::set<BackupOwner>> images;
+    for (const std::string& reference : request_.images) images[reference];
+    for (const BackupItem& item : request_.known)
+      if (item.kind == BackupKind::kImage) images[item.name];
+    for (const auto& [id, live] : engine_.containers.all())
+      if (const Container& container = live->record; is_workload(container) && !container.managed_by_swarm)
+        images[container.image_ref].insert(standalone_owner(container));
+    for (const auto& [reference, owners] : images) add_image(reference, owners);
   }
 
-  void add_image(const std::string& reference) {
+  void add_image(const std::string& reference, const std::set<BackupOwner>& owners) {
     const auto held = find_held_image(engine_.images, reference);
     const auto ref = parse_tagged_reference(reference);
     if (!held || !ref) return;
     const NamedImage image = *engine_.images.catalog().resolve_content(reference);
     const std::string tag = ref->familiar_name() + ":" + ref->tag;
-    NodeInventory::Entry& entry = add({.kind = BackupKind::kImage,
-                                       .name = reference,
-                                       .image_id = image.id(),
-                                       .image_tag = std::ranges::count(image.tags(), tag) > 0 ? tag : ""});
-    entry.is_in_registry = held->is_in_registry;
-    entry.is_peer_copy = held->is_copy;
-    entry.platform_count = static_cast<int64_t>(held->variants.size());
+    inventory_.entries.push_back({.item = {.kind = BackupKind::kImage,
+                                           .name = reference,
+                                           .image_id = image.id(),
+                                           .image_tag = std::ranges::count(image.tags(), tag) > 0 ? tag : "",
+                                           .owners = {owners.begin(), owners.end()}},
+                                  .is_in_registry = held->is_in_registry,
+                                  .is_peer_copy = held->is_copy,
+                                  .platform_count = std::ssize(held->variants)});
   }
 
-  NodeInventory finish() { return {std::move(entries_), {uncovered_.begin(), uncovered_.end()}}; }
-
- private:
   NodeInventory::Entry& add(BackupItem item) {
-    item.is_in_use = std::ranges::any_of(users_.of(item),
-                                         [](const LivePtr& user) { return is_up(user->record.state.phase); });
-    const bool is_skipped = users_.mode_of(item) == BackupMode::kSkip;
-    return entries_.emplace_back(NodeInventory::Entry{std::move(item), is_skipped});
-  }
+    const std::vector<LivePtr> users = users_.of(item);
+    std::set<BackupOwner> owners;
+    for (const LivePtr& user : users) {
+      item.is_in_use |= is_up(user->record.state.phase);
+      if (!user->record.managed_by_swarm) owners.insert(standalone_owner(user->record));
+    }
+    item.owners.assign(owners.begin(), owners.end());
+    const BackupMode mode = users_.mode_of(item);
+    item.is_labeled_live = mode == BackupMode::kLive;
 
-  bool is_above_data_root(const std::string& path) const {
-    return path != engine_.data_root && is_within(engine_.data_root, path);
-  }
-
-  // Such a path has no data of the user's, or would give restic the swarm's keys.
-  bool is_system_path(const std::string& path) const {
-    const std::string dir = path == "/" ? path : path + "/";
-    for (const std::string& own : {engine_.data_root, engine_.exec_root})
-      if (dir.starts_with(own + "/") || (own + "/").starts_with(dir)) return true;
-    return std::ranges::any_of(std::array{"/proc/", "/sys/", "/dev/", "/var/run/", "/var/lib/docker/",
-                                          "/etc/localtime/", "/etc/timezone/", "/run/docker", "/run/panal."},
-                               [&dir](const char* prefix) { return dir.starts_with(prefix); });
+    LedgerEntry& row = ledger_[item.name];
+    if (const auto volume = engine_.volumes.find(item.name)) row.created = (*volume)->created;
+    if (!users.empty() || item.labels.contains(kBackupLabel)) row.is_skipped = mode == BackupMode::kSkip;
+    return inventory_.entries.emplace_back(NodeInventory::Entry{std::move(item), row.is_skipped});
   }
 
   const BackupEngine& engine_;
+  const NodeRequest& request_;
   const MountUsers users_;
-  std::vector<NodeInventory::Entry> entries_;
-  std::set<std::string> uncovered_, included_binds_;
-  std::map<std::string, std::string> other_binds_;  // the owners by path
+  BindSelection binds_;
+  Ledger ledger_;
+  NodeInventory inventory_;
 };
 
 }  // namespace
 
-NodeInventory take_inventory(const BackupEngine& engine, const NodeRequest& request, OwnImages own_images) {
-  InventoryBuilder inventory(engine, request.service_labels);
-  inventory.add_cluster_volumes();
-  inventory.add_local_volumes();
-  std::set<std::string> images(request.images.begin(), request.images.end());
-  for (const auto& [id, live] : engine.containers.all()) {
-    const Container& container = live->record;
-    if (container.is_build_step || container.is_ingress_proxy) continue;
-    inventory.add_mounts(container);
-    if (own_images == OwnImages::kInclude && !container.managed_by_swarm) images.insert(container.image_ref);
+Task<Result<NodeInventory>> take_inventory(const BackupEngine& engine, const NodeRequest& request) {
+  InventoryBuilder builder(engine, request);
+  co_return co_await builder.run();
+}
+
+Task<Result<FoundData>> find_data(const BackupEngine& engine, BackupItem item) {
+  FoundData found;
+  std::string path = item.host_path();
+  const bool is_host_path = !path.empty();
+  if (!is_host_path) {
+    CO_TRY(const Volume* volume, engine.volumes.find(item.name));
+    path = volume->mountpoint;
+    found.origin.created = volume->created;
   }
-  inventory.add_binds();
-  for (const std::string& reference : images) inventory.add_image(reference);
-  return inventory.finish();
+  CO_TRY(found.path, co_await blocking(engine.restic.loop, [&] { return engine.read_path_facts(path); }, Lane::kRemote));
+  if (is_host_path) found.origin = {found.path.created, std::to_string(found.path.inode), found.path.mounts};
+  co_return found;
 }
 
 }  // namespace panal

@@ -26,11 +26,13 @@ struct NodeInventory {
     int64_t platform_count = 0;
     // Deployments replace such a host path, so a new one is the same item.
     bool is_replaceable = false;
+    bool is_switched_off = false;  // It is skipped because the setting for all bind mounts has ended.
+    bool is_unlisted = false;  // The copy of a cluster volume is from before this swarm.
   };
   std::vector<Entry> entries;
   std::vector<std::string> uncovered;
   std::string machine;                // See BackupNode.
-  std::vector<BackupItem> discarded;  // the volumes that a person has removed by name
+  std::vector<BackupItem> discarded;  // what a person has removed by name; `copy.time` says when
   int64_t container_count = 0;
   std::string containers;
 };
@@ -88,6 +90,8 @@ void fields(A& a, NodeInventory::Entry& e) {
   a.opt("PeerCopy", e.is_peer_copy);
   a.opt("Platforms", e.platform_count);
   a.opt("Replaceable", e.is_replaceable);
+  a.opt("SwitchedOff", e.is_switched_off);
+  a.opt("Unlisted", e.is_unlisted);
 }
 template <class A>
 void fields(A& a, Transfer& t) {

@@ -3,9 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <ranges>
 
 #include "model/backups_json.h"
+#include "recovery/storage/history.h"
 
 namespace panal {
 
@@ -74,30 +74,28 @@ Task<Result<std::vector<BackupSummary>>> BackupArchive::list() {
     // A snapshot without this tag is not Panal's.
     const int64_t started = number_in_tags(snapshot.tags, "started=");
     if (started <= 0) continue;
+    // Releases before 0.15.0 order the backups by this time, and advance it past that of a wrong clock.
+    const int64_t sequence = number_in_tags(snapshot.tags, "sequence=");
+    const WallTime time{Duration(started)};
     backups.push_back({.id = snapshot.id.substr(0, kBackupIdLength),
-                       .time = WallTime(Duration(started)),
+                       .time = sequence == 0 ? std::min(time, snapshot.time) : time,
                        .is_complete = std::ranges::count(snapshot.tags, "complete") > 0,
                        .item_count = number_in_tags(snapshot.tags, "items="),
                        .size_bytes = number_in_tags(snapshot.tags, "bytes="),
-                       .writer = snapshot.hostname});
+                       .writer = snapshot.hostname,
+ .sequence = sequence == 0 ? started : sequence,
+ .has_rival = std::ranges::count(snapshot.tags, "second-writer") > 0});
+    backups.back().is_foreign = owner_ && !owner_->owns(backups.back());
   }
-  std::ranges::stable_sort(backups, {}, &BackupSummary::time);
+  std::ranges::stable_sort(backups, {}, &BackupSummary::sequence);
   co_return backups;
 }
 
 Task<Result<BackupManifest>> BackupArchive::select(BackupSelection selection) {
   CO_TRY(const auto backups, co_await list());
   if (backups.empty()) co_return fail(Code::kNotFound, "there are no backups at " + target_.url + " yet");
-  const auto matches = [&](const BackupSummary& backup) {
-    if (!selection.id.empty()) return selection.id.starts_with(backup.id);
-    return selection.before == WallTime{} || backup.time <= selection.before;
-  };
-  const auto found = std::find_if(backups.rbegin(), backups.rend(), matches);
-  if (found != backups.rend()) co_return co_await read_manifest(found->id);
-  if (!selection.id.empty()) co_return fail(Code::kNotFound, "there is no backup " + selection.id);
-  co_return fail(Code::kNotFound,
-                 "there is no backup that old: the oldest is from " +
-                     rfc3339(std::chrono::floor<std::chrono::seconds>(backups.front().time)));
+  CO_TRY(const BackupSummary selected, select_backup(backups, selection));
+  co_return co_await read_manifest(selected.id);
 }
 
 Task<Result<BackupManifest>> BackupArchive::read_manifest(std::string id) {
@@ -108,6 +106,9 @@ Task<Result<BackupManifest>> BackupArchive::read_manifest(std::string id) {
   if (!manifest || manifest->format != BackupManifest{}.format)
     co_return fail(Code::kUnsupported, "backup " + id + " was written by a newer release: upgrade this node");
   manifest->id = std::move(id);
+  // Releases before 0.15.0 write no IDs.
+  for (BackupItem& item : manifest->items)
+    if (item.id.empty()) item.id = host_.sha256_hex(item.description() + item.node_id).substr(0, kItemIdLength);
   co_return manifest;
 }
 
@@ -122,10 +123,11 @@ Task<Result<std::string>> BackupArchive::read_swarm(std::string id) {
 Task<Result<std::string>> BackupArchive::add(BackupManifest manifest, std::string swarm) {
   int64_t size_bytes = 0;
   for (const BackupItem& item : manifest.items) size_bytes += item.copy.size_bytes;
-  const std::vector<std::string> tags = {manifest.gaps.empty() ? "complete" : "partial",
+  std::vector<std::string> tags = {manifest.gaps.empty() ? "complete" : "partial",
                                          fmt::format("started={}", manifest.time.time_since_epoch().count()),
                                          fmt::format("items={}", manifest.items.size()),
-                                         fmt::format("bytes={}", size_bytes)};
+                                         fmt::format("bytes={}", size_bytes), fmt::format("sequence={}", manifest.sequence)};
+  if (!manifest.other_writer.empty()) tags.emplace_back("second-writer");
   std::map<std::string, std::string> files = {{kManifestFile, encode_json(manifest)}};
   if (manifest.has_swarm) files[kSwarmFile] = std::move(swarm.insert(0, kSwarmFileHeader));
   Repository index = repository(kIndexRepository);

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-inline constexpr size_t kMaxBackupItems = 10'000;
+inline constexpr size_t kMaxBackupItems = 10'000, kItemIdLength = 12;
 
 class BackupArchive {
  public:
@@ -24,8 +24,11 @@ class BackupArchive {
   const Cancel& cancel() const { return cancel_; }
   RepositoryAccess access(const std::string& repository) const;
   Repository repository(const std::string& name) const { return {host_, access(name), cancel_}; }
-  // The name is the same in every backup that has the item.
+  // For an item that has no repository yet.
   std::string repository_name(const BackupItem& item) const;
+
+  // Makes list() mark the backups of other swarms.
+  void set_owner(BackupSettings settings) { owner_ = std::move(settings); }
 
   // Call one of these two first. They make the target remember the key of an SFTP server.
   Task<Result<>> create_if_missing();
@@ -46,6 +49,7 @@ class BackupArchive {
   BackupTarget target_;
   const std::string key_, writer_;
   const Cancel cancel_;
+  std::optional<BackupSettings> owner_;
 };
 
 }  // namespace panal

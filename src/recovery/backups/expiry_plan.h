@@ -1,0 +1,28 @@
+// Decides which backups and copies are deleted. It does no I/O. `backups` are all those at the target.
+#pragma once
+#include <set>
+#include "model/backup_settings.h"
+#include "recovery/storage/restic_output.h"
+
+namespace panal {
+
+// These two return the IDs of backups.
+Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups, const BackupSettings& settings);
+Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups, const BackupRemoval& removal);
+
+// The copies that some backups list.
+class ListedCopies {
+ public:
+  void add(const BackupManifest& manifest);
+  bool contains(const std::string& repository, const ResticSnapshot& snapshot) const;
+  std::set<std::string> repositories() const;
+
+ private:
+  std::map<std::string, std::set<std::string>> snapshots_;  // by repository
+};
+
+// Also returns the writer's snapshots that no backup has ever listed, such as those of an interrupted one.
+std::vector<std::string> select_unneeded_copies(const std::string& repository, const std::vector<ResticSnapshot>& snapshots,
+    const ListedCopies& deleted, const ListedCopies& remaining, const std::string& writer);
+
+}  // namespace panal

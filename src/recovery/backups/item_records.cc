@@ -1,0 +1,76 @@
+#include "recovery/backups/item_records.h"
+
+#include <algorithm>
+#include "recovery/state/data_loss.h"
+
+namespace panal {
+
+ItemPlace place_of(const BackupItem& item) { return {item.kind, item.name, item.is_per_node() ? item.node_id : ""}; }
+
+std::map<std::string, std::vector<std::string>> apply_decisions(const std::vector<ItemDecision>& decisions,
+                                                                BackupManifest& previous) {
+  std::map<std::string, BackupItem*> by_id;
+  std::map<ItemPlace, BackupItem*> current;
+  for (BackupItem& item : previous.items) {
+    by_id[item.id] = &item;
+    if (!item.has_vanished()) current[place_of(item)] = &item;
+  }
+  std::map<std::string, std::vector<std::string>> forgotten;
+  std::set<std::string> dropped;
+  for (const ItemDecision& decision : decisions) {
+    BackupItem* record = by_id[decision.item_id];
+    if (!record) continue;
+    if (decision.is_forgotten) {
+      forgotten[record->node_id].push_back(record->name);
+      dropped.insert(record->id);
+    } else if (decision.snapshot.empty()) {
+      if (!record->has_vanished()) record->loss = DataLoss::kNotRestored;
+    } else if (decision.snapshot == record->copy.snapshot) {
+      if (current[place_of(*record)] == record) current.erase(place_of(*record));
+      record->node_id = decision.node_id;
+      record->origin = decision.origin;
+      record->loss = DataLoss::kNone;
+      record->fully_read = {};
+      for (BackupOwner& owner : record->owners) owner.has_left = false;
+      dropped.erase(record->id);
+      // The restore has set that data aside under another name.
+      const BackupItem* replaced = std::exchange(current[place_of(*record)], record);
+      if (replaced && !replaced->has_vanished() && replaced->origin == decision.origin) dropped.insert(replaced->id);
+    }
+  }
+  std::erase_if(previous.items, [&dropped](const BackupItem& item) { return dropped.contains(item.id); });
+  return forgotten;
+}
+
+ItemRecords::ItemRecords(const std::vector<BackupItem>& previous) {
+  for (const BackupItem& record : previous) records_.emplace(place_of(record), Leftover{record});
+}
+
+const BackupItem* ItemRecords::find(const BackupItem& item) const {
+  const BackupItem* found = nullptr;
+  for (auto [next, end] = records_.equal_range(place_of(item)); next != end; ++next)
+    if (!found || found->has_vanished()) found = &next->second.record;
+  return found;
+}
+
+std::optional<BackupItem> ItemRecords::take(const BackupItem& current, bool is_replaceable) {
+  // Several records match if a disk below the path was absent for a while, or the node has joined again.
+  const auto rank = [](const BackupItem& record) {
+    return std::tuple(record.has_data(), record.origin.mounts.size(), !record.has_vanished(), record.copy.time);
+  };
+  std::optional<BackupItem> best;
+  for (auto [next, end] = records_.equal_range(place_of(current)); next != end;) {
+    auto& [record, cause] = next->second;
+    cause = compare_origins(record, current.origin, is_replaceable);
+    if (cause == DataLoss::kNone && current.is_empty && record.has_data()) cause = DataLoss::kEmptied;
+    if (record.has_vanished() ? !has_returned(record, current) : cause != DataLoss::kNone) {
+      ++next;
+      continue;
+    }
+    if (!best || rank(record) > rank(*best)) best = std::move(record);
+    next = records_.erase(next);
+  }
+  return best;
+}
+
+}  // namespace panal

@@ -1,0 +1,67 @@
+#include "recovery/backups/survey.h"
+
+#include "doctor/causes.h"
+#include "model/cluster_state.h"
+#include "node/image_gc/copy_plan.h"
+
+namespace panal {
+
+static constexpr size_t kConcurrentSurveys = 32;
+
+Task<void> for_each_concurrently(size_t count, size_t limit, std::function<Task<void>(size_t)> work) {
+  size_t next = 0;
+  const auto worker = [&]() -> Task<void> {
+    while (next < count) co_await work(next++);
+  };
+  Scope scope;
+  for (size_t i = 0; i < limit; ++i) scope.spawn(worker());
+  co_await scope.join();
+}
+
+static ServiceLabels find_service_labels(const Store& store) {
+  ServiceLabels found;
+  for (const auto& [id, service] : store.services)
+    for (const char* key : {kBackupLabel, kBackupBindsLabel, kBackupMaxPauseLabel})
+      if (const auto label = service.spec.labels.find(key); label != service.spec.labels.end())
+        found[service.spec.name].insert(*label);
+  return found;
+}
+
+
+NodeRequest make_list_request(const BackupContext& context, const BackupSettings& settings) {
+  NodeRequest request{.operation = "list", .includes_binds = settings.includes_binds};
+  if (settings.target.is_directory()) request.target.url = settings.target.url;
+  if (const Store* store = context.objects.store()) {
+    request.service_labels = find_service_labels(*store);
+    for (const auto& [reference, image] : spec_images(*store)) request.images.push_back(reference);
+  }
+  return request;
+}
+
+Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, NodeRequest request,
+    std::vector<BackupItem> previous, std::map<std::string, std::vector<std::string>> forgotten, Cancel cancel) {
+  std::vector<NodeSurveyResult> nodes;
+  if (const Store* store = context.objects.store())
+    for (const auto& [id, node] : store->nodes) nodes.push_back({id, display_name(node)});
+  else
+    nodes.push_back({"", context.hostname});
+  std::map<std::string, std::vector<BackupItem>> known;
+  for (const BackupItem& item : previous)
+    if (item.is_node_image || !item.host_path().empty())
+      known[item.node_id.empty() ? context.swarm.node_id() : item.node_id].push_back({.kind = item.kind, .name = item.name, .options = item.options});
+
+  const auto survey = [&](size_t i) -> Task<void> {
+    NodeSurveyResult& node = nodes[i];
+    NodeRequest own_request = request;
+    own_request.known = known[node.node_id];
+    own_request.forgotten = forgotten[node.node_id];
+    auto reply = co_await context.nodes.ask(node.node_id, std::move(own_request), cancel);
+    if (reply) node.inventory = std::move(reply->inventory);
+    if (!reply) node.inventory = fail(reply.error());
+    node.is_down = !reply && context.objects.store() && is_node_down(*context.objects.store(), node.node_id);
+  };
+  co_await for_each_concurrently(nodes.size(), kConcurrentSurveys, survey);
+  co_return nodes;
+}
+
+}  // namespace panal
