@@ -51,7 +51,8 @@ Result<std::string> find_repository_dir(const ResticJob& job) {
     return fail(Code::kNotFound, "the directory " + job.target_dir +
                                      " is not the swarm's backup target: mount the same share on every node");
   std::string dir = job.target_dir + "/" + job.repository;
-  if (job.creates_repository) TRYV(make_dirs(dir));
+  if (job.creates_repository)
+    if (auto created = make_dirs(dir); !created) return fail(wrap("create repository", created.error()));
   if (!exists(dir)) return fail(Code::kNotFound, kNoRepositoryMessage);
   return dir;
 }

@@ -188,10 +188,9 @@ Task<Result<std::string>> Repository::restore(ResticJob job) {
   co_return fail(explain_restic_error({restored.error().code, errors.other_lines()}));
 }
 
-Task<Result<>> Repository::extract(std::string snapshot, std::string dir) {
-  ResticJob job{
-      .args = {"restore", "--quiet", "--no-lock", "--target", kResticRestoreDir, snapshot, "--sparse"},
-      .destination_dir = dir};
+Task<Result<>> Repository::restore_and_sync(ResticJob job) {
+  job.args.insert(job.args.begin(), {"restore", "--quiet", "--no-lock"});
+  job.args.emplace_back("--sparse");
   auto warning = co_await restore(job);
   // Release 0.14 cannot restore holes.
   if (!warning && warning.error().is(kUnknownResticFlag)) {
@@ -208,7 +207,50 @@ Task<Result<>> Repository::extract(std::string snapshot, std::string dir) {
     const auto repeated = co_await restore(job);
     if (!repeated && !repeated.error().is(kUnknownResticFlag)) co_return fail(repeated.error());
   }
-  co_return co_await host_.host.sync_file_system(dir);
+  co_return co_await host_.host.sync_file_system(job.destination_dir);
+}
+
+static std::string exclude_flag(const std::string& path) {
+  std::string flag = fmt::format("--exclude={}/", kResticDataDir);
+  for (const char c : clean_path(path)) {
+    if (std::string_view("\\[]*?").contains(c)) flag += '\\';
+    flag += c;
+  }
+  return flag;
+}
+
+Task<Result<>> Repository::extract(std::string snapshot, std::string dir, std::vector<std::string> excluded) {
+  ResticJob job{.args = {"--target", kResticRestoreDir, std::move(snapshot)},
+                .destination_dir = std::move(dir)};
+  for (const std::string& path : excluded) job.args.push_back(exclude_flag(path));
+  return restore_and_sync(std::move(job));
+}
+
+static Result<> move_restored_file(HostFiles& files, const std::string& from, const std::string& to) {
+  TRY(const FileInfo info, files.stat(from, HostFiles::Symlink::kNoFollow));
+  if (!info.is_regular()) return fail(Code::kInvalid, "the copy of " + to + " is not a regular file");
+  if (files.stat(to, HostFiles::Symlink::kNoFollow))
+    return fail(Code::kConflict, "the file " + to + " exists: move it away");
+  return files.rename(from, to);
+}
+
+// restic gets a directory of its own, so that it does not see the file's neighbors.
+Task<Result<>> Repository::extract_file(std::string snapshot, std::string path) {
+  HostFiles& files = host_.files;
+  const std::string parent = path.substr(0, std::max<size_t>(path.rfind('/'), 1));
+  const std::string staged = parent + "/.panal-restore-" + host_.sha256_hex(path).substr(0, 12);
+  const auto remove_staged = [&] { return files.exists(staged) ? files.remove_tree(staged) : Result<>{}; };
+  if (!files.exists(parent)) CO_TRYV(files.make_dirs(parent, 0755));
+  CO_TRYV(co_await blocking(host_.loop, remove_staged, Lane::kLong));
+  CO_TRYV(files.make_dirs(staged));
+
+  Result<> result = co_await restore_and_sync(
+      {.args = {"--target", std::string(kResticRestoreDir) + kResticDataDir, snapshot},
+       .destination_dir = staged});
+  if (result) result = move_restored_file(files, staged + kResticDataDir, path);
+  (void)co_await blocking(host_.loop, remove_staged, Lane::kLong);  // The next restore removes it, too.
+  CO_TRYV(std::move(result));
+  co_return co_await host_.host.sync_file_system(parent);
 }
 
 Task<Result<>> Repository::dump(std::string snapshot, std::string path, Sink sink) {
@@ -222,6 +264,7 @@ Task<Result<std::string>> Repository::read(std::string snapshot, std::string pat
 }
 
 Task<Result<>> Repository::remove(std::vector<std::string> snapshots) {
+  if (snapshots.empty()) return run_locked({.args = {"prune"}}, discard_output);
   snapshots.insert(snapshots.begin(), {"forget", "--prune"});
   return run_locked({.args = std::move(snapshots)}, discard_output);
 }

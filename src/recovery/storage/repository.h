@@ -58,7 +58,7 @@ class Repository {
   std::string manifest_dir() const;
 
   // restic skips the files that have the same size, mtime, ctime and inode in the snapshot `parent`. Without
-  // a parent, it reads all. The path must have no symbolic link.
+  // a parent, it reads all. The path must have no symbolic link, and may be a regular file.
   Task<Result<BackupCopy>> add_live_directory(std::string dir, std::string parent);
   // A clone has new inodes and ctimes each time, so only sizes and mtimes are compared.
   Task<Result<BackupCopy>> add_clone(std::string dir, std::string parent);
@@ -66,15 +66,18 @@ class Repository {
   Task<Result<BackupCopy>> add_files(std::map<std::string, std::string> files, std::vector<std::string> tags);
   Task<Result<BackupCopy>> add_stream(std::string file_name, Producer producer);
 
-  // Restores the snapshot of a directory into `dir`, and syncs it.
-  Task<Result<>> extract(std::string snapshot, std::string dir);
+  // Restores the snapshot of a directory into `dir`, and syncs it. It leaves the `excluded` paths alone,
+  // which are literal and relative to `dir`.
+  Task<Result<>> extract(std::string snapshot, std::string dir, std::vector<std::string> excluded = {});
+  // Restores the snapshot of a regular file atomically. Fails with kConflict if `path` exists.
+  Task<Result<>> extract_file(std::string snapshot, std::string path);
   // Says which extended attributes extract() could not restore, if any.
   const std::string& extract_warning() const { return extract_warning_; }
   // Writes a file, or a directory as a tar archive.
   Task<Result<>> dump(std::string snapshot, std::string path, Sink sink);
   Task<Result<std::string>> read(std::string snapshot, std::string path, size_t limit_bytes);
 
-  // Also deletes the data that no other snapshot has.
+  // Also deletes the data that no other snapshot has. Without snapshots, it does only that.
   Task<Result<>> remove(std::vector<std::string> snapshots);
   Task<Result<>> check(int percent_of_data);
 
@@ -86,6 +89,7 @@ class Repository {
   Task<Result<std::string>> run_briefly(ResticJob job);
   Task<Result<BackupCopy>> add(ResticJob job, Producer input = nullptr);
   Task<Result<std::string>> restore(ResticJob job);
+  Task<Result<>> restore_and_sync(ResticJob job);
 
   const ResticHost& host_;
   const RepositoryAccess access_;

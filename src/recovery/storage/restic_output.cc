@@ -58,6 +58,16 @@ static bool says_repository_is_missing(const std::string& line) {
                              "> does not exist"});
 }
 
+// The cache and the destination of a restore can be full, too, so the line must be about the target.
+static bool says_target_is_full(const std::string& line) {
+  const std::string text = lower(line);
+  if (contains_any(text, {" /cache/", " /restore/", " /data/"})) return false;
+  if (contains_any(text, {"507 insufficient storage", "response (507)"})) return true;
+  return contains_any(text, {" /repository", "create repository", "sftp: ", "client.putobject"}) &&
+         contains_any(text,
+                      {"no space left", "quota exceeded", "quotaexceeded", "cap exceeded", "minimum free d"});
+}
+
 static bool says_files_have_vanished(const std::vector<std::string>& lines) {
   const auto is_warning = [](const std::string& line) {
     return line.contains("source file could not be read");
@@ -93,6 +103,7 @@ Error explain_restic_error(Error error) {
     return explain_ssh_error(error.message, lines);
   if (error.message.contains("repository is already locked")) error.reason = &kRepositoryLocked;
   if (error.message.starts_with("unknown flag")) error.reason = &kUnknownResticFlag;
+  if (std::ranges::any_of(lines, says_target_is_full)) error.reason = &kTargetFull;
   if (says_files_have_vanished(lines)) error.reason = &kFilesVanished;
 
   // The first lines have the cause, and the last one restic's conclusion.

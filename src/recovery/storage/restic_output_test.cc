@@ -29,6 +29,19 @@ TEST_CASE("restic output: a backup may lack only files that have vanished") {
   CHECK(!explained(vanished).is(kFilesVanished));
 }
 
+TEST_CASE("restic output: a full disk of the node is not a full target") {
+  for (const char* text : {"write /repository/locks/1-tmp-2: no space left on device",
+                           "sync /repository/data/1: disk quota exceeded", "sftp: no space left on device",
+                           "client.PutObject: Bucket quota exceeded",
+                           "server response unexpected: 507 Insufficient Storage (507)"})
+    CHECK(explained(text).is(kTargetFull));
+  for (const char* text : {"write /cache/restic-temp-pack-1: no space left on device",
+                           "write /restore/data/a: no space left on device",
+                           "write /var/lib/panal/layers/a: no space left on device",
+                           "open /repository/locks/1: permission denied"})
+    CHECK(!explained(text).is(kTargetFull));
+}
+
 TEST_CASE("restic output: retries are reported once") {
   CHECK(explained(
             "Save(<data/1>) returned error, retrying after 1s: disk full\n"
