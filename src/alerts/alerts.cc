@@ -19,6 +19,11 @@ static AlertChannel without_secrets(AlertChannel channel) {
   return channel;
 }
 
+static Result<> check_may_send(const ObjectStore& objects) {
+  if (!objects.is_rehearsal()) return {};
+  return fail(Code::kConflict, "the rehearsal of a restore sends no alerts or heartbeats");
+}
+
 Result<AlertStatus> Alerts::read_status() const {
   TRY(const auto settings, context_.objects.get<AlertSettings>());
   // The sender replaces a state that cannot be read.
@@ -55,6 +60,7 @@ Task<Result<>> Alerts::send_test(AlertChannel channel) {
 Task<Result<AlertChannel>> Alerts::add(AlertChannel request) {
   CO_TRY(AlertChannel channel, parse_alert_channel(std::move(request)));
   CO_TRYV(co_await context_.objects.catch_up());
+  CO_TRYV(check_may_send(context_.objects));
   if (const auto sent = co_await send_test(channel); !sent)
     co_return fail(Code::kInvalid, fmt::format("the test message to {} has failed, so nothing was added: {}",
                                                public_part_of(channel.url), sent.error().message));
@@ -102,6 +108,7 @@ Task<Result<>> Alerts::wait_for_queued_alerts(AlertStatus& tested) {
 Task<Result<AlertStatus>> Alerts::test() {
   CO_TRY(AlertStatus result, co_await status());
   CO_TRY(const auto settings, context_.objects.get<AlertSettings>());
+  CO_TRYV(check_may_send(context_.objects));
   if (!settings.is_set_up())
     co_return fail(Code::kConflict, "alerts are not set up: run \"panal alerts add\"");
   for (size_t i = 0; i < settings.channels.size(); ++i) {
@@ -124,6 +131,7 @@ Task<Result<AlertStatus>> Alerts::test() {
 Task<Result<>> Alerts::set_heartbeat(std::string url) {
   CO_TRYV(co_await context_.objects.catch_up());
   if (!url.empty()) {
+    CO_TRYV(check_may_send(context_.objects));
     CO_TRY(url, parse_heartbeat_url(url));
     if (const auto sent = co_await send_request(context_.http, {.url = url, .response_timeout = 20s}); !sent)
       co_return fail(Code::kInvalid, fmt::format("the request to {} has failed, so nothing was changed: {}",

@@ -26,7 +26,7 @@ Task<void> AlertSender::run(CancelToken& stop) {
     const bool is_set_up = objects.is_leader() && objects.table().contains(AlertSettings::kObjectId);
     // A new leader must know what its predecessor has sent.
     is_current = is_set_up && (is_current || co_await objects.catch_up());
-    if (is_current) co_await step();
+    if (is_current && !objects.is_rehearsal()) co_await step();
     (void)co_await sleep_unless_cancelled(context_.loop,
                                           std::min(kAlertInterval, Duration(settings_.delay_ns) / 8), stop);
   }

@@ -454,8 +454,8 @@ Result<> run(DaemonOptions options) {
   add_upgrade_routes(api, loop, program_dir);
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
-  RecoveryServices recovery(loop, options, *db, cluster_volumes.node.trees(), api.deps(),
-                            program_dir + "/panal-unpack");
+  RecoveryServices recovery(loop, options, *db, cluster_volumes.node.trees(), ingress.certificates,
+                            api.deps(), program_dir + "/panal-unpack");
   IdleMemory idle_memory(loop, events);
   HttpServer server(
       loop, [&](HttpExchange& exchange) { return idle_memory.track(api.handle(exchange)); },

@@ -3,28 +3,46 @@
 #include "api/doctor/problem_monitor.h"
 #include "base/log.h"
 #include "base/shell_words.h"
+#include "ca/http_ingress/local_store.h"
 #include "doctor/volume_backup_check.h"
 #include "recovery/backups/problems.h"
 #include "recovery/backups/setup.h"
 #include "recovery/document_repair.h"
 #include "recovery/dormant_objects.h"
+#include "recovery/node/standalone.h"
+#include "recovery/rehearsal_report.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal {
 
 RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options, Database& db,
-                                   VolumeTrees& trees, ApiDeps& deps, const std::string& unpack_path)
+                                   VolumeTrees& trees, LocalCertificateStore& certificates, ApiDeps& deps,
+                                   const std::string& unpack_path)
     : deps_(deps),
       host_(loop, unpack_path),
       restic_{loop, host_, deps.containers.host_files(), options.data_root + "/backup-cache", sha256_hex},
-      engine_{restic_,     db,          deps.containers,   deps.volumes,     trees,
-              deps.images, deps.layers, options.data_root, options.exec_root},
+      engine_{restic_,
+              db,
+              deps.containers,
+              deps.volumes,
+              trees,
+              deps.images,
+              deps.layers,
+              deps.networks,
+              deps.image_pull,
+              certificates,
+              options.data_root,
+              options.exec_root,
+              deps.system_info.id},
       objects_(loop, deps.swarm),
       backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name}),
       alerts_({loop, deps.entropy, deps.http, objects_, [this] { return list_problems(); },
                deps.system_info.node_name}) {
   deps_.backups = &backups_;
   deps_.alerts = &alerts_;
+  certificates.has_rehearsal = [this] {
+    return objects_.is_rehearsal() || has_rehearsal_containers(deps_.containers);
+  };
 }
 
 static std::vector<Problem> find_document_problems(const ObjectStore& objects, const ApiDeps& deps) {
@@ -79,6 +97,11 @@ void RecoveryServices::add_problems(DoctorReport& report) const {
     check_volumes_have_backups(
         *store, status->target.empty() ? BackupsConfigured::kNo : BackupsConfigured::kYes, report);
   alerts_.add_problems(report);
+  if (objects_.is_rehearsal())
+    report_rehearsal(objects_.store(), report);
+  else if (has_rehearsal_containers(deps_.containers))
+    report.notes.emplace_back(
+        "This node orders no certificates for containers while it has those of a rehearsal.");
   check_dormant_objects(objects_.dormant_table(), objects_.table(), report);
 }
 

@@ -12,7 +12,7 @@ namespace panal {
 class RecoveryServices {
  public:
   RecoveryServices(AsioLoop& loop, const DaemonOptions& options, Database& db, VolumeTrees& trees,
-                   ApiDeps& deps, const std::string& unpack_path);
+                   LocalCertificateStore& certificates, ApiDeps& deps, const std::string& unpack_path);
 
   // Call it once the swarm has resumed.
   Result<> start();

@@ -11,6 +11,7 @@
 #include "swarm/mesh_service.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/held_tasks.h"
+#include "swarm/spec/rehearsal.h"
 #include "swarm/spec/task_template.h"
 #include "swarm/volumes/declared_options.h"
 
@@ -69,6 +70,9 @@ static void add_rows(const Store& store, const ClusterTask& t, RowsByKey& rows) 
       trimmed = t;
       trimmed.status = {};  // The node's own status reports must not cause an update.
       if (!trimmed.spec.log_driver) trimmed.spec.log_driver = store.cluster.log_driver;
+      if (auto& driver = trimmed.spec.log_driver;
+          driver && is_rehearsal(store) && is_remote_log_driver(driver->name))
+        driver = LogDriver{.name = kRehearsalLogDriver};
     }
     // Fields that only the leader uses must not cause an update either.
     trimmed.started_at = trimmed.first_started_at = {};

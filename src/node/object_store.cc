@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "model/backups_json.h"
 #include "store/document_form.h"
 #include "store/rules.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/rehearsal.h"
 
 namespace panal {
 
@@ -80,6 +82,12 @@ bool ObjectStore::is_leader() const {
 Result<> ObjectStore::check_is_leader() const {
   if (is_leader()) return {};
   return fail(Code::kUnavailable, "this node is no longer the leader");
+}
+
+bool ObjectStore::is_rehearsal() const {
+  if (store() && panal::is_rehearsal(*store())) return true;
+  const auto restore = get<RestoreState>();
+  return restore && restore->is_rehearsal;
 }
 
 const Store* ObjectStore::store() const {

@@ -20,6 +20,8 @@ class ObjectStore {
   bool is_leader() const;
   // For an object that only the leader writes.
   Result<> check_is_leader() const;
+  // Whether the swarm or the single host only rehearses a restore. A worker does not know.
+  bool is_rehearsal() const;
   // Returns null unless this node is a manager.
   const Store* store() const;
   // Fails on a worker. On a manager, it waits for all writes that have been acknowledged.

@@ -31,8 +31,7 @@ static std::string backoff_note(const ClusterTask& task) {
 // predecessor. The docker CLI displays that while it waits for a new service.
 static std::string displayed_error(const Manager& manager, const ClusterTask& task) {
   if (is_stranded(manager.store(), task)) return "node is down";
-  if (const std::string hold = find_restore_hold(manager.store(), task); !hold.empty())
-    return "waiting for the restore of " + hold;
+  if (std::string hold = describe_restore_hold(manager.store(), task); !hold.empty()) return hold;
   if (std::string note = volume_task_note(manager.store(), task); !note.empty() && task.status.error.empty())
     return note;
   // `attempt` counts the earlier restarts of the slot, so 0 means that no predecessor has failed.

@@ -51,6 +51,7 @@ Task<Result<bool>> Issuer::do_next() {
   // After a change of the settings, HostReconciler updates the account first.
   const CertificateIssuer* issuer = deps_.store.issuer();
   if (!issuer || issuer->account.settings != deps_.store.settings().acme) co_return false;
+  if (deps_.store.is_rehearsal()) co_return false;
 
   // The agenda lists the hosts that cannot proceed and must be given the reason (`explanations`), those whose
   // order is over (`finished`), and those whose order may start or resume (`due`).

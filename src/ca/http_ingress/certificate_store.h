@@ -42,6 +42,8 @@ class CertificateStore {
   virtual ~CertificateStore() = default;
   // Whether this daemon issues the store's certificates at the moment. In a swarm, only the leader does.
   virtual bool is_active() const = 0;
+  // The rehearsal of a restore has the account and the hosts of the original, so it never contacts the CA.
+  virtual bool is_rehearsal() const { return false; }
   virtual const IngressSettings& settings() const = 0;
   // Returns null until the first host has needed a certificate.
   virtual const CertificateIssuer* issuer() const = 0;

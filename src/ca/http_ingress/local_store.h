@@ -38,10 +38,13 @@ class LocalCertificateStore final : public CertificateStore {
   std::function<void()> on_changed = [] {};
   // Publishes the certificate events for each host that commit() writes. `before` is null for a new one.
   std::function<void(const HostCertificate* before, const HostCertificate& after)> on_host_written = nullptr;
+  // Returns whether this node rehearses a restore.
+  std::function<bool()> has_rehearsal = [] { return false; };
   // Deactivates the store permanently, before the daemon stops its containers.
   void stop() { stopping_ = true; }
 
   bool is_active() const override { return requests_ && !stopping_; }
+  bool is_rehearsal() const override { return has_rehearsal(); }
   const IngressSettings& settings() const override { return settings_; }
   const CertificateIssuer* issuer() const override { return issuer_ ? &*issuer_ : nullptr; }
   const std::map<std::string, HostCertificate>& hosts() const override { return hosts_; }

@@ -124,7 +124,7 @@ Result<std::vector<MountRequest>> imported_mount_requests(const Container& c) {
     if (mount.type != "volume" || point.type != "volume") continue;
     mount.source = point.name;
     mount.driver_name = point.driver;
-    mount.no_copy = true;  // Docker has populated the volume.
+    if (!point.copy_up) mount.no_copy = true;  // The other engine has populated the volume.
   }
   for (MountRequest& request : requests) request.is_imported = true;
   return requests;

@@ -191,6 +191,8 @@ Task<Result<CertificateSource>> IngressCertificates::renew(std::string host) {
     const HostCertificate* found = find_routed(*store);
     if (!found) return fail(Code::kNotFound, "no route serves " + host + " over HTTPS");
     source = found->source;
+    if (source == CertificateSource::kAcme && store->is_rehearsal())
+      return fail(Code::kConflict, "the rehearsal of a restore orders no certificates");
     return renewal_changes(*store, *found, deps_.crypto, deps_.loop.wall_now());
   }));
   co_return source;

@@ -4,6 +4,7 @@
 #pragma once
 #include "ca/http_ingress/local_store.h"
 #include "node/swarm_node.h"
+#include "swarm/spec/rehearsal.h"
 
 namespace panal {
 
@@ -28,6 +29,7 @@ class SwarmCertificateStore final : public CertificateStore {
   Task<Result<>> set_settings(IngressSettings settings);
 
   bool is_active() const override;
+  bool is_rehearsal() const override { return panal::is_rehearsal(store()); }
   const IngressSettings& settings() const override { return store().cluster.ingress; }
   const CertificateIssuer* issuer() const override { return store().issuer(); }
   const std::map<std::string, HostCertificate>& hosts() const override { return store().certificates; }

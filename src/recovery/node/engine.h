@@ -6,6 +6,9 @@
 
 namespace panal {
 
+class ImagePuller;
+class LocalCertificateStore;
+
 struct BackupEngine {
   const ResticHost& restic;
   Database& db;
@@ -14,7 +17,11 @@ struct BackupEngine {
   VolumeTrees& trees;
   Images& images;
   LayerStore& layers;
+  Networks& networks;
+  ImagePuller& puller;
+  LocalCertificateStore& certificates;
   std::string data_root, exec_root;
+  std::string machine_id;  // SystemInfo::id
 };
 
 }  // namespace panal

@@ -2,6 +2,7 @@
 
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/policies.h"
+#include "swarm/spec/rehearsal.h"
 
 namespace panal {
 
@@ -35,6 +36,7 @@ static void run_if_due(Draft& draft, Service job, const JobSchedule& schedule) {
 }
 
 void run_scheduled_jobs(Draft& draft) {
+  if (is_rehearsal(draft.base)) return;
   for (const auto& id : draft.base.indexes.services_by_label(kScheduleLabel)) {
     const Service& job = *draft.service(id);
     if (!has_schedule(job.spec) || !draft.can_change(id)) continue;

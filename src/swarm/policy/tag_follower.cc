@@ -4,6 +4,7 @@
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/spec/policies.h"
+#include "swarm/spec/rehearsal.h"
 
 namespace panal {
 
@@ -52,6 +53,7 @@ static std::set<std::string> pinned_digests(const Store& store, const std::strin
 
 std::optional<TagFollower::LookupRequest> TagFollower::next_lookup(const Store& store, WallTime wall,
                                                                    MonoTime now) {
+  if (is_rehearsal(store)) return std::nullopt;
   for (const auto& id : store.indexes.services_by_label(kFollowTagLabel)) {
     const Service& service = *store.service(id);
     const auto policy = follow_policy(service);
@@ -85,6 +87,7 @@ void TagFollower::finish_lookup(const std::string& image, const Result<ResolvedI
 }
 
 void TagFollower::update_services(Draft& draft) const {
+  if (is_rehearsal(draft.base)) return;
   for (const auto& id : draft.base.indexes.services_by_label(kFollowTagLabel)) {
     Service service = *draft.service(id);
     const auto image = tagged_image_of(service);

@@ -51,7 +51,8 @@ static WorkloadReason find_task_wait(const Store& store, const ClusterTask& task
   // The node fails a task whose pull stalls, or whose health check does not pass.
   const bool is_up_to_node = status.state == TaskState::kPreparing || status.state >= TaskState::kStarting;
   if (is_up_to_node || now < task.not_before) return WorkloadReason::kNone;
-  const bool is_held = status.state == TaskState::kAssigned && !find_restore_hold(store, task).empty();
+  const std::string hold = find_restore_hold(store, task);
+  const bool is_held = !hold.empty() && hold != kRehearsalHold;
   return is_held ? WorkloadReason::kNone : WorkloadReason::kSlowStart;
 }
 

@@ -1,0 +1,24 @@
+// Saves and restores what a node has apart from a swarm's tasks: its standalone and Compose containers, its
+// networks, and the settings and certificates of its HTTP ingress.
+#pragma once
+#include "recovery/node/engine.h"
+#include "recovery/node/messages.h"
+
+namespace panal {
+
+struct StandaloneRecords {
+  int64_t count = 0;          // of the containers
+  std::string text;           // See standalone_format.h. It is empty if there is nothing to restore.
+  int64_t omitted_count = 0;  // of the containers that exceed the size limit
+};
+StandaloneRecords export_standalone(const BackupEngine& engine);
+// Returns the references of the images that those containers need: an ID if the tag has moved since.
+std::set<std::string> standalone_images(const BackupEngine& engine);
+
+// Creates what `request.containers` has and this node lacks, and starts the containers that ran and have
+// their data. Returns notes for the user. It does all that it can before it fails, and can be repeated.
+Task<Result<std::vector<std::string>>> restore_standalone(const BackupEngine& engine, NodeRequest request);
+// Whether a container exists that a rehearsal has created. A worker has no other sign of the rehearsal.
+bool has_rehearsal_containers(const Containers& containers);
+
+}  // namespace panal

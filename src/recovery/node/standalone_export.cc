@@ -1,0 +1,114 @@
+#include <algorithm>
+
+#include "ca/http_ingress/local_store.h"
+#include "engine/networks/properties.h"
+#include "recovery/node/standalone.h"
+#include "recovery/node/standalone_format.h"
+#include "swarm/spec/rehearsal.h"
+
+namespace panal {
+
+// Escaping can double the text, and a message between nodes and a manifest each hold 64 MiB.
+static constexpr size_t kMaxStandaloneBytes = 8 << 20;
+
+// Returns the running containers first, and then the newest ones.
+static std::vector<const Container*> list_standalone(const Containers& containers) {
+  std::vector<const Container*> found;
+  for (const auto& [id, live] : containers.all())
+    if (const Container& c = live->record; !c.managed_by_swarm && !c.is_build_step && !c.is_ingress_proxy &&
+                                           !c.host.auto_remove && c.desired_state != DesiredState::kRemoved)
+      found.push_back(&c);
+  std::ranges::stable_sort(found, std::greater(), [](const Container* c) {
+    return std::pair(is_running(c->state.phase), c->created);
+  });
+  return found;
+}
+
+static StandaloneImage describe_used_image(const ImageCatalog& catalog, const std::string& reference,
+                                           const std::string& id) {
+  StandaloneImage saved{.reference = reference, .id = id};
+  const Image* image = catalog.get(id);
+  if (!image) return saved;
+  const auto current = catalog.resolve(reference);
+  std::vector<NamedImage> forms = catalog.containing(id);
+  forms.push_back({image});
+  for (const NamedImage& named : forms) {
+    saved.digests.insert(saved.digests.end(), named.repo_digests().begin(), named.repo_digests().end());
+    saved.has_reference |= current && current->id() == named.id();
+  }
+  if (const ImagePlatform platform = forms.front().platform();
+      platform.architecture != host_platform().architecture)
+    saved.platform = platform.text();
+  return saved;
+}
+
+static std::vector<StandaloneImage> describe_used_images(const ImageCatalog& catalog, const Container& c) {
+  std::vector<StandaloneImage> images = {describe_used_image(catalog, c.image_ref, c.image_id)};
+  for (const MountPoint& mount : c.mounts)
+    if (mount.type == "image") images.push_back(describe_used_image(catalog, mount.name, mount.image_id));
+  return images;
+}
+
+std::set<std::string> standalone_images(const BackupEngine& engine) {
+  std::set<std::string> references;
+  for (const Container* container : list_standalone(engine.containers))
+    for (const StandaloneImage& image : describe_used_images(engine.images.catalog(), *container))
+      if (image.has_reference || image.digests.empty())
+        references.insert(image.has_reference ? image.reference : image.id);
+  return references;
+}
+
+static bool is_empty_mount(const BackupEngine& engine, const MountPoint& mount) {
+  std::string dir = mount.type == "bind" ? mount.source : "";
+  if (const auto volume = engine.volumes.find(mount.name); volume && mount.driver == "local")
+    dir = (*volume)->options.contains("device") ? bound_directory((*volume)->options) : (*volume)->mountpoint;
+  return !dir.empty() && engine.restic.files.is_empty_dir(dir).value_or(false);
+}
+
+static StandaloneContainer describe_standalone(const BackupEngine& engine, const Container& c) {
+  StandaloneContainer saved{.record = c, .images = describe_used_images(engine.images.catalog(), c)};
+  saved.record.layers.clear();
+  saved.record.ports.clear();
+  saved.record.state = {.phase = c.state.phase,
+                        .exit_code = c.state.exit_code,
+                        .started_at = c.state.started_at,
+                        .finished_at = c.state.finished_at};
+  for (const MountPoint& mount : c.mounts)
+    if (is_empty_mount(engine, mount)) saved.empty_mounts.push_back(mount.destination);
+  for (const auto& [name, endpoint] : engine.containers.records().network_owner(c).networks)
+    if (const auto network = engine.networks.find(name); network && is_physical_network(**network))
+      saved.physical_network = name;
+  return saved;
+}
+
+StandaloneRecords export_standalone(const BackupEngine& engine) {
+  StandaloneState state{.ingress = engine.certificates.settings()};
+  if (const CertificateIssuer* issuer = engine.certificates.issuer()) state.issuer = *issuer;
+  for (const auto& [name, host] : engine.certificates.hosts()) state.certificates.push_back(host);
+  for (const auto& [id, network] : engine.networks.all())
+    if (network.scope == "local" && network.driver != "overlay" && !is_predefined_name(network.name) &&
+        network.name != kEgressBridge)
+      state.networks.push_back(network);
+
+  StandaloneRecords records;
+  size_t size_bytes = 0;
+  for (const Container* container : list_standalone(engine.containers)) {
+    StandaloneContainer saved = describe_standalone(engine, *container);
+    const size_t record_bytes = encode_json(saved).size();
+    if (size_bytes + record_bytes > kMaxStandaloneBytes) {
+      ++records.omitted_count;
+      continue;
+    }
+    size_bytes += record_bytes;
+    state.containers.push_back(std::move(saved));
+    for (const MountPoint& mount : container->mounts)
+      if (const auto volume = engine.volumes.find(mount.name); volume && mount.type == "volume")
+        state.volumes[mount.name] = **volume;
+  }
+  records.count = std::ssize(state.containers);
+  if (records.count > 0 || !state.networks.empty() || state.ingress.is_configured || state.issuer)
+    records.text = encode_json(state);
+  return records;
+}
+
+}  // namespace panal

@@ -1,0 +1,20 @@
+// Decides in which order restored containers start. It does no I/O.
+#pragma once
+#include "model/container.h"
+
+namespace panal {
+
+struct StartStep {
+  struct Dependency {
+    size_t index = 0;
+    bool needs_health = false;
+  };
+  size_t index = 0;
+  std::vector<Dependency> dependencies;  // Their steps come earlier.
+};
+
+// Follows shared namespaces, links and Compose's `depends_on`, and otherwise the order of `containers`, to
+// which the indexes refer. It ignores a dependency that closes a cycle.
+std::vector<StartStep> plan_start_order(const std::vector<const Container*>& containers);
+
+}  // namespace panal
