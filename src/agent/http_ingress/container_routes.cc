@@ -40,7 +40,9 @@ bool has_container_routes(const Container& container, const IngressSettings& set
 
 static bool accepts_requests(const Container& container) {
   const bool is_healthy = container.state.health.empty() || container.state.health == "healthy";
-  return container.state.phase == Phase::kRunning && is_healthy;
+  // Requests wait for the end of a commit or a backup.
+  const bool resumes_soon = container.state.phase == Phase::kPaused && container.paused_for_commit;
+  return (container.state.phase == Phase::kRunning || resumes_soon) && is_healthy;
 }
 
 // Returns the container's networks that the proxy can join in order to reach it. A swarm network exists on a

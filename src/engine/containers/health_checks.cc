@@ -13,8 +13,22 @@ Task<void> HealthChecks::probe_loop(LivePtr live, Report report) {
     co_await live->changed.wait_until(loop_, std::not_fn(is_current), delay, &stop_);
     // A paused container skips this probe, and the loop waits for the next one.
     if (!is_current() || live->record.state.phase != Phase::kRunning) continue;
+
+    // A probe that a commit or a backup has frozen may time out after the pause.
+    bool was_interrupted = false;
+    CancelToken probe_ended;
+    const auto watch = [&]() -> Task<void> {
+      const auto is_copied = [&] {
+        return live->record.state.phase == Phase::kPaused && live->record.paused_for_commit;
+      };
+      was_interrupted = co_await live->changed.wait_until(loop_, is_copied, std::nullopt, &probe_ended);
+    };
+    Scope scope;
+    scope.spawn(watch());
     HealthResult result = co_await probe(live);
-    if (is_current()) co_await report(live, std::move(result));
+    probe_ended.cancel();
+    co_await scope.join();
+    if (is_current() && (result.exit_code == 0 || !was_interrupted)) co_await report(live, std::move(result));
   }
 }
 
