@@ -68,6 +68,36 @@ struct PreparedPass {
   bool shows_all_changes = false;
 };
 
+// File times come from a clock that lags by up to one timer tick.
+inline constexpr Duration kFileClockLag = std::chrono::milliseconds(10);
+
+// What has happened to a tree since some time.
+struct TreeSurvey {
+  bool has_changed = false;     // A tree that cannot be read counts as changed.
+  bool has_exact_times = true;  // Otherwise, its file system can hide a change.
+  int64_t entry_count = 0, size_bytes = 0, allocated_bytes = 0;
+  int64_t changed_bytes = 0;  // the size of the files that have changed
+};
+
+// Where a LocalCopyJob puts the copy, below its `dir`.
+inline constexpr const char* kLocalCopyData = "/data";
+
+// The temporary copy of a directory or a file. Running the job again updates the copy, unless it has failed.
+struct LocalCopyJob {
+  std::string source, dir;  // `source` must have no symbolic link.
+  int64_t allocated_bytes = 0;
+  // A file with a ctime before this Unix time gets another one with its next change.
+  int64_t settled_before_seconds = 0;
+};
+
+template <class A>
+void fields(A& a, LocalCopyJob& job) {
+  a("source", job.source);
+  a("dir", job.dir);
+  a("allocated_bytes", job.allocated_bytes);
+  a("settled_before_seconds", job.settled_before_seconds);
+}
+
 class BackupHost {
  public:
   virtual ~BackupHost() = default;
@@ -77,8 +107,9 @@ class BackupHost {
                                     std::shared_ptr<CancelToken> cancel) = 0;
   // Call it before restic reads a directory that containers may write to.
   virtual Task<Result<PreparedPass>> prepare_pass(std::string dir, EarlierPass earlier) = 0;
-  // A tree that cannot be read counts as changed.
-  virtual Task<bool> has_changed(std::string dir, WallTime since) = 0;
+  virtual Task<TreeSurvey> survey(std::string dir, WallTime since) = 0;
+  // Fails instead of leaving less than a tenth of the disk free.
+  virtual Task<Result<>> update_local_copy(LocalCopyJob job, std::shared_ptr<CancelToken> cancel) = 0;
   // Takes the manifests of two snapshots of a cluster volume. Returns whether files with the same path, size
   // and mtime have the same data in both.
   virtual Task<Result<bool>> mtimes_show_all_changes(std::string old_manifest, std::string new_manifest) = 0;

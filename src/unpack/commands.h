@@ -38,5 +38,7 @@ Result<> fetch();
 
 // Off-site backups. The job is the first `job_size` bytes of the input. `ssh` may be empty.
 Result<> run_restic(const std::string& job_size, const std::string& restic, const std::string& ssh);
+// `job_json` is a LocalCopyJob.
+Result<> update_local_copy(const std::string& job_json);
 
 }  // namespace panal

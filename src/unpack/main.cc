@@ -39,6 +39,7 @@
 //
 // Off-site backups, with a ResticJob (io/backup_host.h) of SIZE bytes at the start of stdin:
 //   restic SIZE RESTIC SSH  Runs the program RESTIC, which gets the rest of stdin. SSH may be empty.
+//   local-copy JOB          Creates or updates the copy that the LocalCopyJob JOB describes.
 //
 // The exit status is 2 for invalid input, 3 for a missing path, 4 for a read-only path and 1 otherwise.
 #include <locale.h>
@@ -73,6 +74,7 @@ Result<> run(const std::vector<std::string>& args) {
   if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
   if (command == "fetch" && arg_count == 1) return fetch();
   if (command == "restic" && arg_count == 4) return run_restic(args[1], args[2], args[3]);
+  if (command == "local-copy" && arg_count == 2) return update_local_copy(args[1]);
   if (command == "volume" && arg_count == 3) return run_volume_command(args[1], args[2]);
   if (command == "stat" && arg_count == 3) return run_on_tree(stat_path, args[1], args[2]);
   if (command == "get" && arg_count == 3) return run_on_tree(get_path, args[1], args[2]);
@@ -86,7 +88,8 @@ Result<> run(const std::vector<std::string>& args) {
       Code::kInternal,
       "usage: panal-unpack archive DIR | blob FILE | layer|hashed-layer BLOB DIGEST DIR | store BLOB DIR | "
       "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
-      "export|upper|changes|digest|copy TREE | volume COMMAND JOB | fetch | restic SIZE RESTIC SSH");
+      "export|upper|changes|digest|copy TREE | volume COMMAND JOB | fetch | restic SIZE RESTIC SSH | "
+      "local-copy JOB");
 }
 
 int exit_status(Code code) {

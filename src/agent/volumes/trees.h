@@ -37,6 +37,7 @@ class VolumeTrees {
       : context_(context), access_(access), snapshots_(snapshots), sender_(sender), restores_(restores) {}
 
   std::vector<ExportableVolume> list() const;
+  bool has_snapshots() const { return snapshots_.check_supported().has_value(); }
   // A primary passes the volume's whole group at one instant, and a replica the data that a failover would
   // start with. The directories last until `reader` returns.
   Task<Result<>> read(std::string name, ManifestVisitor visit_manifest, Reader reader);

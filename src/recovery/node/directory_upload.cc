@@ -15,6 +15,17 @@ static const ResticSnapshot* find_snapshot_of(const std::vector<ResticSnapshot>&
   return found == snapshots.end() ? nullptr : &*found;
 }
 
+bool is_lost_copy(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy) {
+  return !copy.snapshot.empty() && !find_snapshot_of(snapshots, copy);
+}
+
+bool is_worth_copying(const TreeSurvey& survey) {
+  constexpr int64_t kSmallTreeBytes = int64_t{4} << 30, kEntryCostBytes = 16 << 10,
+                    kMaxCostPerChangedByte = 10;
+  const int64_t cost_bytes = survey.size_bytes + survey.entry_count * kEntryCostBytes;
+  return cost_bytes <= kSmallTreeBytes || cost_bytes / kMaxCostPerChangedByte <= survey.changed_bytes;
+}
+
 bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy) {
   const ResticSnapshot* snapshot = find_snapshot_of(snapshots, copy);
   return snapshot && std::ranges::count(snapshot->tags, kLiveSnapshotTag) > 0;
@@ -22,8 +33,10 @@ bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const Back
 
 Task<Result<BackupCopy>> DirectoryUpload::add_live(std::string dir, BackupCopy previous) {
   CO_TRY(const auto snapshots, co_await repository_.create_if_missing());
-  if (!can_be_live_parent(snapshots, previous)) previous = {};
-  co_return co_await add_live_pass(std::move(dir), std::move(previous));
+  const bool has_parent = can_be_live_parent(snapshots, previous);
+  CO_TRY(BackupCopy copy, co_await add_live_pass(std::move(dir), has_parent ? previous : BackupCopy{}));
+  copy.has_lost_predecessor = is_lost_copy(snapshots, previous);
+  co_return copy;
 }
 
 Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupCopy previous) {
@@ -32,9 +45,12 @@ Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupC
   if (!pass.shows_all_changes) previous = {};
   CO_TRY(BackupCopy copy, co_await repository_.add_live_directory(dir, previous.snapshot));
   copy.time = pass.started;
-  if (co_await host_.host.has_changed(dir, pass.started))
-    copy.warning = "its files changed while they were read, so a database in it may not start";
+  if ((co_await host_.host.survey(dir, pass.started)).has_changed) copy.warning = kChangedFilesWarning;
   co_return copy;
+}
+
+Task<Result<BackupCopy>> DirectoryUpload::add_local_copy(const LocalCopyJob& job) {
+  return repository_.add_clone(job.dir + kLocalCopyData, /*parent=*/"");
 }
 
 Task<Result<>> DirectoryUpload::keep_manifest(std::string path) {
@@ -52,6 +68,7 @@ Task<Result<BackupCopy>> DirectoryUpload::add_clone(std::string dir, BackupCopy 
     if (is_safe.value_or(false)) parent = previous.snapshot;
   }
   CO_TRY(BackupCopy copy, co_await repository_.add_clone(std::move(dir), std::move(parent)));
+  copy.has_lost_predecessor = is_lost_copy(snapshots, previous);
 
   // A failure only makes the next backup read everything. The previous manifest stays in case this backup is
   // interrupted.

@@ -5,6 +5,13 @@
 
 namespace panal {
 
+inline constexpr const char* kChangedFilesWarning =
+    "its files changed while they were read, so a database in it may not start";
+
+// Whether there was a copy, and the repository no longer has it.
+bool is_lost_copy(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy);
+// A local copy makes each backup write and read the whole tree, so that must be small or largely changed.
+bool is_worth_copying(const TreeSurvey& survey);
 // Whether the repository has the copy, and later copies of a live directory may take files from it.
 bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy);
 
@@ -17,6 +24,8 @@ class DirectoryUpload {
   Task<Result<BackupCopy>> add_live(std::string dir, BackupCopy previous);
   // `previous` is empty, or a result of add_live() that the repository is known to have.
   Task<Result<BackupCopy>> add_live_pass(std::string dir, BackupCopy previous);
+  // Call add_live() first. restic reads all files.
+  Task<Result<BackupCopy>> add_local_copy(const LocalCopyJob& job);
 
   // Call this first, with the manifest of the volume snapshot that the directory is cloned from.
   Task<Result<>> keep_manifest(std::string path);

@@ -14,7 +14,14 @@ std::string mounted_path(const MountPoint& mount) {
   return clean_absolute_path(mount.source + "/" + mount.subpath);
 }
 
-MountUsers::MountUsers(const Containers& containers, ServiceLabels service_labels)
+// It is empty for a volume whose data is not in a directory of the user's.
+static std::string host_path_of(const MountPoint& mount, Volumes& volumes) {
+  if (mount.type == "bind") return mounted_path(mount);
+  const auto volume = volumes.find(mount.name);
+  return volume && (*volume)->driver == "local" ? BackupItem{.options = (*volume)->options}.host_path() : "";
+}
+
+MountUsers::MountUsers(Containers& containers, ServiceLabels service_labels)
     : service_labels_(std::move(service_labels)) {
   for (const auto& [id, live] : containers.all())
     for (const MountPoint& mount : live->record.mounts) {
@@ -23,6 +30,11 @@ MountUsers::MountUsers(const Containers& containers, ServiceLabels service_label
       if (users.empty() || users.back() != live) users.push_back(live);
       if (mount.type == "bind" && !mount.subpath.empty())
         grants_[mounted_path(mount)] = clean_absolute_path(mount.source);
+
+      const std::string path = host_path_of(mount, containers.volumes());
+      if (!path.empty()) host_paths_.insert(path);
+      if (mount.rw && is_running(live->record.state.phase) && !live->record.is_ingress_proxy)
+        writers_[path.empty() ? mount.name : path].push_back(live);
     }
 }
 
@@ -49,17 +61,38 @@ BackupMode MountUsers::mode_of(const BackupItem& item) const {
   const std::vector<LivePtr>& users = of(item);
   if (const std::string own = label_value(item.labels, kBackupLabel); !own.empty() || users.empty())
     return parse_backup_mode(own);
-  BackupMode mode = BackupMode::kSkip;
-  for (const LivePtr& user : users)
-    mode = std::max(mode, parse_backup_mode(label_of(user->record, kBackupLabel)));
-  return mode;
+  const auto mode_of_user = [this](const LivePtr& user) {
+    return parse_backup_mode(label_of(user->record, kBackupLabel));
+  };
+  std::set<BackupMode> modes;
+  for (const LivePtr& user : users) modes.insert(mode_of_user(user));
+  if (!modes.contains(BackupMode::kLive) || *modes.rbegin() > BackupMode::kUnlabeled) return *modes.rbegin();
+  // Only a container that writes has any consistency to lose.
+  for (const LivePtr& writer : to_suspend(item, BackupMode::kUnlabeled))
+    if (mode_of_user(writer) > BackupMode::kLive) return BackupMode::kUnlabeled;
+  return BackupMode::kLive;
 }
 
-Result<Duration> MountUsers::max_pause_of(const BackupItem& item) const {
+std::vector<LivePtr> MountUsers::to_suspend(const BackupItem& item, BackupMode mode) const {
+  std::vector<LivePtr> found;
+  const auto add = [&found](const std::vector<LivePtr>& users) {
+    for (const LivePtr& user : users)
+      if (is_running(user->record.state.phase) && std::ranges::count(found, user) == 0) found.push_back(user);
+  };
+  if (mode >= BackupMode::kPause) add(of(item));
+  if (const std::string path = item.host_path(); !path.empty()) {
+    for (const auto& [other, writers] : writers_)
+      if (other.starts_with('/') && (is_within(other, path) || is_within(path, other))) add(writers);
+  } else if (const auto writers = writers_.find(item.name); writers != writers_.end()) {
+    add(writers->second);
+  }
+  return found;
+}
+
+Result<Duration> MountUsers::max_pause_of(const std::vector<LivePtr>& containers) const {
   Duration shortest = kMaxBackupPause;
-  for (const LivePtr& user : of(item)) {
+  for (const LivePtr& user : containers) {
     const std::string text = label_of(user->record, kBackupMaxPauseLabel);
-    if (!is_up(user->record.state.phase)) continue;
     const auto limit = text.empty() ? kDefaultBackupPause : parse_duration(trim(text));
     if (!limit || *limit < 1s || *limit > kMaxBackupPause)
       return fail(Code::kInvalid, fmt::format("the label {} must be from 1s to 24h", kBackupMaxPauseLabel));
@@ -80,17 +113,18 @@ Result<> MountUsers::check_stays_in_grant(HostFiles& files, const std::string& p
   return {};
 }
 
-Result<std::string> MountUsers::resolve_bind(const BackupEngine& engine, const std::string& path) const {
+Result<std::string> MountUsers::resolve_bind(const BackupEngine& engine, const std::string& path,
+                                             const std::string& remembered) const {
+  TRY(std::string real, engine.restic.files.real_path(path));
   for (const std::string& own : {engine.data_root, engine.exec_root})
-    if (is_within(own, path))
+    if (is_within(own, path) || is_within(own, real))
       return fail(Code::kInvalid, fmt::format("it contains Panal's own directory {}: mount the directories "
                                               "beside that one, and list those in {}",
                                               own, kBackupBindsLabel));
-  TRY(std::string real, engine.restic.files.real_path(path));
   // Only a container's record tells whether the link may be followed.
-  if (real != path && !users_.contains(path))
+  if (real != path && real != remembered && !host_paths_.contains(path))
     return fail(Code::kConflict,
-                "its path has a symbolic link, and its container was removed during the backup");
+                fmt::format("a symbolic link in its path now leads to {}, and no container mounts it", real));
   if (const auto grant = grants_.find(path); grant != grants_.end()) {
     TRY(const std::string real_grant, engine.restic.files.real_path(grant->second));
     if (!is_within(real, real_grant)) return leaves_grant(path, grant->second);

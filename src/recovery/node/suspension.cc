@@ -19,9 +19,10 @@ Task<Result<>> suspend_containers(const BackupEngine& engine, std::vector<LivePt
         mode == BackupMode::kStop && !container.managed_by_swarm && !container.host.auto_remove;
     CO_TRYV(engine.db.put(kSuspensionRow, container.id, stops ? kStoppedForBackup : kPausedForBackup));
     CO_TRYV(co_await engine.db.wait_synced(engine.db.begin_sync()));
+    // As during a commit, the ingress keeps a paused container, and its health check does not fail.
     const auto suspended =
         co_await (stops ? lifecycle.stop(live, /*timeout_seconds=*/std::nullopt, /*signal=*/"")
-                        : lifecycle.pause(live));
+                        : lifecycle.pause(live, lifecycle::PauseCause::kCommit));
     if (!suspended && container.state.phase == Phase::kRunning)
       co_return fail(wrap("suspend container " + container.name, suspended.error()));
   }

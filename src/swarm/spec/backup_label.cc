@@ -8,7 +8,8 @@ namespace panal {
 
 BackupMode parse_backup_mode(std::string_view text) {
   const std::string value = lower(trim(text));
-  if (value.empty() || value == "live") return BackupMode::kLive;
+  if (value.empty()) return BackupMode::kUnlabeled;
+  if (value == "live") return BackupMode::kLive;
   if (value == "skip") return BackupMode::kSkip;
   if (value == "pause") return BackupMode::kPause;
   return value == "stop" ? BackupMode::kStop : BackupMode::kInvalid;

@@ -11,7 +11,7 @@ namespace panal {
 inline constexpr const char* kBackupLabel = "panal.backup";
 
 // What happens to the containers of an item while it is read. A later one overrides an earlier one.
-enum class BackupMode { kSkip, kLive, kInvalid, kPause, kStop };
+enum class BackupMode { kSkip, kLive, kUnlabeled, kInvalid, kPause, kStop };
 
 BackupMode parse_backup_mode(std::string_view text);
 

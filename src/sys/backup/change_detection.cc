@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <thread>
 
 #include "base/in_root.h"
@@ -18,8 +19,6 @@ namespace panal {
 
 // ---- Live directories
 
-// File times come from a clock that lags by up to one timer tick.
-static constexpr Duration kFileClockLag = 10ms;
 static constexpr Duration kCoarsestFileTime = 2s;
 
 static WallTime change_time(const struct stat& info) {
@@ -68,6 +67,26 @@ static bool writes_pages_back(const Fd& dir) {
   return ::fstatfs(dir.get(), &info) == 0 && info.f_type != TMPFS_MAGIC && info.f_type != RAMFS_MAGIC;
 }
 
+// A server sets the times of a share by its own clock.
+static bool has_exact_file_times(const FTSENT& entry) {
+  constexpr auto kInexact = std::to_array<uint32_t>(
+      {TMPFS_MAGIC, RAMFS_MAGIC, NFS_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC, CEPH_SUPER_MAGIC,
+       V9FS_MAGIC, FUSE_SUPER_MAGIC, MSDOS_SUPER_MAGIC, EXFAT_SUPER_MAGIC});
+  struct statfs info{};
+  return entry.fts_statp->st_ctim.tv_nsec != 0 && ::statfs(entry.fts_path, &info) == 0 &&
+         std::ranges::count(kInexact, static_cast<uint32_t>(info.f_type)) == 0;
+}
+
+// The descriptor is invalid if the entry has become something else, such as a device.
+static Fd open_for_sync(const FTSENT& entry) {
+  if (entry.fts_info == FTS_D)
+    return open_resolved(AT_FDCWD, entry.fts_path, O_RDONLY | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
+  const std::string path = entry.fts_path;
+  const size_t name = path.rfind('/') + 1;
+  const Fd dir = open_resolved(AT_FDCWD, path.substr(0, name), O_PATH, RESOLVE_NO_SYMLINKS);
+  return open_file_in_root(dir.get(), path.substr(name)).value_or(Fd());
+}
+
 // A write through a memory map sets the ctime only if the page is clean, so each file system in the tree is
 // flushed.
 Result<PreparedPass> prepare_live_tree(const std::string& dir, EarlierPass earlier) {
@@ -79,9 +98,8 @@ Result<PreparedPass> prepare_live_tree(const std::string& dir, EarlierPass earli
   const bool is_readable = visit_live_tree(dir, [&](const FTSENT& entry) {
     if (entry.fts_info == FTS_F && shows_all_changes)
       shows_all_changes = reveal_later_writes(entry, earlier, now);
-    if (entry.fts_info != FTS_D) return;
-    if (Fd& fd = file_systems[entry.fts_statp->st_dev]; !fd)
-      fd = open_resolved(AT_FDCWD, entry.fts_path, O_RDONLY | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
+    if (entry.fts_info != FTS_D && entry.fts_info != FTS_F) return;
+    if (Fd& fd = file_systems[entry.fts_statp->st_dev]; !fd) fd = open_for_sync(entry);
   });
 
   // The writes up to here must not look like changes during the pass.
@@ -96,12 +114,24 @@ Result<PreparedPass> prepare_live_tree(const std::string& dir, EarlierPass earli
   return pass;
 }
 
-bool has_tree_changed(const std::string& dir, WallTime since) {
-  WallTime latest;
-  const auto note = [&latest](const FTSENT& entry) {
-    latest = std::max(latest, change_time(*entry.fts_statp));
-  };
-  return !visit_live_tree(dir, note) || latest >= since - kFileClockLag;
+TreeSurvey survey_live_tree(const std::string& dir, WallTime since) {
+  TreeSurvey survey;
+  std::set<dev_t> devices;
+  // A few sparse files could overflow a sum.
+  const auto add = [](int64_t& sum, int64_t bytes) { sum += std::min(bytes, INT64_MAX / 2 - sum); };
+  const bool is_readable = visit_live_tree(dir, [&](const FTSENT& entry) {
+    if (entry.fts_info == FTS_DP) return;
+    const struct stat& info = *entry.fts_statp;
+    if (devices.insert(info.st_dev).second && !has_exact_file_times(entry)) survey.has_exact_times = false;
+    ++survey.entry_count;
+    add(survey.size_bytes, info.st_size);
+    add(survey.allocated_bytes, info.st_blocks * S_BLKSIZE);
+    if (change_time(info) < since - kFileClockLag) return;
+    survey.has_changed = true;
+    add(survey.changed_bytes, info.st_size);
+  });
+  if (!is_readable || survey.entry_count == 0) survey.has_changed = true;
+  return survey;
 }
 
 // ---- Snapshots of cluster volumes

@@ -6,7 +6,7 @@
 namespace panal {
 
 Result<PreparedPass> prepare_live_tree(const std::string& dir, EarlierPass earlier);
-bool has_tree_changed(const std::string& dir, WallTime since);
+TreeSurvey survey_live_tree(const std::string& dir, WallTime since);
 Result<bool> manifest_mtimes_show_all_changes(const std::string& old_path, const std::string& new_path);
 
 }  // namespace panal

@@ -21,6 +21,17 @@ static Result<std::string> find_package_program(const std::string& program, cons
               fmt::format("{} is not installed: run \"apt install {}\"", program, package));
 }
 
+static Task<Result<>> run_until_cancelled(AsioLoop& loop, std::vector<std::string> argv, Source input,
+                                          Sink output, std::shared_ptr<CancelToken> cancel) {
+  const auto on_process = [&](int pid) {
+    if (pid != 0)
+      cancel->on_cancel(&argv, [pid] { ::kill(pid, SIGKILL); });
+    else
+      cancel->remove_callback(&argv);
+  };
+  co_return co_await run_unpack(loop, argv, std::move(input), std::move(output), on_process);
+}
+
 Task<Result<>> LinuxBackupHost::run_restic(ResticJob job, Source input, Sink output,
                                            std::shared_ptr<CancelToken> cancel) {
   CO_TRY(const std::string restic, find_package_program("restic", "restic"));
@@ -36,21 +47,21 @@ Task<Result<>> LinuxBackupHost::run_restic(ResticJob job, Source input, Sink out
     if (!header.empty() || !input) co_return std::exchange(header, {});
     co_return co_await input();
   };
-  const auto on_process = [&](int pid) {
-    if (pid != 0)
-      cancel->on_cancel(&header, [pid] { ::kill(pid, SIGKILL); });
-    else
-      cancel->remove_callback(&header);
-  };
-  co_return co_await run_unpack(loop_, argv, source, std::move(output), on_process);
+  co_return co_await run_until_cancelled(loop_, argv, source, std::move(output), std::move(cancel));
+}
+
+Task<Result<>> LinuxBackupHost::update_local_copy(LocalCopyJob job, std::shared_ptr<CancelToken> cancel) {
+  const Sink no_output = [](std::string_view) -> Task<Result<>> { co_return Result<>{}; };
+  return run_until_cancelled(loop_, {unpack_path_, "local-copy", encode_json(job)}, /*input=*/nullptr,
+                             no_output, std::move(cancel));
 }
 
 Task<Result<PreparedPass>> LinuxBackupHost::prepare_pass(std::string dir, EarlierPass earlier) {
   return blocking(loop_, [dir, earlier] { return prepare_live_tree(dir, earlier); }, Lane::kRemote);
 }
 
-Task<bool> LinuxBackupHost::has_changed(std::string dir, WallTime since) {
-  return blocking(loop_, [dir, since] { return has_tree_changed(dir, since); }, Lane::kRemote);
+Task<TreeSurvey> LinuxBackupHost::survey(std::string dir, WallTime since) {
+  return blocking(loop_, [dir, since] { return survey_live_tree(dir, since); }, Lane::kRemote);
 }
 
 Task<Result<bool>> LinuxBackupHost::mtimes_show_all_changes(std::string old_manifest,

@@ -13,7 +13,8 @@ class LinuxBackupHost final : public BackupHost {
   Task<Result<>> run_restic(ResticJob job, Source input, Sink output,
                             std::shared_ptr<CancelToken> cancel) override;
   Task<Result<PreparedPass>> prepare_pass(std::string dir, EarlierPass earlier) override;
-  Task<bool> has_changed(std::string dir, WallTime since) override;
+  Task<TreeSurvey> survey(std::string dir, WallTime since) override;
+  Task<Result<>> update_local_copy(LocalCopyJob job, std::shared_ptr<CancelToken> cancel) override;
   Task<Result<bool>> mtimes_show_all_changes(std::string old_manifest, std::string new_manifest) override;
   Task<Result<>> copy_file(std::string from, std::string to) override;
   Task<Result<>> sync_file_system(std::string dir) override;

@@ -112,7 +112,7 @@ Result<> ConfinedTree::make_directory(const std::string& path) {
 
 Result<Fd> ConfinedTree::create_file(const std::string& path) {
   TRY(const Location location, vacate(path));
-  Fd fd(::openat(location.dir, location.name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  Fd fd(::openat(location.dir, location.name.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!fd) return fail(sys_error(errno, "create", path));
   return fd;
 }

@@ -17,7 +17,7 @@ class ConfinedTree {
   static Result<ConfinedTree> open(const std::string& path, OwnerMap owners = OwnerMap());
   int root() const { return root_.get(); }
 
-  // `flags` is O_RDONLY or O_WRONLY.
+  // `flags` is O_RDONLY, O_WRONLY or O_RDWR.
   Result<Fd> open_file(const std::string& path, int flags);
   // Creates a hard link to a regular file, as `name` in a directory outside the tree. The staging area uses
   // it to keep a renamed file while its old name is replaced.
