@@ -31,8 +31,9 @@ Result<std::string> BackupApi::key() const {
 
 Result<> BackupApi::pause() const { return ignore_response(client_.post("/panal/backups/pause")); }
 
-Result<> BackupApi::resume(bool force) const {
-  return ignore_response(client_.post(Query("/panal/backups/resume").add_flag("force", force).target()));
+Result<> BackupApi::resume(bool force, bool takes_over) const {
+  return ignore_response(client_.post(
+      Query("/panal/backups/resume").add_flag("force", force).add_flag("take-over", takes_over).target()));
 }
 
 Result<uint64_t> BackupApi::request_backup() const {
@@ -59,6 +60,18 @@ Result<> BackupApi::start_restore(const BackupSelection& selection) const {
 Result<VolumeRestoreResult> BackupApi::restore_volume(const BackupSelection& selection) const {
   return decode_record<VolumeRestoreResult>(
       client_.post("/panal/backups/restore-volume", to_json(selection)));
+}
+
+Result<ItemsRestoreResult> BackupApi::restore_items(const BackupSelection& selection) const {
+  return decode_record<ItemsRestoreResult>(client_.post("/panal/backups/restore-items", to_json(selection)));
+}
+
+Result<std::vector<BackupItem>> BackupApi::forget(const BackupRemoval& removal) const {
+  return decode_record<std::vector<BackupItem>>(client_.post("/panal/backups/forget", to_json(removal)));
+}
+
+Result<uint64_t> BackupApi::request_removal(const BackupRemoval& removal) const {
+  return decode_record<uint64_t>(client_.post("/panal/backups/remove", to_json(removal)));
 }
 
 Result<> BackupApi::dump(const BackupSelection& selection, const BodySink& sink) const {

@@ -17,16 +17,20 @@ class BackupApi {
   Result<std::string> key() const;
   Result<> pause() const;
   // With `force`, it also ends a restore that has items left.
-  Result<> resume(bool force) const;
+  Result<> resume(bool force, bool takes_over) const;
+  Result<std::vector<BackupItem>> forget(const BackupRemoval& removal) const;
   // These return at once. The job has ended when the status has served the returned number.
   Result<uint64_t> request_backup() const;
   Result<uint64_t> request_check(bool reads_all_data) const;
+  Result<uint64_t> request_removal(const BackupRemoval& removal) const;
 
   Result<std::vector<BackupSummary>> list(const BackupLocation& location) const;
   Result<BackupManifest> show(const BackupSelection& selection) const;
   // Returns once the swarm's state is back. The status has the progress of the items.
   Result<> start_restore(const BackupSelection& selection) const;
   Result<VolumeRestoreResult> restore_volume(const BackupSelection& selection) const;
+  // Without a name, it restores a node.
+  Result<ItemsRestoreResult> restore_items(const BackupSelection& selection) const;
   Result<> dump(const BackupSelection& selection, const BodySink& sink) const;
 
  private:

@@ -11,6 +11,7 @@
 #include "recovery/dormant_objects.h"
 #include "recovery/node/standalone.h"
 #include "recovery/rehearsal_report.h"
+#include "sys/disk/read_path_facts.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal {
@@ -33,7 +34,8 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
               certificates,
               options.data_root,
               options.exec_root,
-              deps.system_info.id},
+              deps.system_info.id,
+              read_path_facts},
       objects_(loop, deps.swarm),
       backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name}),
       alerts_({loop, deps.entropy, deps.http, objects_, [this] { return list_problems(); },

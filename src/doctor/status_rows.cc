@@ -155,14 +155,16 @@ ProtectionStatus backup_protection(const Result<BackupStatus>& backups, const Do
   const std::string name = "Backups";
   if (!backups) return {name, kUnknown, backups.error().message};
   if (backups->target.empty()) return {name, kStopped, "not set up; see `panal backup target --help`"};
-  if (!std::ranges::all_of(backups->restore.items, &RestoreItem::has_ended))
-    return {name, kWaiting, "a restore has not finished"};
+  if (!backups->restore.has_ended()) return {name, kWaiting, "a restore has not finished"};
+  if (backups->restore.is_rehearsal) return {name, kStopped, "this is the rehearsal of a restore"};
   const BackupAttempt& last = backups->state.last;
   const std::string result = describe_last_backup(last, now);
   if (backups->is_paused) return {name, kStopped, "paused; " + result};
   if (last.finished == WallTime{}) return {name, kStarting, result};
   if (!last.is_complete()) return {name, kFailing, result};
   if (!backups->state.check_error.empty()) return {name, kFailing, "the check has failed; " + result};
+  if (!backups->state.vanished.empty()) return {name, kFailing, "data has vanished; " + result};
+  if (!last.inconsistent.empty()) return {name, kFailing, "a copy may be inconsistent; " + result};
   const bool is_overdue = std::ranges::any_of(
       report.problems, [](const Problem& problem) { return problem.kind == ProblemKind::kBackupOverdue; });
   if (is_overdue) return {name, kFailing, "overdue; " + result};

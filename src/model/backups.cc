@@ -41,4 +41,9 @@ bool BackupItem::was_copied_from(const DataOrigin& current) const {
   return origin.created == current.created && origin.inode == current.inode;
 }
 
+bool RestoreState::has_ended() const {
+  return std::ranges::all_of(items, &RestoreItem::has_ended) &&
+         std::ranges::none_of(nodes, &FormerNode::is_in_progress);
+}
+
 }  // namespace panal

@@ -127,7 +127,7 @@ struct BackupManifest {
   std::vector<std::string> uncovered;  // what is left out on purpose, each with the reason
   // The repositories in which a check has ever found damage. Nothing more is written to them.
   std::vector<std::string> retired_repositories;
-  int64_t sequence = 0;  // See BackupSummary::sequence.
+  int64_t sequence = 0;      // See BackupSummary::sequence.
   std::string other_writer;  // It was writing to the target, too.
   std::string cluster_id;
   std::vector<BackupNode> nodes;        // also the former ones that an item refers to
@@ -142,7 +142,7 @@ struct BackupSummary {
   std::string writer;                           // See BackupSettings::writer.
   int64_t sequence = 0;                         // orders the backups of a target without a clock
   bool is_foreign = false, is_damaged = false;  // as far as the swarm that lists it knows
-  bool has_rival = false;  // Another swarm was writing to the target, too.
+  bool has_rival = false;                       // Another swarm was writing to the target, too.
 };
 
 // The outcome of one attempt to back up. The lists are cut short.
@@ -195,7 +195,8 @@ struct RestoreItem {
   DataOrigin origin;          // of the data on that node, once it is done
   std::string newer_data_on;  // the name of a node that has returned with the original afterwards
   std::vector<std::string> former_copies;  // the nodes that had a cluster volume, its primary first
-  bool needs_successor = false;  // It is skipped until a node takes the place of its old one.
+  bool has_kept_original = false;          // The node still had the data, so nothing was downloaded.
+  bool needs_successor = false;            // It is skipped until a node takes the place of its old one.
 
   bool has_ended() const { return step == RestoreStep::kDone || step == RestoreStep::kSkipped; }
 };
@@ -206,10 +207,14 @@ struct FormerNode {
   bool is_awaited = false;  // The user has said that it returns with its data.
   std::string successor_id, successor;
   bool has_labels = false;                         // The successor has got them.
-  RestoreStep containers = RestoreStep::kPending;  // ignored if it had none
-  std::vector<std::string> messages;               // about the containers
+  RestoreStep containers = RestoreStep::kPending;  // also their networks and ingress settings
+  std::vector<std::string> messages;               // what is left for the user to do
+  std::string error;
 
-  bool lacks_containers() const { return node.container_count > 0 && containers != RestoreStep::kDone; }
+  bool lacks_containers() const {
+    return containers != RestoreStep::kDone && containers != RestoreStep::kSkipped;
+  }
+  bool is_in_progress() const { return !successor.empty() && (!has_labels || lacks_containers()); }
 };
 
 // The restore of a whole backup. It exists until the user resumes the backups.
@@ -224,6 +229,9 @@ struct RestoreState {
   std::vector<std::string> notes;  // what else the user should know
   bool is_rehearsal = false;
   bool is_rollback = false;  // The user has chosen the backup, so it also replaces newer data.
+
+  // A node that has no successor does not count.
+  bool has_ended() const;
 };
 
 // The response of GET /panal/backups. It has no secrets.

@@ -145,6 +145,7 @@ void fields(A& a, RestoreItem& i) {
   a.opt("Origin", i.origin);
   a.opt("NewerDataOn", i.newer_data_on);
   a.opt("FormerCopies", i.former_copies);
+  a.opt("KeptOriginal", i.has_kept_original);
   a.opt("NeedsSuccessor", i.needs_successor);
 }
 template <class A>
@@ -156,6 +157,7 @@ void fields(A& a, FormerNode& n) {
   a.opt("HasLabels", n.has_labels);
   a.opt("Containers", n.containers);
   a.opt("Messages", n.messages);
+  a.opt("Error", n.error);
 }
 template <class A>
 void fields(A& a, RestoreState& r) {

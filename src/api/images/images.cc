@@ -20,6 +20,8 @@
 #include "image/reference.h"
 #include "model/image_json.h"
 #include "node/image_gc/image_census.h"
+#include "recovery/backups.h"
+#include "recovery/node/ledger.h"
 
 namespace panal {
 
@@ -339,6 +341,8 @@ static Task<Result<>> remove_image(ApiDeps& deps, Call& call) {
   auto removal = platforms.empty() ? deps.images.remove(call.arg(), force, parents, in_use)
                                    : store.remove_platforms(call.arg(), platforms, options);
   CO_TRY(const ImageRemoval removed, co_await std::move(removal));
+  for (const std::string& tag : removed.untagged)
+    record_discarded(deps.backups->context().engine, {.kind = BackupKind::kImage, .name = tag});
   JsonArray out;
   append_removal(removed, out);
   co_return co_await call.reply_json(200, out);

@@ -2,11 +2,15 @@
 // which a read-only socket proxy does not pass.
 #include "recovery/backups.h"
 
+#include <algorithm>
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/recovery/documents.h"
+#include "recovery/backups/requests.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/commands.h"
+#include "recovery/restore/item_commands.h"
+#include "recovery/storage/history.h"
 
 namespace panal {
 
@@ -54,8 +58,20 @@ static Task<Result<>> handle_pause_backups(const BackupContext& context, Call&) 
 }
 
 static Task<Result<>> handle_resume_backups(const BackupContext& context, Call& call) {
-  return resume_backups(context,
-                        call.request().flag("force") ? UnrestoredItems::kAbandon : UnrestoredItems::kRefuse);
+  return resume_backups(
+      context,
+      {.abandons_items = call.request().flag("force"), .takes_over = call.request().flag("take-over")},
+      call.cancel_on_disconnect());
+}
+
+static Task<Result<>> handle_forget_items(const BackupContext& context, Call& call) {
+  CO_TRY(auto removal, co_await read_body_as<BackupRemoval>(call));
+  co_return co_await reply_with(call, forget_items(context, std::move(removal), call.cancel_on_disconnect()));
+}
+
+static Task<Result<>> handle_remove_backups(const BackupContext& context, Call& call) {
+  CO_TRY(auto removal, co_await read_body_as<BackupRemoval>(call));
+  co_return co_await reply_with(call, request_backup_removal(context, std::move(removal)));
 }
 
 static Task<Result<>> handle_run_backup(const BackupContext& context, Call& call) {
@@ -70,7 +86,14 @@ static Task<Result<>> handle_check_backups(const BackupContext& context, Call& c
 static Task<Result<>> handle_list_offsite_backups(const BackupContext& context, Call& call) {
   CO_TRY(const auto location, co_await read_body_as<BackupLocation>(call));
   CO_TRY(BackupArchive archive, co_await open_backups(context, location, call.cancel_on_disconnect()));
-  co_return co_await reply_with(call, archive.list());
+  CO_TRY(auto backups, co_await archive.list());
+  const BackupState state = read_backup_state(context.objects.table(), archive.target().url);
+  const bool has_own = find_newest_own(backups) != nullptr;
+  for (BackupSummary& backup : backups) {
+    backup.is_foreign &= has_own;
+    backup.is_damaged = std::ranges::count(state.damaged_backups, backup.id) > 0;
+  }
+  co_return co_await call.reply(200, encode_json(backups));
 }
 
 static Task<Result<>> handle_show_backup(const BackupContext& context, Call& call) {
@@ -79,13 +102,28 @@ static Task<Result<>> handle_show_backup(const BackupContext& context, Call& cal
          co_await open_backups(context, selection.location, call.cancel_on_disconnect()));
   CO_TRY(BackupManifest manifest, co_await archive.select(selection));
   manifest.documents.clear();
+  for (BackupNode& node : manifest.nodes) node.containers.clear();
   co_return co_await call.reply(200, encode_json(manifest));
 }
 
 static Task<Result<>> handle_restore_volume(const BackupContext& context, Call& call) {
   CO_TRY(auto selection, co_await read_body_as<BackupSelection>(call));
-  co_return co_await reply_with(call,
-                                restore_volume(context, std::move(selection), call.cancel_on_disconnect()));
+  selection.includes_group = false;
+  CO_TRY(ItemsRestoreResult result,
+         co_await restore_volume(context, std::move(selection), call.cancel_on_disconnect()));
+  if (result.items.empty()) co_return fail(Code::kInternal, "the node has restored nothing");
+  VolumeRestoreResult& item = result.items.front();
+  if (!item.warning.empty()) result.notes.push_back(item.warning);
+  item.warning = join(result.notes, "; ");
+  co_return co_await call.reply(200, encode_json(item));
+}
+
+// An older daemon would ignore the members that select a group, a destination or a node, so they have a route
+// of their own.
+static Task<Result<>> handle_restore_items(const BackupContext& context, Call& call) {
+  CO_TRY(const auto selection, co_await read_body_as<BackupSelection>(call));
+  const auto restore = selection.name.empty() ? restore_node : restore_volume;
+  co_return co_await reply_with(call, restore(context, selection, call.cancel_on_disconnect()));
 }
 
 static Task<Result<>> handle_dump_file(const BackupContext& context, Call& call) {
@@ -122,6 +160,9 @@ void add_offsite_backup_routes(Api& api) {
   route("POST", "/list", handle_list_offsite_backups);
   route("POST", "/show", handle_show_backup);
   route("POST", "/restore-volume", handle_restore_volume);
+  route("POST", "/restore-items", handle_restore_items);
+  route("POST", "/forget", handle_forget_items);
+  route("POST", "/remove", handle_remove_backups);
   route("POST", "/dump", handle_dump_file);
   api.route("POST", "/panal/backups/restore", Access::kAdmin, handle_restore_everything);
   add_document_routes(api);

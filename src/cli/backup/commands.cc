@@ -1,28 +1,28 @@
 // Implements `panal backup`: off-site backups, and their restore.
 #include <fmt/core.h>
-#include <unistd.h>
 
-#include "base/text_encoding.h"
 #include "cli/backup/progress.h"
+#include "cli/backup/restore.h"
+#include "cli/backup/selection.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
-#include "cli/files/user_files.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
-#include "cli/terminal/terminal.h"
-#include "client/swarm.h"
 #include "model/backups_json.h"
 
 namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMaxSecretFileBytes = 64 << 10;
-
 constexpr Flag kCredentialsFlags[] = {
     {"credentials", 0, FlagType::kString,
      "File with the S3 keys, the SSH private key or the REST password of the target (\"-\" for stdin)"}};
 constexpr Flag kTargetFlags[] = {
+    {"bind-mounts", 0, FlagType::kString,
+     "Back up \"all\" writable bind mounts, or only the \"labeled\" ones (default: labeled)"},
+    {"consistency", 0, FlagType::kString,
+     "\"pause\" the containers of a changing volume briefly, or read it \"live\" (default: pause)"},
+    {"key-file", 0, FlagType::kString, "File with the recovery key, to continue the backups that TARGET has"},
     {"keep", 0, FlagType::kString,
      "Backups to keep by last, hourly, daily, weekly and monthly, or \"all\" (default: "
      "daily:7,weekly:4,monthly:6)"},
@@ -44,77 +44,34 @@ constexpr Flag kBackupNowFlags[] = {
     {"detach", 'd', FlagType::kBool, "Return without waiting for the backup"}};
 constexpr Flag kBackupCheckFlags[] = {{"all", 'a', FlagType::kBool, "Read all data instead of a tenth"}};
 constexpr Flag kBackupResumeFlags[] = {
-    {"force", 'f', FlagType::kBool, "End an unfinished restore, and start its services without their data"}};
+    {"force", 'f', FlagType::kBool, "End an unfinished restore, and start its services without their data"},
+    {"take-over", 0, FlagType::kBool,
+     "Resume although another swarm has written to the target since the restore"}};
+constexpr Flag kBackupForgetFlags[] = {{"all", 'a', FlagType::kBool, "Forget all items that have vanished"},
+                                       {"node", 0, FlagType::kString, "Forget only the items of this node"}};
+constexpr Flag kBackupRemoveFlags[] = {
+    {"force", 'f', FlagType::kBool, "Also delete the newest backup, or that of another swarm"}};
 constexpr Flag kBackupRestoreFlags[] = {
     {"advertise-addr", 0, FlagType::kString,
      "Address that other nodes use to reach this node (IP or INTERFACE, with an optional :PORT)"},
     {"data-path-addr", 0, FlagType::kString,
      "IP address or interface for overlay network traffic (default: the advertised address)"},
+    {"group", 0, FlagType::kBool, "Also restore the other volumes of the tasks and containers of --volume"},
     {"listen-addr", 0, FlagType::kString,
      "Address to listen on for swarm management traffic (IP or INTERFACE, with an optional :PORT)"},
-    {"node", 0, FlagType::kString, "Node whose copy to use, if several had the volume of --volume"},
+    {"node", 0, FlagType::kString,
+     "Node whose copy of --volume to use, or the lost node that --to-node replaces"},
     {"output", 'o', FlagType::kString, "Write the file of --path here instead of to stdout"},
     {"path", 0, FlagType::kString, "Write only this file of --volume, or this directory as a tar archive"},
+    {"rehearsal", 0, FlagType::kBool,
+     "Test the restore without alerts, certificate orders, scheduled jobs or backups"},
+    {"surviving", 0, FlagType::kStringList,
+     "Node that will join again with its data, which then wins over the backup"},
     {"to", 0, FlagType::kString, "Restore --volume as another volume, or into an empty directory"},
-    {"volume", 0, FlagType::kString, "Restore only this volume, or the bind mount with this path"},
+    {"to-node", 0, FlagType::kString, "Restore on this node (default: where the service looks for --volume)"},
+    {"volume", 0, FlagType::kString,
+     "Restore only this volume, the bind mount with this path, or the item with this ID"},
 };
-
-// Windows editors may save UTF-16, which a JSON request cannot carry.
-Result<std::string> read_secret_file(const std::string& file) {
-  TRY(const Fd input, open_input(file));
-  const auto bytes = read_all(input.get(), kMaxSecretFileBytes);
-  auto text = bytes ? decode_text_file(*bytes) : bytes;
-  if (!text) return fail(wrap(file, text.error()));
-  if (trim(*text).empty()) return fail(Code::kInvalid, file + " is empty");
-  return to_utf8(*text);
-}
-
-Result<BackupLocation> location_without_key(const Args& args) {
-  BackupLocation location{.target = args.positional.empty() ? "" : args.positional[0]};
-  if (!args.positional.empty() && location.target.empty()) return fail(Code::kInvalid, "the target is empty");
-  if (args.has("credentials")) {
-    TRY(location.credentials, read_secret_file(args.get("credentials")));
-  }
-  return location;
-}
-
-bool is_own_target(const Session& session, const std::string& target) {
-  const std::string own = client::BackupApi(session.client).status().value_or(BackupStatus{}).target;
-  return target == own || target == own + "/";
-}
-
-// A daemon knows the key of its own backups.
-Result<BackupLocation> location_from(const Session& session) {
-  TRY(BackupLocation location, location_without_key(session.args));
-  if (session.args.has("key-file")) {
-    TRY(location.key, read_secret_file(session.args.get("key-file")));
-  } else if (!location.target.empty() && !is_own_target(session, location.target)) {
-    location.key = to_utf8(prompt_line(::isatty(0) ? "Enter the recovery key: " : "", /*hide_input=*/true));
-    if (trim(location.key).empty())
-      return fail(Code::kInvalid, "enter the recovery key, or name its file with --key-file");
-  }
-  return location;
-}
-
-Result<BackupSelection> selection_from(const Session& session) {
-  BackupSelection selection;
-  const std::string at = session.args.get("at");
-  const bool is_id = at.size() == 8 && at.find_first_not_of("0123456789abcdef") == at.npos;
-  if (is_id) selection.id = at;
-  if (session.args.has("at") && !is_id) {
-    // A date includes its whole day.
-    const bool is_date = at.size() == 10 && at[4] == '-';
-    const auto time = parse_timestamp(is_date ? at + "T23:59:59" : at, wall_time_now());
-    // The start of an ID can pass for a number of seconds.
-    if (!time || *time < WallTime(std::chrono::years(30)))
-      return invalid_flag_value("--at", at,
-                                "use a backup's ID, a date such as 2027-01-31, a time such as "
-                                "2027-01-31T14:00, or an age such as 48h");
-    selection.before = *time + 1s - 1ns;  // Lists show whole seconds.
-  }
-  TRY(selection.location, location_from(session));
-  return selection;
-}
 
 Result<int> set_backup_target(Session& session) {
   const Args& args = session.args;
@@ -126,10 +83,17 @@ Result<int> set_backup_target(Session& session) {
     return 0;
   }
   TRY(BackupLocation location, location_without_key(args));
+  TRYV(check_daemon_knows(session, {"bind-mounts", "consistency", "key-file"}));
+  if (args.has("key-file")) {
+    TRY(location.key, read_secret_file(args.get("key-file")));
+  }
   TRY(const BackupSetupResult result,
-      api.set_target({std::move(location), args.get("keep"), args.get("schedule"), args.get("time-zone")}));
+      api.set_target({std::move(location), args.get("keep"), args.get("schedule"), args.get("time-zone"),
+                      args.get("bind-mounts"), args.get("consistency")}));
   for (const std::string& warning : result.warnings)
     print_error("WARNING: " + escape_control_characters(warning));
+  for (const std::string& text : result.uncovered)
+    print_error("Not covered: " + escape_control_characters(text));
   if (result.key.empty()) {
     print_error("The settings are changed. The recovery key stays the same.");
     return 0;
@@ -178,7 +142,8 @@ Result<int> pause_backups(Session& session) {
 }
 
 Result<int> resume_backups(Session& session) {
-  TRYV(client::BackupApi(session.client).resume(session.args.get_bool("force")));
+  TRYV(client::BackupApi(session.client)
+           .resume(session.args.get_bool("force"), session.args.get_bool("take-over")));
   print_escaped_line("Backups are resumed.");
   return 0;
 }
@@ -193,13 +158,17 @@ Result<int> list_offsite_backups(Session& session) {
                     {"ID", backup.id},
                     {"Items", std::to_string(backup.item_count)},
                     {"Size", format_size(static_cast<double>(backup.size_bytes), /*digits=*/3)},
-                    {"State", backup.is_complete ? "complete" : "partial"}});
+                    {"State", backup.is_damaged    ? "damaged"
+                              : backup.is_complete ? "complete"
+                                                   : "partial"},
+                    {"Writer", backup.writer + (backup.is_foreign ? " (another swarm)" : "")}});
   const ListSpec list_spec{.go_type = "*backup.backupContext",
                            .columns = {{"ID", "ID"},
                                        {"CREATED AT", "CreatedAt"},
                                        {"STATE", "State"},
                                        {"ITEMS", "Items"},
-                                       {"SIZE", "Size"}}};
+                                       {"SIZE", "Size"},
+                                       {"WRITER", "Writer"}}};
   return print_list(session, list_spec, rows);
 }
 
@@ -211,18 +180,22 @@ Result<int> show_backup(Session& session) {
   for (const BackupItem& item : manifest.items)
     rows.push_back(
         {{"CopiedAt", item.copy.snapshot.empty() ? "no copy" : format_local_rfc3339(item.copy.time)},
+         {"ID", item.id},
          {"Kind", name_of(item.kind)},
          {"Name", item.name.substr(0, item.name.find("@sha256:"))},
          {"Node", item.node},
          {"Repository", item.repository},
          {"Size", format_size(static_cast<double>(item.copy.size_bytes), /*digits=*/3)},
-         {"Snapshot", item.copy.snapshot.substr(0, 8)}});
+         {"Snapshot", item.copy.snapshot.substr(0, 8)},
+         {"Vanished", name_of(item.loss)}});
   const ListSpec list_spec{.go_type = "*backup.itemContext",
                            .columns = {{"KIND", "Kind"},
                                        {"NAME", "Name"},
                                        {"NODE", "Node"},
                                        {"COPIED AT", "CopiedAt"},
-                                       {"SIZE", "Size"}},
+                                       {"SIZE", "Size"},
+                                       {"ID", "ID"},
+                                       {"VANISHED", "Vanished"}},
                            .extra_columns = {{"REPOSITORY", "Repository"}, {"SNAPSHOT", "Snapshot"}},
                            .quiet_field = "Name"};
   TRYV(print_list(session, list_spec, rows));
@@ -233,64 +206,26 @@ Result<int> show_backup(Session& session) {
   return 0;
 }
 
-Result<> check_restore_flags(const Args& args) {
-  for (const char* flag : {"node", "output", "path", "to"})
-    if (args.has(flag) && !args.has("volume"))
-      return fail(Code::kInvalid, fmt::format("--{} needs --volume", flag));
-  for (const char* flag : {"advertise-addr", "data-path-addr", "listen-addr"})
-    if (args.has(flag) && args.has("volume"))
-      return fail(Code::kInvalid, fmt::format("--{} applies only to a whole swarm", flag));
-  // An unset shell variable must not turn a copy into the replacement of a volume.
-  for (const char* flag : {"volume", "path", "to"})
-    if (args.has(flag) && args.get(flag).empty())
-      return fail(Code::kInvalid, fmt::format("--{} is empty", flag));
-  if (args.has("output") && !args.has("path")) return fail(Code::kInvalid, "--output needs --path");
-  if (args.has("to") && args.has("path"))
-    return fail(Code::kInvalid, "use --output instead of --to for the file of --path");
-  if (!args.positional.empty() && args.positional[0].find_first_of(":/") == std::string::npos)
-    return fail(Code::kInvalid, args.positional[0] + " is no target: name a volume with --volume");
-  if (args.has("at") && args.positional.empty() && !args.has("volume"))
-    return fail(Code::kInvalid, "name the TARGET to restore everything from, or one volume with --volume");
-  return {};
-}
-
-Result<int> restore_one_volume(const Session& session, BackupSelection selection) {
+Result<int> forget_backup_items(Session& session) {
   const Args& args = session.args;
-  const client::BackupApi api(session.client);
-  selection.name = args.get("volume");
-  selection.node = args.get("node");
-  selection.new_name = args.get("to");
-  selection.path = args.get("path");
-  if (args.has("path")) {
-    TRYV(download([&](const client::BodySink& sink) { return api.dump(selection, sink); },
-                  args.get("output")));
-    return 0;
-  }
-  TRY(const VolumeRestoreResult result, api.restore_volume(selection));
-  print_escaped_line(fmt::format(
-      "{} on {} has the data of {}.{}", result.name, result.node, format_local_rfc3339(result.time),
-      result.saved_as.empty() ? "" : " Its previous data is kept as " + result.saved_as + "."));
-  if (!result.warning.empty()) print_error("WARNING: " + escape_control_characters(result.warning));
+  if (args.positional.empty() != args.get_bool("all"))
+    return fail(Code::kInvalid, "name the items to forget, or use --all");
+  TRY(const auto items,
+      client::BackupApi(session.client).forget({args.positional, args.get("node"), args.get_bool("all")}));
+  for (const BackupItem& item : items)
+    print_escaped_line(fmt::format("The {} on {} is forgotten{}. Its copies expire with their backups.",
+                                   item.description(), item.node,
+                                   item.has_vanished() ? "" : ", unless a container still asks for it"));
   return 0;
 }
 
-Result<int> restore_backup(Session& session) {
-  const Args& args = session.args;
+Result<int> remove_offsite_backups(Session& session) {
   const client::BackupApi api(session.client);
-  TRYV(check_restore_flags(args));
-  TRY(BackupSelection selection, selection_from(session));
-  if (args.has("volume")) return restore_one_volume(session, std::move(selection));
-  if (args.positional.empty()) return follow_restore(api);
-
-  selection.listen = args.get("listen-addr");
-  selection.advertise = args.get("advertise-addr");
-  selection.data_path = args.get("data-path-addr");
-  TRYV(api.start_restore(selection));
-  if (!session.client.swarm().unlock_key().value_or("").empty())
-    print_error(
-        "WARNING: This swarm has autolock. Keep the output of \"panal swarm unlock-key\" for the next "
-        "restart.");
-  return follow_restore(api);
+  TRY(const uint64_t request,
+      api.request_removal({.names = session.args.positional, .is_forced = session.args.get_bool("force")}));
+  TRYV(follow_removal(api, request));
+  for (const std::string& id : session.args.positional) print_escaped_line(id);
+  return 0;
 }
 
 }  // namespace
@@ -325,15 +260,27 @@ CommandTable backup_commands() {
       {"backup check",
        "",
        "",
-       "Check the newest backup, and read a part of the data",
+       "Check that all backups have their copies, and read a part of the data",
        {kBackupCheckFlags},
        check_offsite_backups},
       {"backup restore",
        "",
        "[TARGET]",
-       "Restore a whole backup on an empty machine, or one volume or file",
+       "Restore a whole backup on an empty machine, or one node, volume or file",
        {kCredentialsFlags, kRecoveryKeyFlags, kBackupTimeFlags, kBackupRestoreFlags},
        restore_backup},
+      {"backup forget",
+       "",
+       "[ITEM...]",
+       "Let the last copy of a vanished volume, bind mount or image expire",
+       {kBackupForgetFlags},
+       forget_backup_items},
+      {"backup rm",
+       "backup remove",
+       "BACKUP [BACKUP...]",
+       "Delete backups, and free their space",
+       {kBackupRemoveFlags},
+       remove_offsite_backups},
       {"backup key", "", "", "Show the recovery key", {}, show_recovery_key},
       {"backup pause", "", "", "Pause the backups and their expiry", {}, pause_backups},
       {"backup resume",

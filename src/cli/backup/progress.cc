@@ -35,8 +35,14 @@ static std::string describe_attempt(const BackupAttempt& attempt) {
                      size_text(attempt.added_bytes));
 }
 
-static void print_limitations(const BackupAttempt& attempt) {
-  std::vector<std::string> gaps;
+static void print_limitations(const BackupState& state) {
+  const BackupAttempt& attempt = state.last;
+  std::vector<std::string> gaps, vanished;
+  vanished.reserve(state.vanished.size());
+  for (const BackupItem& item : state.vanished)
+    vanished.push_back(fmt::format("{}: {} on {} {}; copied {}", item.id, item.description(), item.node,
+                                   describe(item.loss), age_text(item.copy.time)));
+  print_section("Vanished (the last copy stays until \"panal backup forget\")", vanished);
   gaps.reserve(attempt.gaps.size());
   for (const BackupGap& gap : attempt.gaps) gaps.push_back(gap.message);
   print_section("Missing, or only in an older copy", gaps);
@@ -52,9 +58,33 @@ static std::string describe_restore_item(const RestoreItem& entry) {
                       entry.step == RestoreStep::kRunning ? "downloading" : name_of(entry.step));
   if (!entry.node.empty()) text += " on " + entry.node;
   if (!entry.message.empty()) text += ": " + entry.message;
-  if (entry.step == RestoreStep::kDone && !item.error.empty())
+  if (entry.has_kept_original)
+    text += "; the node still has it, so the backup was not used";
+  else if (entry.step == RestoreStep::kDone && item.is_definition)
+    text += "; the backup has only its options";
+  else if (entry.step == RestoreStep::kDone && (!item.error.empty() || item.has_vanished()))
     text += "; its data is from " + age_text(item.copy.time);
+  if (entry.step == RestoreStep::kDone && !entry.has_kept_original && !item.copy.warning.empty())
+    text += "; " + item.copy.warning;
   return text;
+}
+
+static std::vector<std::string> list_restore_notes(const RestoreState& restore) {
+  std::vector<std::string> notes = restore.notes;
+  for (const FormerNode& former : restore.nodes) {
+    notes.insert(notes.end(), former.messages.begin(), former.messages.end());
+    if (!former.error.empty()) notes.push_back(fmt::format("node {}: {}", former.node.name, former.error));
+    if (restore.has_swarm && former.successor.empty() && !former.is_awaited &&
+        (former.node.container_count > 0 || !former.node.labels.empty()))
+      notes.push_back(fmt::format(
+          "the labels and containers of {0} return with \"panal backup restore --node {0} --to-node NODE\"",
+          former.node.name));
+  }
+  for (const RestoreItem& entry : restore.items)
+    if (!entry.newer_data_on.empty())
+      notes.push_back(fmt::format("{} may have newer data in its {}: see \"panal doctor\"",
+                                  entry.newer_data_on, entry.item.description()));
+  return notes;
 }
 
 void print_backup_status(const BackupStatus& status) {
@@ -66,19 +96,24 @@ void print_backup_status(const BackupStatus& status) {
   };
   row("Target:", status.target);
   row("Schedule:", fmt::format("{} ({}), keeping {}", status.schedule, status.time_zone, status.keep));
+  row("Settings:", fmt::format("--bind-mounts {} --consistency {}", status.includes_binds ? "all" : "labeled",
+                               status.pauses_writers ? "pause" : "live"));
   if (state.last.finished != WallTime{})
     row("Last backup:", age_text(state.last.started) + ", " + describe_attempt(state.last));
   if (!state.last.is_complete() && status.restore.backup_id.empty())
     row("Last complete:", age_text(state.last_complete));
   if (!state.check_error.empty()) row("Check:", "failed: " + state.check_error);
   if (!state.expiry_error.empty()) row("Expiry:", "failed: " + state.expiry_error);
-  if (status.is_paused)
+  if (!state.other_writer.empty()) row("Other writer:", state.other_writer);
+  if (status.restore.is_rehearsal)
+    row("Next backup:", "none, because this is a rehearsal");
+  else if (status.is_paused)
     row("Next backup:", "paused until you run \"panal backup resume\"");
   else if (!state.activity.empty())
     row("Now:", state.activity);
   else
     row("Next backup:", format_local_time(status.next, "%F %R"));
-  print_limitations(state.last);
+  print_limitations(state);
 
   if (status.restore.backup_id.empty()) return;
   std::vector<std::string> items;
@@ -88,6 +123,7 @@ void print_backup_status(const BackupStatus& status) {
                                  age_text(status.restore.backup_time)));
   print_section("Items", items);
   print_section("Not in the backup", status.restore.missing);
+  print_section("Notes", list_restore_notes(status.restore));
 }
 
 // Polls until `is_finished` returns true, and returns that status.
@@ -121,7 +157,7 @@ Result<int> follow_backup(const client::BackupApi& api, uint64_t request) {
   TRY(const BackupState state, follow_job(api, &BackupState::served_backup, request));
   if (!state.last.error.empty()) return fail(Code::kInternal, "the backup has failed: " + state.last.error);
   print_escaped_line("Backup " + describe_attempt(state.last) + ".");
-  print_limitations(state.last);
+  print_limitations(state);
   return state.last.is_complete() ? 0 : 1;
 }
 
@@ -132,6 +168,12 @@ Result<int> follow_check(const client::BackupApi& api, uint64_t request) {
   return 0;
 }
 
+Result<> follow_removal(const client::BackupApi& api, uint64_t request) {
+  TRY(const BackupState state, follow_job(api, &BackupState::served_removal, request));
+  if (!state.removal_error.empty()) return fail(Code::kInternal, state.removal_error);
+  return {};
+}
+
 // An item that is retried keeps the message of its failure.
 static bool is_advancing(const RestoreItem& entry) {
   return entry.step == RestoreStep::kPending ||
@@ -140,16 +182,22 @@ static bool is_advancing(const RestoreItem& entry) {
 
 static void print_restore_outcome(const RestoreState& restore, const std::vector<std::string>& left) {
   print_section("Not in the backup", restore.missing);
+  print_section("Notes", list_restore_notes(restore));
   print_section("Not restored yet", left);
   if (!left.empty())
     return print_escaped_line(
         "\nThe restore tries again at least once a minute, and services wait for their data.\n"
         "Run \"panal backup restore\" to follow it again.");
+  const bool has_skipped = std::ranges::any_of(restore.items, [](const RestoreItem& entry) {
+    return entry.step == RestoreStep::kSkipped && entry.item.has_data();
+  });
+  const char* next = restore.has_swarm ? ", and the services are starting. Other machines can join the swarm."
+                     : restore.nodes.empty() ? ". Start your containers again from their Compose files."
+                                             : ".";
   print_escaped_line(
-      restore.has_swarm
-          ? "\nAll data is back, and the services are starting. Other machines can join the swarm."
-          : "\nAll data is back. Start your containers again from their Compose files.");
-  print_escaped_line("Unless you are only testing the restore, run \"panal backup resume\".");
+      fmt::format("\nAll data is back{}{}", has_skipped ? " except the skipped copies" : "", next));
+  print_escaped_line(restore.is_rehearsal ? "This is a rehearsal. Erase its machines when you are done."
+                                          : "Unless the original still runs, run \"panal backup resume\".");
 }
 
 Result<int> follow_restore(const client::BackupApi& api) {
@@ -170,8 +218,10 @@ Result<int> follow_restore(const client::BackupApi& api) {
             print_escaped_line(line);
         }
         const MonoTime now = std::chrono::steady_clock::now();
-        if (std::ranges::any_of(items, is_advancing)) last_advance = now;
-        return std::ranges::all_of(items, &RestoreItem::has_ended) || now - last_advance > kRestoreSettleTime;
+        if (std::ranges::any_of(items, is_advancing) ||
+            std::ranges::count(current.restore.nodes, RestoreStep::kRunning, &FormerNode::containers) > 0)
+          last_advance = now;
+        return current.restore.has_ended() || now - last_advance > kRestoreSettleTime;
       }));
   if (status.restore.backup_id.empty())
     return fail(Code::kCancelled, "the restore was ended in the meantime");
@@ -179,6 +229,11 @@ Result<int> follow_restore(const client::BackupApi& api) {
   std::vector<std::string> left;
   for (const RestoreItem& entry : status.restore.items)
     if (!entry.has_ended()) left.push_back(describe_restore_item(entry));
+  for (const FormerNode& former : status.restore.nodes) {
+    if (former.is_in_progress()) left.push_back("the containers of " + former.node.name);
+    if (former.containers == RestoreStep::kDone && former.node.container_count > 0)
+      print_escaped_line(fmt::format("containers from {}: done on {}", former.node.name, former.successor));
+  }
   print_restore_outcome(status.restore, left);
   return left.empty() ? 0 : 1;
 }

@@ -12,5 +12,6 @@ Result<int> follow_backup(const client::BackupApi& api, uint64_t request);
 Result<int> follow_check(const client::BackupApi& api, uint64_t request);
 // It ends once all items are back, or none can go on without the user.
 Result<int> follow_restore(const client::BackupApi& api);
+Result<> follow_removal(const client::BackupApi& api, uint64_t request);
 
 }  // namespace panal::cli

@@ -6,33 +6,41 @@
 
 #include "base/path.h"
 #include "node/image_gc/copy_plan.h"
-#include "recovery/state/item_users.h"
-#include "recovery/storage/archive.h"
-#include "swarm/volumes/mounts.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/backups/own_registry.h"
 #include "recovery/state/data_loss.h"
+#include "recovery/state/item_users.h"
+#include "recovery/storage/archive.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 namespace {
 
 bool is_container(const BackupOwner& owner) { return !owner.container.empty(); }
 
+bool is_worker(const Store* store, const std::string& node_id) {
+  return store && store->node(node_id) && store->node(node_id)->spec.role == NodeRole::kWorker;
+}
+
 // A machine gets another node ID when it creates or joins a swarm.
-BackupManifest follow_rejoined_nodes(const Store* store, const std::vector<NodeSurveyResult>& nodes, BackupManifest previous) {
+BackupManifest follow_rejoined_nodes(const Store* store, const std::vector<NodeSurveyResult>& nodes,
+                                     BackupManifest previous) {
   std::map<std::pair<std::string, std::string>, std::string> ids;  // by name and machine
   for (const NodeSurveyResult& node : nodes) {
     if (!node.inventory) continue;
     if (!node.inventory->machine.empty()) ids[{node.node, node.inventory->machine}] = node.node_id;
     // Older backups lack the machines, and a worker could claim any name.
-    const Node* stored = store ? store->node(node.node_id) : nullptr;
-    if (!stored || stored->spec.role == NodeRole::kManager) ids[{node.node, ""}] = node.node_id;
+    if (!is_worker(store, node.node_id)) ids[{node.node, ""}] = node.node_id;
   }
   std::map<std::string, std::string> machines;
   for (const BackupNode& node : previous.nodes) machines[node.id] = node.machine;
   for (BackupItem& item : previous.items)
-    if (const auto id = ids.find({item.node, machines[item.node_id]}); id != ids.end() && (!store || !store->node(item.node_id)))
+    if (const auto id = ids.find({item.node, machines[item.node_id]});
+        id != ids.end() && (!store || !store->node(item.node_id)))
       item.node_id = id->second;
+  // Releases before 0.15.0 do not mark them.
+  for (BackupItem& item : previous.items)
+    item.is_node_image |= item.kind == BackupKind::kImage && !previous.has_swarm && !store;
   return previous;
 }
 
@@ -77,7 +85,8 @@ class BackupPlanner {
     for (const BackupKind kind : {BackupKind::kClusterVolume, BackupKind::kLocalVolume, BackupKind::kBind})
       for (const auto& [name, holders] : holders_[kind])
         for (const Holder& holder : holders) add_own_item(holder);
-    for (auto& [place, leftover] : records_.leftovers()) keep_or_drop(std::move(leftover.record), leftover.cause);
+    for (auto& [place, leftover] : records_.leftovers())
+      keep_or_drop(std::move(leftover.record), leftover.cause);
     add_nodes();
     if (omitted_count_ > 0)
       plan_.manifest.gaps.push_back(
@@ -138,7 +147,8 @@ class BackupPlanner {
     if (node) record.node = node->node;
     if (record.kind == BackupKind::kImage && !record.is_node_image) {
       // The backup may have the only copy of an image that a service names.
-      if (!service_images_.contains(record.name) || holders_[BackupKind::kImage].contains(record.name)) return;
+      if (!service_images_.contains(record.name) || holders_[BackupKind::kImage].contains(record.name))
+        return;
     } else if (!record.has_vanished() && record.is_per_node() && node && !node->inventory) {
       record.error = describe_absence(*node);
     } else if (!record.has_data()) {
@@ -155,7 +165,8 @@ class BackupPlanner {
     if (record.has_vanished()) return false;
     if (was_discarded(record, node->inventory->discarded)) return true;
     // Only `volume rm` takes a volume out of the store. It is also the way to give up a lost primary.
-    if (record.kind != BackupKind::kClusterVolume || !store_ || !previous_.has_swarm || !record.error.empty()) return false;
+    if (record.kind != BackupKind::kClusterVolume || !store_ || !previous_.has_swarm || !record.error.empty())
+      return false;
     const ClusterVolume* volume = store_->volume_by_name(record.name);
     return (previous_.cluster_id.empty() || previous_.cluster_id == plan_.manifest.cluster_id) &&
            !unlisted_.contains(record.name) && (!volume || !record.was_copied_from({volume->meta.created}));
@@ -177,7 +188,8 @@ class BackupPlanner {
     // A restore must know of a volume that has never been copied, or its service would start empty.
     if (const Node* stored = store_ ? store_->node(node.node_id) : nullptr)
       for (const LocalVolumeUse& use : stored->local_volumes)
-        if (BackupItem item{.name = use.volume, .node_id = node.node_id, .node = node.node, .error = error}; !records_.find(item))
+        if (BackupItem item{.name = use.volume, .node_id = node.node_id, .node = node.node, .error = error};
+            !records_.find(item))
           add(std::move(item), Source::kPreviousCopy);
   }
 
@@ -186,19 +198,22 @@ class BackupPlanner {
     for (const BackupItem& item : plan_.manifest.items) with_items.insert(item.node_id);
     std::map<std::string, BackupNode> listed;
     for (const BackupNode& node : previous_.nodes)
-      if (nodes_.contains(node.id) ? !nodes_.at(node.id)->inventory : with_items.contains(node.id)) listed[node.id] = node;
+      if (nodes_.contains(node.id) ? !nodes_.at(node.id)->inventory : with_items.contains(node.id))
+        listed[node.id] = node;
     for (const BackupItem& definition : previous_.definitions)
       if (listed.contains(definition.node_id)) plan_.manifest.definitions.push_back(definition);
 
     for (const auto& [id, surveyed] : nodes_) {
       BackupNode& node = listed[id];
       if (const auto& inventory = surveyed->inventory)
-        node = {.machine = inventory->machine, .container_count = inventory->container_count, .containers = inventory->containers};
+        node = {.machine = inventory->machine,
+                .container_count = inventory->container_count,
+                .containers = inventory->containers};
       node.id = id;
       node.name = surveyed->node;
       if (const Node* stored = store_ ? store_->node(id) : nullptr) {
         node.labels = stored->spec.labels;
-        node.is_worker = stored->spec.role == NodeRole::kWorker;
+        node.is_worker = is_worker(store_, id);
       }
     }
     for (auto& [id, node] : listed) plan_.manifest.nodes.push_back(std::move(node));
@@ -226,7 +241,7 @@ class BackupPlanner {
                       .node_id = source.node ? source.node->node_id : volume.primary,
                       .labels = volume.labels,
                       .options = volume.driver_options,
- .origin = {.created = volume.meta.created}};
+                      .origin = {.created = volume.meta.created}};
       item.node = node_name(*store_, item.node_id);
       if (source.entry) item.owners = source.item().owners;
       item.is_labeled_live = source.entry && source.entry->item.is_labeled_live;
@@ -252,12 +267,14 @@ class BackupPlanner {
     std::set<std::pair<std::string, BackupOwner>> containers;  // with the ID of their node
     for (const auto& [reference, holders] : holders_[BackupKind::kImage])
       for (const Holder& holder : holders)
-        for (const BackupOwner& owner : holder.entry->item.owners) containers.emplace(holder.node->node_id, owner);
+        for (const BackupOwner& owner : holder.entry->item.owners)
+          containers.emplace(holder.node->node_id, owner);
 
     for (const auto& [reference, holders] : holders_[BackupKind::kImage]) {
       const bool is_registry_safe = !is_in_own_registry(store_, reference);
       const Holder best = std::ranges::max(holders, {}, [](const Holder& holder) {
-        return std::tuple(holder.entry->is_in_registry, holder.entry->platform_count, !holder.entry->is_peer_copy);
+        return std::tuple(holder.entry->is_in_registry, holder.entry->platform_count,
+                          !holder.entry->is_peer_copy);
       });
       if (service_images_.contains(reference) && !(best.entry->is_in_registry && is_registry_safe)) {
         BackupItem item = best.item();
@@ -268,8 +285,10 @@ class BackupPlanner {
         BackupItem item = holder.item();
         item.is_node_image = true;
         const BackupItem* record = records_.find(item);
-        // A node reports an image that no service names only for its containers, or because of a record.
-        const bool is_wanted = !item.owners.empty() || (record ? !is_superseded(*record, containers) : !service_images_.contains(reference));
+        // A manager before 0.15.0 does not name the containers of its images.
+        const bool is_wanted = !item.owners.empty() || (record ? !is_superseded(*record, containers)
+                                                               : !service_images_.contains(reference) &&
+                                                                     !is_worker(store_, item.node_id));
         if (is_wanted && !(holder.entry->is_in_registry && is_registry_safe))
           add(std::move(item), Source::kUpload);
         else
@@ -282,8 +301,11 @@ class BackupPlanner {
   }
 
   // Whether all containers of an image now use another one.
-  static bool is_superseded(const BackupItem& image, const std::set<std::pair<std::string, BackupOwner>>& containers) {
-    return !image.owners.empty() && std::ranges::all_of(image.owners, [&](const BackupOwner& owner) { return containers.contains({image.node_id, owner}); });
+  static bool is_superseded(const BackupItem& image,
+                            const std::set<std::pair<std::string, BackupOwner>>& containers) {
+    return !image.owners.empty() && std::ranges::all_of(image.owners, [&](const BackupOwner& owner) {
+      return containers.contains({image.node_id, owner});
+    });
   }
 
   // Adds an item that only this node knows of.
@@ -295,9 +317,11 @@ class BackupPlanner {
     if (!is_valid || (is_for_swarm && store_->volume_by_name(item.name))) return;
     if (is_for_swarm) {
       unlisted_.insert(item.name);
-      return leave_out(*holder.node, "volume " + item.name + ": the swarm does not list it, so run \"panal volume adopt\"");
+      return leave_out(*holder.node,
+                       "volume " + item.name + ": the swarm does not list it, so run \"panal volume adopt\"");
     }
-    if (item.is_definition && plan_.manifest.definitions.size() < kMaxBackupItems) plan_.manifest.definitions.push_back(item);
+    if (item.is_definition && plan_.manifest.definitions.size() < kMaxBackupItems)
+      plan_.manifest.definitions.push_back(item);
     if (holder.entry->is_skipped) return skip(item, holder);
     add(item, Source::kUpload, holder.entry->is_replaceable);
   }
@@ -338,7 +362,8 @@ void BackupPlan::record_copy(size_t index, std::string repository, BackupCopy co
 
 void BackupPlan::record_gap(size_t index, std::string error, bool is_node_down) {
   BackupItem& item = manifest.items[index];
-  manifest.gaps.push_back({item.node_id, item.node, is_node_down, fmt::format("{} on {}: {}", item.description(), item.node, error)});
+  manifest.gaps.push_back({item.node_id, item.node, is_node_down,
+                           fmt::format("{} on {}: {}", item.description(), item.node, error)});
   if (replaced_images.contains(index)) item = replaced_images.at(index);
   item.error = std::move(error);
 }

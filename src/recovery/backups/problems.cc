@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "doctor/causes.h"
-#include "swarm/spec/held_tasks.h"
+#include "recovery/restore/problems.h"
 
 namespace panal {
 
@@ -80,36 +80,58 @@ static Problem describe_incomplete(const BackupState& state, const Store* store,
   return problem;
 }
 
-static void check_restore(const RestoreState& restore, const Store* store, DoctorReport& report) {
-  const auto stuck = std::ranges::find_if(restore.items, [](const RestoreItem& entry) {
-    return entry.step == RestoreStep::kFailed || entry.step == RestoreStep::kWaiting;
-  });
-  const auto ended = std::ranges::count_if(restore.items, &RestoreItem::has_ended);
-  std::set<std::string> held;
-  if (store)
-    for (const auto& [id, task] : store->tasks)
-      if (!find_restore_hold(*store, task).empty()) held.insert("service/" + task.service_name);
-  Problem problem =
-      backup_problem(ProblemKind::kRestore,
-                     fmt::format("The restore has done {} of {} items{}.", ended, restore.items.size(),
-                                 held.empty() ? "" : ", and services wait for the others"),
-                     "Wait until it has finished.", {"panal backup status"});
-  problem.remedy = Remedy::kWait;
-  if (stuck != restore.items.end()) {
-    problem.message +=
-        fmt::format(" It cannot restore the {}: {}.", stuck->item.description(), stuck->message);
+static Problem advise_on_space(Problem problem, const BackupAttempt& last) {
+  if (last.is_target_full)
     problem.fix =
-        "Remove the cause, and it continues. To go on without that data, run `panal backup resume --force`.";
-    problem.remedy = Remedy::kManual;
-  }
-  report.problems.push_back(std::move(problem));
-  if (!store) return;
+        "Enlarge the target, keep fewer backups with `panal backup target --keep`, or delete some with "
+        "`panal backup rm`. Then back up again.";
+  return problem;
+}
 
-  // The restore is the cause of these services' problems.
-  std::erase_if(report.problems, [&](const Problem& other) {
-    return other.kind == ProblemKind::kServiceTasks ? held.contains(other.object)
-                                                    : other.kind == ProblemKind::kImageMissing;
-  });
+static Problem describe_vanished(const BackupItem& item, WallTime now) {
+  Problem problem = backup_problem(
+      ProblemKind::kBackupDataVanished,
+      fmt::format("The {} on {} {}. The backups keep its last copy, which is from {}.", item.description(),
+                  item.node, describe(item.loss), describe_age(item.copy.time, now)),
+      fmt::format("{} If you no longer need that data, run `panal backup forget {}`.",
+                  item.loss == DataLoss::kUnmounted ? "Mount it again and back up, or else restore it."
+                                                    : "Restore it.",
+                  item.id),
+      {item.loss == DataLoss::kUnmounted ? "panal backup now" : "panal backup restore --volume " + item.id});
+  problem.object = "backups/" + item.id;
+  problem.node = item.node;
+  return problem;
+}
+
+static Problem describe_failed_check(const BackupState& state) {
+  Problem problem = backup_problem(
+      ProblemKind::kBackupCheck,
+      fmt::format("The check of the backups has failed: {}. Nothing expires meanwhile.", state.check_error),
+      "The next backup writes the data of a damaged repository to a new one, but older backups may lack "
+      "that data. Back up and check again. If the repository `index` is damaged, set up another target.",
+      {"panal backup now", "panal backup check"});
+  if (!state.damaged_backups.empty())
+    problem.fix = fmt::format(
+        "Put the missing files back at the target. Otherwise, back up, restore what you still need from the "
+        "damaged "
+        "backups, and delete them with `panal backup rm {}`. Then check again.",
+        join(state.damaged_backups, " "));
+  return problem;
+}
+
+static Problem describe_inconsistent(const BackupStatus& status) {
+  Problem problem = backup_problem(
+      ProblemKind::kBackupLive,
+      fmt::format("The last backup has a doubtful copy of the {}.", status.state.last.inconsistent.front()),
+      status.pauses_writers
+          ? "Stop what writes to it outside containers, and upgrade its node if that is older than 0.15.0."
+          : "Let backups pause the containers of such volumes briefly, or give this one the label "
+            "panal.backup=pause.",
+      {"panal backup now"});
+  problem.fix += " The label panal.backup=live accepts the risk.";
+  if (!status.pauses_writers)
+    problem.commands.insert(problem.commands.begin(), "panal backup target --consistency pause");
+  return problem;
 }
 
 void check_backup_status(const BackupStatus& status, const Store* store, WallTime now, DoctorReport& report) {
@@ -121,21 +143,22 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   for (Problem& problem : problems)
     if (problem.kind == ProblemKind::kVolumeDataLeft)
       problem.fix += " `panal backup restore --volume NAME --at TIME` restores the data of an earlier time.";
-  if (!std::ranges::all_of(status.restore.items, &RestoreItem::has_ended))
-    return check_restore(status.restore, store, report);
+  check_restore(status.restore, store, report);
+  if (!status.restore.has_ended() || status.restore.is_rehearsal) return;
+  for (const BackupItem& item : state.vanished) problems.push_back(describe_vanished(item, now));
   if (status.is_paused) {
     const bool is_restored = !status.restore.backup_id.empty();
     return problems.push_back(
         backup_problem(ProblemKind::kBackupPaused,
                        is_restored ? "Backups have been paused since the restore." : "Backups are paused.",
-                       is_restored ? "Resume them, unless you are only testing the restore." : "Resume them.",
+                       is_restored ? "Resume them, unless the original still runs." : "Resume them.",
                        {"panal backup resume"}));
   }
 
   if (state.last.finished == WallTime{})
     report.notes.push_back("The first backup to " + status.target + " has not finished yet.");
   else if (!state.last.is_complete())
-    problems.push_back(describe_incomplete(state, store, now, report));
+    problems.push_back(advise_on_space(describe_incomplete(state, store, now, report), state.last));
   else if (now - status.next > kOverdueAge)
     problems.push_back(
         backup_problem(ProblemKind::kBackupOverdue,
@@ -148,19 +171,24 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
         describe_age(state.last_complete, now),
         state.last.uncovered.empty() ? "" : ", apart from what `panal backup status` lists as not covered"));
 
-  if (!state.check_error.empty())
+  if (!state.check_error.empty()) problems.push_back(describe_failed_check(state));
+  if (!state.other_writer.empty())
     problems.push_back(backup_problem(
-        ProblemKind::kBackupCheck,
-        fmt::format("The check of the backups has failed: {}. Nothing expires meanwhile.", state.check_error),
-        "The next backup writes the data of a damaged repository to a new one, but older backups may lack "
-        "that data. Back up and check again. If the repository `index` is damaged, set up another target.",
-        {"panal backup now", "panal backup check"}));
+        ProblemKind::kBackupSecondWriter,
+        fmt::format("Another swarm or machine ({}) writes to the same backup target, so a restore could "
+                    "bring back its data.",
+                    state.other_writer),
+        "Run `panal backup target --rm` on the one that is only a copy. This ends after eight days, or when "
+        "`panal backup rm --force` has deleted its backups.",
+        {"panal backup ls"}));
   if (!state.expiry_error.empty())
     problems.push_back(backup_problem(
         ProblemKind::kBackupExpiry, fmt::format("Old backups could not be deleted: {}.", state.expiry_error),
         "Remove the cause, and back up again. An append-only target needs `panal backup target --keep all`.",
         {"panal backup now"}));
-  if (!state.last.warnings.empty())
+  if (!state.last.inconsistent.empty())
+    problems.push_back(describe_inconsistent(status));
+  else if (!state.last.warnings.empty())
     report.hints.push_back(backup_problem(
         ProblemKind::kBackupLive,
         fmt::format("The last backup has a doubtful copy of the {}.", state.last.warnings.front()),

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
-#include "model/alert_settings.h"
+#include "recovery/backups/survey.h"
+#include "recovery/storage/history.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -23,7 +25,14 @@ Result<BackupStatus> read_backup_status(const BackupContext& context) {
                       .time_zone = settings.time_zone.empty() ? "UTC" : settings.time_zone,
                       .is_paused = settings.is_paused,
                       .state = read_backup_state(objects.table(), settings.target.url),
-                      .restore = std::move(restore)};
+                      .restore = std::move(restore),
+                      .includes_binds = settings.includes_binds,
+                      .pauses_writers = settings.pauses_writers};
+  for (const ItemDecision& decision : read_decisions(objects))
+    std::erase_if(status.state.vanished, [&decision](const BackupItem& item) {
+      return item.id == decision.item_id &&
+             (decision.is_forgotten || decision.snapshot == item.copy.snapshot);
+    });
   if (!settings.is_paused)
     status.next = next_backup_time(settings, status.state, objects.store(), context.loop.wall_now());
   return status;
@@ -36,6 +45,12 @@ Task<Result<BackupSettings>> require_backup_settings(const BackupContext& contex
   co_return settings;
 }
 
+Result<> check_not_rehearsal(const BackupContext& context) {
+  if (!context.objects.is_rehearsal()) return {};
+  return fail(Code::kConflict,
+              "this is a rehearsal, which takes no backups: erase its machines when you are done");
+}
+
 // ---- The target
 
 // Without new credentials, the same target keeps its old ones.
@@ -46,10 +61,17 @@ static Result<BackupTarget> choose_target(const BackupTarget& current, const Bac
   return parse_target(url, location.credentials);
 }
 
-static Result<> apply_schedule(const BackupSetup& setup, BackupSettings& settings) {
+static Result<> apply_flags(const BackupSetup& setup, BackupSettings& settings) {
   if (!setup.keep.empty()) settings.keep = trim(setup.keep);
   if (!setup.schedule.empty()) settings.schedule = trim(setup.schedule);
   if (!setup.time_zone.empty()) settings.time_zone = trim(setup.time_zone);
+  const std::string binds = lower(trim(setup.bind_mounts)), consistency = lower(trim(setup.consistency));
+  if (!binds.empty() && binds != "all" && binds != "labeled")
+    return fail(Code::kInvalid, "--bind-mounts must be all or labeled");
+  if (!consistency.empty() && consistency != "pause" && consistency != "live")
+    return fail(Code::kInvalid, "--consistency must be pause or live");
+  if (!binds.empty()) settings.includes_binds = binds == "all";
+  if (!consistency.empty()) settings.pauses_writers = consistency == "pause";
   TRYV(parse_keep(settings.keep));
   return check_schedule(settings);
 }
@@ -79,17 +101,59 @@ static Task<Result<>> check_index_exists(BackupArchive& archive) {
                              archive.target().url));
 }
 
+// With `continues`, the settings inherit the backups that the target has.
+static Task<Result<>> open_new_target(BackupArchive& archive, bool continues, BackupSettings& settings) {
+  const auto foreign = fail(
+      Code::kConflict,
+      fmt::format(
+          "{0} has the backups of another swarm or machine, which stay as they are: to get them back, run "
+          "\"panal backup restore {0}\"; to continue them, add --key-file; and otherwise choose another path",
+          archive.target().url));
+  const auto backups = co_await archive.list();
+  if (!backups && backups.error().is(kRepositoryMissing) && !continues)
+    co_return co_await archive.create_if_missing();
+  if (!backups && backups.error().is(kWrongRepositoryPassword) && !continues) co_return foreign;
+  CO_TRYV(Result(backups));
+  if (backups->empty() || !backups->back().is_foreign) co_return Result<>{};
+  if (!continues) co_return foreign;
+  for (const auto& [writer, sequence] : inherit_backups(*backups, backups->back().writer))
+    settings.inherited[writer] = sequence;
+  co_return Result<>{};
+}
+
+static Task<std::vector<std::string>> list_uncovered(const BackupContext& context, BackupSettings settings,
+                                                     Cancel cancel) {
+  const auto nodes =
+      co_await survey_nodes(context, make_list_request(context, settings), {}, {}, std::move(cancel));
+  BackupManifest manifest = plan_backup(context.objects.store(), nodes, {}).manifest;
+  for (const BackupGap& gap : manifest.gaps) manifest.uncovered.push_back(gap.message);
+  co_return std::move(manifest.uncovered);
+}
+
+// A restored swarm may move to a target of its own once it has read everything.
+static Result<> check_can_change_target(const BackupContext& context, const BackupSetup& setup, bool is_new) {
+  TRYV(check_not_rehearsal(context));
+  TRY(const auto restore, context.objects.get<RestoreState>());
+  if (is_new && !restore.has_ended())
+    return fail(Code::kConflict,
+                "a restore reads the current target: end it with \"panal backup resume\" first");
+  if (!is_new && !setup.location.key.empty())
+    return fail(Code::kInvalid, "--key-file applies only to another target than the current one");
+  const Store* store = context.objects.store();
+  if (!store || (setup.bind_mounts.empty() && setup.consistency.empty() && setup.location.key.empty()))
+    return {};
+  return check_managers_support(*store, "--bind-mounts, --consistency and --key-file", kRelease15);
+}
+
 Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
                                                   Cancel cancel) {
   ObjectStore& objects = context.objects;
   CO_TRYV(co_await objects.catch_up());
   CO_TRY(auto settings, objects.get<BackupSettings>());
-  CO_TRY(const auto restore, objects.get<RestoreState>());
   CO_TRY(BackupTarget target, choose_target(settings.target, setup.location));
-  CO_TRYV(apply_schedule(setup, settings));
-  if (target.url != settings.target.url && !restore.backup_id.empty())
-    co_return fail(Code::kConflict,
-                   "a restore reads the current target: end it with \"panal backup resume\" first");
+  CO_TRYV(apply_flags(setup, settings));
+  const bool is_new = target.url != settings.target.url, continues = !setup.location.key.empty();
+  CO_TRYV(check_can_change_target(context, setup, is_new));
   BackupSetupResult result;
   if (target.is_directory()) {
     CO_TRY(result.warnings, co_await check_directory(context, target.url));
@@ -97,36 +161,39 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
 
   // The key is stored before anything is encrypted with it.
   CO_TRYV(co_await objects.edit<BackupSettings>([&](BackupSettings& stored) -> Result<> {
-    if (stored.key.empty()) stored.key = generate_recovery_key(context.entropy);
+    if (stored.key.empty() && !continues) stored.key = generate_recovery_key(context.entropy);
     if (stored.writer.empty()) stored.writer = generate_writer(context.entropy);
     settings = stored;
     return {};
   }));
-  const bool is_new = target.url != settings.target.url;
+  if (continues) {
+    CO_TRY(const std::string key, parse_recovery_key(setup.location.key));
+    if (const std::string old = std::exchange(settings.key, key); !old.empty() && old != key)
+      result.warnings.push_back("Backups at earlier targets, if any, still need the previous recovery key: " +
+                                old);
+  }
   settings.target = std::move(target);
-  BackupArchive archive = context.open(settings, std::move(cancel));
-  const auto created = co_await (is_new ? archive.create_if_missing() : check_index_exists(archive));
-  if (!created && created.error().is(kWrongRepositoryPassword))
-    co_return fail(
-        Code::kConflict,
-        fmt::format("{0} has the backups of another swarm or machine, which stay as they are: to get them "
-                    "back, run \"panal backup restore {0}\", and otherwise choose another path",
-                    settings.target.url));
-  CO_TRYV(Result(created));
+  BackupArchive archive = context.open(settings, cancel);
+  CO_TRYV(co_await (is_new ? open_new_target(archive, continues, settings) : check_index_exists(archive)));
+  CO_TRYV(apply_flags(setup, settings));
+  result.uncovered = co_await list_uncovered(context, settings, std::move(cancel));
 
   CO_TRYV(co_await objects.edit<BackupSettings>([&](BackupSettings& stored) {
-    result.key = stored.target.url.empty() ? stored.key : "";
+    result.key = stored.target.url.empty() || stored.key != settings.key ? settings.key : "";
     // A backup shows whether new credentials work on all nodes.
     if (stored.target != archive.target()) ++stored.requested_backup;
-    stored.pauses_writers = stored.pauses_writers || is_new;
+    stored.pauses_writers |= is_new;
     stored.target = archive.target();
-    return apply_schedule(setup, stored);
+    stored.key = settings.key;
+    stored.inherited = settings.inherited;
+    return apply_flags(setup, stored);
   }));
   co_return result;
 }
 
 Task<Result<>> remove_backup_target(const BackupContext& context) {
   CO_TRYV(co_await require_backup_settings(context));
+  CO_TRYV(check_not_rehearsal(context));
   CO_TRY(const auto restore, context.objects.get<RestoreState>());
   if (!restore.backup_id.empty())
     co_return fail(Code::kConflict, "a restore reads the target: end it with \"panal backup resume\" first");
@@ -150,62 +217,6 @@ Task<Result<BackupArchive>> open_backups(const BackupContext& context, BackupLoc
   }
   if (settings.writer.empty()) settings.writer = generate_writer(context.entropy);
   co_return context.open(settings, std::move(cancel));
-}
-
-// ---- Pausing and requests
-
-Task<Result<>> pause_backups(const BackupContext& context) {
-  CO_TRYV(co_await require_backup_settings(context));
-  co_return co_await context.objects.edit<BackupSettings>([](BackupSettings& settings) -> Result<> {
-    settings.is_paused = true;
-    return {};
-  });
-}
-
-Task<Result<>> resume_backups(const BackupContext& context, UnrestoredItems unrestored) {
-  CO_TRYV(co_await require_backup_settings(context));
-  co_return co_await context.objects.edit_all([unrestored](ObjectEdit& edit) -> Result<> {
-    if (unrestored == UnrestoredItems::kAbandon) edit.remove(RestoreState::kObjectId);
-    TRY(const auto restore, edit.get<RestoreState>());
-    const auto left = std::ranges::find_if_not(restore.items, &RestoreItem::has_ended);
-    if (left != restore.items.end())
-      return fail(Code::kConflict,
-                  left->item.description() +
-                      " is not restored yet: see \"panal backup status\"; with --force, services "
-                      "start without such data, and its copies expire with their backups");
-    edit.remove(RestoreState::kObjectId);
-    edit.restore_holds = RestoreHolds{};
-
-    TRY(auto settings, edit.get<BackupSettings>());
-    settings.is_paused = false;
-    edit.put(settings);
-    if (auto alerts = edit.get<AlertSettings>(); alerts && std::exchange(alerts->is_heartbeat_paused, false))
-      edit.put(*alerts);
-    return {};
-  });
-}
-
-static Task<Result<uint64_t>> request_job(const BackupContext& context,
-                                          std::function<uint64_t(BackupSettings&)> increment) {
-  CO_TRYV(co_await require_backup_settings(context));
-  uint64_t number = 0;
-  CO_TRYV(co_await context.objects.edit<BackupSettings>([&](BackupSettings& settings) -> Result<> {
-    if (settings.is_paused) return fail(Code::kConflict, "backups are paused: run \"panal backup resume\"");
-    number = increment(settings);
-    return {};
-  }));
-  co_return number;
-}
-
-Task<Result<uint64_t>> request_backup(const BackupContext& context) {
-  return request_job(context, [](BackupSettings& settings) { return ++settings.requested_backup; });
-}
-
-Task<Result<uint64_t>> request_backup_check(const BackupContext& context, int percent_of_data) {
-  return request_job(context, [percent_of_data](BackupSettings& settings) {
-    settings.check_percent = percent_of_data;
-    return ++settings.requested_check;
-  });
 }
 
 }  // namespace panal

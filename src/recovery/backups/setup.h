@@ -8,20 +8,14 @@ namespace panal {
 Result<BackupStatus> read_backup_status(const BackupContext& context);
 // Fails unless backups are set up.
 Task<Result<BackupSettings>> require_backup_settings(const BackupContext& context);
+// A rehearsal never writes to the target.
+Result<> check_not_rehearsal(const BackupContext& context);
 
 // Tests the target, creates the index of a new one, and only then makes it the current one.
 Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
                                                   Cancel cancel);
 // Ends the backups. It deletes none, and keeps the recovery key.
 Task<Result<>> remove_backup_target(const BackupContext& context);
-Task<Result<>> pause_backups(const BackupContext& context);
-enum class UnrestoredItems { kRefuse, kAbandon };
-// Also ends a restore.
-Task<Result<>> resume_backups(const BackupContext& context, UnrestoredItems unrestored);
-
-// These return the number that BackupState has once the request is served.
-Task<Result<uint64_t>> request_backup(const BackupContext& context);
-Task<Result<uint64_t>> request_backup_check(const BackupContext& context, int percent_of_data);
 
 // Opens the backups at the location, or the configured ones if it names no target.
 Task<Result<BackupArchive>> open_backups(const BackupContext& context, BackupLocation location,

@@ -2,6 +2,7 @@
 #pragma once
 #include "agent/volumes/trees.h"
 #include "engine/containers/containers.h"
+#include "io/path_facts.h"
 #include "recovery/storage/repository.h"
 
 namespace panal {
@@ -22,6 +23,7 @@ struct BackupEngine {
   LocalCertificateStore& certificates;
   std::string data_root, exec_root;
   std::string machine_id;  // SystemInfo::id
+  ReadPathFacts read_path_facts;
 };
 
 }  // namespace panal

@@ -7,6 +7,7 @@
 #include "image/reference.h"
 #include "node/image_gc/image_holder.h"
 #include "recovery/node/bind_selection.h"
+#include "recovery/node/image_download.h"
 #include "recovery/node/ledger.h"
 #include "recovery/node/standalone.h"
 
@@ -35,7 +36,8 @@ class InventoryBuilder {
     add_images();
     for (BackupItem& item : list_local_data()) co_await add_local_data(std::move(item));
 
-    std::erase_if(ledger_, [](const auto& row) { return row.second.real_path.empty() && !row.second.is_skipped; });
+    std::erase_if(ledger_,
+                  [](const auto& row) { return row.second.real_path.empty() && !row.second.is_skipped; });
     // A full disk must not prevent a backup.
     if (const auto written = write_ledger(engine_.db, stored, ledger_); !written)
       log::warn("failed to record the items of a backup", {{"error", written.error().message}});
@@ -44,6 +46,9 @@ class InventoryBuilder {
     inventory_.uncovered.assign(binds_.uncovered.begin(), binds_.uncovered.end());
     inventory_.machine = engine_.machine_id;
     StandaloneRecords containers = export_standalone(engine_);
+    if (containers.omitted_count > 0)
+      inventory_.uncovered.push_back(fmt::format(
+          "{} containers: their records exceed the limit, so remove some", containers.omitted_count));
     inventory_.container_count = containers.count;
     inventory_.containers = std::move(containers.text);
     co_return std::move(inventory_);
@@ -97,14 +102,16 @@ class InventoryBuilder {
         items.push_back(std::move(item));
     }
     for (const auto& [name, row] : ledger_)
-      if (name.starts_with('/') && is_included(name)) items.push_back({.kind = BackupKind::kBind, .name = name});
+      if (name.starts_with('/') && is_included(name))
+        items.push_back({.kind = BackupKind::kBind, .name = name});
     return items;
   }
 
   void add_definition(BackupItem item) {
-    binds_.left_out.try_emplace(
-        item.name, fmt::format("volume {}: its data is {}", item.name,
-                               item.driver.empty() ? "on the device that its options name" : "with the plugin " + item.driver));
+    binds_.left_out.try_emplace(item.name,
+                                fmt::format("volume {}: its data is {}", item.name,
+                                            item.driver.empty() ? "on the device that its options name"
+                                                                : "with the plugin " + item.driver));
     item.is_definition = true;
     // A leader before 0.15.0 would otherwise upload the empty mount point.
     add(std::move(item)).is_skipped = true;
@@ -117,7 +124,9 @@ class InventoryBuilder {
     const bool is_missing = !found && found.error().code == Code::kNotFound;
     if (is_missing || (found && !found->path.is_directory && !found->path.is_regular)) {
       if (binds_.included.contains(item.name))
-        binds_.left_out[item.name] = item.description() + (is_missing ? ": it does not exist" : ": it is neither a directory nor a regular file");
+        binds_.left_out[item.name] =
+            item.description() +
+            (is_missing ? ": it does not exist" : ": it is neither a directory nor a regular file");
       co_return;
     }
     if (found) {
@@ -128,14 +137,16 @@ class InventoryBuilder {
     LedgerEntry& row = ledger_[item.name];
     if (!path.empty() && !users_.of(item).empty()) {
       const auto resolve = [&] { return users_.resolve_bind(engine_, path); };
-      row.real_path = (co_await blocking(engine_.restic.loop, resolve, Lane::kRemote)).value_or(row.real_path);
+      row.real_path =
+          (co_await blocking(engine_.restic.loop, resolve, Lane::kRemote)).value_or(row.real_path);
     }
     const bool is_switched_off = !path.empty() && !row.is_labeled && !request_.includes_binds;
     if (!is_switched_off) binds_.left_out.erase(item.name);
     if (is_switched_off && !item.options.empty()) co_return add_definition(std::move(item));
 
     NodeInventory::Entry& entry = add(std::move(item));
-    entry.is_replaceable = !path.empty() && (row.is_replaceable || entry.item.is_file || row.real_path != path);
+    entry.is_replaceable =
+        !path.empty() && (row.is_replaceable || entry.item.is_file || row.real_path != path);
     entry.is_skipped |= is_switched_off;
     entry.is_switched_off = is_switched_off;
   }
@@ -145,9 +156,17 @@ class InventoryBuilder {
     for (const std::string& reference : request_.images) images[reference];
     for (const BackupItem& item : request_.known)
       if (item.kind == BackupKind::kImage) images[item.name];
-    for (const auto& [id, live] : engine_.containers.all())
-      if (const Container& container = live->record; is_workload(container) && !container.managed_by_swarm)
-        images[container.image_ref].insert(standalone_owner(container));
+    const std::set<std::string> needed = standalone_images(engine_);
+    for (const auto& [id, live] : engine_.containers.all()) {
+      const Container& container = live->record;
+      if (!is_workload(container) || container.managed_by_swarm) continue;
+      images[container.image_ref].insert(standalone_owner(container));
+      if (needed.contains(container.image_id)) images[container.image_id].insert(standalone_owner(container));
+      for (const MountPoint& mount : container.mounts)
+        if (mount.type == "image")
+          images[needed.contains(mount.image_id) ? mount.image_id : mount.name].insert(
+              standalone_owner(container));
+    }
     for (const auto& [reference, owners] : images) add_image(reference, owners);
   }
 
@@ -159,6 +178,7 @@ class InventoryBuilder {
     const std::string tag = ref->familiar_name() + ":" + ref->tag;
     inventory_.entries.push_back({.item = {.kind = BackupKind::kImage,
                                            .name = reference,
+                                           .options = pinned_documents(engine_, reference),
                                            .image_id = image.id(),
                                            .image_tag = std::ranges::count(image.tags(), tag) > 0 ? tag : "",
                                            .owners = {owners.begin(), owners.end()}},
@@ -208,7 +228,8 @@ Task<Result<FoundData>> find_data(const BackupEngine& engine, BackupItem item) {
     path = volume->mountpoint;
     found.origin.created = volume->created;
   }
-  CO_TRY(found.path, co_await blocking(engine.restic.loop, [&] { return engine.read_path_facts(path); }, Lane::kRemote));
+  CO_TRY(found.path,
+         co_await blocking(engine.restic.loop, [&] { return engine.read_path_facts(path); }, Lane::kRemote));
   if (is_host_path) found.origin = {found.path.created, std::to_string(found.path.inode), found.path.mounts};
   co_return found;
 }

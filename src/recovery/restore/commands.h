@@ -1,4 +1,4 @@
-// The user's commands that restore from a backup.
+// The user's command that restores a whole backup.
 #pragma once
 #include "recovery/backups/context.h"
 
@@ -8,11 +8,5 @@ namespace panal {
 // nothing if a restore from that target has begun already.
 Task<Result<>> start_restore(const BackupContext& context, BackupSelection selection, InitOptions options,
                              Cancel cancel);
-// Restores one volume or bind mount, on the node that has it if there is one.
-Task<Result<VolumeRestoreResult>> restore_volume(const BackupContext& context, BackupSelection selection,
-                                                 Cancel cancel);
-// Writes one of its files, or a directory as a tar archive.
-Task<Result<>> dump_from_backup(const BackupContext& context, BackupSelection selection, Sink sink,
-                                Cancel cancel);
 
 }  // namespace panal

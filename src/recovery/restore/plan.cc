@@ -1,69 +1,168 @@
 #include "recovery/restore/plan.h"
 
 #include <fmt/core.h>
-
 #include <algorithm>
-
 #include "model/cluster_state.h"
+#include "recovery/backups/item_records.h"
 #include "recovery/state/item_users.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/held_tasks.h"
 
 namespace panal {
+namespace {
 
-static constexpr size_t kMaxMissingEntries = 50;
+constexpr size_t kMaxMissingEntries = 50;
 
-static std::string hold_key(const BackupItem& item) {
-  if (item.kind == BackupKind::kBind) return "bind" + item.name;
-  return (item.kind == BackupKind::kImage ? "image/" : "volume/") + item.name;
+// A copy that has failed may have had data.
+bool may_have_data(const BackupItem& item) { return item.has_data() || !item.has_copy(); }
+
+void skip_copy(RestoreItem& entry, std::string_view reason) {
+  entry.step = RestoreStep::kSkipped;
+  entry.message = reason;
+  if (entry.item.has_data())
+    entry.message +=
+        fmt::format("; \"panal backup restore --volume {} --to NAME\" gets this one", entry.item.id);
 }
 
-// ---- The start
-
-// A service that has moved has left volumes of the same name on other nodes. The highest rank is its data.
-static int rank_copy(const Store& backup, const BackupItem& item) {
-  const Node* node = backup.node(item.node_id);
-  const bool was_last_used =
-      node && std::ranges::count(node->local_volumes, item.name, &LocalVolumeUse::volume) > 0;
-  return item.is_in_use ? 2 : was_last_used ? 1 : 0;
-}
-
-static void skip_unwanted_copies(const Store& backup, std::vector<RestoreItem>& items) {
-  std::map<std::string, int> best_ranks;
-  for (const RestoreItem& entry : items) {
-    int& best = best_ranks[hold_key(entry.item)];
-    best = std::max(best, entry.item.kind == BackupKind::kClusterVolume ? 3 : rank_copy(backup, entry.item));
-  }
+void skip_displaced_records(std::vector<RestoreItem>& items) {
+  std::map<ItemPlace, RestoreItem*> best;
   for (RestoreItem& entry : items) {
-    const BackupItem& item = entry.item;
-    if (!item.is_per_node()) continue;
-    const std::vector<const Service*> services = services_needing(backup, item);
-    const bool is_needed = !services.empty();
-    const bool needs_one_copy =
-        is_needed && std::ranges::all_of(services, [](const Service* service) {
-          return service->spec.mode == ServiceMode::kReplicated && desired_replicas(*service) <= 1;
-        });
-    const int best = best_ranks[hold_key(item)];
-    const Node* node = backup.node(item.node_id);
-    if ((needs_one_copy || backup.volume_by_name(item.name)) && rank_copy(backup, item) < best)
-      entry.message = "its services use another copy";
-    // A worker must not be able to make a restore write to any path of a manager.
-    else if (item.kind == BackupKind::kBind && !is_needed && (!node || node->spec.role != NodeRole::kManager))
-      entry.message = "no service mounts it";
-    if (!entry.message.empty()) entry.step = RestoreStep::kSkipped;
+    RestoreItem*& chosen = best.try_emplace(place_of(entry.item), &entry).first->second;
+    if (chosen == &entry) continue;
+    RestoreItem& other = is_better_record(entry.item, chosen->item) ? *std::exchange(chosen, &entry) : entry;
+    skip_copy(other, other.item.has_data() ? "other data has taken its place" : "it is empty");
   }
+}
+
+// Gives each slot of a service its own newest copy of each volume and bind mount.
+class CopyChooser {
+ public:
+  CopyChooser(const Store& backup, std::vector<RestoreItem>& items) : backup_(backup) {
+    const DataLocations locations(backup);
+    for (RestoreItem& entry : items) {
+      if (entry.has_ended() || !entry.item.is_per_node() || entry.item.is_node_image) continue;
+      locations.update_owners(entry.item);
+      by_key_[hold_key(entry.item)].push_back(&entry);
+    }
+  }
+
+  void run() {
+    for (const auto& [key, copies] : by_key_) {
+      const std::vector<const Service*> services = services_needing(backup_, copies.front()->item);
+      const bool is_cluster_volume = backup_.volume_by_name(copies.front()->item.name) != nullptr;
+      Owners owners;
+      if (!is_cluster_volume)
+        for (const Service* service : services) choose(*service, copies, owners);
+      const bool has_chosen = is_cluster_volume || !owners.empty();
+      for (RestoreItem* entry : copies) {
+        std::erase_if(entry->item.owners, [](const BackupOwner& owner) { return owner.container.empty(); });
+        entry->item.owners.insert(entry->item.owners.end(), owners[entry].begin(), owners[entry].end());
+        if (is_cluster_volume || (has_chosen && entry->item.owners.empty()))
+          skip_copy(*entry, "its services use another copy");
+      }
+    }
+  }
+
+ private:
+  using Owners = std::map<RestoreItem*, std::set<BackupOwner>>;
+
+  // The restored service numbers its slots from 1. Returns the new number of each old one.
+  std::map<uint64_t, uint64_t> renumber_slots(const Service& service) const {
+    std::set<uint64_t> old_slots;
+    for (const std::string& id : backup_.indexes.tasks_by_service(service.meta.id))
+      if (should_run(*backup_.task(id))) old_slots.insert(backup_.task(id)->slot);
+    std::map<uint64_t, uint64_t> numbers;
+    auto high = old_slots.upper_bound(desired_replicas(service));
+    for (uint64_t slot = 1; slot <= desired_replicas(service); ++slot)
+      numbers[old_slots.contains(slot) || high == old_slots.end() ? slot : *high++] = slot;
+    return numbers;
+  }
+
+  void choose(const Service& service, const std::vector<RestoreItem*>& copies, Owners& owners) const {
+    const std::string& name = service.spec.name;
+    std::vector<std::pair<RestoreItem*, BackupOwner>> uses;
+    for (RestoreItem* entry : copies)
+      for (const BackupOwner& owner : entry->item.owners)
+        if (owner.service == name) uses.emplace_back(entry, owner);
+    // A service that is not known to have run would have found such data.
+    const bool is_guess = uses.empty();
+    for (RestoreItem* entry : copies)
+      if (is_guess && entry->item.owners.empty()) uses.emplace_back(entry, BackupOwner{name});
+
+    const bool has_slots =
+        !has_one_slot(service) && service.spec.mode == ServiceMode::kReplicated && !is_guess;
+    if (!has_slots && !has_one_slot(service)) {
+      for (const auto& [entry, owner] : uses)
+        if (entry->item.loss != DataLoss::kNodeGone || uses.size() == 1) owners[entry].insert({name});
+      return;
+    }
+    std::ranges::stable_sort(uses, std::greater(), [](const auto& use) {
+      const BackupItem& item = use.first->item;
+      return std::tuple(may_have_data(item), !use.second.has_left, !item.has_vanished(), item.is_in_use,
+                        item.copy.time);
+    });
+    if (!has_slots && !uses.empty()) owners[uses.front().first].insert({name});
+    auto open_slots = has_slots ? renumber_slots(service) : std::map<uint64_t, uint64_t>();
+    for (const auto& [entry, owner] : uses)
+      if (const auto slot = open_slots.extract(owner.slot)) owners[entry].insert({name, slot.mapped()});
+  }
+
+  const Store& backup_;
+  std::map<std::string, std::vector<RestoreItem*>> by_key_;
+};
+
+// A task creates the volume if its own mount has the options.
+bool is_definition_needed(const BackupItem& definition, const Store* backup) {
+  if (!backup) return true;
+  const std::vector<const Service*> services = services_needing(*backup, definition);
+  return services.empty() || !std::ranges::all_of(services, [&](const Service* service) {
+           return declares_volume(*service, definition);
+         });
+}
+
+std::vector<FormerNode> list_former_nodes(const BackupManifest& manifest, const Store* backup) {
+  std::vector<FormerNode> nodes;
+  for (BackupNode node : manifest.nodes) {
+    const bool has_records = !std::exchange(node.containers, {}).empty();
+    nodes.push_back(
+        {.node = std::move(node), .containers = has_records ? RestoreStep::kPending : RestoreStep::kSkipped});
+  }
+  // The manifest of a release before 0.15.0 lacks them.
+  if (nodes.empty() && backup)
+    for (const auto& [id, node] : backup->nodes)
+      nodes.push_back({.node = describe_node(node), .containers = RestoreStep::kSkipped});
+  return nodes;
+}
+
+}  // namespace
+
+bool is_better_record(const BackupItem& a, const BackupItem& b) {
+  const auto rank = [](const BackupItem& item) {
+    return std::tuple(item.has_data() || item.is_definition, !item.has_vanished(), item.copy.time);
+  };
+  return rank(a) > rank(b);
 }
 
 RestoreState begin_restore(const BackupManifest& manifest, const Store* backup) {
   RestoreState restore{manifest.id, manifest.time, manifest.has_swarm};
-  for (const BackupItem& item : manifest.items) restore.items.push_back({item});
-  if (backup) {
-    skip_unwanted_copies(*backup, restore.items);
-    // With fewer nodes than copies, the first ones get a place.
-    std::ranges::stable_sort(restore.items, std::greater(), [backup](const RestoreItem& entry) {
-      return entry.item.is_per_node() ? rank_copy(*backup, entry.item) : 3;
-    });
+  restore.nodes = list_former_nodes(manifest, backup);
+  for (const BackupItem& item : manifest.items) {
+    RestoreItem& entry = restore.items.emplace_back(RestoreItem{item});
+    const ClusterVolume* volume =
+        backup && item.kind == BackupKind::kClusterVolume ? backup->volume_by_name(item.name) : nullptr;
+    if (!volume) continue;
+    entry.former_copies = volume->replicas;
+    entry.former_copies.insert(entry.former_copies.begin(), volume->primary);
   }
+  for (const BackupItem& definition : manifest.definitions)
+    if (is_definition_needed(definition, backup)) restore.items.push_back({definition});
+  skip_displaced_records(restore.items);
+  if (backup) CopyChooser(*backup, restore.items).run();
+  // With fewer nodes than copies, the first ones get a place.
+  std::ranges::stable_sort(restore.items, std::greater(), [](const RestoreItem& entry) {
+    return std::tuple(!entry.has_ended(), !entry.item.is_per_node(), !entry.item.has_vanished(),
+                      entry.item.is_in_use);
+  });
+
   for (const BackupGap& gap : manifest.gaps) restore.missing.push_back(gap.message);
   restore.missing.insert(restore.missing.end(), manifest.uncovered.begin(), manifest.uncovered.end());
   if (restore.missing.size() > kMaxMissingEntries) restore.missing.resize(kMaxMissingEntries);
@@ -98,145 +197,34 @@ void forget_nodes(Store& backup, Entropy& entropy) {
   backup.volumes = std::move(volumes);
 }
 
-RestoreHolds find_restore_holds(const RestoreState& restore) {
-  RestoreHolds holds;
-  for (const RestoreItem& entry : restore.items)
-    if (!entry.has_ended()) holds[hold_key(entry.item)];
-  for (const RestoreItem& entry : restore.items)
-    if (const auto hold = holds.find(hold_key(entry.item));
-        hold != holds.end() && entry.step == RestoreStep::kDone)
-      hold->second.push_back(entry.node_id);
-  return holds;
+void remove_backup_options(Labels& options) {
+  std::erase_if(options, [](const auto& option) { return option.first.starts_with("backup"); });
 }
 
-// ---- Placement
-
-namespace {
-
-class ItemPlacer {
- public:
-  ItemPlacer(const Store& store, const std::string& own_id, RestoreState& restore)
-      : store_(store), own_id_(own_id) {
-    for (const auto& [id, task] : store.tasks) {
-      const Node* node = store.node(task.node_id);
-      if (!node || task.status.state != TaskState::kAssigned || !should_run(task)) continue;
-      for (const std::string& key : restore_keys(task, *node)) wanting_[key].push_back(node);
-    }
-    for (const RestoreItem& entry : restore.items)
-      if (entry.step == RestoreStep::kDone || entry.step == RestoreStep::kRunning)
-        taken_.emplace(hold_key(entry.item), entry.node_id);
+void remove_backup_options(Store& backup) {
+  for (auto& [id, volume] : backup.volumes) {
+    remove_backup_options(volume.driver_options);
+    volume.options.backup_directory.clear();
   }
+  for (auto& [id, service] : backup.services)
+    for (Mount& mount : service.spec.task.container.mounts) remove_backup_options(mount.driver_options);
+}
 
-  // With kSameName, a copy goes only to a node with the name of its old one. That pass comes first.
-  enum class Pass { kSameName, kAny };
-  void place(RestoreItem& entry, Pass pass) {
-    if (entry.item.kind == BackupKind::kImage) return assign(entry, *store_.node(own_id_));
-    if (entry.item.kind == BackupKind::kClusterVolume) return place_cluster_volume(entry);
-    const std::vector<const Service*> services = services_needing(store_, entry.item);
-    const auto awaited =
-        std::ranges::find_if(services, [this](const Service* s) { return expects_tasks(*s); });
-    const std::string key = hold_key(entry.item);
-
-    std::vector<const Node*> nodes = wanting_[key];
-    if (awaited == services.end()) nodes = possible_nodes(services);
-    for (const Node* node : nodes)
-      if (node->state == NodeState::kReady && !taken_.contains({key, node->meta.id}) &&
-          (pass == Pass::kAny || display_name(*node) == entry.item.node))
-        return assign(entry, *node);
-    wait(entry, explain_wait(key, awaited == services.end() ? nullptr : *awaited));
+std::vector<ItemDecision> conclude_restore(const RestoreState& restore) {
+  std::vector<ItemDecision> decisions;
+  for (const RestoreItem& entry : restore.items) {
+    const BackupItem& item = entry.item;
+    if (item.id.empty() || !item.has_copy() || (item.kind == BackupKind::kImage && !item.is_node_image))
+      continue;
+    if (entry.step == RestoreStep::kDone)
+      decisions.push_back({.item_id = item.id,
+                           .snapshot = item.copy.snapshot,
+                           .node_id = entry.node_id,
+                           .origin = entry.origin});
+    else
+      decisions.push_back({.item_id = item.id});
   }
-
- private:
-  void assign(RestoreItem& entry, const Node& node) {
-    entry.step = RestoreStep::kPending;
-    entry.message.clear();
-    entry.node_id = node.meta.id;
-    entry.node = display_name(node);
-    taken_.emplace(hold_key(entry.item), entry.node_id);
-  }
-
-  static void wait(RestoreItem& entry, std::string reason) {
-    entry.step = RestoreStep::kWaiting;
-    entry.message = std::move(reason);
-  }
-
-  void place_cluster_volume(RestoreItem& entry) {
-    const ClusterVolume* volume = store_.volume_by_name(entry.item.name);
-    if (!volume) {
-      entry.step = RestoreStep::kSkipped;
-      entry.message = "the volume was removed";
-      return;
-    }
-    const Node* primary = store_.node(volume->primary);
-    const bool is_ready = primary && primary->state == NodeState::kReady;
-    if (is_ready && volume->has_data && !volume->operation) return assign(entry, *primary);
-    if (is_ready && volume->wait_reason.empty()) {
-      entry.step = RestoreStep::kPending;
-      return;
-    }
-    const std::vector<const Service*> services = services_needing(store_, entry.item);
-    wait(entry, !volume->wait_reason.empty() ? volume->wait_reason
-                : primary                    ? "its node " + display_name(*primary) + " is down"
-                          : explain_wait("", services.empty() ? nullptr : services.front()));
-  }
-
-  bool expects_tasks(const Service& service) const {
-    const auto& ids = store_.indexes.tasks_by_service(service.meta.id);
-    if (ids.empty())
-      return service.spec.mode == ServiceMode::kGlobal ||
-             (service.spec.mode == ServiceMode::kReplicated && desired_replicas(service) > 0);
-    return std::ranges::any_of(ids, [this](const std::string& id) {
-      return should_run(*store_.task(id)) && !is_terminal(store_.task(id)->status.state);
-    });
-  }
-
-  // This node comes first.
-  std::vector<const Node*> possible_nodes(const std::vector<const Service*>& services) const {
-    std::vector<const Node*> nodes;
-    for (const auto& [id, node] : store_.nodes)
-      if (std::ranges::all_of(services,
-                              [&node](const Service* s) { return satisfies_placement(s->spec.task, node); }))
-        nodes.insert(id == own_id_ ? nodes.begin() : nodes.end(), &node);
-    return nodes;
-  }
-
-  std::string explain_wait(const std::string& key, const Service* service) const {
-    if (const auto other = taken_.lower_bound({key, ""}); other != taken_.end() && other->first == key)
-      return "another copy has taken its place, so it needs one more node, or a restore with --volume, "
-             "--node and --to";
-    if (!service) return "no node can take it";
-    return fmt::format("no node can run service {} yet, and \"panal doctor\" says why", service->spec.name);
-  }
-
-  const Store& store_;
-  const std::string& own_id_;
-  std::map<std::string, std::vector<const Node*>> wanting_;  // the nodes with a held task, by key
-  std::set<std::pair<std::string, std::string>> taken_;      // keys and node IDs
-};
-
-}  // namespace
-
-void place_items(const Store* store, const std::string& own_id, const std::string& own_name,
-                 RestoreState& restore) {
-  std::vector<RestoreItem*> open;
-  for (RestoreItem& entry : restore.items) {
-    if (entry.has_ended() || entry.step == RestoreStep::kRunning) continue;
-    entry = {entry.item};
-    if (entry.item.copy.snapshot.empty()) {
-      entry.step = RestoreStep::kWaiting;
-      entry.message = "the backup has no copy, because " + entry.item.error;
-    } else if (!store) {
-      entry.node = own_name;
-    } else {
-      open.push_back(&entry);
-    }
-  }
-  if (!store || !store->node(own_id)) return;
-
-  ItemPlacer placer(*store, own_id, restore);
-  for (const ItemPlacer::Pass pass : {ItemPlacer::Pass::kSameName, ItemPlacer::Pass::kAny})
-    for (RestoreItem* entry : open)
-      if (entry->node.empty()) placer.place(*entry, pass);
+  return decisions;
 }
 
 }  // namespace panal

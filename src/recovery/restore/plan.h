@@ -1,23 +1,23 @@
-// Decides how a whole backup is restored: what the new swarm starts with, where each item goes, and which
-// tasks wait meanwhile. It does no I/O. `store` is null outside a swarm.
-//
-// The scheduler places tasks as usual, and their data follows them.
+// Decides what a whole restore starts with: the swarm, and the copy that each owner gets. It does no I/O.
 #pragma once
 #include "io/entropy.h"
-#include "model/backups.h"
+#include "model/backup_settings.h"
 #include "store/store.h"
 
 namespace panal {
 
-// Lists the items to restore. `backup` is the swarm as it was backed up.
+// Lists the items to restore. `backup` is the swarm as it was backed up, and null if there was none.
+// Afterwards, an item's owners are those that get this copy.
 RestoreState begin_restore(const BackupManifest& manifest, const Store* backup);
 // Removes all that belongs to the lost machines. Only the tables are valid afterwards.
 void forget_nodes(Store& backup, Entropy& entropy);
+// Keeps the copy of a cluster volume from writing to the original's backup directory.
+void remove_backup_options(Labels& options);
+void remove_backup_options(Store& backup);
 
-RestoreHolds find_restore_holds(const RestoreState& restore);
-// Sets the step of each item that has neither ended nor started. A pending item with a node can start there.
-// `restore` has the running items, too.
-void place_items(const Store* store, const std::string& own_id, const std::string& own_name,
-                 RestoreState& restore);
+// Whether the first of two records at one place is the one to restore.
+bool is_better_record(const BackupItem& a, const BackupItem& b);
+// Returns what the next backup must know about the restore.
+std::vector<ItemDecision> conclude_restore(const RestoreState& restore);
 
 }  // namespace panal

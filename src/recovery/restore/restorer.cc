@@ -1,11 +1,10 @@
 #include "recovery/restore/restorer.h"
 
 #include <algorithm>
-
 #include "base/log.h"
-#include "recovery/restore/plan.h"
-#include "recovery/state/item_users.h"
-#include "swarm/spec/local_volumes.h"
+#include "recovery/backups/survey.h"
+#include "recovery/restore/node_calls.h"
+#include "swarm/control/volumes.h"
 
 namespace panal {
 
@@ -13,125 +12,230 @@ static constexpr Duration kIdleRestoreInterval = 5s, kRestoreStepInterval = 500m
 // Each write has all items, so the time between two grows with their number. That limits the writes to about
 // 50 KB per second, however quickly the items finish.
 static constexpr Duration kRestoreWriteDelayPerItem = 10ms;
-static constexpr size_t kMaxRestoreMessageBytes = 1000;
 
-Task<Result<NodeReply>> restore_item_on(const BackupContext& context, const BackupArchive& archive,
-                                        std::string node_id, BackupItem item) {
-  NodeRequest request{.operation = "download", .target = archive.target(), .writer = archive.writer()};
-  request.transfers.push_back({item, archive.access(item.repository).password});
-  CO_TRY(NodeReply reply,
-         co_await context.nodes.ask(std::move(node_id), std::move(request), archive.cancel()));
-  reply.warning = to_utf8(reply.warning.substr(0, kMaxRestoreMessageBytes));
-  co_return reply;
-}
-
-bool Restorer::has_work() const {
-  if (!context_.objects.is_leader() || !context_.objects.get<BackupSettings>()) return false;
-  const auto restore = context_.objects.get<RestoreState>();
-  return restore && !std::ranges::all_of(restore->items, &RestoreItem::has_ended);
+std::string Restorer::find_work() const {
+  if (!context_.objects.is_leader() || !context_.objects.table().contains(RestoreState::kObjectId)) return {};
+  return context_.objects.get<BackupSettings>().value_or(BackupSettings{}).writer;
 }
 
 Task<void> Restorer::run(CancelToken& stop) {
   ObjectStore& objects = context_.objects;
   for (; !stop.is_cancelled(); co_await objects.wait(kIdleRestoreInterval, stop)) {
-    if (!has_work() || !co_await objects.catch_up()) continue;
-    const auto cancel = std::make_shared<CancelToken>();
-    Scope downloads;
-    while (has_work() && !stop.is_cancelled()) {
-      co_await step(downloads, cancel);
-      (void)co_await progress_.wait(context_.loop, kRestoreStepInterval, &stop);  // The next step sees why.
+    if (find_work().empty() || !co_await objects.catch_up()) continue;
+    Session session{.writer = find_work()};
+    // A surviving node may still join after all items have ended.
+    while (!session.writer.empty() && find_work() == session.writer && !stop.is_cancelled()) {
+      if (co_await step(session))
+        (void)co_await progress_.wait(context_.loop, kRestoreStepInterval, &stop);  // The next step sees why.
+      else
+        co_await objects.wait(4 * kRestoreStepInterval, stop);
     }
-    cancel->cancel();
-    co_await downloads.join();
-    attempts_.clear();
+    session.cancel->cancel();
+    co_await session.jobs.join();
   }
 }
 
-Task<void> Restorer::step(Scope& downloads, const Cancel& cancel) {
+Task<bool> Restorer::step(Session& session) {
   ObjectStore& objects = context_.objects;
   const auto settings = objects.get<BackupSettings>();
   auto stored = objects.get<RestoreState>();
-  if (!settings || !stored) co_return;
+  if (!settings || !stored) co_return false;
+  const std::string text = objects.table().at(RestoreState::kObjectId).text;
   RestoreState& restore = *stored;
-  std::set<std::string> busy_nodes;
+  std::erase_if(session.items, [&restore](const auto& entry) {
+    return entry.second.outcome.step != RestoreStep::kRunning && restore.items.at(entry.first).has_ended();
+  });
   for (RestoreItem& entry : restore.items)
     if (entry.step == RestoreStep::kRunning) entry.step = RestoreStep::kPending;
-  for (const auto& [index, attempt] : attempts_) {
-    restore.items.at(index) = attempt.outcome;
-    if (attempt.outcome.step == RestoreStep::kRunning) busy_nodes.insert(attempt.outcome.node_id);
-  }
-  place_items(objects.store(), context_.swarm.node_id(), context_.hostname, restore);
+  for (const auto& [index, attempt] : session.items) restore.items.at(index) = attempt.outcome;
 
+  if (objects.store()) {
+    start_surveys(session, *settings);
+    recognize_survivors(*objects.store(), session.inventories, restore);
+  }
+  RestorePlacement placement = place_items(objects.store(), context_.swarm.node_id(), context_.hostname,
+                                           restore, &session.inventories);
+  start_downloads(session, *settings, restore);
+  start_successions(session, *settings, restore);
+
+  // An item's tasks wait for this write, so a new leader may safely repeat an item that it lacks.
+  const bool is_busy = std::ranges::count(restore.items, RestoreStep::kRunning, &RestoreItem::step) > 0;
+  if (is_busy && context_.loop.now() < session.next_write) co_return true;
+  // After a failure or a user's write, a later step writes the same.
+  (void)co_await objects.edit_all([&](ObjectEdit& edit) -> Result<> {
+    TRYV(objects.check_is_leader());
+    if (const StoredObject* current = edit.find(RestoreState::kObjectId); !current || current->text != text)
+      return {};
+    edit.put(restore);
+    edit.restore_holds = placement.holds;
+    if (!edit.changes().empty())
+      session.next_write = context_.loop.now() + kRestoreWriteDelayPerItem * std::ssize(restore.items);
+    return {};
+  });
+  co_await steer(std::move(placement));
+  co_return !restore.has_ended();
+}
+
+// The next step repeats what fails.
+Task<void> Restorer::steer(RestorePlacement placement) {
+  const ManagerPtr manager = context_.swarm.manager();
+  if (!manager || !manager->is_leader() || manager->store().cluster.restore_holds.empty()) co_return;
+  const WallTime now = context_.loop.wall_now();
+  if (Command command = remove_misplaced_tasks(manager->store(), now); !command.empty())
+    (void)co_await manager->propose(std::move(command));
+  for (const auto& [name, node_id] : placement.adoptions)
+    if (auto command = control::adopt_volume(
+            {.store = manager->store(), .entropy = context_.entropy, .now = now}, {name}, node_id))
+      (void)co_await manager->propose(std::move(*command));
+}
+
+// ---- What the nodes have
+
+void Restorer::start_surveys(Session& session, const BackupSettings& settings) {
+  for (const auto& [id, node] : context_.objects.store()->nodes)
+    if (node.state == NodeState::kReady && session.next_surveys[id] <= context_.loop.now()) {
+      session.next_surveys[id] = MonoTime::max();
+      session.jobs.spawn(survey(session, id, make_list_request(context_, settings)));
+    }
+}
+
+Task<void> Restorer::survey(Session& session, std::string node_id, NodeRequest request) {
+  auto reply = co_await context_.nodes.ask(node_id, std::move(request), session.cancel);
+  if (!reply) {
+    session.next_surveys[node_id] = context_.loop.now() + 4 * kRestoreStepInterval;
+    co_return;
+  }
+  session.inventories[node_id] = {.entries = std::move(reply->inventory.entries),
+                                  .machine = reply->inventory.machine};
+  progress_.notify(context_.loop);
+}
+
+// ---- Items
+
+// Returns nullopt while a directory below the item has yet to be restored.
+static std::optional<NodeRequest> make_download_request(const RestoreState& restore,
+                                                        const RestoreItem& entry) {
+  const auto is_awaited = [&entry](const FormerNode& former) {
+    return former.is_awaited && former.node.id == entry.item.node_id;
+  };
+  // The original of a rehearsal is a share that the real swarm uses.
+  NodeRequest request{.keeps_original =
+                          !restore.is_rehearsal &&
+                          (!restore.is_rollback || std::ranges::any_of(restore.nodes, is_awaited))};
+  for (const RestoreItem& other : restore.items) {
+    const std::string path = nested_path(other.item, entry.item);
+    if (path.empty() || other.node_id != entry.node_id || other.node.empty()) continue;
+    if (!other.has_ended()) return std::nullopt;
+    if (other.step == RestoreStep::kDone) request.nested_paths.push_back(path);
+  }
+  return request;
+}
+
+void Restorer::start_downloads(Session& session, const BackupSettings& settings, RestoreState& restore) {
+  std::set<std::string> busy_nodes;
+  for (const RestoreItem& entry : restore.items)
+    if (entry.step == RestoreStep::kRunning) busy_nodes.insert(entry.node_id);
   for (size_t index = 0; index < restore.items.size(); ++index) {
     RestoreItem& entry = restore.items[index];
     if (entry.step != RestoreStep::kPending || entry.node.empty()) continue;
-    const auto earlier = attempts_.find(index);
+    const auto earlier = session.items.find(index);
     const bool has_failed_there =
-        earlier != attempts_.end() && earlier->second.outcome.node_id == entry.node_id;
+        earlier != session.items.end() && earlier->second.outcome.node_id == entry.node_id;
     if (has_failed_there) entry = earlier->second.outcome;
-    if (has_failed_there && context_.loop.now() < earlier->second.retry_at) continue;
-    if (!busy_nodes.insert(entry.node_id).second) continue;
+    if ((has_failed_there && context_.loop.now() < earlier->second.retry_at) ||
+        busy_nodes.contains(entry.node_id))
+      continue;
+    auto request = make_download_request(restore, entry);
+    if (!request) {
+      entry.step = RestoreStep::kWaiting;
+      entry.message = "a bind mount below it comes first";
+      continue;
+    }
+    busy_nodes.insert(entry.node_id);
     entry.step = RestoreStep::kRunning;
-    attempts_[index].outcome = entry;
-    downloads.spawn(download(index, context_.open(*settings, cancel)));
+    session.items[index].outcome = entry;
+    session.jobs.spawn(
+        download(session.items[index], context_.open(settings, session.cancel), std::move(*request)));
   }
-
-  // An item's tasks wait for this write, so a new leader may safely repeat an item that it lacks.
-  if (!busy_nodes.empty() && context_.loop.now() < next_write_) co_return;
-  // After a failure, a later step writes the same.
-  (void)co_await objects.edit_all([&](ObjectEdit& edit) -> Result<> {
-    TRYV(objects.check_is_leader());
-    if (!edit.find(RestoreState::kObjectId)) return {};
-    edit.put(restore);
-    edit.restore_holds = find_restore_holds(restore);
-    if (!edit.changes().empty())
-      next_write_ = context_.loop.now() + kRestoreWriteDelayPerItem * std::ssize(restore.items);
-    return {};
-  });
 }
 
-Task<void> Restorer::download(size_t index, BackupArchive archive) {
-  Attempt& attempt = attempts_.at(index);
+Task<void> Restorer::download(Attempt<RestoreItem>& attempt, BackupArchive archive, NodeRequest request) {
   RestoreItem entry = attempt.outcome;
-  const auto reply = co_await restore_item_on(context_, archive, entry.node_id, entry.item);
+  const auto reply = co_await restore_items_on(context_, archive, entry.node_id, std::vector(1, entry.item),
+                                               std::move(request));
   if (reply) {
-    // The task that waits for the volume is on that node already, so the record matters only to later ones.
-    (void)co_await record_location(entry);
     entry.step = RestoreStep::kDone;
+    entry.origin = reply->origin;
+    entry.has_kept_original = reply->has_kept_original;
     entry.message = reply->saved_as.empty() ? "" : "its previous data is kept as " + reply->saved_as;
     if (!reply->warning.empty()) entry.message += (entry.message.empty() ? "" : "; ") + reply->warning;
     log::info("restored from a backup", {{"item", entry.item.description()}, {"node", entry.node}});
   } else {
     entry.step = RestoreStep::kFailed;
-    entry.message = to_utf8(reply.error().message.substr(0, kMaxRestoreMessageBytes));
+    entry.message = limit_node_text(reply.error().message);
     attempt.retry_at = context_.loop.now() + attempt.backoff.next_delay();
   }
   attempt.outcome = std::move(entry);
   progress_.notify(context_.loop);
 }
 
-// Makes the scheduler prefer the node of a local volume, also for a service that has no task now.
-Task<Result<>> Restorer::record_location(RestoreItem entry) {
-  const ManagerPtr manager = context_.swarm.manager();
-  if (!manager || entry.item.kind != BackupKind::kLocalVolume || !manager->store().node(entry.node_id))
-    co_return Result<>{};
-  const Store& store = manager->store();
-  Node node = *store.node(entry.node_id);
-  const size_t known_count = node.local_volumes.size();
-  for (const Service* service : services_needing(store, entry.item)) {
-    const auto is_same = [&](const LocalVolumeUse& use) {
-      return use.volume == entry.item.name && use.service == service->spec.name;
-    };
-    if (volume_affinity(store, service->spec) != VolumeAffinity::kNone || desired_replicas(*service) == 0)
-      if (std::ranges::none_of(node.local_volumes, is_same))
-        node.local_volumes.push_back({entry.item.name, service->spec.name, store.index});
+// ---- Labels and containers
+
+// Returns the former node's items that its successor has, or nullopt while its containers lack some.
+static std::optional<std::vector<BackupItem>> find_container_data(const RestoreState& restore,
+                                                                  const FormerNode& former) {
+  std::vector<BackupItem> restored;
+  for (const RestoreItem& entry : restore.items) {
+    if (entry.item.node_id != former.node.id) continue;
+    const auto is_service = [](const BackupOwner& owner) { return owner.container.empty(); };
+    const bool is_only_for_services = entry.item.owners.empty()
+                                          ? !entry.item.is_per_node()
+                                          : std::ranges::all_of(entry.item.owners, is_service);
+    if (!entry.has_ended() && !is_only_for_services && entry.item.has_copy()) return std::nullopt;
+    if (entry.step == RestoreStep::kDone && entry.node_id == former.successor_id)
+      restored.push_back(entry.item);
   }
-  if (node.local_volumes.size() == known_count) co_return Result<>{};
-  Command command;
-  command.time = context_.loop.wall_now();
-  const uint64_t version = node.meta.version;
-  command.put(Kind::kNode, std::move(node), version);
-  co_return co_await manager->propose(std::move(command));
+  return restored;
+}
+
+void Restorer::start_successions(Session& session, const BackupSettings& settings, RestoreState& restore) {
+  for (size_t index = 0; index < restore.nodes.size(); ++index) {
+    FormerNode& former = restore.nodes[index];
+    if (!former.is_in_progress()) continue;
+    Attempt<FormerNode>& attempt = session.nodes[index];
+    if (!attempt.outcome.successor.empty() && attempt.outcome.successor_id == former.successor_id)
+      former = attempt.outcome;
+    if (!former.is_in_progress() || context_.loop.now() < attempt.retry_at) continue;
+    auto restored = former.has_labels ? find_container_data(restore, former) : std::vector<BackupItem>();
+    if (!restored) continue;
+    if (former.has_labels && former.containers == RestoreStep::kPending)
+      former.containers = RestoreStep::kRunning;
+    attempt.outcome = former;
+    attempt.retry_at = MonoTime::max();
+    session.jobs.spawn(
+        succeed(attempt, context_.open(settings, session.cancel), restore.backup_id, std::move(*restored)));
+  }
+}
+
+// The labels come first, and the containers in a second call.
+Task<void> Restorer::succeed(Attempt<FormerNode>& attempt, BackupArchive archive, std::string backup_id,
+                             std::vector<BackupItem> restored) {
+  FormerNode& former = attempt.outcome;
+  const auto create_containers = [&]() -> Task<Result<std::vector<std::string>>> {
+    CO_TRY(const BackupManifest manifest, co_await archive.read_manifest(backup_id));
+    const auto node = std::ranges::find(manifest.nodes, former.node.id, &BackupNode::id);
+    co_return co_await restore_containers_on(context_, former.successor_id,
+                                             node == manifest.nodes.end() ? "" : node->containers, restored,
+                                             archive.cancel());
+  };
+  const auto notes = co_await (former.has_labels ? create_containers()
+                                                 : hand_over_to(context_, former.node, former.successor_id));
+  if (former.has_labels) former.containers = notes ? RestoreStep::kDone : RestoreStep::kFailed;
+  former.has_labels |= notes.has_value();
+  former.error = notes ? "" : limit_node_text(notes.error().message);
+  if (notes) former.messages.insert(former.messages.end(), notes->begin(), notes->end());
+  attempt.retry_at = context_.loop.now() + (notes ? Duration{} : attempt.backoff.next_delay());
+  progress_.notify(context_.loop);
 }
 
 }  // namespace panal

@@ -1,14 +1,11 @@
-// On the leader, brings back the items of a whole restore, and releases the tasks that wait for them. Each
-// node downloads one item at a time. A new leader repeats those that were interrupted.
+// On the leader, brings back the items and containers of a whole restore, and releases the tasks that wait
+// for them. Each node downloads one item at a time. A new leader repeats those that were interrupted.
 #pragma once
 #include "base/backoff.h"
 #include "recovery/backups/context.h"
+#include "recovery/restore/placement.h"
 
 namespace panal {
-
-// Makes a node download the item.
-Task<Result<NodeReply>> restore_item_on(const BackupContext& context, const BackupArchive& archive,
-                                        std::string node_id, BackupItem item);
 
 class Restorer {
  public:
@@ -16,21 +13,39 @@ class Restorer {
   Task<void> run(CancelToken& stop);
 
  private:
-  // What this leader knows about an item beyond the stored state.
+  // What this leader knows about an item or a former node beyond the stored state.
+  template <class T>
   struct Attempt {
-    RestoreItem outcome;  // running, failed or done
+    T outcome;  // running, failed or done
     Backoff backoff{2s, 1min};
     MonoTime retry_at;
   };
+  // It lasts for as long as this node leads one restore.
+  struct Session {
+    std::string writer;
+    Cancel cancel = std::make_shared<CancelToken>();
+    Scope jobs;
+    std::map<size_t, Attempt<RestoreItem>> items;  // by index
+    std::map<size_t, Attempt<FormerNode>> nodes;
+    NodeInventories inventories;
+    std::map<std::string, MonoTime> next_surveys;  // by node ID
+    MonoTime next_write;
+  };
 
-  bool has_work() const;
-  Task<void> step(Scope& downloads, const Cancel& cancel);
-  Task<void> download(size_t index, BackupArchive archive);
-  Task<Result<>> record_location(RestoreItem entry);
+  // Returns the writer of the restore that this node leads, or an empty string.
+  std::string find_work() const;
+  // Returns whether anything is left to do.
+  Task<bool> step(Session& session);
+  void start_surveys(Session& session, const BackupSettings& settings);
+  void start_downloads(Session& session, const BackupSettings& settings, RestoreState& restore);
+  void start_successions(Session& session, const BackupSettings& settings, RestoreState& restore);
+  Task<void> steer(RestorePlacement placement);
+  Task<void> survey(Session& session, std::string node_id, NodeRequest request);
+  Task<void> download(Attempt<RestoreItem>& attempt, BackupArchive archive, NodeRequest request);
+  Task<void> succeed(Attempt<FormerNode>& attempt, BackupArchive archive, std::string backup_id,
+                     std::vector<BackupItem> restored);
 
   const BackupContext& context_;
-  std::map<size_t, Attempt> attempts_;  // by the item's index
-  MonoTime next_write_;
   Event progress_;
 };
 

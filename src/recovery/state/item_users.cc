@@ -26,6 +26,20 @@ std::vector<const Service*> services_needing(const Store& store, const BackupIte
   return services;
 }
 
+bool declares_volume(const Service& service, const BackupItem& volume) {
+  return std::ranges::any_of(service.spec.task.container.mounts, [&volume](const Mount& mount) {
+    return may_expand_to(mount.source, volume.name) && mount.driver_options == volume.options &&
+           (mount.driver_name == "local" ? "" : mount.driver_name) == volume.driver;
+  });
+}
+
+BackupNode describe_node(const Node& node) {
+  return {.id = node.meta.id,
+          .name = display_name(node),
+          .labels = node.spec.labels,
+          .is_worker = node.spec.role == NodeRole::kWorker};
+}
+
 const Service* service_of(const Store& store, const BackupOwner& owner) {
   const auto& ids = store.indexes.services_by_name(owner.service);
   return ids.empty() ? nullptr : store.service(*ids.begin());
@@ -47,7 +61,8 @@ DataLocations::DataLocations(const Store& store) : store_(store) {
     const Node* node = store.node(task.node_id);
     const Service* service = store.service(task.service_id);
     const bool is_running = task.status.state == TaskState::kRunning;
-    if (!node || !service || task.spec.container.mounts.empty() || (!is_running && !ran_longer_than(task, 0))) continue;
+    if (!node || !service || task.spec.container.mounts.empty() || (!is_running && !ran_longer_than(task, 0)))
+      continue;
     const uint64_t slot = service->spec.mode == ServiceMode::kReplicated ? task.slot : 0;
     for (const std::string& key : restore_keys(task, *node)) {
       users_[{key, task.node_id}].insert({service->spec.name, slot});
@@ -66,20 +81,25 @@ DataLocations::DataLocations(const Store& store) : store_(store) {
 
 std::string DataLocations::node_of(const BackupOwner& owner, const BackupItem& item) const {
   const Service* service = service_of(store_, owner);
-  const auto found = nodes_.find({hold_key(item), owner.service, service && has_one_slot(*service) ? 0 : owner.slot});
+  const auto found =
+      nodes_.find({hold_key(item), owner.service, service && has_one_slot(*service) ? 0 : owner.slot});
   return found == nodes_.end() ? "" : found->second;
 }
 
 void DataLocations::update_owners(BackupItem& item) const {
   if (const auto users = users_.find({hold_key(item), item.node_id}); users != users_.end()) {
-    std::erase_if(item.owners, [this](const BackupOwner& owner) { return !owner.service.empty() && !service_of(store_, owner); });
+    std::erase_if(item.owners, [this](const BackupOwner& owner) {
+      return !owner.service.empty() && !service_of(store_, owner);
+    });
     std::set<BackupOwner> added = users->second;
     for (const BackupOwner& owner : item.owners) added.erase({owner.service, owner.slot});
     // Tasks that run now have never seen data that has vanished.
-    if (!item.has_vanished() || item.owners.empty()) item.owners.insert(item.owners.end(), added.begin(), added.end());
+    if (!item.has_vanished() || item.owners.empty())
+      item.owners.insert(item.owners.end(), added.begin(), added.end());
   }
   for (BackupOwner& owner : item.owners)
-    if (const std::string node_id = node_of(owner, item); !node_id.empty()) owner.has_left = node_id != item.node_id;
+    if (const std::string node_id = node_of(owner, item); !node_id.empty())
+      owner.has_left = node_id != item.node_id;
 }
 
 }  // namespace panal

@@ -8,6 +8,9 @@ namespace panal {
 // Returns the services that mount a volume or a directory, or that may do so through a template.
 std::vector<const Service*> services_needing(const Store& store, const BackupItem& item);
 
+// Whether the service's own mount has the volume's driver and options.
+bool declares_volume(const Service& service, const BackupItem& volume);
+BackupNode describe_node(const Node& node);
 // Returns null if there is none.
 const Service* service_of(const Store& store, const BackupOwner& owner);
 // Whether the service runs at most one task at a time, whatever its slot is.

@@ -20,6 +20,7 @@ static constexpr std::array<const char*, kFilterCount> kDockerMessages = {
     "scheduling constraints not satisfied",
     "missing plugin",
     "devices not available",
+    "data not restored",
     "insufficient resources",
     "max replicas per node limit exceed",
     "device already in use",
@@ -150,6 +151,8 @@ std::string describe_failure(const Draft& draft, SchedulingFilter filter, const 
       return "lack the volume plugin " + *find_missing_volume_plugin(task.spec, node);
     case SchedulingFilter::kDeviceOffer:
       return explain_shortage(select_devices(node.description.device_offer, task.spec.devices, {}).error());
+    case SchedulingFilter::kRestore:
+      return "do not get its data from the restore";
     case SchedulingFilter::kDevicesInUse:
       return explain_shortage(
           select_devices(node.description.device_offer, task.spec.devices, reserved.devices).error());

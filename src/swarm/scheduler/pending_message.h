@@ -19,6 +19,7 @@ enum class SchedulingFilter {
   kConstraints,
   kVolumePlugins,
   kDeviceOffer,
+  kRestore,
   kResources,
   kMaxReplicas,
   kDevicesInUse,

@@ -13,6 +13,7 @@
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/held_tasks.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/volumes/task_rules.h"
 
@@ -375,6 +376,7 @@ class Scheduler {
     if (find_missing_volume_plugin(task.spec, node)) return SchedulingFilter::kVolumePlugins;
     if (!offers_devices(node.description.device_offer, task.spec.devices))
       return SchedulingFilter::kDeviceOffer;
+    if (!restore_allows_node(draft_.base, task, node.meta.id)) return SchedulingFilter::kRestore;
     const Reservations& reserved = draft_.inventory.reservations_on(node.meta.id);
     const auto& requested = task.spec.reservations;
     if (requested.nano_cpus > 0 && reserved.nano_cpus + requested.nano_cpus > node.description.nano_cpus)
@@ -486,10 +488,11 @@ class Scheduler {
   }
 
   // Whether all nodes have rejected an identical task, and nothing has changed that result since.
-  // The result for a task with a fixed node or a replica limit depends on its node or slot, and is not
-  // reused.
+  // The result for a task with a fixed node or a replica limit, or during a restore, depends on its node or
+  // slot, and is not reused.
   bool is_known_unschedulable(const ClusterTask& task) const {
-    return requirements_->no_node && task.node_id.empty() && task.spec.placement.max_replicas == 0;
+    return requirements_->no_node && task.node_id.empty() && task.spec.placement.max_replicas == 0 &&
+           draft_.base.cluster.restore_holds.empty();
   }
 
   // Returns the "no suitable node" error of the task, and caches it for identical tasks.

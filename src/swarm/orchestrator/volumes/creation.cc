@@ -108,6 +108,10 @@ void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
     volume.wait_reason = std::move(reason);
     return group.wait_for_nodes();
   }
+  if (!volume.operation && group.draft.base.cluster.restore_holds.contains("creation/" + volume.name)) {
+    volume.wait_reason = "volume " + volume.name + " is waiting for a surviving node to join";
+    return group.wait_for_nodes();
+  }
   if (volume.operation) follow_operation(group, volume);
   if (volume.has_data || volume.is_removed) return;
   // An adoption cannot continue on another node, so it fails together with its node.

@@ -1,0 +1,127 @@
+#include "cli/backup/restore.h"
+
+#include <fmt/core.h>
+#include <unistd.h>
+#include "cli/backup/progress.h"
+#include "cli/backup/selection.h"
+#include "cli/files/user_files.h"
+#include "cli/format/values.h"
+#include "cli/terminal/terminal.h"
+#include "client/swarm.h"
+
+namespace panal::cli {
+
+static Result<> check_restore_flags(const Args& args) {
+  const bool is_part = args.has("volume") || args.has("node");
+  if (!args.has("volume") && args.has("node") != args.has("to-node"))
+    return fail(Code::kInvalid, args.has("node") ? "--node needs --volume or --to-node"
+                                                 : "--to-node needs --volume or --node");
+  for (const char* flag : {"rehearsal", "surviving"})
+    if (args.has(flag) && (is_part || args.positional.empty()))
+      return fail(Code::kInvalid,
+                  fmt::format("--{} applies only to the restore of everything from a TARGET", flag));
+  for (const char* flag : {"group", "to-node"})
+    if (args.has(flag) && args.has("path"))
+      return fail(Code::kInvalid, fmt::format("--{} and --path cannot be combined", flag));
+  for (const char* flag : {"group", "output", "path", "to"})
+    if (args.has(flag) && !args.has("volume"))
+      return fail(Code::kInvalid, fmt::format("--{} needs --volume", flag));
+  for (const char* flag : {"advertise-addr", "data-path-addr", "listen-addr"})
+    if (args.has(flag) && is_part)
+      return fail(Code::kInvalid, fmt::format("--{} applies only to a whole swarm", flag));
+  // An unset shell variable must not turn a copy into the replacement of a volume.
+  for (const char* flag : {"volume", "path", "to", "to-node"})
+    if (args.has(flag) && args.get(flag).empty())
+      return fail(Code::kInvalid, fmt::format("--{} is empty", flag));
+  if (args.has("output") && !args.has("path")) return fail(Code::kInvalid, "--output needs --path");
+  if (args.has("to") && args.has("path"))
+    return fail(Code::kInvalid, "use --output instead of --to for the file of --path");
+  if (!args.positional.empty() && args.positional[0].find_first_of(":/") == std::string::npos)
+    return fail(Code::kInvalid, args.positional[0] + " is no target: name a volume with --volume");
+  if (args.has("at") && args.positional.empty() && !is_part)
+    return fail(Code::kInvalid, "name the TARGET to restore everything from, or one volume with --volume");
+  return {};
+}
+
+static void print_restored(const ItemsRestoreResult& result) {
+  for (const VolumeRestoreResult& item : result.items) {
+    print_escaped_line(
+        fmt::format("{} on {} has the data of {}.{}", item.name, item.node, format_local_rfc3339(item.time),
+                    item.saved_as.empty() ? "" : " Its previous data is kept as " + item.saved_as + "."));
+    if (!item.warning.empty()) print_error("WARNING: " + escape_control_characters(item.warning));
+  }
+  for (const std::string& note : result.notes) print_error("WARNING: " + escape_control_characters(note));
+}
+
+static Result<int> restore_part(const Session& session, BackupSelection selection) {
+  const Args& args = session.args;
+  const client::BackupApi api(session.client);
+  selection.name = args.get("volume");
+  selection.node = args.get("node");
+  selection.new_name = args.get("to");
+  selection.destination = args.get("to-node");
+  selection.includes_group = args.get_bool("group");
+  selection.path = args.get("path");
+  if (args.has("path")) {
+    TRYV(download([&](const client::BodySink& sink) { return api.dump(selection, sink); },
+                  args.get("output")));
+    return 0;
+  }
+  if (!selection.includes_group && selection.destination.empty()) {
+    TRY(const VolumeRestoreResult result, api.restore_volume(selection));
+    print_restored({{result}});
+    return 0;
+  }
+  TRY(const ItemsRestoreResult result, api.restore_items(selection));
+  print_restored(result);
+  if (!selection.name.empty()) return 0;
+  TRY(const BackupStatus status, api.status());
+  print_escaped_line(fmt::format(
+      status.restore.backup_id.empty()
+          ? fmt::runtime("{} has taken the place of {}.")
+          : fmt::runtime("{} is taking the place of {}. Run \"panal backup restore\" to follow it."),
+      selection.destination, selection.node));
+  return 0;
+}
+
+// A service would otherwise start with the backup's data before its node has joined again.
+static Result<std::string> ask_for_survivors(const client::BackupApi& api, const BackupSelection& selection) {
+  TRY(const BackupManifest manifest, api.show(selection));
+  if (manifest.nodes.size() < 2) return "";
+  std::vector<std::string> names;
+  names.reserve(manifest.nodes.size());
+  for (const BackupNode& node : manifest.nodes) names.push_back(node.name);
+  print_error(escape_control_characters("The swarm had the nodes " + join(names, ", ") + "."));
+  return prompt_line("Which of them still have their data? Separate them with commas [none]: ",
+                     /*hide_input=*/false);
+}
+
+Result<int> restore_backup(Session& session) {
+  const Args& args = session.args;
+  const client::BackupApi api(session.client);
+  TRYV(check_restore_flags(args));
+  TRYV(check_daemon_knows(session, {"group", "rehearsal", "surviving", "to-node"}));
+  TRY(BackupSelection selection, selection_from(session));
+  if (args.has("volume") || args.has("node")) return restore_part(session, std::move(selection));
+  if (args.positional.empty()) return follow_restore(api);
+
+  selection.listen = args.get("listen-addr");
+  selection.advertise = args.get("advertise-addr");
+  selection.data_path = args.get("data-path-addr");
+  selection.is_rehearsal = args.get_bool("rehearsal");
+  std::string survivors = join(args.get_list("surviving"), ",");
+  const bool has_typed_key = ::isatty(0) && !selection.location.key.empty() && !args.has("key-file");
+  if (has_typed_key && !selection.is_rehearsal && !args.has("surviving")) {
+    TRY(survivors, ask_for_survivors(api, selection));
+  }
+  for (const std::string& name : split(survivors, ','))
+    if (!trim(name).empty() && trim(name) != "none") selection.survivors.emplace_back(trim(name));
+  TRYV(api.start_restore(selection));
+  if (!session.client.swarm().unlock_key().value_or("").empty())
+    print_error(
+        "WARNING: This swarm has autolock. Keep the output of \"panal swarm unlock-key\" for the next "
+        "restart.");
+  return follow_restore(api);
+}
+
+}  // namespace panal::cli

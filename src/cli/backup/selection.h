@@ -1,0 +1,16 @@
+// Reads the flags with which the commands of `panal backup` name a target and a backup.
+#pragma once
+#include "cli/command/session.h"
+#include "model/backups.h"
+
+namespace panal::cli {
+
+Result<std::string> read_secret_file(const std::string& file);
+Result<BackupLocation> location_without_key(const Args& args);
+// These two may ask for the recovery key.
+Result<BackupLocation> location_from(const Session& session);
+Result<BackupSelection> selection_from(const Session& session);
+// A daemon before 0.15.0 would ignore these flags.
+Result<> check_daemon_knows(const Session& session, std::initializer_list<const char*> flags);
+
+}  // namespace panal::cli

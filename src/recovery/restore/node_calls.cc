@@ -1,0 +1,84 @@
+#include "recovery/restore/node_calls.h"
+
+#include "recovery/restore/plan.h"
+#include "recovery/restore/succession.h"
+#include "store/rules.h"
+
+namespace panal {
+
+static constexpr size_t kMaxRestoreMessageBytes = 1000, kMaxContainerNotes = 100;
+static constexpr int kMaxRestoreConflicts = 10;
+
+std::string limit_node_text(const std::string& text) {
+  return to_utf8(text.substr(0, kMaxRestoreMessageBytes));
+}
+
+std::string nested_path(const BackupItem& inner, const BackupItem& outer) {
+  if (inner.node_id != outer.node_id || inner.is_definition) return {};
+  const std::string path = inner.host_path(), dir = outer.host_path();
+  return !dir.empty() && path.starts_with(dir + "/") ? path.substr(dir.size() + 1) : "";
+}
+
+static Task<Result<>> propose_until_current(const BackupContext& context,
+                                            std::function<Result<Command>(const Store&)> build) {
+  const ManagerPtr manager = context.swarm.manager();
+  for (int conflicts = 0; manager; ++conflicts) {
+    CO_TRY(Command command, build(manager->store()));
+    if (command.empty()) break;
+    auto proposed = co_await manager->propose(std::move(command));
+    if (proposed || !proposed.error().is(kOutOfSequence) || conflicts == kMaxRestoreConflicts)
+      co_return proposed;
+    CO_TRYV(co_await manager->catch_up());
+  }
+  co_return Result<>{};
+}
+
+Task<Result<NodeReply>> restore_items_on(const BackupContext& context, const BackupArchive& archive,
+                                         std::string node_id, std::vector<BackupItem> items,
+                                         NodeRequest request) {
+  request.operation = "download";
+  request.target = archive.target();
+  request.writer = archive.writer();
+  for (BackupItem& item : items) {
+    if (context.objects.is_rehearsal() && item.kind == BackupKind::kClusterVolume)
+      remove_backup_options(item.options);
+    request.transfers.push_back({item, archive.access(item.repository).password});
+  }
+  CO_TRY(NodeReply reply, co_await context.nodes.ask(node_id, std::move(request), archive.cancel()));
+  reply.warning = limit_node_text(reply.warning);
+  const auto record = [&](const Store& store) {
+    return record_restored_volume(store, items.front(), node_id, context.loop.wall_now());
+  };
+  if (const auto recorded = co_await propose_until_current(context, record); !recorded)
+    reply.warning = "its service may start on another node: " + recorded.error().message;
+  co_return reply;
+}
+
+Task<Result<std::vector<std::string>>> restore_containers_on(const BackupContext& context,
+                                                             std::string node_id, std::string records,
+                                                             std::vector<BackupItem> restored,
+                                                             Cancel cancel) {
+  NodeRequest request{.operation = "containers",
+                      .containers = std::move(records),
+                      .is_rehearsal = context.objects.is_rehearsal()};
+  for (const BackupItem& item : restored)
+    if (item.kind != BackupKind::kImage && !item.is_definition) request.restored.push_back(item.name);
+  CO_TRY(NodeReply reply,
+         co_await context.nodes.ask(std::move(node_id), std::move(request), std::move(cancel)));
+  if (reply.notes.size() > kMaxContainerNotes) reply.notes.resize(kMaxContainerNotes);
+  for (std::string& note : reply.notes) note = limit_node_text(note);
+  co_return std::move(reply.notes);
+}
+
+Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context, BackupNode former,
+                                                    std::string node_id) {
+  std::vector<std::string> notes;
+  CO_TRYV(co_await propose_until_current(context, [&](const Store& store) {
+    notes.clear();
+    return hand_over_placement({.store = store, .entropy = context.entropy, .now = context.loop.wall_now()},
+                               former, node_id, notes);
+  }));
+  co_return notes;
+}
+
+}  // namespace panal

@@ -1,0 +1,25 @@
+// What a manager asks of a node, and writes to the store, in any kind of restore.
+#pragma once
+#include "recovery/backups/context.h"
+
+namespace panal {
+
+// Makes a node download the items. `request` has the options.
+Task<Result<NodeReply>> restore_items_on(const BackupContext& context, const BackupArchive& archive,
+                                         std::string node_id, std::vector<BackupItem> items,
+                                         NodeRequest request = {});
+// Makes a node create the containers of the former one. `restored` are the items that it has. Returns notes.
+Task<Result<std::vector<std::string>>> restore_containers_on(const BackupContext& context,
+                                                             std::string node_id, std::string records,
+                                                             std::vector<BackupItem> restored, Cancel cancel);
+// Proposes hand_over_placement(). Returns its notes.
+Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context, BackupNode former,
+                                                    std::string node_id);
+
+// Returns the path of `inner` relative to `outer` if both were on one node, and otherwise an empty string.
+// The inner one is restored first, because its own copy may be the only consistent one.
+std::string nested_path(const BackupItem& inner, const BackupItem& outer);
+// Limits a text that a node has sent.
+std::string limit_node_text(const std::string& text);
+
+}  // namespace panal
