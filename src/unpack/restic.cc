@@ -19,6 +19,9 @@
 #include "base/in_root.h"
 #include "base/json.h"
 #include "io/backup_host.h"
+#include "io/restic_extensions.h"
+#include "unpack/attribute_broker.h"
+#include "unpack/backup_target.h"
 #include "unpack/commands.h"
 #include "unpack/sandbox.h"
 #include "unpack/system_cas.h"
@@ -57,6 +60,11 @@ Result<std::string> find_repository_dir(const ResticJob& job) {
   return dir;
 }
 
+std::string repository_of_job(const ResticJob& job) {
+  const auto found = job.env.find("RESTIC_REPOSITORY");
+  return found == job.env.end() ? "" : found->second;
+}
+
 Result<ProgramSandbox> describe_sandbox(const ResticJob& job, const std::string& restic,
                                         const std::string& ssh) {
   ProgramSandbox sandbox{.hostname = job.hostname, .programs = {{restic, kResticProgram, true}}};
@@ -73,6 +81,10 @@ Result<ProgramSandbox> describe_sandbox(const ResticJob& job, const std::string&
   sandbox.files = {{"/etc/passwd", "root:x:0:0::/:/bin/false\n"}, {"/etc/ssh/ssh_config", job.ssh_config}};
   if (job.target_dir.empty() && ssh.empty())
     sandbox.files["/etc/ssl/certs/ca-certificates.crt"] = read_system_cas();
+  if (const std::string hosts = resolve_lan_server(repository_of_job(job)); !hosts.empty()) {
+    sandbox.files["/etc/hosts"] = hosts + read_file("/etc/hosts").value_or("");
+    sandbox.files["/etc/nsswitch.conf"] = "passwd: files\nhosts: files dns\n";
+  }
   for (const auto& [name, content] : job.files) sandbox.files[kResticFilesDir + ("/" + name)] = content;
   return sandbox;
 }
@@ -124,21 +136,75 @@ Result<> become_restic(ResticJob job, const ProgramSandbox& sandbox) {
   return fail(sys_error(errno, "exec", "restic"));
 }
 
-Result<> wait_for_restic(pid_t pid) {
+// The broker slows down each file, so a backup uses it only if it must. It cannot start in a system container
+// whose manager intercepts calls itself, where the privileged attributes are out of reach anyway.
+Result<> start_attribute_broker(const ResticJob& job, AttributeBroker& broker) {
+  const bool is_restore = !job.destination_dir.empty();
+  const std::string& path = is_restore ? job.destination_dir : job.source_dir;
+  if (path.empty()) return {};
+  Fd tree =
+      open_resolved(AT_FDCWD, path, O_PATH | O_CLOEXEC, job.refuses_linked_source ? RESOLVE_NO_SYMLINKS : 0);
+  if (!tree) return fail(sys_error(errno, "open", path));
+  if (is_restore) {
+    (void)broker.start(AttributeBroker::Access::kWrite, std::move(tree),
+                       std::string(kResticRestoreDir) + kResticDataDir);
+  } else if (may_have_trusted_attributes(path)) {
+    const auto started = broker.start(AttributeBroker::Access::kRead, std::move(tree), kResticDataDir);
+    if (!started) return fail(wrap("read the extended attributes trusted.*", started.error()));
+  }
+  return {};
+}
+
+// Returns whether restic has succeeded. Otherwise, it has printed its own error.
+Result<bool> wait_for_restic(pid_t pid, AttributeBroker& broker) {
   const Fd process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (!process) return fail(sys_error(errno, "pidfd_open"));
   // A pipe without a reader reports an error, whichever events are requested.
-  std::array<pollfd, 2> watched = {{{process.get(), POLLIN, 0}, {1, 0, 0}}};
-  while (::poll(watched.data(), watched.size(), -1) < 0 && errno == EINTR) continue;
+  std::array<pollfd, 3> watched = {{{process.get(), POLLIN, 0}, {1, 0, 0}, {broker.fd(), POLLIN, 0}}};
+  while (watched[0].revents == 0 && watched[1].revents == 0) {
+    const int count = ::poll(watched.data(), watched.size(), -1);
+    if (count < 0 && errno != EINTR) break;
+    if (count > 0 && (watched[2].revents & POLLIN) != 0) broker.serve_call(pid);
+  }
   if (watched[0].revents == 0) ::kill(pid, SIGKILL);
 
   int status = 0;
   if (::waitpid(pid, &status, 0) != pid) return fail(sys_error(errno, "waitpid"));
   if (WIFSIGNALED(status))
     return fail(Code::kInternal, fmt::format("restic was killed by signal {}", WTERMSIG(status)));
-  // restic has printed its own error.
-  if (WEXITSTATUS(status) != 0) std::_Exit(1);
-  return {};
+  return WEXITSTATUS(status) == 0;
+}
+
+Result<bool> run_in_sandbox(ResticJob job, const std::string& program, const std::string& ssh) {
+  TRY(const ProgramSandbox sandbox, describe_sandbox(job, program, ssh));
+  AttributeBroker broker;
+  TRYV(start_attribute_broker(job, broker));
+  // Unlike unshare() and fork(), this can be repeated.
+  const auto pid = static_cast<pid_t>(::syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, 0L, 0L, 0L, 0L));
+  if (pid < 0) return fail(sys_error(errno, "clone"));
+  if (pid > 0) return wait_for_restic(pid, broker);
+  std::fprintf(stderr, "%s\n", become_restic(std::move(job), sandbox).error().message.c_str());
+  std::_Exit(1);
+}
+
+// sftp comes with ssh, and takes restic's place in the sandbox.
+Result<bool> change_sftp_reserve(ResticJob job, const std::string& ssh) {
+  const bool is_removal = job.args.front() == kRemoveReserveCommand;
+  const SftpReserve reserve = locate_sftp_reserve(repository_of_job(job));
+  job.args = {"-S", "/bin/ssh", "-b", fmt::format("{}/batch", kResticFilesDir)};
+  job.args.insert(job.args.end(), reserve.args.begin(), reserve.args.end());
+  const auto run = [&](const std::string& command) {
+    job.files["batch"] = fmt::format("{} {}\n", command, reserve.quoted_path);
+    return run_in_sandbox(job, ssh.substr(0, ssh.rfind('/')) + "/sftp", ssh);
+  };
+  if (is_removal) return run("rm");
+
+  TRY(const bool is_present, run("ls"));
+  if (is_present) return true;
+  job.files["reserve"] = make_reserve_content();
+  TRY(const bool is_written, run(fmt::format("put {}/reserve", kResticFilesDir)));
+  // A part of it would take the last free byte.
+  return is_written ? true : run("rm");
 }
 
 }  // namespace
@@ -146,13 +212,15 @@ Result<> wait_for_restic(pid_t pid) {
 Result<> run_restic(const std::string& job_size, const std::string& restic, const std::string& ssh) {
   ::umask(077);
   TRY(ResticJob job, read_restic_job(job_size));
-  TRY(const ProgramSandbox sandbox, describe_sandbox(job, restic, ssh));
-  if (::unshare(CLONE_NEWPID) != 0) return fail(sys_error(errno, "unshare"));
-  const pid_t pid = ::fork();
-  if (pid < 0) return fail(sys_error(errno, "fork"));
-  if (pid > 0) return wait_for_restic(pid);
-  std::fprintf(stderr, "%s\n", become_restic(std::move(job), sandbox).error().message.c_str());
-  std::_Exit(1);
+  const std::string command = job.args.empty() ? "" : job.args.front();
+  const bool is_about_reserve = command == kCreateReserveCommand || command == kRemoveReserveCommand;
+  if (is_about_reserve && !job.target_dir.empty())
+    return command == kCreateReserveCommand ? create_directory_reserve(job.target_dir)
+                                            : remove_directory_reserve(job.target_dir);
+  TRY(const bool has_succeeded, is_about_reserve ? change_sftp_reserve(std::move(job), ssh)
+                                                 : run_in_sandbox(std::move(job), restic, ssh));
+  if (!has_succeeded) std::_Exit(1);
+  return {};
 }
 
 }  // namespace panal

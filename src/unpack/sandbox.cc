@@ -307,6 +307,7 @@ Result<> enter_program_sandbox(const ProgramSandbox& sandbox) {
   tree.binds.insert(tree.binds.end(), code.begin(), code.end());
   tree.binds.push_back({"/dev/null", "/dev/null", false});
   bind_resolver_files(tree);
+  std::erase_if(tree.binds, [&sandbox](const TreeBind& bind) { return sandbox.files.contains(bind.target); });
   TRYV(change_root(tree, NetworkAccess::kHost));
 
   for (const TreeBind& bind : code) TRYV(lift_restriction(bind.target, MOUNT_ATTR_NOEXEC));

@@ -27,7 +27,7 @@ Result<> enter_network_sandbox(const std::string& dir);
 struct ProgramSandbox {
   std::string hostname;
   std::vector<TreeBind> programs, binds;
-  std::map<std::string, std::string> files;  // by path; they stay in memory
+  std::map<std::string, std::string> files;  // by path; they stay in memory, and replace the host's
 };
 // Like enter_network_sandbox(), but the process keeps the capabilities for files, and can start `programs`.
 // It can also send signals, so it must be in a PID namespace of its own.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "io/restic_extensions.h"
 
 namespace panal {
 
@@ -166,7 +167,9 @@ Task<Result<BackupCopy>> Repository::add_files(std::map<std::string, std::string
                                                std::vector<std::string> tags) {
   ResticJob job{.args = {"--force", "--tag", join(tags, ","), fmt::format("{}/backup", kResticFilesDir)}};
   for (auto& [name, content] : files) job.files["backup/" + name] = std::move(content);
-  return add(std::move(job));
+  CO_TRY(BackupCopy copy, co_await add(std::move(job)));
+  co_await change_reserve(kCreateReserveCommand);
+  co_return copy;
 }
 
 Task<Result<BackupCopy>> Repository::add_stream(std::string file_name, Producer producer) {
@@ -182,7 +185,7 @@ Task<Result<std::string>> Repository::restore(ResticJob job) {
   };
   job.sends_errors_to_output = true;
   const auto restored = co_await run(std::move(job), collect);
-  if (restored) co_return std::string();
+  if (restored) co_return errors.describe_attributes();
   if (cancel_->is_cancelled() || errors.other_lines().empty()) co_return fail(restored.error());
   if (errors.are_all_about_attributes()) co_return errors.describe_attributes();
   co_return fail(explain_restic_error({restored.error().code, errors.other_lines()}));
@@ -199,8 +202,8 @@ Task<Result<>> Repository::restore_and_sync(ResticJob job) {
   }
   CO_TRY(extract_warning_, std::move(warning));
 
-  // restic gives up on a file's attributes at the first failure. From release 0.18, it can add those that the
-  // sandbox may set, and downloads nothing again.
+  // Where panal-unpack cannot set a file's attributes for it, restic gives up at the first failure. From
+  // release 0.18, it can add those that the sandbox may set, and downloads nothing again.
   if (!extract_warning_.empty()) {
     for (const char* pattern : {"user.*", "system.posix_acl_*", "security.capability"})
       job.args.push_back(fmt::format("--include-xattr={}", pattern));
@@ -263,10 +266,50 @@ Task<Result<std::string>> Repository::read(std::string snapshot, std::string pat
   co_return text;
 }
 
+// A backup does not need the reserve, and a removal reports that it lacks space.
+Task<void> Repository::change_reserve(const char* command) {
+  if (!access_.target.is_directory() && !access_.target.is_sftp()) co_return;
+  Repository index(host_, {.target = access_.target, .name = kIndexRepository, .writer = access_.writer},
+                   cancel_);
+  (void)co_await index.run({.args = {command}}, discard_output);
+}
+
+// A prune copies what is needed from partly used packs before it deletes any, so the first one copies
+// nothing. Each also deletes what a failed one has written.
+Task<Result<>> Repository::remove_with_little_space(std::vector<std::string> snapshots) {
+  const auto prune = [this](const char* limit) {
+    return run_locked({.args = {"prune", "--max-repack-size", limit}}, discard_output);
+  };
+  if (!snapshots.empty()) {
+    snapshots.insert(snapshots.begin(), "forget");
+    CO_TRYV(co_await run_locked({.args = std::move(snapshots)}, discard_output));
+  }
+  CO_TRYV(co_await prune("1"));
+  Result<> pruned;
+  for (const char* limit : {"1T", "1G", "32M", "1"}) {
+    pruned = co_await prune(limit);
+    if (pruned || !pruned.error().is(kTargetFull)) break;
+  }
+  co_return pruned;
+}
+
 Task<Result<>> Repository::remove(std::vector<std::string> snapshots) {
-  if (snapshots.empty()) return run_locked({.args = {"prune"}}, discard_output);
-  snapshots.insert(snapshots.begin(), {"forget", "--prune"});
-  return run_locked({.args = std::move(snapshots)}, discard_output);
+  ResticJob job{.args = {"prune"}};
+  if (!snapshots.empty()) job.args = {"forget", "--prune"};
+  job.args.insert(job.args.end(), snapshots.begin(), snapshots.end());
+  Result<> removed = co_await run_locked(std::move(job), discard_output);
+  if (removed || !removed.error().is(kTargetFull)) co_return removed;
+
+  co_await change_reserve(kRemoveReserveCommand);
+  removed = co_await remove_with_little_space(std::move(snapshots));
+  if (removed)
+    co_await change_reserve(kCreateReserveCommand);
+  else if (removed.error().is(kTargetFull))
+    removed.error().message = fmt::format(
+        "the target is too full to delete anything, because restic first writes a lock and an index: raise "
+        "its quota by 100 MB, or delete as much there outside {}, and try again ({})",
+        access_.target.url, removed.error().message);
+  co_return removed;
 }
 
 Task<Result<>> Repository::check(int percent_of_data) {

@@ -62,7 +62,7 @@ class Repository {
   Task<Result<BackupCopy>> add_live_directory(std::string dir, std::string parent);
   // A clone has new inodes and ctimes each time, so only sizes and mtimes are compared.
   Task<Result<BackupCopy>> add_clone(std::string dir, std::string parent);
-  // The snapshot has the files in kResticFilesDir + "/backup".
+  // The snapshot has the files in kResticFilesDir + "/backup". It also reserves space for remove().
   Task<Result<BackupCopy>> add_files(std::map<std::string, std::string> files, std::vector<std::string> tags);
   Task<Result<BackupCopy>> add_stream(std::string file_name, Producer producer);
 
@@ -77,7 +77,8 @@ class Repository {
   Task<Result<>> dump(std::string snapshot, std::string path, Sink sink);
   Task<Result<std::string>> read(std::string snapshot, std::string path, size_t limit_bytes);
 
-  // Also deletes the data that no other snapshot has. Without snapshots, it does only that.
+  // Also deletes the data that no other snapshot has. Without snapshots, it does only that. On a full target,
+  // it uses the reserved space.
   Task<Result<>> remove(std::vector<std::string> snapshots);
   Task<Result<>> check(int percent_of_data);
 
@@ -90,6 +91,8 @@ class Repository {
   Task<Result<BackupCopy>> add(ResticJob job, Producer input = nullptr);
   Task<Result<std::string>> restore(ResticJob job);
   Task<Result<>> restore_and_sync(ResticJob job);
+  Task<void> change_reserve(const char* command);
+  Task<Result<>> remove_with_little_space(std::vector<std::string> snapshots);
 
   const ResticHost& host_;
   const RepositoryAccess access_;

@@ -8,6 +8,7 @@
 #include "base/json_path.h"
 #include "base/text.h"
 #include "io/backup_host.h"
+#include "io/restic_extensions.h"
 
 namespace panal {
 
@@ -62,6 +63,8 @@ static bool says_repository_is_missing(const std::string& line) {
 static bool says_target_is_full(const std::string& line) {
   const std::string text = lower(line);
   if (contains_any(text, {" /cache/", " /restore/", " /data/"})) return false;
+  // OpenSSH's server has no more specific status for an exceeded quota.
+  if (text.contains("ssh_fx_failure") && contains_any(text, {"write", "openfile"})) return true;
   if (contains_any(text, {"507 insufficient storage", "response (507)"})) return true;
   return contains_any(text, {" /repository", "create repository", "sftp: ", "client.putobject"}) &&
          contains_any(text,
@@ -144,6 +147,10 @@ static std::string_view find_attribute_error(std::string_view line) {
 
 void RestoreErrors::add_line(const std::string& line) {
   constexpr std::string_view kTotalPrefix = "Fatal: There were ", kDataDir = kResticDataDir;
+  if (const std::string_view prefix = kLostAttributePrefix; line.starts_with(prefix)) {
+    if (lost_count_++ == 0) first_attribute_error_ = to_utf8(line.substr(prefix.size(), kMaxResticLineBytes));
+    return;
+  }
   if (std::string_view error = find_attribute_error(line); !error.empty()) {
     if (error.starts_with(kDataDir)) error.remove_prefix(kDataDir.size());
     if (attribute_count_++ == 0)
@@ -156,8 +163,10 @@ void RestoreErrors::add_line(const std::string& line) {
 }
 
 std::string RestoreErrors::describe_attributes() const {
-  return fmt::format("some extended attributes of {} {} could not be restored, such as {}", attribute_count_,
-                     attribute_count_ == 1 ? "file" : "files", first_attribute_error_);
+  const int64_t count = std::max(attribute_count_, lost_count_);  // A file may count in both.
+  if (count == 0) return "";
+  return fmt::format("some extended attributes of {} {} could not be restored, such as {}", count,
+                     count == 1 ? "file" : "files", first_attribute_error_);
 }
 
 bool is_snapshot_id(std::string_view text) {

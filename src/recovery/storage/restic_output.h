@@ -27,6 +27,7 @@ class RestoreErrors {
   void append(std::string_view data);
   // Whether restic has finished, and each error that it has counted is about an extended attribute.
   bool are_all_about_attributes() const { return attribute_count_ > 0 && attribute_count_ == total_count_; }
+  // It is empty if all were restored.
   std::string describe_attributes() const;
   // Returns the first lines that are about something else.
   const std::string& other_lines() const { return other_lines_; }
@@ -35,7 +36,8 @@ class RestoreErrors {
   void add_line(const std::string& line);
 
   std::string partial_line_, other_lines_, first_attribute_error_;
-  int64_t attribute_count_ = 0, total_count_ = 0;
+  int64_t attribute_count_ = 0, total_count_ = 0;  // as restic reports them
+  int64_t lost_count_ = 0;  // of the files whose failures panal-unpack has kept from restic
 };
 
 // Reduces restic's standard error to its cause, and sets one of the reasons above if it applies.

@@ -17,12 +17,11 @@ static bool is_resolved_by_curl(const std::string& host) {
          std::ranges::any_of(host, [](unsigned char c) { return c >= 0x80 || c == '%'; });
 }
 
-Result<std::string> resolve_for_curl(const HostPort& peer) {
-  if (is_resolved_by_curl(peer.host)) return "";
+Result<std::vector<std::string>> resolve_host_addresses(const std::string& host) {
   const addrinfo hints{.ai_socktype = SOCK_STREAM};
   addrinfo* found = nullptr;
-  if (::getaddrinfo(peer.host.c_str(), nullptr, &hints, &found) != 0)
-    return fail(Code::kUnavailable, "dial tcp: lookup " + peer.host + ": no such host");
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0)
+    return fail(Code::kUnavailable, "dial tcp: lookup " + host + ": no such host");
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(found, ::freeaddrinfo);
 
   std::vector<std::string> addresses;
@@ -32,9 +31,16 @@ Result<std::string> resolve_for_curl(const HostPort& peer) {
                       NI_NUMERICHOST) != 0)
       continue;
     const std::string address = text.data();
-    if (address.contains('%')) continue;  // an entry cannot name the interface of a link-local address
-    addresses.push_back(entry->ai_family == AF_INET6 ? "[" + address + "]" : address);
+    if (!address.contains('%')) addresses.push_back(address);
   }
+  return addresses;
+}
+
+Result<std::string> resolve_for_curl(const HostPort& peer) {
+  if (is_resolved_by_curl(peer.host)) return "";
+  TRY(auto addresses, resolve_host_addresses(peer.host));
+  for (std::string& address : addresses)
+    if (address.contains(':')) address = "[" + address + "]";
   return addresses.empty() ? "" : peer.text() + ":" + join(addresses, ",");
 }
 

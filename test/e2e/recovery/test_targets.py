@@ -2,10 +2,24 @@
 
 import os
 import shutil
+import socket
+import socketserver
+import struct
+import threading
 import unittest
 
+import cluster
 from recovery.base import RecoveryCase
 from recovery.offsite import CURRENT_PROGRAMS, HAS_CURRENT_PROGRAMS, Target
+
+
+class NameService(socketserver.BaseRequestHandler):
+    """Answers as nscd. Like avahi, it is a service of the host that the sandbox cannot reach."""
+
+    def handle(self):
+        request = self.request.recv(1024)
+        if request == struct.pack("3i", 2, 14, 10) + b"nas.local\0":
+            self.request.sendall(struct.pack("6i", 2, 1, 1, 4, 0, 0) + socket.inet_aton(cluster.CLIENT) + bytes([socket.AF_INET]))
 
 
 class TargetTest(RecoveryCase):
@@ -63,6 +77,63 @@ class TargetTest(RecoveryCase):
         self.panal("backup", "target", "--keep", "all").check()
         self.back_up()
         self.wait(lambda: not self.problems(), "the problem ends")
+
+    def test_a_name_that_only_the_host_resolves(self):
+        directory = f"/proc/{self.cluster.host(1).init_pid}/root/run/nscd"
+        os.mkdir(directory)
+        server = self.enterContext(socketserver.UnixStreamServer(directory + "/socket", NameService))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        for target in (self.storage.sftp(), self.storage.append_only()):
+            self.set_target(Target(target.url.replace(cluster.CLIENT, "nas.local"), target.directory, target.credentials), "--keep", "all")
+            self.assertIn("LastCompleteAt", self.status()["State"])
+
+    def test_privileged_attributes_return_or_are_named(self):
+        host = self.cluster.host(1)
+        attributes = {"trusted.overlay.opaque": b"y", "trusted.empty": b"", "security.NTACL": b"\0acl", "user.tag": b"red"}
+        source, paths = host.inspect("notes", "volume")["Mountpoint"], ("", "/note")
+        for path in paths:
+            for name, value in attributes.items():
+                os.setxattr(source + path, name, value)
+        outside = self.storage.write("outside", "")
+        os.symlink(outside, source + "/link")
+        os.setxattr(source + "/link", "trusted.link", b"x", follow_symlinks=False)
+        self.set_target(self.storage.directory())
+        self.assertNotIn("WARNING", self.panal("backup", "restore", "--volume", "notes", "--to", "copy").check().err)
+        copy = host.inspect("copy", "volume")["Mountpoint"]
+        for path in paths:
+            self.assertEqual({name: os.getxattr(copy + path, name) for name in os.listxattr(copy + path)}, attributes)
+        self.assertEqual(os.listxattr(outside), [])
+
+        plain = self.storage.directory("without-attributes").url
+        host.run_in("nsenter", "-m", "-t", str(host.engine_pid), "mount", "-t", "ramfs", "none", plain).check()
+        self.assertRegex(self.panal("backup", "restore", "--volume", "notes", "--to", plain).check().err, "WARNING: some extended attributes .* not supported")
+
+    def check_removal_without_a_free_byte(self, target, host, pid):
+        def run(script):
+            return host.run_in("nsenter", "-m", "-t", str(pid), "sh", "-c", script, target.directory)
+
+        run(f'mount -t tmpfs -o size=16m none "$0" && mkdir "$0/{os.path.basename(target.url)}"').check()
+        self.shell("notes", "head -c 2000000 /dev/urandom > big")
+        self.set_target(target, "--keep", "all")
+        first = self.status()["State"]["Last"]["ID"]
+        self.shell("notes", "rm big")  # The note stays, in the same pack.
+        self.back_up()
+        run('mv "$0"/*/index/reserve "$0"/hidden; cat /dev/zero > "$0"/other').check(1)
+        self.assertFails(self.panal("backup", "rm", first), "raise its quota")
+        run('cd "$0"/*/index && mv "$0"/hidden reserve').check()
+        self.panal("backup", "rm", first).check()
+        self.assertGreater(int(run('test -s "$0"/*/index/reserve && df -B1 --output=avail "$0"').check().lines[-1]), 1_900_000)
+        self.assertEqual(self.panal("backup", "restore", "--volume", "notes", "--path", "note").check().out, "one\n")
+
+    def test_a_directory_without_a_free_byte_can_delete(self):
+        host, share = self.cluster.host(1), self.storage.directory().url
+        self.check_removal_without_a_free_byte(Target(share + "/ana's [1]", share), host, host.engine_pid)
+
+    def test_an_sftp_server_without_a_free_byte_can_delete(self):
+        server = self.storage.sftp()
+        with open(self.storage.root + "/22.pid", encoding="ascii") as file:
+            self.check_removal_without_a_free_byte(Target(server.url + "/ana's [1]", server.directory, server.credentials), self.cluster.switch, int(file.read()))
 
     def test_a_full_target_keeps_the_last_copy(self):
         host = self.cluster.host(1)
