@@ -77,6 +77,14 @@ TEST_CASE("alert channels: a message hides secrets, but not its subject") {
         "The service postgres fails: bad ***, true");
 }
 
+TEST_CASE("alert channels: a message hides the arguments in a mistyped command") {
+  for (const char* text : {R"(exec: "/redis --pass s3": stat /redis --pass s3: no such file)",
+                           R"(exec: "PASS=s3": not found)", R"(exec: "pg://a:s3@db ...)"})
+    CHECK(!redact_problem({.message = text}, {}).message.contains("s3"));
+  const std::string plain = R"(exec: "rediss": executable file not found in $PATH)";
+  CHECK(redact_problem({.message = plain}, {}).message == plain);
+}
+
 TEST_CASE("alert channels: a quoted response is one line without the URL's secrets") {
   const std::string url = "https://ana:p%40ss@host/bot1:first-token/send?chat_id=second%2Dtoken";
   CHECK(quote_response("No /bot1:first-token/send\n", url) == "No ***");

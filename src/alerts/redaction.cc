@@ -38,6 +38,18 @@ std::vector<std::string> find_confidential_values(const Store& store) {
   return values;
 }
 
+// A command line in quotes becomes the name of a program, which the runtime's error repeats with its
+// arguments. The text may be cut anywhere.
+static void hide_program_arguments(std::string& text) {
+  constexpr std::string_view kOpening = "exec: \"", kClosing = "\": ";
+  const size_t opening = text.find(kOpening);
+  if (opening == text.npos) return;
+  const size_t name = opening + kOpening.size();
+  const size_t name_end = std::min(text.find_first_of(" \t=,\"", name), text.find("://", name));
+  if (name_end == text.npos || std::string_view(text).substr(name_end).starts_with(kClosing)) return;
+  text.replace(name_end, text.npos, " ***\": no program has this name, which includes arguments.");
+}
+
 Problem redact_problem(Problem problem, const std::vector<std::string>& values) {
   const auto redact = [&](std::string& text) {
     for (const std::string& value : values) {
@@ -47,6 +59,7 @@ Problem redact_problem(Problem problem, const std::vector<std::string>& values) 
     }
     text = to_utf8(text.substr(0, kMaxProblemTextBytes));
   };
+  hide_program_arguments(problem.message);
   redact(problem.message);
   // Panal writes the fix and the commands from names, which must stay usable.
   problem.fix = to_utf8(problem.fix.substr(0, kMaxProblemTextBytes));

@@ -49,7 +49,7 @@ class ChannelTest(AlertCase):
         self.assertFails(self.panal("alerts", "add", "smtp://mail.test", "--to", "eva@example.org"), "554 5.7.1 This looks like spam")
         mail.rejection = ""
 
-        command = "<!channel>`\nBcc: x@example.org\n.\nhunter2-hunter2"
+        command = "<!channel>`\nBcc:x@example.org\n.\nhunter2-hunter2 --password hunter2"
         self.panal("service", "create", "-d", "--name", "broken", "-e", "PASSWORD=hunter2-hunter2", "--restart-delay", "100ms", "alpine", command).check()
         alert = self.wait_alerts("firing", 1)
         [problem] = alert["Problems"]
