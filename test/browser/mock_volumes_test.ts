@@ -42,3 +42,33 @@ clusterTest('only an unused cluster volume can be removed', { hash: '#/stock', w
   await page.locator('.confirm-form .go').click();
   await row(page, 'spare').waitFor({ state: 'detached' });
 });
+
+function withBackups() {
+  const world = homeCluster(true, true);
+  world.resources.backups.status.Target = 'sftp:me@nas.local:/backups';
+  world.resources.backups.list = [1, 2, 3].map((day) => ({ ID: `0000000${day}`, Time: `2026-03-0${day}T03:00:00Z`, Complete: true, Foreign: day === 3 }));
+  return world;
+}
+
+clusterTest('an admin starts a backup, and restores a volume from a chosen date', { hash: '#/stock', world: withBackups, timezoneId: 'UTC', allowedErrors: /409.*restore-volume/ }, async (page) => {
+  const section = page.locator('.backups');
+  const click = (name: string) => section.getByRole('button', { name }).click();
+  await click('Back up now');
+  await click('Start the backup');
+  await section.getByText('is complete, with 123 MB').waitFor();
+
+  await click('Restore a volume');
+  const [date, item] = [section.locator('select').first(), section.locator('select').last()];
+  await item.selectOption('item2');
+  assert.equal(await date.inputValue(), '00000002', "the default is not another swarm's backup");
+  assert.equal(await item.locator('option').count(), 3, 'an image is no volume');
+  assert.match(await section.innerText(), /replaced with those of Feb 1, 2026.*kept in a new volume.*last good copy/s);
+  await click('Restore datos');
+  assert.equal(await section.getByRole('alert').innerText(), 'the node is down');
+
+  await date.selectOption('00000001');
+  await item.selectOption('item1');
+  await section.getByText('panal backup restore --volume item1 --at 00000001').waitFor();
+  await click('Restore datos');
+  await section.getByText(/datos on oficina has the data of Mar 1, 2026.*kept as datos-before-restore-1/).waitFor();
+});

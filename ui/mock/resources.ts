@@ -2,6 +2,7 @@
 import type { ClusterVolume } from '../src/resources/cluster_volumes';
 import type { IngressReport } from '../src/resources/routes';
 import type { Change, NetworkRow, SecretRow, VolumeRow } from '../src/state/rows';
+import { MockBackups } from './backups';
 import type { MockResponse } from './routes';
 import type { World } from './world';
 
@@ -26,6 +27,7 @@ export class MockResources {
   private readonly configs: SecretRow[] = [{ id: 'con1', name: 'nginx.conf', created: now - 900_000 }];
   private volumes: VolumeRow[] | undefined;
   clusterVolumes: ClusterVolume[] = [];
+  readonly backups = new MockBackups();
   ingress: IngressReport = { Routes: [], ProxyErrors: [] };
   /** The requests received so far, for tests to inspect. */
   readonly sent: unknown[] = [];
@@ -68,6 +70,7 @@ export class MockResources {
   }
 
   handle(method: string, path: string, query: URLSearchParams, body: unknown, world: World): MockResponse | null {
+    if (path.startsWith('/panal/backups')) return this.backups.handle(path.slice('/panal/backups'.length), body);
     if (path === '/panal/ingress') return { status: 200, body: this.ingress };
     if (path === '/panal/cluster-volumes') return { status: 200, body: this.clusterVolumes };
     if (path === '/panal/volumes') return this.handleVolumes('GET', '', body, world);

@@ -25,14 +25,16 @@ interface Props extends Confirmation {
   execute: () => Promise<unknown>;
   /** Called after success or cancellation. */
   close: () => void;
+  /** False while closing the form would hide the result of an operation that goes on. */
+  canCancel?: boolean;
   children?: ComponentChildren;
 }
 
-export function ConfirmForm({ title, effects, warnings = [], command, submitLabel, isReady = true, execute, close, children }: Props) {
+export function ConfirmForm({ title, effects, warnings = [], command, submitLabel, isReady = true, canCancel = true, execute, close, children }: Props) {
   const form = useRef<HTMLFormElement>(null);
   const [isBusy, setBusy] = useState(false);
   const [serverError, setServerError] = useState('');
-  useEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, .go, .button')?.focus(), []);
+  useEffect(() => form.current?.querySelector<HTMLElement>('input, select, textarea, .go, .button')?.focus(), []);
   const submit = (event: Event) => {
     event.preventDefault();
     if (!isReady || isBusy || !submitLabel) return;
@@ -46,7 +48,7 @@ export function ConfirmForm({ title, effects, warnings = [], command, submitLabe
   const closeOnEscape = (event: KeyboardEvent) => {
     if (event.key !== 'Escape') return;
     event.stopPropagation();
-    close();
+    if (canCancel) close();
   };
   return (
     <form class="confirm-form" aria-label={title} ref={form} onSubmit={submit} onKeyDown={closeOnEscape}>
@@ -60,7 +62,7 @@ export function ConfirmForm({ title, effects, warnings = [], command, submitLabe
       </div>
       {serverError && <p class="bad" role="alert">{serverError}</p>}
       <div class="buttons">
-        <button type="button" class="button" onClick={close}>{msg('cancel')}</button>
+        <button type="button" class="button" disabled={!canCancel} onClick={close}>{msg('cancel')}</button>
         {submitLabel && <button class="button go" disabled={!isReady || isBusy}>{submitLabel}</button>}
       </div>
     </form>

@@ -1,10 +1,11 @@
-// The Resources tab, which lists images, HTTP routes, volumes, networks, secrets and configs.
+// The Resources tab, which lists images, HTTP routes, volumes, backups, networks, secrets and configs.
 import type { ComponentChildren } from 'preact';
 import { Age } from '../components/age';
 import { useViewState } from '../state/view_state';
 import type { VolumeRow } from '../state/rows';
 import { defineMessages } from '../text/messages';
 import { useResourceList } from './use_resource_list';
+import { Backups } from './backups';
 import { ClusterVolumes } from './cluster_volumes';
 import { Images } from './images';
 import { CreateForm } from './create_forms';
@@ -58,6 +59,7 @@ export function ResourcesView() {
       {seesAll && <Images />}
       {seesAll && <RouteTable />}
       <ClusterVolumes />
+      {canCreate && cluster.rights.has('admin') && <Backups />}
       {seesAll && <Table title={msg('volumes')} headings={[msg('name'), msg('node'), msg('driver'), msg('usedBy')]} rows={volumes} forms={createForms('volume')} />}
       <Table title={msg('networks')} headings={[msg('name'), msg('driver'), msg('subnet'), msg('usedBy')]} rows={networks} forms={canCreate ? createForms('network') : []} />
       <Table title={msg('secrets')} headings={[msg('name'), msg('changed'), msg('usedBy')]} rows={named('secret', cluster.secrets.value)} note={msg('onlyNames')} forms={isSwarm ? createForms('secret') : []} />
