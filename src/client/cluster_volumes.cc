@@ -28,18 +28,20 @@ RemovedVolume RemovedVolume::decode(const Json& json) {
 }
 
 ClusterVolumeInfo ClusterVolumeInfo::decode(const Json& json) {
-  ClusterVolumeInfo out{.name = string_at(json, {"Name"}),
-                        .state = string_at(json, {"Status", "State"}),
-                        .message = string_at(json, {"Status", "Message"}),
-                        .primary = string_at(json, {"Status", "Primary"}),
-                        .size_bytes = int_at(json, {"Status", "SizeBytes"}),
-                        .replicas = decode_list<VolumeReplica>(json, {"Status", "Replicas"}),
-                        .warnings = strings_at(json, {"Status", "Warnings"}),
-                        .primary_id = string_at(json, {"Status", "PrimaryID"}),
-                        .snapshot_bytes = int_at(json, {"Status", "SnapshotBytes"}),
-                        .size_limit_bytes = int_at(json, {"Status", "SizeLimitBytes"}),
-                        .has_backup_schedule = !string_at(json, {"Options", "backup"}).empty(),
-                        .last_backup = parse_rfc3339(string_at(json, {"Status", "LastBackupAt"}))};
+  ClusterVolumeInfo out{
+      .name = string_at(json, {"Name"}),
+      .state = string_at(json, {"Status", "State"}),
+      .message = string_at(json, {"Status", "Message"}),
+      .primary = string_at(json, {"Status", "Primary"}),
+      .size_bytes = int_at(json, {"Status", "SizeBytes"}),
+      .replicas = decode_list<VolumeReplica>(json, {"Status", "Replicas"}),
+      .warnings = strings_at(json, {"Status", "Warnings"}),
+      .primary_id = string_at(json, {"Status", "PrimaryID"}),
+      .snapshot_bytes = int_at(json, {"Status", "SnapshotBytes"}),
+      .size_limit_bytes = int_at(json, {"Status", "SizeLimitBytes"}),
+      .has_backup_schedule = !string_at(json, {"Options", "backup"}).empty(),
+      .last_backup = std::max(parse_rfc3339(string_at(json, {"Status", "LastBackupAt"})),
+                              parse_rfc3339(string_at(json, {"Status", "LastOffsiteBackupAt"})))};
   if (const Json* failover = find_at(json, {"Status", "NextFailover"}))
     out.next_failover = VolumeFailover::decode(*failover);
   for (const Json& copy : array_at(json, {"Status", "Diverged"}))

@@ -3,7 +3,9 @@
 #include "agent/volumes/operations.h"
 #include "api/volumes/local_copies.h"
 #include "engine/volumes/plugins.h"
+#include "model/volume_backup_times.h"
 #include "node/swarm_node.h"
+#include "recovery/backups.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -98,6 +100,13 @@ static JsonObject report_json(const ClusterVolume& volume, const VolumeReport& r
   return out;
 }
 
+// An earlier copy is that of a removed volume with the same name.
+static void add_offsite_backup_time(const ApiDeps& deps, const ClusterVolume& volume, JsonObject& status) {
+  auto times = deps.backups->context().objects.get<VolumeBackupTimes>().value_or(VolumeBackupTimes{});
+  if (const auto time = parse_rfc3339(times.copies[volume.name]); time && *time >= volume.meta.created)
+    status["LastOffsiteBackupAt"] = rfc3339(*time);
+}
+
 std::optional<JsonObject> local_status_json(const ApiDeps& deps, const std::string& name) {
   const auto status = deps.volume_operations.local_status(name);
   if (!status || status->reports.empty()) return std::nullopt;
@@ -106,6 +115,7 @@ std::optional<JsonObject> local_status_json(const ApiDeps& deps, const std::stri
   if (!status->snapshot_error.empty())
     report.warnings.push_back("this node cannot take snapshots: " + status->snapshot_error);
   JsonObject out = report_json(status->volume, report);
+  add_offsite_backup_time(deps, status->volume, out);
   // Only a copy that no swarm manages has no node ID.
   if (status->reports.contains("")) {
     const VolumeSummary summary = summarize_standalone(*status, deps.loop.wall_now());
@@ -130,6 +140,7 @@ static JsonObject status_json(const ApiDeps& deps, const VolumeSummary& summary)
         JsonObject{{"Node", copy.hostname}, {"NodeID", copy.node_id}, {"Volume", copy.volume}});
 
   JsonObject out = report_json(summary.volume, summary.primary_report);
+  add_offsite_backup_time(deps, summary.volume, out);
   out["State"] = name_of(summary.state);
   out["Message"] = summary.message;
   out["Warnings"] = to_json(summary.warnings);
