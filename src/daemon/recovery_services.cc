@@ -105,6 +105,7 @@ void RecoveryServices::add_problems(DoctorReport& report) const {
     report.notes.emplace_back(
         "This node orders no certificates for containers while it has those of a rehearsal.");
   check_dormant_objects(objects_.dormant_table(), objects_.table(), report);
+  check_former_swarm(objects_.table(), restic_.files, report);
 }
 
 }  // namespace panal

@@ -125,12 +125,14 @@ Task<Result<>> ObjectStore::write_locally(ObjectChanges changes) {
   co_return written;
 }
 
+Task<Result<>> ObjectStore::edit_local(Edit change) {
+  ObjectEdit objects(local_table());
+  CO_TRYV(change(objects));
+  co_return co_await write_locally(objects.changes());
+}
+
 Task<Result<>> ObjectStore::edit_all(Edit change) {
-  if (!swarm_.is_member()) {
-    ObjectEdit objects(local_table());
-    CO_TRYV(change(objects));
-    co_return co_await write_locally(objects.changes());
-  }
+  if (!swarm_.is_member()) co_return co_await edit_local(std::move(change));
 
   CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   for (int conflicts = 0;; ++conflicts) {

@@ -41,6 +41,8 @@ class ObjectStore {
   // An edit is repeated if another write of one of its objects comes first.
   using Edit = std::function<Result<>(ObjectEdit&)>;
   Task<Result<>> edit_all(Edit change);
+  // Edits what this node has outside a swarm, even while it is a member.
+  Task<Result<>> edit_local(Edit change);
   template <class T>
   Task<Result<>> edit(std::function<Result<>(T&)> change) {
     return edit_all([change](ObjectEdit& objects) -> Result<> {

@@ -10,6 +10,8 @@
 #include "node/swarm_info.h"
 #include "node/swarm_node.h"
 #include "node/unlock_key.h"
+#include "recovery/backups.h"
+#include "recovery/dormant_objects.h"
 #include "swarm/control/swarm_settings.h"
 #include "swarm/transport_switch.h"
 
@@ -179,7 +181,9 @@ static Task<Result<>> handle_join(ApiDeps& deps, Call& call) {
 }
 
 static Task<Result<>> handle_leave(ApiDeps& deps, Call& call) {
-  CO_TRYV(co_await deps.swarm.driver().leave(call.request().flag("force")));
+  const bool force = call.request().flag("force");
+  if (force) CO_TRYV(co_await remember_former_swarm(deps.backups->context()));
+  CO_TRYV(co_await deps.swarm.driver().leave(force));
   co_return co_await call.reply(200);
 }
 

@@ -175,7 +175,7 @@ Task<DoctorReport> ProblemMonitor::diagnose() {
 }
 
 Task<DoctorReport> ProblemMonitor::list() {
-  if (deps_.loop.now() < list_.expires_at) co_return list_.value;
+  if (deps_.swarm.is_member() && deps_.loop.now() < list_.expires_at) co_return list_.value;
   const Reports reports = co_await known_reports();
   drop_outdated_probes();
   DoctorReport report = evaluate(reports, probes_.value_or(Probes{}));

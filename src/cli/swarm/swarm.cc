@@ -12,6 +12,7 @@
 #include "cli/options/runtime.h"
 #include "cli/swarm/paths.h"
 #include "cli/terminal/terminal.h"
+#include "client/diagnostics.h"
 #include "client/swarm.h"
 #include "client/system.h"
 
@@ -246,9 +247,22 @@ Result<int> join_swarm(Session& session) {
   return 0;
 }
 
+// Docker has no list of problems.
+void warn_of_stopped_backups(Session& session) {
+  const DoctorReport report =
+      client::fetch_problems(session.client, client::Probing::kNone).value_or(DoctorReport{});
+  for (const Problem& hint : report.hints) {
+    if (hint.kind != ProblemKind::kBackupDormant) continue;
+    print_error("WARNING: " + hint.message + " " + hint.fix);
+    for (const std::string& command : hint.commands) print_error("    " + command);
+  }
+}
+
 Result<int> leave_swarm(Session& session) {
   TRYV(session.client.swarm().leave(session.args.get_bool("force")));
   std::puts("Node left the swarm.");
+  std::fflush(stdout);
+  if (session.args.get_bool("force")) warn_of_stopped_backups(session);
   return 0;
 }
 

@@ -121,6 +121,57 @@ class SettingsTest(RecoveryCase):
         self.assertEqual((self.unreadable(), self.status()["Keep"], self.panal("user", "ls", "-q").lines), ({}, "daily:7", ["ben"]))
 
 
+class LeftSwarmTest(RecoveryCase):
+    long = True
+    managers, workers = 2, 0
+
+    def hints(self, node=1):
+        return " ".join(hint["Message"] for hint in self.cluster.host(node).api("GET", "/panal/problems").expect().json.get("Hints", ()))
+
+    def test_the_last_manager_keeps_the_key(self):
+        target = self.storage.directory()
+        self.form_swarm(managers=(2,))
+        self.set_target(target, "--keep", "all")
+        key = self.panal("backup", "key").check().line
+        self.assertIn("WARNING: The backups have stopped", self.panal("swarm", "leave", "--force", node=2).check().err)
+        self.assertFails(self.panal("backup", "key", node=2), "no recovery key")
+        self.panal("backup", "target", "--rm", node=2).check()
+        self.assertNotIn("left its swarm", self.hints(2))
+
+        self.cluster.host(1).api("POST", "/swarm/leave?force=1").expect()
+        self.assertIn("left its swarm", self.hints())
+        self.assertIn("no longer cover it", self.cluster.host(1).engine_log(200))
+        self.assertEqual((self.panal("backup", "key").check().line, self.status()["Target"]), (key, ""))
+        self.set_target(target)
+        self.back_up()
+        self.assertEqual(self.status()["Keep"], "all")
+        self.assertNotIn("left its swarm", self.hints())
+
+    def test_a_last_manager_with_its_own_key_keeps_both(self):
+        self.panal("backup", "target", self.storage.directory("own").url, node=2).check()
+        own_key = self.panal("backup", "key", node=2).check().line
+        self.form_swarm(managers=(2,))
+        self.set_target(self.storage.directory())
+        key = self.panal("backup", "key").check().line
+        self.panal("swarm", "leave", "--force").check()
+        command = self.panal("swarm", "leave", "--force", node=2).check().err.splitlines()[-1]
+        self.assertEqual(self.cluster.host(2).run_in("sh", "-c", command).check().line, key)
+        self.assertEqual(self.panal("backup", "key", node=2).check().line, own_key)
+
+
+class VolumeStatusTest(RecoveryCase):
+    long = True
+    managers, workers = 1, 0
+
+    def test_only_a_copied_volume_has_a_last_backup(self):
+        self.form_swarm()
+        for name, flags in (("copied", ()), ("skipped", ("--label", "panal.backup=skip"))):
+            self.panal("volume", "create", "-d", "panal", *flags, name).check()
+            self.panal("service", "create", "--name", name, "--mount", f"src={name},dst=/v,volume-driver=panal", "alpine", "sleep", "1d").check()
+        self.set_target(self.storage.directory())
+        self.assertRegex(self.panal("volume", "status", "--format", "{{.Name}} {{.LastBackup}}").check().out, "copied .* ago\nskipped -")
+
+
 class JoinedSettingsTest(RecoveryCase):
     managers, workers = 2, 0
     images = ()
