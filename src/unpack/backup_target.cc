@@ -12,7 +12,7 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "io/backup_host.h"
-#include "unpack/fetch/resolve.h"
+#include "unpack/resolve.h"
 
 namespace panal {
 namespace {

@@ -22,7 +22,7 @@
 #include "unpack/fetch/certificates.h"
 #include "unpack/fetch/gzip.h"
 #include "unpack/fetch/mail_replies.h"
-#include "unpack/fetch/resolve.h"
+#include "unpack/resolve.h"
 #include "unpack/sandbox.h"
 
 namespace panal {

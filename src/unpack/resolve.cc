@@ -1,4 +1,4 @@
-#include "unpack/fetch/resolve.h"
+#include "unpack/resolve.h"
 
 #include <netdb.h>
 
