@@ -64,7 +64,7 @@ class Suites:
 
     @staticmethod
     def simulators(suite: str, command: str, build: Job, first: int, cluster: int, volumes: int, others: int) -> list[Job]:
-        totals = {"cluster": cluster, "volumes": volumes, "engine": others, "membership": others, "paths": others}
+        totals = {"cluster": cluster, "volumes": volumes, "engine": others, "membership": others, "paths": others, "backups": volumes}
         return [Job(suite, name + suffix, f"{command} {'' if name == 'cluster' else '--' + name} {seeds}", (build,))
                 for name, total in totals.items() for suffix, seeds in seed_ranges(first, max(1, total), 500)]
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "sim/backups/scenario.h"
 #include "sim/engine/scenario.h"
 #include "sim/membership/scenario.h"
 #include "sim/paths/scenario.h"
@@ -28,12 +29,13 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--engine | --membership | --paths | --volumes] [--seed N] [--seeds COUNT] [--minutes M] "
+    "usage: sim [--backups | --engine | --membership | --paths | --volumes] [--seed N] [--seeds COUNT] "
+    "[--minutes M] "
     "[--keep-going] "
     "[--verbose] "
     "[--stats]\n";
 
-enum class Simulator { kCluster, kEngine, kMembership, kPaths, kVolumes };
+enum class Simulator { kCluster, kBackups, kEngine, kMembership, kPaths, kVolumes };
 
 struct Options {
   Simulator simulator = Simulator::kCluster;
@@ -72,6 +74,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       const std::chrono::duration<double> limit(std::strtod(argv[++i], nullptr) * 60);
       options.deadline = Clock::now() + std::chrono::duration_cast<Clock::duration>(limit);
       if (options.count == 1) options.count = UINT64_MAX;
+    } else if (arg == "--backups") {
+      options.simulator = Simulator::kBackups;
     } else if (arg == "--engine") {
       options.simulator = Simulator::kEngine;
     } else if (arg == "--membership") {
@@ -123,6 +127,7 @@ void on_crash(void (*handler)(int)) {
 }
 
 std::string run_seed(const Options& options, uint64_t seed) {
+  if (options.simulator == Simulator::kBackups) return panal::backup_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kEngine) return panal::engine_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kPaths) return panal::path_sim::run_seed(seed, options.verbose);
   const uint64_t repeat_every = options.count < 100 ? 10 : 100;

@@ -1,0 +1,190 @@
+#include "sim/backups/restores.h"
+
+#include <fmt/core.h>
+#include <algorithm>
+#include "recovery/backups/settings.h"
+#include "recovery/restore/item_selection.h"
+#include "recovery/restore/placement.h"
+#include "recovery/restore/plan.h"
+#include "recovery/storage/history.h"
+
+namespace panal::backup_sim {
+namespace {
+
+// The data that a restore replaces moves to a volume of its own.
+DataOrigin download_copy(const Target& target, Site& site, Machine& machine, const BackupItem& item) {
+  Data& data = site.ensure_data(machine, item.name);
+  if (data.content.writes > 0) {
+    site.promised.erase(data.content.lineage);
+    site.ensure_data(machine, fmt::format("before-restore-{}", site.world->next_number)).content.writes =
+        data.content.writes;
+  }
+  data.content = target.content_of(item);
+  if (data.content.writes == 0) data.content.lineage = site.world->next_number++;
+  site.world->note(fmt::format("{} gets {} {}.{} from {}", machine.name, item.name, data.content.lineage,
+                               data.content.writes, item.node));
+  return data.origin;
+}
+
+class WholeRestore {
+ public:
+  WholeRestore(const Target& target, const Site& lost, std::vector<Machine> survivors)
+      : target_(target),
+        world_(*lost.world),
+        backup_(*target.newest(lost)),
+        survivors_(std::move(survivors)),
+        expected_(backup_.slots),
+        restore_(begin_restore(backup_.manifest, &backup_.store)),
+        site_{.world = lost.world, .settings = lost.settings, .promised = lost.promised} {
+    site_.settings.writer = generate_writer(world_.entropy);
+    site_.settings.inherited = inherit_backups(target.list(lost.settings), backup_.summary.writer);
+    Store store = backup_.store;
+    forget_nodes(store, world_.entropy);
+    store.cluster.restore_holds = find_restore_holds(restore_);
+    world_.require(site_.store.restore(store.snapshot()).has_value(), "the restored store is invalid");
+
+    std::erase_if(survivors_, [this](const Machine& machine) {
+      return !find_former_node(restore_.nodes, machine.node_id);
+    });
+    for (const Machine& machine : survivors_) {
+      (*find_former_node(restore_.nodes, machine.node_id))->is_awaited = true;
+      for (auto& [slot, content] : expected_)
+        if (const auto data = machine.data.find(std::get<2>(slot));
+            data != machine.data.end() && data->second.content.lineage == content.lineage)
+          content = data->second.content;
+    }
+  }
+
+  Site run() {
+    const Machine& first = site_.add_machine();
+    choose_first_successor(restore_, {first.node_id, first.name, first.id});
+    converge();
+    for (Machine& machine : survivors_) {
+      site_.join(std::move(machine));
+      if (world_.random.chance(0.5)) converge();
+    }
+    converge();
+    // Some users give up instead of adding the nodes that `doctor` asks for.
+    const bool is_patient = world_.random.chance(0.8);
+    for (FormerNode& former : restore_.nodes) {
+      if (!is_patient || !former.successor.empty() || restore_.has_ended()) continue;
+      const Machine& successor = site_.add_machine();
+      std::tie(former.successor_id, former.successor) = std::tie(successor.node_id, successor.name);
+      converge();
+    }
+    if (is_patient) check_progress();
+    site_.decisions = conclude_restore(restore_);
+    set_holds({});
+    site_.settle();
+    return std::move(site_);
+  }
+
+ private:
+  void set_holds(RestoreHolds holds) {
+    ClusterSettings settings = site_.store.cluster;
+    if (std::exchange(settings.restore_holds, holds) == holds) return;
+    Command command;
+    command.put(Kind::kCluster, settings);
+    site_.apply(std::move(command));
+  }
+
+  void converge() {
+    for (int round = 0; round < 200; ++round) {
+      const uint64_t index = site_.store.index;
+      site_.settle();
+      check_tasks();
+      if (!step() && site_.store.index == index) return;
+    }
+    world_.require(false, "the restore does not settle");
+  }
+
+  // Returns whether anything is still to be done.
+  bool step() {
+    for (NodeSurveyResult& node : site_.survey())
+      inventories_.try_emplace(node.node_id, std::move(*node.inventory));
+    recognize_survivors(site_.store, inventories_, restore_);
+    const Machine& own = site_.machines.front();
+    set_holds(place_items(&site_.store, own.node_id, own.name, restore_, &inventories_).holds);
+    site_.apply(remove_misplaced_tasks(site_.store, world_.now));
+
+    bool is_busy = false;
+    for (FormerNode& former : restore_.nodes) {
+      if (former.successor.empty() || std::exchange(former.has_labels, true)) continue;
+      is_busy = true;
+      site_.apply(*hand_over_placement({site_.store, world_.entropy, world_.now}, former.node,
+                                       former.successor_id, former.messages));
+    }
+    for (RestoreItem& entry : restore_.items) {
+      if (entry.has_ended() || entry.node.empty()) continue;
+      is_busy = true;
+      if (!world_.random.chance(0.8) ||
+          std::exchange(entry.step, RestoreStep::kRunning) != RestoreStep::kRunning)
+        continue;
+      Machine& machine = *site_.machine_of(entry.node_id);
+      const Data& data = site_.ensure_data(machine, entry.item.name);
+      const bool is_original = data.content.writes > 0 && entry.item.was_copied_from(data.origin) &&
+                               entry.item.loss != DataLoss::kEmptied;
+      entry.origin = is_original ? data.origin : download_copy(target_, site_, machine, entry.item);
+      entry.step = RestoreStep::kDone;
+      site_.apply(record_restored_volume(site_.store, entry.item, entry.node_id, world_.now));
+    }
+    return is_busy;
+  }
+
+  void check_tasks() {
+    for (const auto& [slot, data] : site_.mounted_data())
+      if (const auto wanted = expected_.find(slot);
+          wanted != expected_.end() && wanted->second != data->content)
+        world_.require(false,
+                       fmt::format("{}.{} has started with {}.{} instead of {}.{} in {}", std::get<0>(slot),
+                                   std::get<1>(slot), data->content.lineage, data->content.writes,
+                                   wanted->second.lineage, wanted->second.writes, std::get<2>(slot)));
+  }
+
+  // With as many nodes as before, the data of a complete backup must find a place.
+  void check_progress() {
+    for (const RestoreItem& entry : restore_.items) {
+      const auto is_expected = [&](const auto& slot) {
+        return slot.second.lineage == target_.content_of(entry.item).lineage;
+      };
+      world_.note(fmt::format("{}@{}: {} on {}: {} {}", entry.item.name, entry.item.node, name_of(entry.step),
+                              entry.node, entry.message, encode_json(entry.item.owners)));
+      if (backup_.summary.is_complete && !entry.has_ended() && std::ranges::any_of(expected_, is_expected))
+        stuck_ =
+            fmt::format("{} from {} is not restored: {}", entry.item.name, entry.item.node, entry.message);
+    }
+    world_.require(stuck_.empty(), stuck_);
+  }
+
+  const Target& target_;
+  World& world_;
+  const StoredBackup& backup_;
+  std::vector<Machine> survivors_;
+  std::map<SlotMount, Content> expected_;
+  RestoreState restore_;
+  Site site_;
+  NodeInventories inventories_;
+  std::string stuck_;
+};
+
+}  // namespace
+
+Site restore_site(const Target& target, const Site& lost, std::vector<Machine> survivors) {
+  return WholeRestore(target, lost, std::move(survivors)).run();
+}
+
+void restore_vanished(const Target& target, Site& site, const BackupItem& item) {
+  const BackupManifest& manifest = target.newest(site)->manifest;
+  const auto found = find_item(manifest, {.name = item.id});
+  site.world->require(found && found->copy.snapshot == item.copy.snapshot,
+                      "the ID does not select the vanished item");
+  Machine* home = site.machine_of(find_home_node(site.store, item));
+  Machine& machine = home ? *home : site.machines.front();
+  if (!machine.is_up || !check_no_other_owner(site.store, manifest, item, machine.node_id)) return;
+  const DataOrigin origin = download_copy(target, site, machine, item);
+  site.apply(record_restored_volume(site.store, item, machine.node_id, site.world->now));
+  site.decisions.push_back(
+      {.item_id = item.id, .snapshot = item.copy.snapshot, .node_id = machine.node_id, .origin = origin});
+}
+
+}  // namespace panal::backup_sim

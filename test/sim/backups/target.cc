@@ -1,0 +1,127 @@
+#include "sim/backups/target.h"
+
+#include <fmt/core.h>
+#include <algorithm>
+#include "recovery/backups/expiry_plan.h"
+#include "recovery/backups/item_records.h"
+#include "recovery/storage/history.h"
+
+namespace panal::backup_sim {
+
+std::vector<BackupSummary> Target::list(const BackupSettings& settings) const {
+  std::vector<BackupSummary> summaries;
+  for (const StoredBackup& backup : backups_)
+    summaries.emplace_back(backup.summary).is_foreign = !settings.owns(backup.summary);
+  return summaries;
+}
+
+const StoredBackup* Target::newest(const Site& site) const {
+  const auto selected = select_backup(list(site.settings), {});
+  for (const StoredBackup& backup : backups_)
+    if (selected && !selected->is_foreign && backup.summary.id == selected->id) return &backup;
+  return nullptr;
+}
+
+Content Target::content_of(const BackupItem& item) const {
+  const auto copy = copies_.find(item.copy.snapshot);
+  return copy == copies_.end() ? Content{} : copy->second.content;
+}
+
+bool Target::upload(Site& site, BackupPlan& plan, size_t index) {
+  World& world = *site.world;
+  const BackupItem item = plan.manifest.items[index];
+  const bool has_room = used() < capacity;
+  if (!has_room || world.random.chance(failure_rate)) {
+    plan.record_gap(index, "its upload has failed", /*is_node_down=*/false);
+    return has_room;
+  }
+  const Content content = site.machine_of(item.node_id)->data.at(item.name).content;
+  const std::string id = fmt::format("{:08x}", world.next_number++);
+  copies_[id] = {item.repository.empty() ? item.node_id + item.name : item.repository, site.settings.writer,
+                 content};
+  plan.record_copy(index, copies_[id].repository, {id, world.clock(), static_cast<int64_t>(content.writes)});
+  return true;
+}
+
+bool Target::back_up(Site& site) {
+  BackupManifest previous = newest(site) ? newest(site)->manifest : BackupManifest{};
+  apply_decisions(site.decisions, previous);
+  BackupPlan plan = plan_backup(&site.store, site.survey(), previous);
+  bool has_room = true;
+  for (const auto& [node_id, indices] : plan.uploads)
+    for (const size_t index : indices) has_room &= upload(site, plan, index);
+  // The index is small, and often fits when the data does not.
+  if (has_room || site.world->random.chance(0.5)) store_backup(site, std::move(plan.manifest));
+  delete_backups(site.settings.writer, *select_expired(list(site.settings), site.settings));
+  return has_room;
+}
+
+void Target::store_backup(Site& site, BackupManifest manifest) {
+  World& world = *site.world;
+  manifest.id = fmt::format("{:08x}", world.next_number++);
+  manifest.time = world.clock();
+  StoredBackup backup{.summary = {.id = manifest.id,
+                                  .time = manifest.time,
+                                  .is_complete = manifest.gaps.empty(),
+                                  .writer = site.settings.writer,
+                                  .sequence = backups_.empty() ? 1 : backups_.back().summary.sequence + 1,
+                                  .has_rival = find_other_writer(list(site.settings)) != nullptr},
+                      .store = site.store};
+  std::string text = fmt::format("backup {} by {}:", manifest.id, site.settings.writer);
+  const auto mounted = site.mounted_data();
+  for (BackupItem& item : manifest.items) {
+    if (item.id.empty()) item.id = std::to_string(world.next_number++);
+    const Content content = content_of(item);
+    if (world.is_verbose)
+      text += fmt::format("\n    {} {}@{} {}.{} {} {} {}", item.id, item.name, item.node, content.lineage,
+                          content.writes, name_of(item.loss), item.error, encode_json(item.owners));
+    if (!item.error.empty() || item.has_vanished() || content.writes == 0) continue;
+    site.promised[content.lineage] = content.writes;
+    for (const auto& [slot, data] : mounted)
+      if (data->content == content) backup.slots[slot] = content;
+  }
+  world.note(text);
+  for (Machine& machine : site.machines)
+    for (auto& [name, data] : machine.data) data.awaits_backup &= !machine.is_up;
+  site.decisions.clear();
+  backup.manifest = std::move(manifest);
+  backups_.push_back(std::move(backup));
+}
+
+Result<> Target::remove(const Site& site, const BackupRemoval& removal) {
+  TRY(const auto ids, select_for_removal(list(site.settings), removal));
+  delete_backups(site.settings.writer, ids);
+  return {};
+}
+
+void Target::delete_backups(const std::string& writer, const std::vector<std::string>& ids) {
+  ListedCopies deleted, remaining;
+  backups_.remove_if([&](const StoredBackup& backup) {
+    const bool is_deleted = std::ranges::count(ids, backup.summary.id) > 0;
+    (is_deleted ? deleted : remaining).add(backup.manifest);
+    return is_deleted;
+  });
+  std::map<std::string, std::vector<ResticSnapshot>> repositories;
+  for (const auto& [id, copy] : copies_) repositories[copy.repository].push_back({id, copy.writer});
+  for (const auto& [name, snapshots] : repositories)
+    for (const std::string& id : select_unneeded_copies(name, snapshots, deleted, remaining, writer))
+      copies_.erase(id);
+}
+
+void Target::check(Site& site) const {
+  for (const StoredBackup& backup : backups_)
+    for (const BackupItem& item : backup.manifest.items)
+      if (item.has_copy() && !copies_.contains(item.copy.snapshot))
+        site.world->require(false,
+                            fmt::format("backup {} lacks its copy of {}", backup.summary.id, item.name));
+  std::set<std::pair<uint64_t, uint64_t>> kept;
+  if (const StoredBackup* backup = newest(site))
+    for (const BackupItem& item : backup->manifest.items)
+      kept.emplace(content_of(item).lineage, content_of(item).writes);
+  for (const auto& [lineage, writes] : site.promised)
+    if (!kept.contains({lineage, writes}))
+      site.world->require(false, fmt::format("the newest backup of {} lacks the last copy {}.{}",
+                                             site.settings.writer, lineage, writes));
+}
+
+}  // namespace panal::backup_sim
