@@ -12,7 +12,7 @@
 
 namespace panal::client {
 
-// Whoever can use a control socket is logged in, and whoever can replace it receives the requests.
+// A user who can open a control socket is logged in, and one who can replace it receives the requests.
 static bool make_private_directory(const std::string& path) {
   ::mkdir(path.c_str(), 0700);
   struct stat status = {};

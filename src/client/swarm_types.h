@@ -68,6 +68,12 @@ struct ServiceInfo : SwarmObject {
 
   const std::string& image() const { return typed_spec.task.container.image; }
   bool is_job() const { return panal::is_job(typed_spec.mode); }
+  // Whether the last update has turned into a rollback, which may have ended.
+  bool has_rollback() const {
+    using enum UpdateState;
+    return update_state == kRollbackStarted || update_state == kRollbackPaused ||
+           update_state == kRollbackCompleted;
+  }
   bool is_global() const {
     return typed_spec.mode == ServiceMode::kGlobal || typed_spec.mode == ServiceMode::kGlobalJob;
   }

@@ -60,11 +60,8 @@ std::vector<std::string> FailureReport::lines() const {
 }
 
 std::vector<std::string> explain_failure(const client::Client& client, const client::ServiceInfo& service) {
-  using UpdateState = client::ServiceInfo::UpdateState;
   // After a rollback, the tasks that caused it no longer have the current spec.
-  const bool is_rolled_back = service.update_state == UpdateState::kRollbackStarted ||
-                              service.update_state == UpdateState::kRollbackPaused ||
-                              service.update_state == UpdateState::kRollbackCompleted;
+  const bool is_rolled_back = service.has_rollback();
   const auto tasks = is_rolled_back ? client.tasks().list(client::Filters().add("service", service.id))
                                     : client.tasks().list_up_to_date(service.id);
   if (!tasks) return {};

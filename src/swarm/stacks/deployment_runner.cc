@@ -146,17 +146,41 @@ class DeploymentRunner::Turn {
     return are_settled;
   }
 
-  // A one-time command cannot be told from a server that has quit.
-  Command succeed() const {
+  // Returns the server that the deployment prunes in favor of this new service, or an empty string.
+  std::string find_renamed_server(const ServiceSpec& spec) const {
+    const auto repository = [](const ServiceSpec& of) {
+      const std::string image = of.task.container.image.substr(0, of.task.container.image.find('@'));
+      return image.substr(0, image.find(':', image.rfind('/') + 1));
+    };
+    const auto before = history_.specs_of(deployment_.base_revision);
+    if (before.contains(spec.name)) return {};
+    for (const auto& [name, recorded] : before) {
+      const Service* old = find_service(name);
+      const bool is_pruned = !old || (std::ranges::count(deployment_.plan.pruned, old->meta.id) > 0 &&
+                                      count_replicas(store_, *old).running > 0);
+      if (is_pruned && !is_job(recorded->spec.mode) &&
+          (repository(recorded->spec) == repository(spec) || takes_over_from(recorded->spec, nullptr, spec)))
+        return name;
+    }
+    return {};
+  }
+
+  // Without a predecessor, a server that has quit looks like a one-time command.
+  Outcome<Command> succeed() const {
     Command command = move_to(DeploymentState::kSucceeded, deployment_.plan.pruned);
     for (const DeploymentStep& step : deployment_.plan.steps) {
       const Service* service = find_service(step.service.spec.name);
       if (!service || is_job(service->spec.mode)) continue;
       if (const ReplicaCount count = count_replicas(store_, *service);
-          count.running == 0 && count.desired > 0)
-        command.transition->warnings.push_back(
-            "service " + service->spec.name +
-            " is not running: its tasks have exited with code 0, and its restart policy accepts that");
+          count.running > 0 || count.desired == 0)
+        continue;
+      if (const std::string server = find_renamed_server(service->spec); !server.empty())
+        return blame(service->spec.name,
+                     "its tasks have exited with code 0, but it replaces " + server +
+                         ": if it is a one-time command, give it the mode replicated-job");
+      command.transition->warnings.push_back(
+          "service " + service->spec.name +
+          " is not running: its tasks have exited with code 0, and its restart policy accepts that");
     }
     return command;
   }

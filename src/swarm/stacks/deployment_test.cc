@@ -235,6 +235,36 @@ TEST_CASE("deployment: a secret that no service mounts is restored, too") {
   }
 }
 
+TEST_CASE("deployment: an undo keeps the rotation of a secret that the deployment had unmounted") {
+  DeployingCluster cluster;
+  cluster.run(cluster.steps_of(cluster.first), DeploymentMode::kAtomic, "one");
+  const auto current_id = [&] {
+    return (*control::find_secret(cluster.store, Kind::kSecret, "shop_pw"))->meta.id;
+  };
+  DeploymentPlan mounted = cluster.steps_of(cluster.first);
+  mounted.steps[0].service.spec.task.container.secrets = {{"pw", "0", "0", current_id(), "shop_pw"}};
+  REQUIRE(cluster.run(mounted) == DeploymentState::kSucceeded);
+  cluster.start(cluster.steps_of(cluster.failing));
+  while (!cluster.spec("a").task.container.secrets.empty()) cluster.watch(1s);
+  cluster.apply(*control::deploy_secret(cluster.context(), "shop", Kind::kSecret,
+                                        {"shop_pw", base64_encode("two"), {{kStackLabel, "shop"}}}));
+  CHECK(cluster.finish() == DeploymentState::kRolledBack);
+  CHECK(cluster.password() == "two");
+  CHECK(cluster.spec("a").task.container.secrets.at(0).id == current_id());
+}
+
+TEST_CASE("deployment: a renamed server that exits with 0 does not prune its predecessor") {
+  DeployingCluster cluster;
+  cluster.should_complete = [](const ClusterTask& task) { return task.service_name == "shop_c"; };
+  DeploymentPlan plan = cluster.steps_of({{"a", "image:1"}, {"c", "image:2"}});
+  plan.steps[1].service.spec.task.restart.condition = RestartCondition::kOnFailure;
+  plan.pruned = {(*control::find_service(cluster.store, "shop_b"))->meta.id};
+  CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
+  CHECK(cluster.images() == cluster.first);
+  plan.steps[1].service.spec.task.container.image = "tool:1";
+  CHECK(cluster.run(plan) == DeploymentState::kSucceeded);
+}
+
 TEST_CASE("deployment: one that its manager has not handed over is undone") {
   DeployingCluster cluster;
   cluster.apply(control::begin_deployment(cluster.context(), "shop", "lost", DeploymentMode::kAtomic,

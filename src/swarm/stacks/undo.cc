@@ -6,6 +6,7 @@
 #include "model/cluster_state.h"
 #include "store/spec_merge.h"
 #include "store/stack_revisions.h"
+#include "swarm/control/lookup.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/policies.h"
 #include "swarm/stacks/deployment.h"
@@ -257,7 +258,26 @@ class DeploymentUndo {
       warnings_.push_back("the rollback keeps another request's change of service " + name);
       target.specs[name] = std::move(merged);
     }
+    for (auto& [name, recorded] : target.specs) {
+      keep_rotated(Kind::kSecret, recorded.spec.task.container.secrets);
+      keep_rotated(Kind::kConfig, recorded.spec.task.container.configs);
+    }
     return target;
+  }
+
+  // Another request's new version has not reached a service from which the deployment had taken the
+  // reference.
+  void keep_rotated(Kind kind, std::vector<NamedReference>& references) const {
+    const auto& stored = kind == Kind::kSecret ? context_.store.secrets : context_.store.configs;
+    for (NamedReference& reference : references) {
+      const auto current = control::find_secret(context_.store, kind, reference.name);
+      if (current && stored.contains(reference.id) && (*current)->name == reference.name &&
+          stack_of((*current)->labels) == history_.meta.id &&
+          (*current)->meta.created > deployment_.started && deployment_.has_plan() &&
+          std::ranges::count(history_.replaced_versions, (*current)->meta.id,
+                             &ReplacedVersion::successor_id) == 0)
+        reference.id = (*current)->meta.id;
+    }
   }
 
   Result<Command> restore(const RollbackTarget& target) const {

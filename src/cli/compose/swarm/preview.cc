@@ -18,7 +18,7 @@ std::string plain_error(const Json& result) {
                                             : message;
 }
 
-// Returns what the client can tell by itself.
+// Returns what the client can determine by itself.
 PlannedChange describe_stack_step(const StackStep& step,
                                   const std::map<std::string, std::string>& network_names) {
   if (step.kind == StepKind::kService) {

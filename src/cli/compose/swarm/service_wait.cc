@@ -103,14 +103,10 @@ class StackWaiter {
   }
 
   void poll_service(AwaitedService& awaited, const client::ServiceInfo& service, MonoTime now) {
-    using enum client::ServiceInfo::UpdateState;
     const ContainerSpec& container = service.typed_spec.task.container;
     if (!awaited.container) awaited.container = container;
-    const bool is_rollback = service.update_state == kRollbackStarted ||
-                             service.update_state == kRollbackPaused ||
-                             service.update_state == kRollbackCompleted;
     // The verdict would be that of another release.
-    if (container != *awaited.container && !is_rollback && !awaited.has_succeeded &&
+    if (container != *awaited.container && !service.has_rollback() && !awaited.has_succeeded &&
         !options_.policy.expects_rollback)
       return finish(awaited, "replaced",
                     Error{Code::kConflict,
