@@ -11,6 +11,7 @@
 #include "recovery/dormant_objects.h"
 #include "recovery/node/standalone.h"
 #include "recovery/rehearsal_report.h"
+#include "recovery/restore/problems.h"
 #include "sys/disk/read_path_facts.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -94,6 +95,7 @@ void RecoveryServices::add_problems(DoctorReport& report) const {
   for (Problem& problem : find_document_problems(objects_, deps_))
     report.problems.push_back(std::move(problem));
   const auto status = read_backup_status(backups_.context());
+  if (status) check_restore(status->restore, objects_.store(), report);
   if (status) check_backup_status(*status, objects_.store(), deps_.loop.wall_now(), report);
   if (const Store* store = objects_.store(); status && store)
     check_volumes_have_backups(

@@ -22,7 +22,12 @@ std::vector<ExportableVolume> VolumeTrees::list() const {
   for (const auto& [id, copy] : context_.copies.all()) {
     const ClusterVolume& volume = copy->volume;
     if (volume.removal || volume.is_removed) continue;
-    ExportableVolume entry{.name = volume.name, .labels = volume.labels, .options = volume.driver_options, .time = copy->synced_at(), .created = volume.meta.created, .is_unlisted = copy->ownership != Ownership::kAssigned};
+    ExportableVolume entry{.name = volume.name,
+                           .labels = volume.labels,
+                           .options = volume.driver_options,
+                           .time = copy->synced_at(),
+                           .created = volume.meta.created,
+                           .is_unlisted = copy->ownership != Ownership::kAssigned};
     if (copy->role() == VolumeRole::kReplica) {
       const DataVersion version = common_version(context_.copies, *copy);
       if (!version.is_promotable) continue;
@@ -102,7 +107,8 @@ Task<void> VolumeTrees::remove_clones() {
     if (id.starts_with(kClonePrefix)) (void)co_await context_.pool.remove(id);
 }
 
-Task<Result<std::string>> VolumeTrees::replace(std::vector<ExportableVolume> volumes, int64_t size_bytes, Writer writer) {
+Task<Result<std::string>> VolumeTrees::replace(std::vector<ExportableVolume> volumes, int64_t size_bytes,
+                                               Writer writer) {
   Group targets;
   for (const ExportableVolume& volume : volumes) {
     CO_TRYV(co_await access_.ensure(volume.name, volume.labels, volume.options));
@@ -119,7 +125,8 @@ Task<Result<std::string>> VolumeTrees::replace(std::vector<ExportableVolume> vol
     co_return Result<>{};
   };
   CO_TRY(std::string saved_as, co_await restores_.restore(targets, fill));
-  if (is_unused && targets.size() == 1) co_await discard_saved_data(targets.front(), std::exchange(saved_as, {}));
+  if (is_unused && targets.size() == 1)
+    co_await discard_saved_data(targets.front(), std::exchange(saved_as, {}));
 
   // Until a replica has the new data, a failover would undo the restore. The status shows a failed replica.
   for (const CopyPtr& copy : targets) {

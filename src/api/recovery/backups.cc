@@ -6,8 +6,9 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/recovery/documents.h"
-#include "recovery/backups/requests.h"
 #include "recovery/backups/setup.h"
+#include "recovery/dormant_objects.h"
+#include "recovery/requests.h"
 #include "recovery/restore/commands.h"
 #include "recovery/restore/item_commands.h"
 #include "recovery/storage/history.h"
@@ -42,7 +43,9 @@ static Task<Result<>> handle_set_target(const BackupContext& context, Call& call
 }
 
 static Task<Result<>> handle_remove_target(const BackupContext& context, Call&) {
-  return remove_backup_target(context);
+  CO_TRY(const bool is_done, co_await dismiss_former_swarm(context));
+  if (is_done) co_return Result<>{};
+  co_return co_await remove_backup_target(context);
 }
 
 static Task<Result<>> handle_recovery_key(const BackupContext& context, Call& call) {

@@ -172,8 +172,7 @@ static Task<Result<>> prune_volumes(ApiDeps& deps, Call& call) {
   std::vector<Volume> candidates;
   for (const auto& [name, volume] : deps.volumes.all())
     if ((all || volume.anonymous) && volume.driver == "local" && volume.options.empty() &&
-        !has_displaced_data(volume) &&
-        deps.containers.records().containers_using_volume(name).empty() &&
+        !has_displaced_data(volume) && deps.containers.records().containers_using_volume(name).empty() &&
         filters.matches_prune_labels(volume.labels))
       candidates.push_back(volume);
   JsonArray deleted;

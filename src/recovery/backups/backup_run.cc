@@ -7,8 +7,8 @@
 #include "doctor/causes.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/backups/survey.h"
-#include "recovery/storage/history.h"
 #include "recovery/state/swarm_backup.h"
+#include "recovery/storage/history.h"
 #include "store/document_form.h"
 
 namespace panal {
@@ -21,10 +21,16 @@ constexpr Duration kFullReadInterval = std::chrono::days(30);
 
 class BackupRun {
  public:
-  BackupRun(const BackupContext& context, BackupSettings settings, BackupArchive& archive, ReportActivity report, BackupOutcome& outcome)
-      : context_(context), settings_(std::move(settings)), archive_(archive), report_(std::move(report)), outcome_(outcome) {}
+  BackupRun(const BackupContext& context, BackupSettings settings, BackupArchive& archive,
+            ReportActivity report, BackupOutcome& outcome)
+      : context_(context),
+        settings_(std::move(settings)),
+        archive_(archive),
+        report_(std::move(report)),
+        outcome_(outcome) {}
 
-  Task<Result<BackupManifest>> run(std::vector<ItemDecision> decisions, std::vector<std::string> damaged_repositories) {
+  Task<Result<BackupManifest>> run(std::vector<ItemDecision> decisions,
+                                   std::vector<std::string> damaged_repositories) {
     CO_TRY(const auto backups, co_await archive_.list());
     BackupManifest previous;
     if (const BackupSummary* newest = find_newest_own(backups)) {
@@ -34,7 +40,8 @@ class BackupRun {
     const WallTime time = context_.loop.wall_now();
     const NodeRequest list_request = make_list_request(context_, settings_);
     service_labels_ = list_request.service_labels;
-    const auto nodes = co_await survey_nodes(context_, list_request, previous.items, std::move(forgotten), archive_.cancel());
+    const auto nodes = co_await survey_nodes(context_, list_request, previous.items, std::move(forgotten),
+                                             archive_.cancel());
     CO_TRYV(check_not_cancelled());
 
     const Store* store = context_.objects.store();
@@ -105,7 +112,8 @@ class BackupRun {
     if (!item.repository.empty() && !is_retired(item.repository)) return item.repository;
     const std::string first = archive_.repository_name(item);
     std::string name = first;
-    for (int generation = 2; is_retired(name) || taken.contains(name); ++generation) name = fmt::format("{}-{}", first, generation);
+    for (int generation = 2; is_retired(name) || taken.contains(name); ++generation)
+      name = fmt::format("{}-{}", first, generation);
     return name;
   }
 
@@ -159,11 +167,13 @@ class BackupRun {
 
   bool reads_all_files(size_t index) const {
     const BackupItem& item = plan_.manifest.items[index];
-    return item.repository != repositories_.at(index) || has_elapsed(plan_.manifest.time, item.fully_read, kFullReadInterval);
+    return item.repository != repositories_.at(index) ||
+           has_elapsed(plan_.manifest.time, item.fully_read, kFullReadInterval);
   }
 
   void record_upload(size_t index, NodeReply reply) {
-    if (reply.error.empty() && !is_snapshot_id(reply.copy.snapshot)) reply.error = "the node has named no snapshot";
+    if (reply.error.empty() && !is_snapshot_id(reply.copy.snapshot))
+      reply.error = "the node has named no snapshot";
     if (reply.error.empty()) {
       if (reads_all_files(index)) plan_.manifest.items[index].fully_read = plan_.manifest.time;
       outcome_.has_lost_copies |= std::exchange(reply.copy.has_lost_predecessor, false);
@@ -206,7 +216,8 @@ class BackupRun {
 }  // namespace
 
 Task<BackupOutcome> take_backup(const BackupContext& context, BackupSettings settings, BackupArchive& archive,
-    std::vector<ItemDecision> decisions, std::vector<std::string> damaged_repositories, ReportActivity report) {
+                                std::vector<ItemDecision> decisions,
+                                std::vector<std::string> damaged_repositories, ReportActivity report) {
   BackupOutcome outcome;
   BackupRun run(context, std::move(settings), archive, std::move(report), outcome);
   outcome.manifest = co_await run.run(std::move(decisions), std::move(damaged_repositories));

@@ -14,6 +14,7 @@ struct BackupOutcome {
 
 // The items in `damaged_repositories` move to new ones, because restic does not write again what it lists.
 Task<BackupOutcome> take_backup(const BackupContext& context, BackupSettings settings, BackupArchive& archive,
-    std::vector<ItemDecision> decisions, std::vector<std::string> damaged_repositories, ReportActivity report);
+                                std::vector<ItemDecision> decisions,
+                                std::vector<std::string> damaged_repositories, ReportActivity report);
 
 }  // namespace panal

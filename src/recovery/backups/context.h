@@ -31,7 +31,10 @@ inline BackupState read_backup_state(const ObjectTable& objects, const std::stri
   BackupState state = read_stored<BackupState>(objects).value_or(
       BackupState{.target = target, .check_error = "its stored result cannot be read"});
   if (state.target == target) return state;
-  return {.target = target, .served_backup = state.served_backup, .served_check = state.served_check, .served_removal = state.served_removal};
+  return {.target = target,
+          .served_backup = state.served_backup,
+          .served_check = state.served_check,
+          .served_removal = state.served_removal};
 }
 
 // Without its decisions, a backup only keeps more.

@@ -6,16 +6,20 @@
 
 namespace panal {
 
-Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups, const BackupSettings& settings) {
+Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups,
+                                                const BackupSettings& settings) {
   TRY(const auto rules, parse_keep(settings.keep));
   // A swarm that still writes has its own rules for the backups that this one has inherited.
   const BackupSummary* other = find_other_writer(backups);
   std::vector<BackupSummary> own = backups;
-  std::erase_if(own, [&](const BackupSummary& backup) { return backup.is_foreign || (other && backup.writer != settings.writer); });
+  std::erase_if(own, [&](const BackupSummary& backup) {
+    return backup.is_foreign || (other && backup.writer != settings.writer);
+  });
   return find_expired_backups(own, rules);
 }
 
-Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups, const BackupRemoval& removal) {
+Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups,
+                                                    const BackupRemoval& removal) {
   const BackupSummary* newest = find_newest_own(backups);
   std::set<std::string> ids;
   for (const std::string& name : removal.names) {
@@ -24,7 +28,9 @@ Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSumm
     if (backup.is_foreign && !removal.is_forced)
       return fail(Code::kConflict, "backup " + name + " belongs to another swarm: --force deletes it anyway");
     if (newest && newest->id == backup.id && !removal.is_forced)
-      return fail(Code::kConflict, "backup " + name + " is the newest, and has the last copy of each item: --force deletes it anyway");
+      return fail(
+          Code::kConflict,
+          "backup " + name + " is the newest, and has the last copy of each item: --force deletes it anyway");
     ids.insert(backup.id);
   }
   return std::vector(ids.begin(), ids.end());
@@ -38,8 +44,9 @@ void ListedCopies::add(const BackupManifest& manifest) {
 // restic 0.14 reports only the start of a new snapshot's ID.
 bool ListedCopies::contains(const std::string& repository, const ResticSnapshot& snapshot) const {
   const auto ids = snapshots_.find(repository);
-  return ids != snapshots_.end() &&
-         std::ranges::any_of(ids->second, [&snapshot](const std::string& id) { return snapshot.id.starts_with(id); });
+  return ids != snapshots_.end() && std::ranges::any_of(ids->second, [&snapshot](const std::string& id) {
+           return snapshot.id.starts_with(id);
+         });
 }
 
 std::set<std::string> ListedCopies::repositories() const {
@@ -48,11 +55,14 @@ std::set<std::string> ListedCopies::repositories() const {
   return names;
 }
 
-std::vector<std::string> select_unneeded_copies(const std::string& repository, const std::vector<ResticSnapshot>& snapshots,
-    const ListedCopies& deleted, const ListedCopies& remaining, const std::string& writer) {
+std::vector<std::string> select_unneeded_copies(const std::string& repository,
+                                                const std::vector<ResticSnapshot>& snapshots,
+                                                const ListedCopies& deleted, const ListedCopies& remaining,
+                                                const std::string& writer) {
   std::vector<std::string> unneeded;
   for (const ResticSnapshot& snapshot : snapshots)
-    if (!remaining.contains(repository, snapshot) && (snapshot.hostname == writer || deleted.contains(repository, snapshot)))
+    if (!remaining.contains(repository, snapshot) &&
+        (snapshot.hostname == writer || deleted.contains(repository, snapshot)))
       unneeded.push_back(snapshot.id);
   return unneeded;
 }

@@ -7,8 +7,10 @@
 namespace panal {
 
 // These two return the IDs of backups.
-Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups, const BackupSettings& settings);
-Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups, const BackupRemoval& removal);
+Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups,
+                                                const BackupSettings& settings);
+Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups,
+                                                    const BackupRemoval& removal);
 
 // The copies that some backups list.
 class ListedCopies {
@@ -22,7 +24,9 @@ class ListedCopies {
 };
 
 // Also returns the writer's snapshots that no backup has ever listed, such as those of an interrupted one.
-std::vector<std::string> select_unneeded_copies(const std::string& repository, const std::vector<ResticSnapshot>& snapshots,
-    const ListedCopies& deleted, const ListedCopies& remaining, const std::string& writer);
+std::vector<std::string> select_unneeded_copies(const std::string& repository,
+                                                const std::vector<ResticSnapshot>& snapshots,
+                                                const ListedCopies& deleted, const ListedCopies& remaining,
+                                                const std::string& writer);
 
 }  // namespace panal

@@ -5,7 +5,9 @@
 
 namespace panal {
 
-ItemPlace place_of(const BackupItem& item) { return {item.kind, item.name, item.is_per_node() ? item.node_id : ""}; }
+ItemPlace place_of(const BackupItem& item) {
+  return {item.kind, item.name, item.is_per_node() ? item.node_id : ""};
+}
 
 std::map<std::string, std::vector<std::string>> apply_decisions(const std::vector<ItemDecision>& decisions,
                                                                 BackupManifest& previous) {
@@ -35,7 +37,8 @@ std::map<std::string, std::vector<std::string>> apply_decisions(const std::vecto
       dropped.erase(record->id);
       // The restore has set that data aside under another name.
       const BackupItem* replaced = std::exchange(current[place_of(*record)], record);
-      if (replaced && !replaced->has_vanished() && replaced->origin == decision.origin) dropped.insert(replaced->id);
+      if (replaced && !replaced->has_vanished() && replaced->origin == decision.origin)
+        dropped.insert(replaced->id);
     }
   }
   std::erase_if(previous.items, [&dropped](const BackupItem& item) { return dropped.contains(item.id); });
@@ -56,7 +59,8 @@ const BackupItem* ItemRecords::find(const BackupItem& item) const {
 std::optional<BackupItem> ItemRecords::take(const BackupItem& current, bool is_replaceable) {
   // Several records match if a disk below the path was absent for a while, or the node has joined again.
   const auto rank = [](const BackupItem& record) {
-    return std::tuple(record.has_data(), record.origin.mounts.size(), !record.has_vanished(), record.copy.time);
+    return std::tuple(record.has_data(), record.origin.mounts.size(), !record.has_vanished(),
+                      record.copy.time);
   };
   std::optional<BackupItem> best;
   for (auto [next, end] = records_.equal_range(place_of(current)); next != end;) {

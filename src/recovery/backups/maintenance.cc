@@ -16,8 +16,9 @@ static Task<Result<std::vector<ResticSnapshot>>> list_copies(BackupArchive& arch
   co_return snapshots;
 }
 
-Task<Result<>> delete_backups(BackupArchive& archive, std::vector<BackupSummary> backups, std::vector<std::string> ids,
-                              std::set<std::string> busy, std::set<std::string>& unpruned) {
+Task<Result<>> delete_backups(BackupArchive& archive, std::vector<BackupSummary> backups,
+                              std::vector<std::string> ids, std::set<std::string> busy,
+                              std::set<std::string>& unpruned) {
   if (ids.empty() && unpruned.empty()) co_return Result<>{};
   ListedCopies deleted, remaining;
   for (const BackupSummary& backup : backups) {
@@ -67,7 +68,8 @@ class BackupCheck {
       if (archive_.cancel()->is_cancelled()) break;
       if (checked) continue;
       // An outage of the target must not make the next backup write everything again.
-      if (name != kIndexRepository && !checked.error().is(kRepositoryLocked) && !checked.error().is(kTargetFull) && co_await archive_.list())
+      if (name != kIndexRepository && !checked.error().is(kRepositoryLocked) &&
+          !checked.error().is(kTargetFull) && co_await archive_.list())
         result_.damaged_repositories.push_back(name);
       add_failure(name, checked.error().message);
     }
@@ -79,7 +81,8 @@ class BackupCheck {
   Task<Result<>> find_copies() {
     CO_TRY(auto backups, co_await archive_.list());
     std::erase_if(backups, [](const BackupSummary& backup) { return backup.is_foreign; });
-    if (backups.empty()) co_return fail(Code::kNotFound, "there are no backups at " + archive_.target().url + " yet");
+    if (backups.empty())
+      co_return fail(Code::kNotFound, "there are no backups at " + archive_.target().url + " yet");
     std::ranges::reverse(backups);
     std::set<std::string> images;  // A restore takes these from the newest backup.
     for (const BackupSummary& backup : backups) {
@@ -94,7 +97,8 @@ class BackupCheck {
         if (found) continue;
         if (found.error().code == Code::kTimeout || archive_.cancel()->is_cancelled()) co_return found;
         is_damaged |= snapshots_.at(item.repository).has_value();
-        add_failure(item.repository, fmt::format("backup {} of the {}: {}", backup.id, item.description(), found.error().message));
+        add_failure(item.repository, fmt::format("backup {} of the {}: {}", backup.id, item.description(),
+                                                 found.error().message));
       }
       if (is_damaged) result_.damaged_backups.push_back(backup.id);
     }
@@ -102,7 +106,8 @@ class BackupCheck {
   }
 
   Task<Result<>> find_copy(const BackupItem& item) {
-    if (!snapshots_.contains(item.repository)) snapshots_.emplace(item.repository, co_await list_copies(archive_, item.repository));
+    if (!snapshots_.contains(item.repository))
+      snapshots_.emplace(item.repository, co_await list_copies(archive_, item.repository));
     const auto& snapshots = snapshots_.at(item.repository);
     if (!snapshots) co_return fail(snapshots.error());
     for (const ResticSnapshot& snapshot : *snapshots)

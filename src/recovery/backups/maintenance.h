@@ -6,8 +6,9 @@ namespace panal {
 
 // Deletes the backups `ids`, and the copies that no remaining one of `backups` lists. It also prunes the
 // repositories in `unpruned`, which afterwards has those that have failed or are `busy`.
-Task<Result<>> delete_backups(BackupArchive& archive, std::vector<BackupSummary> backups, std::vector<std::string> ids,
-                              std::set<std::string> busy, std::set<std::string>& unpruned);
+Task<Result<>> delete_backups(BackupArchive& archive, std::vector<BackupSummary> backups,
+                              std::vector<std::string> ids, std::set<std::string> busy,
+                              std::set<std::string>& unpruned);
 
 struct CheckResult {
   std::string error;  // empty if all is intact

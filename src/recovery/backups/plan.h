@@ -1,8 +1,8 @@
 // Decides what a backup has, and which node uploads each item. It does no I/O, and trusts a node only about
 // what that node may hold.
 //
-// An item that cannot be read now, or that has vanished, keeps its copy from the previous backup. The newest backup thus has the
-// last copy of everything, and expiry cannot take that.
+// An item that cannot be read now, or that has vanished, keeps its copy from the previous backup. The newest
+// backup thus has the last copy of everything, and expiry cannot take that.
 #pragma once
 #include "recovery/node/messages.h"
 #include "store/store.h"

@@ -11,9 +11,11 @@ TEST_CASE("backup plan: an absent node's items keep their copies, and a removed 
   BackupManifest previous;
   previous.items = {
       {.name = "away", .node_id = "b", .is_in_use = true, .repository = "r", .copy = {"0123abcd"}},
-      {.name = "removed", .node_id = "a", .copy = {"4567abcd"}}};
+      {.name = "removed", .node_id = "a", .copy = {"4567abcd", {}, 1}}};
+  NodeSurveyResult a = surveyed("a", {});
+  a.inventory->discarded = {{.name = "removed"}};
   const BackupPlan plan =
-      plan_backup(&store, {surveyed("a", {}), {"b", "b", true, fail(Code::kUnavailable, "down")}}, previous);
+      plan_backup(&store, {a, {"b", "b", true, fail(Code::kUnavailable, "down")}}, previous);
   REQUIRE(plan.manifest.items.size() == 1);
   CHECK(plan.manifest.items[0].copy.snapshot == "0123abcd");
   CHECK(plan.manifest.items[0].repository == "r");
@@ -21,17 +23,22 @@ TEST_CASE("backup plan: an absent node's items keep their copies, and a removed 
   CHECK(plan.uploads.empty());
 }
 
-TEST_CASE("backup plan: a removed node's volume keeps its copy while a service mounts it") {
-  Store store;
+TEST_CASE("backup plan: a removed node's volume keeps its copy, also beside a new one of its name") {
+  const Store store;
   BackupManifest previous;
-  previous.items = {{.name = "db", .node_id = "gone", .node = "b", .copy = {"0123abcd"}}};
-  const auto plan = [&] { return plan_backup(&store, {surveyed("a", {})}, previous).manifest; };
-  CHECK(plan().items.empty());
-  Mount& mount = store.services["s"].spec.task.container.mounts.emplace_back();
-  mount.type = "volume";
-  mount.source = "db";
-  CHECK(plan().items.at(0).copy.snapshot == "0123abcd");
-  CHECK(plan().uncovered.at(0).starts_with("b: local volume db: the node was removed"));
+  previous.items = {{.name = "db", .node_id = "gone", .node = "b", .copy = {"0123abcd", {}, 1}}};
+  const BackupManifest manifest = plan_backup(&store, {surveyed("a", {{{.name = "db"}}})}, previous).manifest;
+  CHECK(manifest.items.at(1).copy.snapshot == "0123abcd");
+  CHECK(manifest.items.at(1).loss == DataLoss::kNodeGone);
+}
+
+TEST_CASE("backup plan: a removed cluster volume keeps its copy only if its primary was lost") {
+  const Store store;
+  BackupManifest previous{.has_swarm = true};
+  previous.items = {
+      {.kind = BackupKind::kClusterVolume, .name = "db", .node_id = "a", .copy = {"0123abcd", {}, 1}}};
+  CHECK(plan_backup(&store, {surveyed("a", {})}, previous).manifest.items.empty());
+  CHECK(plan_backup(&store, {surveyed("b", {})}, previous).manifest.items.at(0).has_vanished());
 }
 
 TEST_CASE("backup plan: a worker gets no password for what it only claims to hold") {
@@ -66,6 +73,9 @@ TEST_CASE("backup plan: an image is uploaded once, and not at all if a registry 
   CHECK((plan().uploads.empty() && plan().manifest.items.size() == 1));
   image.item.image_id = "2";
   CHECK(plan().uploads.size() == 1);
+  BackupPlan failed = plan();
+  failed.record_gap(0, "the target is full", /*is_node_down=*/false);
+  CHECK(failed.manifest.items.at(0).copy.snapshot == "0123abcd");
   image.is_in_registry = true;
   CHECK(plan().manifest.items.empty());
 }

@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "doctor/causes.h"
-#include "recovery/restore/problems.h"
 
 namespace panal {
 
@@ -143,7 +142,6 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   for (Problem& problem : problems)
     if (problem.kind == ProblemKind::kVolumeDataLeft)
       problem.fix += " `panal backup restore --volume NAME --at TIME` restores the data of an earlier time.";
-  check_restore(status.restore, store, report);
   if (!status.restore.has_ended() || status.restore.is_rehearsal) return;
   for (const BackupItem& item : state.vanished) problems.push_back(describe_vanished(item, now));
   if (status.is_paused) {

@@ -2,12 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include "base/log.h"
 #include "ca/rotation_status.h"
-#include <algorithm>
+#include "model/volume_backup_times.h"
 #include "recovery/backups/expiry_plan.h"
-#include "recovery/storage/history.h"
 #include "recovery/backups/maintenance.h"
+#include "recovery/storage/history.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
@@ -47,11 +48,17 @@ Task<void> BackupScheduler::run(CancelToken& stop) {
     }
     const auto cancel = std::make_shared<CancelToken>();
     BackupArchive archive = context_.open(*settings, cancel);
-    phase_ = job == Job::kBackup ? "taking a backup" : job == Job::kCheck ? "checking the backups" : "deleting backups";
-    context_.progress.report(job == Job::kBackup ? "starting a backup" : job == Job::kCheck ? "starting a check" : phase_);
+    phase_ = job == Job::kBackup  ? "taking a backup"
+             : job == Job::kCheck ? "checking the backups"
+                                  : "deleting backups";
+    context_.progress.report(job == Job::kBackup  ? "starting a backup"
+                             : job == Job::kCheck ? "starting a check"
+                                                  : phase_);
     Scope scope;
     scope.spawn(supervise(*settings, cancel, stop));
-    co_await (job == Job::kBackup ? back_up(*settings, archive) : job == Job::kCheck ? check(*settings, archive) : remove(*settings, archive));
+    co_await (job == Job::kBackup  ? back_up(*settings, archive)
+              : job == Job::kCheck ? check(*settings, archive)
+                                   : remove(*settings, archive));
     cancel->cancel();
     co_await scope.join();
     context_.progress.report("");
@@ -124,7 +131,13 @@ static std::vector<BackupItem> summarize_vanished(const BackupManifest& manifest
   std::vector<BackupItem> vanished;
   for (const BackupItem& item : manifest.items)
     if (item.has_vanished())
-      vanished.push_back({.kind = item.kind, .name = item.name, .node_id = item.node_id, .node = item.node, .copy = item.copy, .id = item.id, .loss = item.loss});
+      vanished.push_back({.kind = item.kind,
+                          .name = item.name,
+                          .node_id = item.node_id,
+                          .node = item.node,
+                          .copy = item.copy,
+                          .id = item.id,
+                          .loss = item.loss});
   // A new loss must not be cut off.
   std::ranges::stable_sort(vanished, std::greater(), [](const BackupItem& item) { return item.copy.time; });
   return first_entries(std::move(vanished));
@@ -168,6 +181,11 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
   log_backup(attempt);
 
   if (manifest) co_await record_ca_backup(ca_certificate);
+  // After a failure, the status of the volumes shows an older backup.
+  (void)co_await context_.objects.edit_all([&](ObjectEdit& edit) {
+    if (manifest) edit.put(VolumeBackupTimes::of(*manifest));
+    return context_.objects.check_is_leader();
+  });
   phase_ = manifest ? "expiring old backups" : "";
   context_.progress.report(phase_);
   co_await edit_state(settings.target.url, [&](BackupState& state) {
@@ -184,7 +202,8 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
   });
   // Applying them again does no harm.
   if (manifest && !decisions.empty())
-    (void)co_await context_.objects.edit_all([&decisions](ObjectEdit& edit) { return remove_decisions(edit, decisions); });
+    (void)co_await context_.objects.edit_all(
+        [&decisions](ObjectEdit& edit) { return remove_decisions(edit, decisions); });
   if (outcome.has_lost_copies) co_await check(settings, archive);
   if (manifest || attempt.is_target_full) co_await expire(archive, outcome);
 }
@@ -216,7 +235,9 @@ Task<void> BackupScheduler::expire(BackupArchive& archive, const BackupOutcome& 
 
 // The status must not promise a backup that was deleted.
 static void forget_deleted_backups(const std::vector<BackupSummary>& remaining, BackupState& state) {
-  const auto is_deleted = [&remaining](const std::string& id) { return std::ranges::count(remaining, id, &BackupSummary::id) == 0; };
+  const auto is_deleted = [&remaining](const std::string& id) {
+    return std::ranges::count(remaining, id, &BackupSummary::id) == 0;
+  };
   std::erase_if(state.damaged_backups, is_deleted);
   if (!state.last.id.empty() && is_deleted(state.last.id)) state.last = {};
   state.last_complete = {};

@@ -1,5 +1,5 @@
-// On the leader, takes the backups and runs the checks and deletions that are due or requested, one at a time. It is the
-// only writer of BackupState. A new leader repeats whatever was interrupted.
+// On the leader, takes the backups and runs the checks and deletions that are due or requested, one at a
+// time. It is the only writer of BackupState. A new leader repeats whatever was interrupted.
 #pragma once
 #include "recovery/backups/backup_run.h"
 

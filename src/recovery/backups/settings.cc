@@ -47,7 +47,8 @@ static void keep_by_period(const std::vector<BackupSummary>& backups, const Rete
                            std::set<std::string>& kept) {
   std::map<WallTime, const BackupSummary*> chosen;
   for (const BackupSummary& backup : backups)
-    if (const BackupSummary*& best = chosen[period_start(backup.time, rule.period)]; !best || !best->is_complete)
+    if (const BackupSummary*& best = chosen[period_start(backup.time, rule.period)];
+        !best || !best->is_complete)
       best = &backup;
   // The latest periods are those that were written last, whatever a wrong clock has called them.
   std::set<const BackupSummary*, std::greater<>> newest_first;
@@ -80,7 +81,8 @@ std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& 
   }
   std::vector<std::string> expired;
   for (const BackupSummary& backup : backups)
-    if (!kept.contains(backup.id) && has_elapsed(backups.back().time, backup.time, grace)) expired.push_back(backup.id);
+    if (!kept.contains(backup.id) && has_elapsed(backups.back().time, backup.time, grace))
+      expired.push_back(backup.id);
   return expired;
 }
 

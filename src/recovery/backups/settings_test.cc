@@ -27,6 +27,13 @@ TEST_CASE("backup retention: a burst of backups displaces no earlier one") {
   CHECK(find_expired_backups(backups, *parse_keep("daily:4")).size() == 9);
 }
 
+TEST_CASE("backup retention: a backup with the clock a year ahead expires in its turn") {
+  const std::vector<BackupSummary> backups = {{"ahead", kFirstBackupDay + 8760h, true},
+                                              {"first", kFirstBackupDay, true},
+                                              {"second", kFirstBackupDay + 24h, true}};
+  CHECK(find_expired_backups(backups, *parse_keep("daily:2")) == std::vector<std::string>{"ahead"});
+}
+
 TEST_CASE("backup retention: partial backups displace no complete one") {
   std::vector<BackupSummary> backups;
   backups.reserve(8);

@@ -27,7 +27,6 @@ static ServiceLabels find_service_labels(const Store& store) {
   return found;
 }
 
-
 NodeRequest make_list_request(const BackupContext& context, const BackupSettings& settings) {
   NodeRequest request{.operation = "list", .includes_binds = settings.includes_binds};
   if (settings.target.is_directory()) request.target.url = settings.target.url;
@@ -39,7 +38,9 @@ NodeRequest make_list_request(const BackupContext& context, const BackupSettings
 }
 
 Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, NodeRequest request,
-    std::vector<BackupItem> previous, std::map<std::string, std::vector<std::string>> forgotten, Cancel cancel) {
+                                                 std::vector<BackupItem> previous,
+                                                 std::map<std::string, std::vector<std::string>> forgotten,
+                                                 Cancel cancel) {
   std::vector<NodeSurveyResult> nodes;
   if (const Store* store = context.objects.store())
     for (const auto& [id, node] : store->nodes) nodes.push_back({id, display_name(node)});
@@ -48,7 +49,8 @@ Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, N
   std::map<std::string, std::vector<BackupItem>> known;
   for (const BackupItem& item : previous)
     if (item.is_node_image || !item.host_path().empty())
-      known[item.node_id.empty() ? context.swarm.node_id() : item.node_id].push_back({.kind = item.kind, .name = item.name, .options = item.options});
+      known[item.node_id.empty() ? context.swarm.node_id() : item.node_id].push_back(
+          {.kind = item.kind, .name = item.name, .options = item.options});
 
   const auto survey = [&](size_t i) -> Task<void> {
     NodeSurveyResult& node = nodes[i];

@@ -1,15 +1,15 @@
 #include "recovery/node/backup_nodes.h"
 
+#include <algorithm>
 #include "agent/volumes/volume_call.h"
 #include "recovery/node/download.h"
 #include "recovery/node/inventory.h"
-#include "recovery/node/suspension.h"
-#include "recovery/node/uploader.h"
-#include "swarm/spec/feature_gates.h"
 #include "recovery/node/ledger.h"
 #include "recovery/node/standalone.h"
+#include "recovery/node/suspension.h"
+#include "recovery/node/uploader.h"
 #include "recovery/state/data_loss.h"
-#include <algorithm>
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -23,7 +23,8 @@ BackupNodes::BackupNodes(const BackupEngine& engine, SwarmNode& swarm) : engine_
   swarm_.transport().serve_stream(kBackupMethod, {"manager"},
                                   [this](Peer, RpcStream& stream) { return on_call(stream); });
   discard_subscription_ = engine_.volumes.discarded.subscribe([this](const Volume& volume) {
-    if (!volume.anonymous) record_discarded(engine_, {.name = volume.name, .origin = {.created = volume.created}});
+    if (!volume.anonymous)
+      record_discarded(engine_, {.name = volume.name, .origin = {.created = volume.created}});
   });
 }
 
@@ -70,12 +71,13 @@ Task<Result<NodeReply>> BackupNodes::ask(std::string node_id, NodeRequest reques
 
 Task<Result<>> BackupNodes::call_other_node(Node node, NodeRequest request, SendReply on_reply,
                                             Cancel cancel) {
-  const bool needs_release15 =
-      request.operation == "containers" ||
-      (request.operation == "download" && std::ranges::any_of(request.transfers, [&request](const Transfer& transfer) {
-        const BackupItem& item = transfer.item;
-        return request.transfers.size() > 1 || item.is_file || item.is_definition || (item.kind == BackupKind::kLocalVolume && !item.host_path().empty());
-      }));
+  const bool needs_release15 = request.operation == "containers" ||
+                               (request.operation == "download" &&
+                                std::ranges::any_of(request.transfers, [&request](const Transfer& transfer) {
+                                  const BackupItem& item = transfer.item;
+                                  return request.transfers.size() > 1 || item.is_file || item.is_definition ||
+                                         (item.kind == BackupKind::kLocalVolume && !item.host_path().empty());
+                                }));
   if (is_older(node, needs_release15 ? kRelease15 : kRelease10))
     co_return fail(Code::kUnsupported, "it runs Panal " + node.description.engine_version + ": upgrade it");
   CO_TRY(const auto stream,
@@ -119,7 +121,8 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
     CO_TRY(NodeInventory inventory, co_await take_inventory(engine_, request));
     co_return co_await send_reply({.inventory = std::move(inventory)});
   }
-  if (request.operation == "upload") co_return co_await upload(std::move(request), std::move(send_reply), std::move(cancel));
+  if (request.operation == "upload")
+    co_return co_await upload(std::move(request), std::move(send_reply), std::move(cancel));
   const auto lock = co_await download_mutex_.lock(loop);
   if (request.operation == "containers") {
     CO_TRY(auto notes, co_await restore_standalone(engine_, std::move(request)));

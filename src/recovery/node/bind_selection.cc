@@ -36,7 +36,8 @@ class BindSelector {
 
     std::set<std::string> unmatched = entries;
     for (const MountPoint& mount : container.mounts) {
-      const Volume* volume = mount.type == "volume" ? engine_.volumes.find(mount.name).value_or(nullptr) : nullptr;
+      const Volume* volume =
+          mount.type == "volume" ? engine_.volumes.find(mount.name).value_or(nullptr) : nullptr;
       std::string source = mount.type == "bind" ? mounted_path(mount) : "";
       if (volume && volume->driver == "local") source = BackupItem{.options = volume->options}.host_path();
       const auto names_mount = [&](const std::string& entry) {
@@ -55,7 +56,7 @@ class BindSelector {
   }
 
   BindSelection finish() {
-    for (auto& [name, wish] : selection_.included) wish.is_writable = writable_.contains(name);
+    for (auto& [name, inclusion] : selection_.included) inclusion.is_writable = writable_.contains(name);
     return std::move(selection_);
   }
 
@@ -73,10 +74,12 @@ class BindSelector {
     if (!is_ended_task(container)) selection_.uncovered.insert(std::move(line));
   }
 
-  void add_path(const Container& container, const MountPoint& mount, const std::string& source, bool is_labeled) {
+  void add_path(const Container& container, const MountPoint& mount, const std::string& source,
+                bool is_labeled) {
     const std::string& name = mount.type == "bind" ? source : mount.name;
     const auto line = [&](std::string_view reason) {
-      return fmt::format("{} {} of {}: {}", mount.type == "bind" ? "bind mount" : "volume", name, owner_of(container), reason);
+      return fmt::format("{} {} of {}: {}", mount.type == "bind" ? "bind mount" : "volume", name,
+                         owner_of(container), reason);
     };
     if (mount.rw) writable_.insert(name);
     const bool has_data_root = source != engine_.data_root && is_within(engine_.data_root, source);
@@ -94,8 +97,11 @@ class BindSelector {
       selection_.included[name];
     } else if (!is_ended_task(container)) {
       selection_.left_out[name] = line(
-          mount.rw ? fmt::format("the label {} does not list it; \"panal backup target --bind-mounts all\" includes it", kBackupBindsLabel)
-                   : fmt::format("the label {} does not list it, and it is read-only", kBackupBindsLabel));
+          mount.rw
+              ? fmt::format(
+                    "the label {} does not list it; \"panal backup target --bind-mounts all\" includes it",
+                    kBackupBindsLabel)
+              : fmt::format("the label {} does not list it, and it is read-only", kBackupBindsLabel));
     }
   }
 
@@ -105,12 +111,14 @@ class BindSelector {
   }
 
   static bool is_host_facility(const std::string& path) {
-    return is_within_any(path, {"/run/dbus", "/run/udev", "/run/user", "/run/systemd", "/tmp/.X11-unix", "/lib/modules", "/usr/lib/modules"});
+    return is_within_any(path, {"/run/dbus", "/run/udev", "/run/user", "/run/systemd", "/tmp/.X11-unix",
+                                "/lib/modules", "/usr/lib/modules"});
   }
 
   // Such a path has no data of the user's, or would give restic the swarm's keys.
   bool is_system_path(const std::string& path) const {
-    return is_within(engine_.exec_root, path) || path.starts_with("/run/docker") || path.starts_with("/run/panal.") ||
+    return is_within(engine_.exec_root, path) || path.starts_with("/run/docker") ||
+           path.starts_with("/run/panal.") ||
            is_within_any(path, {engine_.data_root, engine_.exec_root, "/proc", "/sys", "/dev", "/var/run",
                                 "/var/lib/docker", "/etc/localtime", "/etc/timezone"});
   }
@@ -124,7 +132,9 @@ class BindSelector {
 
 }  // namespace
 
-bool is_workload(const Container& container) { return !container.is_build_step && !container.is_ingress_proxy; }
+bool is_workload(const Container& container) {
+  return !container.is_build_step && !container.is_ingress_proxy;
+}
 
 BindSelection select_binds(const BackupEngine& engine, const MountUsers& users, const NodeRequest& request) {
   BindSelector selector(engine, users, request);

@@ -5,11 +5,11 @@
 namespace panal {
 
 struct BindSelection {
-  struct Wish {
+  struct Inclusion {
     bool is_labeled = false, is_writable = false;
   };
   // The keys are host paths, and the names of the volumes whose options bind one.
-  std::map<std::string, Wish> included;
+  std::map<std::string, Inclusion> included;
   std::map<std::string, std::string> left_out;  // each with a line for the user
   std::set<std::string> uncovered;              // lines about mounts that no setting can include
 };

@@ -1,11 +1,11 @@
 #include "recovery/node/download.h"
 
-#include "agent/volumes/retention.h"
-#include "recovery/node/mount_users.h"
 #include <algorithm>
+#include "agent/volumes/retention.h"
 #include "base/path.h"
 #include "recovery/node/image_download.h"
 #include "recovery/node/inventory.h"
+#include "recovery/node/mount_users.h"
 
 namespace panal {
 
@@ -88,7 +88,8 @@ static Task<Result<std::string>> download_local_volume(const BackupEngine& engin
 static Task<Result<>> create_volume_with_options(const BackupEngine& engine, BackupItem item) {
   const std::string driver = item.driver.empty() ? "local" : item.driver;
   bool is_created = false;
-  CO_TRY(const Volume* volume, co_await engine.volumes.ensure(item.name, driver, item.labels, item.options, is_created));
+  CO_TRY(const Volume* volume,
+         co_await engine.volumes.ensure(item.name, driver, item.labels, item.options, is_created));
   // A person may have pointed a volume without a copy to its new device.
   if (volume->options != item.options && (volume->options.empty() || !item.is_definition))
     co_return fail(Code::kConflict, "volume " + item.name + " exists with other options: remove it");
@@ -97,7 +98,8 @@ static Task<Result<>> create_volume_with_options(const BackupEngine& engine, Bac
 
 // ---- Host paths
 
-// `kept` are relative to `dir`. Empty directories do not count, because the start of a container creates them.
+// `kept` are relative to `dir`. Empty directories do not count, because the start of a container creates
+// them.
 static bool has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept,
                             const std::string& prefix = "") {
   return std::ranges::any_of(files.list_dir(dir + "/" + prefix), [&](const std::string& name) {
@@ -131,12 +133,13 @@ static Task<Result<>> download_host_path(const BackupEngine& engine, BackupItem 
 
 static Task<Result<>> check_copy_exists(Repository& repository, std::string snapshot) {
   auto found = co_await repository.find({snapshot});
-  if (!found && found.error().code == Code::kNotFound) found.error().message += ", and --at selects another backup";
+  if (!found && found.error().code == Code::kNotFound)
+    found.error().message += ", and --at selects another backup";
   co_return found;
 }
 
-static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engine, const NodeRequest& request,
-                                                        Cancel cancel) {
+static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engine,
+                                                        const NodeRequest& request, Cancel cancel) {
   std::vector<ExportableVolume> volumes;
   std::map<std::string, const Transfer*> transfers;
   int64_t size_bytes = 0;
@@ -162,7 +165,8 @@ static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engi
   co_return reply;
 }
 
-static Task<bool> has_original_data(const BackupEngine& engine, BackupItem item, std::vector<std::string> nested_paths) {
+static Task<bool> has_original_data(const BackupEngine& engine, BackupItem item,
+                                    std::vector<std::string> nested_paths) {
   const auto found = co_await find_data(engine, item);
   if (!found || !item.was_copied_from(found->origin)) co_return false;
   HostFiles& files = engine.restic.files;
@@ -171,7 +175,8 @@ static Task<bool> has_original_data(const BackupEngine& engine, BackupItem item,
       (!files.exists(path + "/" + kUnfinishedMarker) && has_other_files(files, path, nested_paths));
 }
 
-Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeRequest& request, Cancel cancel) {
+Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeRequest& request,
+                                       Cancel cancel) {
   const BackupItem& item = request.transfers.front().item;
   if (item.kind == BackupKind::kClusterVolume)
     co_return co_await download_cluster_volumes(engine, request, std::move(cancel));

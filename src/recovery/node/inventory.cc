@@ -65,9 +65,9 @@ class InventoryBuilder {
     for (const BackupItem& item : request_.known)
       if (std::string path = item.host_path(); !path.empty() && ledger_[item.name].real_path.empty())
         ledger_[item.name] = {.real_path = std::move(path), .is_labeled = !request_.includes_binds};
-    for (const auto& [name, wish] : binds_.included) {
-      ledger_[name].is_labeled |= wish.is_labeled;
-      ledger_[name].is_replaceable = !wish.is_writable;
+    for (const auto& [name, inclusion] : binds_.included) {
+      ledger_[name].is_labeled |= inclusion.is_labeled;
+      ledger_[name].is_replaceable = !inclusion.is_writable;
     }
   }
 

@@ -33,7 +33,8 @@ Result<> write_ledger(Database& db, const Ledger& before, const Ledger& after) {
   for (const auto& [name, entry] : before)
     if (!after.contains(name)) TRYV(db.erase(kLedgerRow, name));
   for (const auto& [name, entry] : after)
-    if (!before.contains(name) || before.at(name) != entry) TRYV(db.put(kLedgerRow, name, encode_json(entry)));
+    if (!before.contains(name) || before.at(name) != entry)
+      TRYV(db.put(kLedgerRow, name, encode_json(entry)));
   return {};
 }
 
@@ -41,8 +42,8 @@ void record_discarded(const BackupEngine& engine, BackupItem item) {
   const bool has_backups = engine.restic.files.exists(engine.restic.cache_dir);
   if (!has_backups) return;
   item.copy.time = engine.restic.loop.wall_now();
-  (void)engine.db.put_for_removal(kDiscardedRow, fmt::format("{} {}", rfc3339_nano(item.copy.time), item.name),
-                                  encode_json(item));
+  (void)engine.db.put_for_removal(
+      kDiscardedRow, fmt::format("{} {}", rfc3339_nano(item.copy.time), item.name), encode_json(item));
 }
 
 Result<std::vector<BackupItem>> list_discarded(const BackupEngine& engine) {

@@ -27,7 +27,7 @@ struct NodeInventory {
     // Deployments replace such a host path, so a new one is the same item.
     bool is_replaceable = false;
     bool is_switched_off = false;  // It is skipped because the setting for all bind mounts has ended.
-    bool is_unlisted = false;  // The copy of a cluster volume is from before this swarm.
+    bool is_unlisted = false;      // The copy of a cluster volume is from before this swarm.
   };
   std::vector<Entry> entries;
   std::vector<std::string> uncovered;

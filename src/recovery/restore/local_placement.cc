@@ -40,7 +40,7 @@ class LocalPlacer {
     std::list<ItemGroup> groups = form_groups(entries);
     groups.remove_if([this](ItemGroup& group) { return place_if_bound(group); });
 
-    // Those with the fewest choices come first, and those that no service needs come last.
+    // Those with fewer choices come first, and those that no service needs come last.
     std::multimap<std::pair<bool, size_t>, ItemGroup*> open;
     for (ItemGroup& group : groups)
       open.emplace(std::pair(group.services.empty(), find_feasible(group).size()), &group);

@@ -1,5 +1,6 @@
 #include "recovery/restore/plan.h"
 
+#include "recovery/restore/placement.h"
 #include "swarm/spec/held_tasks.h"
 
 namespace panal {
@@ -14,14 +15,23 @@ struct RestoreFixture {
     Mount mount;
     mount.type = "volume";
     mount.source = "data-{{.Task.Slot}}";
-    store.services["s"].meta.id = "s";
-    store.services["s"].spec.task.container.mounts = {mount};
+    Service service;
+    service.meta.id = service.spec.name = task.service_id = task.service_name = "s";
+    service.spec.task.container.mounts = {mount};
+    put(Kind::kService, service);
+    task.meta.id = "t";
     task.slot = 2;
     task.spec = store.services["s"].spec.task;
     task.status.state = TaskState::kAssigned;
     task.node_id = "b";
     manifest.items = {
         {.name = "data-2", .node_id = "old", .node = "old", .is_in_use = true, .copy = {"0123abcd"}}};
+  }
+
+  void put(Kind kind, Object object) {
+    Command command;
+    command.put(kind, std::move(object));
+    REQUIRE(store.apply(store.index + 1, command));
   }
 
   bool is_held(const RestoreState& restore) {
@@ -40,7 +50,7 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a local volume follows its task
   RestoreState restore = begin_restore(manifest, &store);
   place_items(&store, "a", "a", restore);
   CHECK(restore.items[0].step == RestoreStep::kWaiting);
-  store.tasks["t"] = task;
+  put(Kind::kTask, task);
   place_items(&store, "a", "a", restore);
   CHECK(restore.items[0].node_id == "b");
   CHECK(is_held(restore));
@@ -51,7 +61,7 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a local volume follows its task
 TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a copy that its service has left behind is not restored") {
   manifest.items.insert(manifest.items.begin(),
                         {.name = "data-2", .node_id = "b", .node = "b", .copy = {"4567abcd"}});
-  store.tasks["t"] = task;
+  put(Kind::kTask, task);
   RestoreState restore = begin_restore(manifest, &store);
   place_items(&store, "a", "a", restore);
   CHECK(restore.items[0].item.node == "old");
@@ -61,7 +71,7 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a copy that its service has lef
 
 TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a volume without a copy keeps its task waiting") {
   manifest.items[0].copy = {};
-  store.tasks["t"] = task;
+  put(Kind::kTask, task);
   RestoreState restore = begin_restore(manifest, &store);
   place_items(&store, "a", "a", restore);
   CHECK(restore.items[0].message.starts_with("the backup has no copy"));
@@ -72,7 +82,15 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a volume without a copy keeps i
 
 TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a worker's own bind mount is written to no other node") {
   manifest.items = {{.kind = BackupKind::kBind, .name = "/root/.ssh", .node_id = "b", .copy = {"0123abcd"}}};
-  CHECK(begin_restore(manifest, &store).items[0].step == RestoreStep::kSkipped);
+  manifest.items.push_back({.name = "data-2",
+                            .node_id = "b",
+                            .options = {{"o", "bind"}, {"device", "/root"}},
+                            .copy = {"4567abcd"}});
+  put(Kind::kTask, task);
+  RestoreState restore = begin_restore(manifest, &store);
+  place_items(&store, "a", "a", restore);
+  CHECK(restore.items[0].step == RestoreStep::kSkipped);
+  CHECK(restore.items[1].step == RestoreStep::kWaiting);
 }
 
 }  // namespace panal

@@ -98,12 +98,9 @@ std::vector<const Service*> services_bound_to(const Store& store, const BackupNo
       const std::string key = lower(constraint.key);
       return key != "node.hostname" && key != "node.id" && !key.starts_with("node.labels.");
     });
-    const auto accepts = [&constraints](const Node& node) {
-      return std::ranges::all_of(constraints,
-                                 [&node](const Constraint& constraint) { return matches(constraint, node); });
-    };
-    if (accepts(old) &&
-        std::ranges::none_of(store.nodes, [&](const auto& entry) { return accepts(entry.second); }))
+    if (matches_all(constraints, old) && std::ranges::none_of(store.nodes, [&](const auto& entry) {
+          return matches_all(constraints, entry.second);
+        }))
       services.push_back(&service);
   }
   return services;

@@ -6,19 +6,23 @@ namespace panal {
 
 DataLoss compare_origins(const BackupItem& record, const DataOrigin& current, bool is_replaceable) {
   const DataOrigin& before = record.origin;
-  const auto is_mounted = [&current](const std::string& mount) { return std::ranges::count(current.mounts, mount) > 0; };
+  const auto is_mounted = [&current](const std::string& mount) {
+    return std::ranges::count(current.mounts, mount) > 0;
+  };
   if (!before.mounts.empty() && !current.mounts.empty() && !std::ranges::all_of(before.mounts, is_mounted))
     return DataLoss::kUnmounted;
   if (is_replaceable || current.created == WallTime{}) return DataLoss::kNone;
-  // Some file systems number their inodes anew with each mount.
-  const bool is_same = before == DataOrigin{} ? record.was_copied_from(current) : before.created == current.created;
+  // Some file systems renumber their inodes with each mount.
+  const bool is_same =
+      before == DataOrigin{} ? record.was_copied_from(current) : before.created == current.created;
   return is_same ? DataLoss::kNone : DataLoss::kReplaced;
 }
 
 bool has_returned(const BackupItem& record, const BackupItem& current) {
   if (record.kind == BackupKind::kImage) return record.image_id == current.image_id;
   // These keep their origins while other data takes their place.
-  if (record.loss == DataLoss::kEmptied || (record.loss == DataLoss::kNotRestored && !record.is_per_node())) return false;
+  if (record.loss == DataLoss::kEmptied || (record.loss == DataLoss::kNotRestored && !record.is_per_node()))
+    return false;
   return !current.is_empty && record.origin != DataOrigin{} && current.origin != DataOrigin{} &&
          compare_origins(record, current.origin, /*is_replaceable=*/false) == DataLoss::kNone &&
          (current.origin.created != WallTime{} || record.was_copied_from(current.origin));

@@ -83,8 +83,8 @@ Task<Result<std::vector<BackupSummary>>> BackupArchive::list() {
                        .item_count = number_in_tags(snapshot.tags, "items="),
                        .size_bytes = number_in_tags(snapshot.tags, "bytes="),
                        .writer = snapshot.hostname,
- .sequence = sequence == 0 ? started : sequence,
- .has_rival = std::ranges::count(snapshot.tags, "second-writer") > 0});
+                       .sequence = sequence == 0 ? started : sequence,
+                       .has_rival = std::ranges::count(snapshot.tags, "second-writer") > 0});
     backups.back().is_foreign = owner_ && !owner_->owns(backups.back());
   }
   std::ranges::stable_sort(backups, {}, &BackupSummary::sequence);
@@ -108,7 +108,8 @@ Task<Result<BackupManifest>> BackupArchive::read_manifest(std::string id) {
   manifest->id = std::move(id);
   // Releases before 0.15.0 write no IDs.
   for (BackupItem& item : manifest->items)
-    if (item.id.empty()) item.id = host_.sha256_hex(item.description() + item.node_id).substr(0, kItemIdLength);
+    if (item.id.empty())
+      item.id = host_.sha256_hex(item.description() + item.node_id).substr(0, kItemIdLength);
   co_return manifest;
 }
 
@@ -124,9 +125,10 @@ Task<Result<std::string>> BackupArchive::add(BackupManifest manifest, std::strin
   int64_t size_bytes = 0;
   for (const BackupItem& item : manifest.items) size_bytes += item.copy.size_bytes;
   std::vector<std::string> tags = {manifest.gaps.empty() ? "complete" : "partial",
-                                         fmt::format("started={}", manifest.time.time_since_epoch().count()),
-                                         fmt::format("items={}", manifest.items.size()),
-                                         fmt::format("bytes={}", size_bytes), fmt::format("sequence={}", manifest.sequence)};
+                                   fmt::format("started={}", manifest.time.time_since_epoch().count()),
+                                   fmt::format("items={}", manifest.items.size()),
+                                   fmt::format("bytes={}", size_bytes),
+                                   fmt::format("sequence={}", manifest.sequence)};
   if (!manifest.other_writer.empty()) tags.emplace_back("second-writer");
   std::map<std::string, std::string> files = {{kManifestFile, encode_json(manifest)}};
   if (manifest.has_swarm) files[kSwarmFile] = std::move(swarm.insert(0, kSwarmFileHeader));

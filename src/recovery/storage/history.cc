@@ -14,14 +14,16 @@ const BackupSummary* find_newest_own(const std::vector<BackupSummary>& backups) 
   return nullptr;
 }
 
-Result<BackupSummary> select_backup(const std::vector<BackupSummary>& backups, const BackupSelection& selection) {
+Result<BackupSummary> select_backup(const std::vector<BackupSummary>& backups,
+                                    const BackupSelection& selection) {
   if (!selection.id.empty()) {
     for (const BackupSummary& backup : backups)
       if (selection.id.starts_with(backup.id)) return backup;
     return fail(Code::kNotFound, "there is no backup " + selection.id);
   }
   std::vector<BackupSummary> candidates = backups;
-  if (find_newest_own(backups)) std::erase_if(candidates, [](const BackupSummary& backup) { return backup.is_foreign; });
+  if (find_newest_own(backups))
+    std::erase_if(candidates, [](const BackupSummary& backup) { return backup.is_foreign; });
   if (candidates.empty()) return fail(Code::kNotFound, "there are no backups yet");
   if (selection.before == WallTime{}) return candidates.back();
 
@@ -37,9 +39,11 @@ Result<> check_one_writer(const std::vector<BackupSummary>& backups) {
     const BackupSummary& newest = backups.back();
     if (other.writer == newest.writer) continue;
     if (!newest.has_rival) break;
-    return fail(Code::kConflict,
-                fmt::format("two swarms have written to this target: choose backup {} of {} or backup {} of {} with --at",
-                            newest.id, newest.writer, other.id, other.writer));
+    return fail(
+        Code::kConflict,
+        fmt::format(
+            "two swarms have written to this target: choose backup {} of {} or backup {} of {} with --at",
+            newest.id, newest.writer, other.id, other.writer));
   }
   return {};
 }
@@ -48,11 +52,13 @@ const BackupSummary* find_other_writer(const std::vector<BackupSummary>& backups
   const BackupSummary* own = find_newest_own(backups);
   for (const BackupSummary& backup : backups | std::views::reverse)
     if (backup.is_foreign)
-      return !own || own < &backup || !has_elapsed(own->time, backup.time, kWriterSilence) ? &backup : nullptr;
+      return !own || own < &backup || !has_elapsed(own->time, backup.time, kWriterSilence) ? &backup
+                                                                                           : nullptr;
   return nullptr;
 }
 
-std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups, const std::string& writer) {
+std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups,
+                                               const std::string& writer) {
   std::map<std::string, int64_t> last;
   for (const BackupSummary& backup : backups) last[backup.writer] = backup.sequence;
   // A swarm that has written after the first of them is no predecessor.

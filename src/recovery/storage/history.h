@@ -9,12 +9,14 @@ namespace panal {
 // Returns null if all are foreign.
 const BackupSummary* find_newest_own(const std::vector<BackupSummary>& backups);
 // Only an ID selects a foreign backup, unless all are foreign.
-Result<BackupSummary> select_backup(const std::vector<BackupSummary>& backups, const BackupSelection& selection);
+Result<BackupSummary> select_backup(const std::vector<BackupSummary>& backups,
+                                    const BackupSelection& selection);
 // Fails if two swarms have taken turns of late, so that the newest backup may not be the wanted swarm's.
 Result<> check_one_writer(const std::vector<BackupSummary>& backups);
 // Returns the newest foreign backup if its swarm seems to be still writing, or null.
 const BackupSummary* find_other_writer(const std::vector<BackupSummary>& backups);
 // Returns BackupSettings::inherited for a swarm that continues the backups of `writer`.
-std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups, const std::string& writer);
+std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups,
+                                               const std::string& writer);
 
 }  // namespace panal

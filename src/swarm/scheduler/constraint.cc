@@ -1,5 +1,7 @@
 #include "swarm/scheduler/constraint.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "network/subnet.h"
 #include "swarm/spec/image_platforms.h"
@@ -72,6 +74,12 @@ bool matches(const Constraint& constraint, const Node& node) {
   if (lower(constraint.key) == "node.platform.arch") expected = canonical_architecture(expected);
   const bool is_match = glob_match(lower(expected), lower(value));
   return is_match == constraint.equal;
+}
+
+bool matches_all(const Result<std::vector<Constraint>>& constraints, const Node& node) {
+  return constraints && std::ranges::all_of(*constraints, [&](const Constraint& constraint) {
+           return matches(constraint, node);
+         });
 }
 
 }  // namespace panal

@@ -15,6 +15,8 @@ struct Constraint {
 };
 Result<std::vector<Constraint>> parse_constraints(const std::vector<std::string>& expressions);
 bool matches(const Constraint& constraint, const Node& node);
+// Constraints that could not be parsed match no node.
+bool matches_all(const Result<std::vector<Constraint>>& constraints, const Node& node);
 // Returns the node's value for a key such as "node.labels.zone", or an empty string if it has none.
 std::string node_attribute(const std::string& key, const Node& node);
 

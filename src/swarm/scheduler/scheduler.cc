@@ -19,13 +19,6 @@
 
 namespace panal {
 
-// Constraints that could not be parsed match no node.
-static bool matches_all(const Result<std::vector<Constraint>>& constraints, const Node& node) {
-  return constraints && std::ranges::all_of(*constraints, [&](const Constraint& constraint) {
-           return matches(constraint, node);
-         });
-}
-
 bool satisfies_constraints(const TaskSpec& spec, const Node& node) {
   const auto& expressions = spec.placement.constraints;
   return expressions.empty() || matches_all(parse_constraints(expressions), node);

@@ -19,7 +19,8 @@ namespace panal {
 static Result<std::map<std::string, std::string>> list_data_mounts() {
   static constexpr std::array<std::string_view, 8> kTransientTypes = {
       "autofs", "fuse.gvfsd-fuse", "fuse.portal", "nsfs", "overlay", "proc", "squashfs", "sysfs"};
-  const std::unique_ptr<FILE, decltype(&endmntent)> table(::setmntent("/proc/self/mounts", "re"), ::endmntent);
+  const std::unique_ptr<FILE, decltype(&endmntent)> table(::setmntent("/proc/self/mounts", "re"),
+                                                          ::endmntent);
   if (!table) return fail(Code::kInternal, "the list of mounts cannot be read");
   std::map<std::string, std::string> types = {{"/", ""}};
   std::array<char, 16 << 10> line{};

@@ -127,19 +127,19 @@ class AttributeTest(ContentCase):
         hosts.host(1).engine_environment["PATH"] = CURRENT_PROGRAMS + ":" + os.environ["PATH"]
         return hosts
 
-    def test_a_volume_returns_without_the_attributes_that_cannot_be_set(self):
+    def test_a_volume_returns_with_its_privileged_attributes(self):
         share = self.create_volume("share")
-        kept = {"user.tag": b"red", "security.capability": struct.pack("<5I", 0x2000001, 1 << 10, 0, 0, 0)}
-        for number in range(700):  # Their errors exceed what the daemon keeps of a program's standard error.
+        kept = {"security.NTACL": b"x", "trusted.tag": b"y", "user.tag": b"red", "security.capability": struct.pack("<5I", 0x2000001, 1 << 10, 0, 0, 0)}
+        for number in range(700):
             path = self.storage.write(f"{share}/{number}", "text")
-            for name, value in {"security.NTACL": b"x", **kept}.items():
+            for name, value in kept.items():
                 os.setxattr(path, name, value)
         os.link(share + "/0", share + "/hard")
         os.symlink("0", share + "/soft")
         os.mkfifo(share + "/fifo")
         os.setxattr(share, "security.NTACL", b"x")
         self.set_target(self.storage.directory(), "--keep", "all")
-        self.assertRegex(self.panal("backup", "restore", "--volume", "share", "--to", "copy").check().err, "WARNING: .* of 702 files .*security.NTACL")
+        self.assertNotIn("WARNING", self.panal("backup", "restore", "--volume", "share", "--to", "copy").check().err)
         copy = self.cluster.host(1).inspect("copy", "volume")["Mountpoint"]
         self.assertEqual((len(os.listdir(copy)), os.stat(copy + "/hard").st_nlink), (703, 2))
         for path in (copy + "/soft", copy + "/699"):

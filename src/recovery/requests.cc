@@ -1,4 +1,4 @@
-#include "recovery/backups/requests.h"
+#include "recovery/requests.h"
 
 #include <fmt/core.h>
 #include <algorithm>
@@ -60,7 +60,7 @@ static Task<Result<std::map<std::string, int64_t>>> claim_target(const BackupCon
     co_return fail(Code::kConflict,
                    fmt::format("the backups stay paused, because another swarm ({}) has written the newer "
                                "backup {}: if it still runs, give "
-                               "this one another target first; if it is gone for good, add --take-over",
+                               "this one another target first; if it will not return, add --take-over",
                                newest.writer, newest.id));
   settings.inherited[newest.writer] = newest.sequence;
   co_return settings.inherited;

@@ -1,0 +1,116 @@
+"""The guide's procedures for a swarm that has lost some or all of its machines."""
+
+import os
+import shutil
+
+from recovery.base import RecoveryCase
+
+
+class DisasterTest(RecoveryCase):
+    long = True
+    managers, workers = 1, 3
+
+    def serve(self, name, mount, *flags):
+        """The task copies `note` to /seen when it starts. The note then gets the service's name."""
+        self.panal("service", "create", "-d", "--name", name, "--mount", mount + ",dst=/v", "--stop-grace-period", "0s", *flags,
+                   "alpine", "sh", "-c", "(cat /v/note || echo empty) > /seen; exec sleep 1000").check()
+        self.cluster.wait_tasks(name, 1)
+        self.write(name, name)
+
+    def write(self, service, text):
+        self.cluster.exec(service, "sh", "-c", f"echo {text} > /v/note").check()
+
+    def seen(self, service, node):
+        self.wait(lambda: node in dict(self.cluster.containers(service)), f"{service} runs on node{node}")
+        return self.wait(lambda: self.cluster.exec(service, "cat", "/seen", number=node).line, f"{service} has started")
+
+    def restore_all(self, target, key, node, *flags):
+        return self.panal("backup", "restore", target.url, "--key-file", key, "--advertise-addr", self.cluster.address(node), *flags, node=node)
+
+    def check_backups_go_on(self, node):
+        self.panal("backup", "resume", node=node).check()
+        self.back_up(node)
+        self.assertEqual([kind for kind in self.problems(node) if kind.startswith(("backup", "restore"))], [])
+
+    def test_a_dead_worker(self):
+        cluster = self.cluster
+        self.form_swarm(2)
+        self.panal("node", "update", "--label-add", "disk=ssd", "node2").check()
+        self.panal("node", "update", "--availability", "pause", "node1").check()
+        self.serve("wiki", "src=wiki", "--constraint", "node.labels.disk==ssd", "--constraint", "node.hostname==node2")
+        self.serve("blog", "src=blog")
+        self.panal("node", "update", "--availability", "active", "node1").check()
+        self.set_target(self.storage.directory(), "--keep", "last:1")
+        cluster.power_off(2)
+        self.panal("node", "rm", "--force", "node2").check()
+        self.assertEqual(self.seen("blog", 1), "empty")
+        self.back_up()
+        self.assertIn("is gone with its node", self.problems()["backup-data-vanished"]["Message"])
+
+        cluster.join(3, "worker")
+        cluster.wait_nodes(2)
+        replace = ("backup", "restore", "--node", "node2", "--to-node", "node3")
+        self.assertFails(self.panal(*replace), "panal service scale blog=0")
+        self.panal("service", "scale", "blog=0").check()
+        self.assertIn("node.hostname==node3", self.panal(*replace).check().err)
+        self.panal("service", "scale", "-d", "blog=1").check()
+        self.assertEqual([self.seen(service, 3) for service in ("wiki", "blog")], ["wiki", "blog"])
+        self.check_backups_go_on(1)
+
+        # A volume follows its service away from a drained node.
+        self.panal("node", "update", "--availability", "drain", "node3").check()
+        self.assertEqual(self.seen("blog", 1), "empty")
+        self.write("blog", "meanwhile")
+        self.panal("service", "scale", "blog=0").check()
+        self.wait(lambda: not cluster.containers("blog"), "the task has ended")
+        self.assertIn("blog on node1", self.panal("backup", "restore", "--volume", "blog").check().out)
+        self.panal("service", "scale", "-d", "blog=1").check()
+        self.assertEqual(self.seen("blog", 1), "blog")
+        self.assertNotIn("before-restore", self.panal("volume", "prune", "-af").check().out)
+
+    def test_the_only_manager(self):
+        self.form_swarm(2)
+        self.panal("node", "update", "--availability", "pause", "node1").check()
+        self.serve("wiki", "src=wiki")
+        self.serve("db", "src=db,volume-driver=panal,volume-opt=replicas=0")
+        target = self.storage.directory()
+        key = self.set_target(target, "--keep", "all")
+        for service in ("wiki", "db"):
+            self.write(service, "newer")
+        self.cluster.power_off(1)
+
+        self.assertIn("node2 has not joined again yet", self.restore_all(target, key, 3, "--surviving", "node2").check(1).out)
+        self.panal("swarm", "leave", node=2).check()
+        self.cluster.join(2, "worker", through=3)
+        self.assertEqual([self.seen(service, 2) for service in ("wiki", "db")], ["newer", "newer"])
+        self.panal("backup", "restore", node=3).check()
+        self.check_backups_go_on(3)
+
+    def test_all_machines(self):
+        self.form_swarm(2)
+        app, media = self.storage.directory("srv/app").directory, self.storage.directory("srv/media").directory
+        os.mkdir(app + "/data")
+        config = self.storage.write("srv/config", "settings")
+        for service, node in (("blog", 1), ("shop", 2)):
+            self.panal("node", "update", "--label-add", "app=" + service, f"node{node}").check()
+            self.serve(service, "src=data", "--constraint", "node.labels.app==" + service)
+        self.panal("volume", "create", "-o", "type=none", "-o", "o=bind", "-o", "device=" + media, "media", node=2).check()
+        self.serve("media", "src=media", "--constraint", "node.hostname==node2")
+        self.serve("app", f"type=bind,src={app}/data", "--mount", f"type=bind,src={app},dst=/app", "--mount", f"type=bind,src={config},dst=/config", "--constraint", "node.role==manager")
+        target = self.storage.directory()
+        key = self.set_target(target, "--bind-mounts", "all", "--keep", "all")
+        self.assertEqual([self.status()["State"]["Last"][name] for name in ("Gaps", "Uncovered")], [[], []])
+        for node in (1, 2):
+            self.cluster.power_off(node)
+        shutil.rmtree(os.path.dirname(app))
+
+        self.restore_all(target, key, 3).check(1)
+        self.assertEqual(self.problems(3)["restore-node"]["Commands"], [])
+        self.cluster.join(4, "worker", through=3)
+        [command] = self.wait(lambda: self.problems(3)["restore-node"]["Commands"], "doctor names a successor")
+        self.panal(*command.split()[1:], node=3).check()
+        for service, node in (("blog", 3), ("app", 3), ("shop", 4), ("media", 4)):
+            self.assertEqual(self.seen(service, node), service)
+        self.assertEqual((self.cluster.exec("app", "cat", "/config").line, os.listdir(media)), ("settings", ["note"]))
+        self.panal("backup", "restore", node=3).check()
+        self.check_backups_go_on(3)

@@ -1,0 +1,139 @@
+"""Data that vanishes keeps its last copy, and a target stays true about what it has."""
+
+import glob
+import os
+import shutil
+
+from recovery.base import RecoveryCase
+
+
+class VanishedCase(RecoveryCase):
+    managers, workers = 1, 0
+
+    def vanished(self):
+        return {item["Name"]: item["Vanished"] for item in self.status()["State"].get("Vanished", ())}
+
+    def stored(self, name, path="note"):
+        return self.panal("backup", "restore", "--volume", name, "--path", path).check().line
+
+    def on_host(self, script):
+        host = self.cluster.host(1)
+        host.run_in("nsenter", "-m", "-t", str(host.engine_pid), "sh", "-ec", script).check()
+
+
+class LastCopyTest(VanishedCase):
+    def test_a_prune_keeps_the_last_copy_and_a_removal_does_not(self):
+        for volume in ("pruned", "removed"):
+            self.shell(volume, "echo one > note")
+        self.set_target(self.storage.directory(), "--keep", "all")
+        self.panal("volume", "rm", "removed").check()
+        self.panal("volume", "prune", "-af").check()
+        self.back_up()
+        self.assertEqual(self.vanished(), {"pruned": "removed"})
+        [command] = self.problems()["backup-data-vanished"]["Commands"]
+        self.panal(*command.split()[1:]).check()
+        self.assertEqual((self.shell("pruned", "cat note"), self.problems()), ("one", {}))
+
+
+class VanishedTest(VanishedCase):
+    long = True
+
+    def test_a_bind_mount_outlasts_its_container_and_its_disk(self):
+        disk, usb = self.storage.directory("disk").directory, self.storage.directory("app/usb").directory
+        self.storage.write("disk/note", "photo")
+        self.on_host(f"mount --bind {disk} {usb}")
+        self.panal("create", "--name", "app", "-l", "panal.backup.binds=./usb", "-v", usb + ":/photos", "alpine", "true").check()
+        self.panal("run", "--name", "cache", "-l", "panal.backup=skip", "-v", "cache:/v", "alpine", "touch", "/v/file").check()
+        self.set_target(self.storage.directory(), "--keep", "last:1")
+        self.panal("rm", "app", "cache").check()
+        self.panal("rmi", "alpine").check()
+        self.storage.write("disk/note", "later")
+        self.back_up()
+        self.assertEqual((set(self.items()), self.stored(usb), self.problems()), ({usb}, "later", {}))
+
+        self.on_host("umount " + usb)
+        self.back_up()
+        self.assertEqual((self.vanished(), self.stored(usb)), ({usb: "unmounted"}, "later"))
+        self.on_host(f"mount --bind {disk} {usb}")
+        self.back_up()
+        self.assertEqual(self.problems(), {})
+
+        os.unlink(disk + "/note")
+        self.back_up()
+        self.assertEqual((self.vanished(), self.stored(usb)), ({usb: "emptied"}, "later"))
+        self.panal("backup", "forget", usb).check()
+        self.assertEqual(self.problems(), {})
+        self.back_up()
+        self.assertEqual(self.vanished(), {})
+
+    def test_a_lost_repository_is_reported_until_its_backups_are_deleted(self):
+        self.shell("notes", "echo one > note")
+        target = self.storage.directory()
+        self.set_target(target)
+        first = self.status()["State"]["Last"]["ID"]
+        shutil.rmtree(*glob.glob(target.directory + "/volume-notes-*"))
+        second = self.back_up()
+        self.assertIn("panal backup rm " + first, self.wait(lambda: self.problems().get("backup-check"), "the loss is noticed")["Fix"])
+        self.assertEqual(self.panal("backup", "ls", "--format", "{{.State}}").lines, ["damaged", "complete"])
+        self.assertFails(self.panal("backup", "rm", second), "is the newest")
+        self.panal("backup", "rm", first).check()
+        self.panal("backup", "check").check()
+        self.form_swarm()
+        self.wait(lambda: self.status()["Target"], "the swarm has the target")
+        self.back_up()
+        self.assertEqual((len(glob.glob(target.directory + "/volume-notes-*")), self.problems()), (1, {}))
+
+    def test_a_lower_keep_makes_room_for_the_next_backup(self):
+        target = self.storage.directory()
+        self.on_host("mount -t tmpfs -o size=7m none " + target.url)
+        self.set_target(target, "--keep", "last:9")
+        for _ in range(5):
+            self.shell("big", "head -c 2000000 /dev/urandom > file")
+            if self.panal("backup", "now").code != 0:
+                break
+        self.assertIn("panal backup rm", self.problems()["backup-failed"]["Fix"])
+        self.panal("backup", "target", "--keep", "last:1").check()
+        self.back_up()
+
+    def test_a_live_target_reports_a_changing_volume(self):
+        self.panal("run", "-d", "-v", "busy:/v", "alpine", "sh", "-c", "while true; do date >> /v/log; usleep 20000; done").check()
+        self.set_target(self.storage.directory(), "--consistency", "live", "--keep", "all")
+        for command in self.problems()["backup-live"]["Commands"]:
+            self.panal(*command.split()[1:]).check()
+        self.assertEqual(self.problems(), {})
+
+    def test_a_group_returns_from_one_time(self):
+        for volume in ("tables", "wal"):
+            self.panal("volume", "create", "-d", "panal", volume).check()
+            self.shell(volume, "echo one > note")
+        self.panal("run", "-d", "--init", "-v", "tables:/t", "-v", "wal:/w", "alpine", "sleep", "1000").check()
+        self.set_target(self.storage.directory(), "--keep", "all")
+        self.assertIn("used together with wal", self.panal("backup", "restore", "--volume", "tables").check().err)
+        for volume in ("tables", "wal"):
+            self.shell(volume, "echo two > note")
+        self.panal("backup", "restore", "--volume", "tables", "--group").check()
+        self.assertEqual([self.shell(volume, "cat note") for volume in ("tables", "wal")], ["one", "one"])
+
+
+class SecondWriterTest(VanishedCase):
+    long = True
+    managers, workers = 1, 1
+
+    def test_a_copy_cannot_pass_for_the_original(self):
+        self.shell("notes", "echo monday > note")
+        target = self.storage.directory()
+        key = self.set_target(target, "--keep", "all")
+        self.panal("backup", "restore", target.url, "--key-file", key, node=2).check()
+        self.shell("notes", "echo tuesday > note")
+        self.back_up()
+        self.assertFails(self.panal("backup", "resume", "--force", node=2), "another swarm")
+        self.panal("backup", "resume", "--take-over", node=2).check()
+        self.back_up(node=2)
+        self.assertEqual(self.stored("notes"), "tuesday")
+        self.assertIn("(another swarm)", self.panal("backup", "ls").out)
+        self.back_up()
+        self.assertIn("backup-second-writer", self.problems())
+        self.panal("backup", "target", "--rm", node=2).check()
+        self.assertFails(self.panal("backup", "restore", target.url, "--key-file", key, node=2), "two swarms have written")
+        self.assertFails(self.panal("backup", "target", target.url, node=2), "--key-file")
+        self.panal("backup", "target", target.url, "--key-file", key, node=2).check()
