@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 #include <vector>
+
 #include "base/result.h"
 #include "base/time.h"
 

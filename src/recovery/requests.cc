@@ -1,7 +1,9 @@
 #include "recovery/requests.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "model/alert_settings.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/item_selection.h"

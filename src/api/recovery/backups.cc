@@ -3,6 +3,7 @@
 #include "recovery/backups.h"
 
 #include <algorithm>
+
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/recovery/documents.h"

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <unistd.h>
+
 #include "cli/backup/progress.h"
 #include "cli/backup/selection.h"
 #include "cli/files/user_files.h"

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <unistd.h>
+
 #include "base/json_path.h"
 #include "base/text_encoding.h"
 #include "cli/files/user_files.h"

@@ -1,6 +1,7 @@
 #include "recovery/backups/expiry_plan.h"
 
 #include <algorithm>
+
 #include "recovery/backups/settings.h"
 #include "recovery/storage/history.h"
 

@@ -1,6 +1,7 @@
 // Decides which backups and copies are deleted. It does no I/O. `backups` are all those at the target.
 #pragma once
 #include <set>
+
 #include "model/backup_settings.h"
 #include "recovery/storage/restic_output.h"
 

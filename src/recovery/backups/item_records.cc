@@ -1,6 +1,7 @@
 #include "recovery/backups/item_records.h"
 
 #include <algorithm>
+
 #include "recovery/state/data_loss.h"
 
 namespace panal {

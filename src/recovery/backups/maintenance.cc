@@ -1,7 +1,9 @@
 #include "recovery/backups/maintenance.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "recovery/backups/expiry_plan.h"
 
 namespace panal {

@@ -1,6 +1,7 @@
 #include "recovery/backups/own_registry.h"
 
 #include <algorithm>
+
 #include "base/text.h"
 #include "image/reference.h"
 

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+
 #include "base/log.h"
 #include "ca/rotation_status.h"
 #include "model/volume_backup_times.h"

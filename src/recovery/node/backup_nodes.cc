@@ -1,6 +1,7 @@
 #include "recovery/node/backup_nodes.h"
 
 #include <algorithm>
+
 #include "agent/volumes/volume_call.h"
 #include "recovery/node/download.h"
 #include "recovery/node/inventory.h"

@@ -1,7 +1,9 @@
 #include "recovery/node/bind_selection.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "base/path.h"
 
 namespace panal {

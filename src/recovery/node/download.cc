@@ -1,6 +1,7 @@
 #include "recovery/node/download.h"
 
 #include <algorithm>
+
 #include "agent/volumes/retention.h"
 #include "base/path.h"
 #include "recovery/node/image_download.h"

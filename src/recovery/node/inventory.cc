@@ -1,7 +1,9 @@
 #include "recovery/node/inventory.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "base/log.h"
 #include "base/path.h"
 #include "image/reference.h"

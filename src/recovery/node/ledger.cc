@@ -1,7 +1,9 @@
 #include "recovery/node/ledger.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "model/backups_json.h"
 
 namespace panal {

@@ -1,6 +1,7 @@
 #include "recovery/restore/former_nodes.h"
 
 #include <fmt/core.h>
+
 #include "model/cluster_state.h"
 
 namespace panal {

@@ -1,7 +1,9 @@
 #include "recovery/restore/item_commands.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "base/path.h"
 #include "model/cluster_state.h"
 #include "recovery/backups/setup.h"

@@ -1,7 +1,9 @@
 #include "recovery/restore/item_selection.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "base/path.h"
 #include "base/text.h"
 #include "model/cluster_state.h"

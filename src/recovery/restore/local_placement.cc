@@ -1,8 +1,10 @@
 #include "recovery/restore/local_placement.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
 #include <list>
+
 #include "base/path.h"
 #include "model/cluster_state.h"
 #include "recovery/state/item_users.h"

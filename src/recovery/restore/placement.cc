@@ -1,6 +1,7 @@
 #include "recovery/restore/placement.h"
 
 #include <algorithm>
+
 #include "model/cluster_state.h"
 #include "recovery/restore/local_placement.h"
 #include "recovery/state/item_users.h"

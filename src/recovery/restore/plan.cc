@@ -1,7 +1,9 @@
 #include "recovery/restore/plan.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "model/cluster_state.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/state/item_users.h"

@@ -1,7 +1,9 @@
 #include "recovery/restore/problems.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "base/shell_words.h"
 #include "model/cluster_state.h"
 #include "recovery/restore/succession.h"

@@ -1,6 +1,7 @@
 #include "recovery/restore/restorer.h"
 
 #include <algorithm>
+
 #include "base/log.h"
 #include "recovery/backups/survey.h"
 #include "recovery/restore/node_calls.h"

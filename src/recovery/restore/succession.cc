@@ -1,7 +1,9 @@
 #include "recovery/restore/succession.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "model/cluster_state.h"
 #include "recovery/state/item_users.h"
 #include "swarm/control/lookup.h"

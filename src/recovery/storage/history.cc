@@ -1,6 +1,7 @@
 #include "recovery/storage/history.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
 #include <ranges>
 

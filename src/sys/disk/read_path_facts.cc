@@ -5,11 +5,13 @@
 #include <mntent.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+
 #include <algorithm>
 #include <array>
 #include <filesystem>
 #include <map>
 #include <memory>
+
 #include "base/fd.h"
 #include "base/path.h"
 

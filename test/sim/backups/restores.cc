@@ -1,7 +1,9 @@
 #include "sim/backups/restores.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "recovery/backups/settings.h"
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/placement.h"

@@ -1,7 +1,9 @@
 #include "sim/backups/scenario.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "model/cluster_state.h"
 #include "recovery/backups/settings.h"
 #include "recovery/storage/history.h"

@@ -1,7 +1,9 @@
 #include "sim/backups/site.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "model/cluster_state.h"
 #include "swarm/control/nodes.h"
 #include "swarm/orchestrator/spec_change.h"

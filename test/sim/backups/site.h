@@ -1,6 +1,7 @@
 // A swarm with the real planner and scheduler, and a model of its machines' disks.
 #pragma once
 #include <list>
+
 #include "model/backup_settings.h"
 #include "recovery/backups/plan.h"
 #include "sim/random.h"

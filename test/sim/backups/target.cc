@@ -1,7 +1,9 @@
 #include "sim/backups/target.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "recovery/backups/expiry_plan.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/storage/history.h"
