@@ -77,5 +77,10 @@ class RecoveryCase(OwnClusterCase):
         self.panal("build", "-q", "-t", tag, "-", stdin=f"FROM {base}\nCOPY <<END /built\n{text}\nEND\n").check()
 
 
+def prevent_local_copy(directory: str) -> None:
+    """Nests directories too deeply for a local copy, so that a backup uploads during the pause."""
+    os.makedirs(directory + "/d" * 513)
+
+
 def tree_size(directory: str) -> int:
     return sum(os.path.getsize(os.path.join(parent, name)) for parent, _, names in os.walk(directory) for name in names)

@@ -8,16 +8,35 @@ import os
 import struct
 import subprocess
 import threading
+import time
 import unittest
 
 import cluster
-from recovery.base import RecoveryCase
+from recovery.base import RecoveryCase, prevent_local_copy
 from recovery.offsite import CURRENT_PROGRAMS, HAS_CURRENT_PROGRAMS
 from recovery.rest_server import RestServer
 
 
 class ContentCase(RecoveryCase):
     managers, workers = 1, 0
+    has_current_restic = False
+
+    @classmethod
+    def make_cluster(cls):
+        hosts = super().make_cluster()
+        if cls.has_current_restic:
+            hosts.host(1).engine_environment["PATH"] = CURRENT_PROGRAMS + ":" + os.environ["PATH"]
+        return hosts
+
+    def is_paused(self):
+        return self.cluster.host(1).inspect("db")["State"]["Paused"]
+
+    def containers_with_event(self, action):
+        events = map(json.loads, self.cluster.host(1).api("GET", f"/events?since=1&until={time.time():.9f}").expect().body.splitlines())
+        return [event["Actor"]["Attributes"]["name"] for event in events if event["Action"] == action]
+
+    def pauses(self):
+        return self.containers_with_event("pause")
 
     def create_volume(self, name):
         """Returns its directory."""
@@ -34,7 +53,7 @@ class ContentCase(RecoveryCase):
                               capture_output=True, check=True).stdout
 
     def has_skipped_files(self, target, volume):
-        return "parent" in json.loads(self.restic(target, volume, "snapshots", "--json"))[-1]
+        return "parent" in json.loads(self.restic(target, volume, "snapshots", "--no-lock", "--json"))[-1]
 
     def map_file(self, path):
         with open(path, "w+b") as file:
@@ -63,17 +82,15 @@ class ChangeDetectionTest(ContentCase):
 
 
 class PauseTest(ContentCase):
-    def start(self, on_write, max_pause):
-        self.panal("run", "-d", "--name", "db", "--network", "none", "-l", "panal.backup=pause", "-l", "panal.backup.max-pause=" + max_pause,
+    def start(self, on_write, max_pause, mode="pause"):
+        self.panal("run", "-d", "--name", "db", "--network", "none", "-l", "panal.backup=" + mode, "-l", "panal.backup.max-pause=" + max_pause,
                    "-v", "data:/data", "alpine", "sleep", "1000").check()
         server = self.enterContext(RestServer(self.cluster.switch, cluster.CLIENT, on_write))
         self.set_target(server.target, "--keep", "all")
 
-    def is_paused(self):
-        return self.cluster.host(1).inspect("db")["State"]["Paused"]
-
     def test_the_second_pass_finds_a_mapped_write_that_follows_the_first_reading(self):
-        mapped = self.map_file(self.create_volume("data") + "/mapped")
+        prevent_local_copy(data := self.create_volume("data"))
+        mapped = self.map_file(data + "/mapped")
         writes = {"locks": b"old", "snapshots": b"new"}
 
         def write(repository, directory):
@@ -82,10 +99,24 @@ class PauseTest(ContentCase):
         self.start(write, "1h")
         self.assertEqual((self.stored("data", "mapped"), self.status()["State"]["Last"]["Warnings"]), ("new", []))
 
+    def test_a_busy_volume_needs_no_label_and_the_pause_no_target(self):
+        mapped = self.map_file(self.create_volume("data") + "/mapped")
+        writes, paused = {"locks": b"old", "snapshots": b"new"}, set()
+
+        def write(repository, directory):
+            paused.add(self.is_paused())
+            if repository.startswith("volume-") and directory in writes:
+                mapped[:] = writes.pop(directory)
+        self.start(write, "1h", mode="")
+        self.assertEqual((self.stored("data", "mapped"), self.status()["State"]["Last"]["Warnings"]), ("new", []))
+        self.assertEqual((self.pauses(), paused), (["db"], {False}))
+        self.assertNotIn("backup-copies", os.listdir(self.cluster.host(1).data_root))
+
     def test_a_hanging_target_does_not_prolong_the_pause(self):
         ended = threading.Event()
         self.addCleanup(ended.set)
-        self.start(lambda *_: self.is_paused() and ended.wait(), "2s")
+        prevent_local_copy(data := self.create_volume("data"))
+        self.start(lambda *_: ended.wait() if self.is_paused() else os.utime(data), "2s")
         self.assertFalse(self.is_paused())
         self.assertIn("local volume data on node1: its containers were resumed after 2s", self.problems()["backup-failed"]["Message"])
 
@@ -120,12 +151,7 @@ class BindTest(ContentCase):
 @unittest.skipUnless(HAS_CURRENT_PROGRAMS, "the current restic needs micromamba")
 class AttributeTest(ContentCase):
     images = ()
-
-    @classmethod
-    def make_cluster(cls):
-        hosts = super().make_cluster()
-        hosts.host(1).engine_environment["PATH"] = CURRENT_PROGRAMS + ":" + os.environ["PATH"]
-        return hosts
+    has_current_restic = True
 
     def test_a_volume_returns_with_its_privileged_attributes(self):
         share = self.create_volume("share")

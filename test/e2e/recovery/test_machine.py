@@ -9,7 +9,7 @@ import subprocess
 
 import net
 from diagnostics.test_metrics import METRICS_FLAGS, Scrape
-from recovery.base import RecoveryCase, sandboxed_pids, tree_size
+from recovery.base import RecoveryCase, prevent_local_copy, sandboxed_pids, tree_size
 from web_ui.client import Page
 
 FILES = """echo one > note; mkdir -m 750 private; echo x > private/x; chown -R 1000:1001 private; ln -s note link; ln note hard; mkfifo fifo
@@ -183,6 +183,7 @@ class HistoryTest(RecoveryCase):
         def state(name):
             return host.inspect(name)["State"]["Status"]
         for mode, suspended in (("pause", "paused"), ("stop", "exited")):
+            prevent_local_copy(host.inspect(mode + "_a", "volume")["Mountpoint"])
             self.panal("backup", "now", "-d").check()
             self.wait(lambda: state(mode) == suspended, f"the container is {suspended}")
             host.kill9()
