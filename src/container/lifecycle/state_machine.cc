@@ -313,6 +313,7 @@ Result<> Step::on(const PauseRequested& input) {
 Result<> Step::on(const Frozen&) {
   edit().state.phase = Phase::kPaused;
   then(Emit{"pause"});
+  if (stored_.paused_for_commit) then(NotifyWaiters{});  // A running health check must learn of this pause.
   return {};
 }
 
