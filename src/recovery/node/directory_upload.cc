@@ -34,8 +34,16 @@ bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const Back
 Task<Result<BackupCopy>> DirectoryUpload::add_live(std::string dir, BackupCopy previous) {
   CO_TRY(const auto snapshots, co_await repository_.create_if_missing());
   const bool has_parent = can_be_live_parent(snapshots, previous);
-  CO_TRY(BackupCopy copy, co_await add_live_pass(std::move(dir), has_parent ? previous : BackupCopy{}));
-  copy.has_lost_predecessor = is_lost_copy(snapshots, previous);
+  const bool is_lost = is_lost_copy(snapshots, previous);
+  const WallTime started = host_.loop.wall_now();
+  auto copy = co_await add_live_pass(dir, has_parent ? previous : BackupCopy{});
+  if (copy) copy->has_lost_predecessor = is_lost;
+  if (copy || copy.error().is(kTargetFull) || copy.error().code == Code::kCancelled) co_return copy;
+  if ((co_await host_.host.survey(dir, started)).has_changed)
+    disturbed_pass_ = BackupCopy{.snapshot = has_parent ? previous.snapshot : "",
+                                 .time = has_parent ? previous.time : started,
+                                 .warning = kChangedFilesWarning,
+                                 .has_lost_predecessor = is_lost};
   co_return copy;
 }
 

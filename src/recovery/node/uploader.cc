@@ -135,7 +135,6 @@ Task<std::vector<LiveDirectory>> Uploader::upload_first_passes() {
     live_directories_.erase(next);
 
     live.copy = co_await upload_first_pass(users, live);
-    live.mode = MountUsers(engine_.containers, request_.service_labels).mode_of(item(live.index));
     if (live.copy && live.mode == BackupMode::kInvalid)
       live.copy->warning =
           "the label panal.backup must be live, pause, stop or skip, so its files were read live";
@@ -162,7 +161,11 @@ Task<Result<BackupCopy>> Uploader::upload_first_pass(const MountUsers& users, Li
   };
   CO_TRY(live.dir, co_await blocking(engine_.restic.loop, resolve, Lane::kRemote));
   DirectoryUpload upload(engine_.restic, repository(live.index));
-  co_return co_await upload.add_live(live.dir, next.copy);
+  auto copy = co_await upload.add_live(live.dir, next.copy);
+  live.mode = MountUsers(engine_.containers, request_.service_labels).mode_of(next);
+  // The reading during the pause replaces such a pass, or finds the real error.
+  if (upload.disturbed_pass() && needs_consistency(live.mode)) co_return *upload.disturbed_pass();
+  co_return copy;
 }
 
 // Returns null if the group's containers write to no cluster volume that is still to be uploaded.

@@ -14,7 +14,7 @@ from recovery import test_content
 from recovery.base import prevent_local_copy
 from recovery.rest_server import RestServer
 
-FAN_CLOEXEC, FAN_CLASS_CONTENT, FAN_MARK_ADD, FAN_OPEN_PERM, FAN_ALLOW = 1, 4, 1, 0x10000, 1
+FAN_CLOEXEC, FAN_CLASS_CONTENT, FAN_MARK_ADD, FAN_OPEN_PERM, FAN_ALLOW, FAN_DENY = 1, 4, 1, 0x10000, 1, 2
 
 
 def counter(*paths):
@@ -22,8 +22,8 @@ def counter(*paths):
 
 
 @contextlib.contextmanager
-def touched_when_opened(path):
-    """Whoever opens the file waits until its times have changed."""
+def changed_when_opened(path, change, response):
+    """Whoever opens the file waits until `change` has been applied to it."""
     libc, ended = ctypes.CDLL(None, use_errno=True), threading.Event()
     events = libc.fanotify_init(FAN_CLOEXEC | FAN_CLASS_CONTENT, os.O_RDONLY)
     if events < 0 or libc.fanotify_mark(events, FAN_MARK_ADD, ctypes.c_uint64(FAN_OPEN_PERM), -1, path.encode()) != 0:
@@ -33,8 +33,8 @@ def touched_when_opened(path):
         while not ended.is_set():
             if select.select([events], [], [], 0.2)[0]:
                 [file] = struct.unpack("16xi4x", os.read(events, 24))
-                os.utime(path)
-                os.write(events, struct.pack("iI", file, FAN_ALLOW))
+                change(path)
+                os.write(events, struct.pack("iI", file, response))
                 os.close(file)
     (thread := threading.Thread(target=serve)).start()
     try:
@@ -107,10 +107,17 @@ class DefaultPauseTest(test_content.ContentCase):
         self.assertEqual((sorted(self.pauses()), self.warned_items()), (["db", "db", "late"], []))
 
     def test_a_host_process_leaves_a_warning(self):
-        self.enterContext(touched_when_opened(self.storage.write(self.create_volume("data") + "/note", "text")))
+        self.enterContext(changed_when_opened(self.storage.write(self.create_volume("data") + "/note", "text"), os.utime, FAN_ALLOW))
         self.run_container("db", "-v", "data:/v")
         self.set_target(self.storage.directory(), "--keep", "all")
         self.assertEqual((self.pauses(), self.warned_items()), (["db"], ["data"]))
+
+    def test_a_file_that_vanishes_as_it_is_opened_is_no_failure(self):
+        data = self.create_volume("data")
+        self.storage.write(data + "/note", "text")
+        self.enterContext(changed_when_opened(self.storage.write(data + "/journal", "text"), os.unlink, FAN_DENY))
+        self.set_target(self.storage.directory(), "--keep", "all")
+        self.assertEqual((self.warned_items(), self.stored("data", "note")), ([], "text"))
 
     def test_requests_and_probes_outlast_the_pause(self):
         data, host = self.create_volume("data"), self.cluster.host(1)
