@@ -19,7 +19,7 @@ class VolumeGuideTest(_Case, PageRunner):
     deadline = 420
 
     def follow_guide(self, page):
-        self.assertEqual(sum(bool(block["output"]) for block in self.blocks(page)), 4)
+        self.assertEqual(sum(bool(block["output"]) for block in self.blocks(page)), 3)
         host = self.enterContext(lab_host())
         host.load("postgres")
         self.follow(page, host)

@@ -110,6 +110,7 @@ class GuidesTest(SwarmCase, PageRunner):
         pages.remove(os.path.join(lab.REPO, "docs", "guides", "volumes.md"))  # It starts a lab; test_cluster_volumes.py runs it.
         pages.remove(os.path.join(lab.REPO, "docs", "guides", "ci.md"))  # It needs a second machine; test_ci.py runs it.
         pages.remove(os.path.join(lab.REPO, "docs", "guides", "compose-to-swarm.md"))  # It needs Redis; test_compose_to_swarm.py runs it.
+        pages.append(os.path.join(lab.REPO, "docs", "reference", "manual-backup.md"))
         self.assertGreater(len(pages), 5)
         for page in pages:
             with self.subTest(os.path.basename(page)):
