@@ -31,7 +31,8 @@ Result<AlertStatus> Alerts::read_status() const {
   AlertStatus status{.heartbeat = public_part_of(settings.heartbeat),
                      .heartbeat_error = settings.heartbeat.empty() ? "" : state.heartbeat_error,
                      .is_heartbeat_paused = settings.is_heartbeat_paused,
-                     .delay_ns = settings.delay_ns};
+                     .delay_ns = settings.delay_ns,
+                     .is_rehearsal = context_.objects.is_rehearsal()};
   for (const AlertChannel& channel : settings.channels) {
     const AlertState::Outbox& outbox = state.outboxes[channel.id];
     status.channels.push_back(

@@ -27,6 +27,7 @@ struct AlertStatus {
   bool is_heartbeat_paused = false;
   int64_t delay_ns = 0;
   std::vector<std::string> open;  // the titles of the alerts that have not been resolved
+  bool is_rehearsal = false;      // Nothing is sent.
 };
 
 template <class A>
@@ -49,6 +50,7 @@ void fields(A& a, AlertStatus& s) {
   a("Heartbeat", s.heartbeat);
   a("HeartbeatError", s.heartbeat_error);
   a("HeartbeatPaused", s.is_heartbeat_paused);
+  a.opt("Rehearsal", s.is_rehearsal);
   a("Delay", s.delay_ns);
   a("Open", s.open);
 }

@@ -17,6 +17,7 @@
 #include "swarm/http_ingress/route.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/spec/policies.h"
+#include "swarm/spec/rehearsal.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -127,7 +128,9 @@ Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequ
   CO_TRYV(check_http_routes(deps, writer.store(), service.spec, /*current=*/nullptr, warnings));
   CO_TRYV(check_volume_namesakes(deps, writer.store(), service.spec));
   if (const auto first_run = next_job_run(service))
-    warnings.push_back("the job runs for the first time at " + rfc3339(*first_run));
+    warnings.push_back(is_rehearsal(writer.store())
+                           ? "the rehearsal of a restore runs no scheduled jobs"
+                           : "the job runs for the first time at " + rfc3339(*first_run));
   std::string& image = service.spec.task.container.image;
   if (daemon_resolves_digest(request))
     warnings.push_back(co_await pin_image(deps, image, service.registry_auth));

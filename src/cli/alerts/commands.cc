@@ -54,7 +54,10 @@ JsonObject channel_row(const std::string& id, const std::string& type, const std
 Result<int> print_channels(const Session& session, const AlertStatus& status) {
   std::vector<JsonObject> rows;
   bool has_failed = !status.heartbeat_error.empty();
-  const auto state_of = [](const std::string& error) { return error.empty() ? "ok" : "failing: " + error; };
+  const auto state_of = [&status](const std::string& error) -> std::string {
+    if (status.is_rehearsal) return "off in a rehearsal";
+    return error.empty() ? "ok" : "failing: " + error;
+  };
   for (const auto& [channel, error, queued] : status.channels) {
     has_failed |= !error.empty();
     rows.push_back(channel_row(
@@ -63,8 +66,9 @@ Result<int> print_channels(const Session& session, const AlertStatus& status) {
   }
   if (!status.heartbeat.empty())
     rows.push_back(channel_row("heartbeat", "heartbeat", status.heartbeat,
-                               status.is_heartbeat_paused ? "paused until \"panal backup resume\""
-                                                          : state_of(status.heartbeat_error)));
+                               status.is_heartbeat_paused && !status.is_rehearsal
+                                   ? "paused until \"panal backup resume\""
+                                   : state_of(status.heartbeat_error)));
   const ListSpec list_spec{
       .go_type = "*alerts.channelContext",
       .columns = {{"ID", "ID"}, {"TYPE", "Type"}, {"DESTINATION", "Destination"}, {"STATE", "State"}}};

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/path.h"
 #include "ca/http_ingress/local_store.h"
 #include "engine/networks/properties.h"
 #include "recovery/node/standalone.h"
@@ -73,6 +74,11 @@ static StandaloneContainer describe_standalone(const BackupEngine& engine, const
                         .exit_code = c.state.exit_code,
                         .started_at = c.state.started_at,
                         .finished_at = c.state.finished_at};
+  // The import mounts the read-only socket of its own daemon.
+  if (c.config.labels.contains(kApiLabel))
+    std::erase_if(saved.record.mounts, [&engine](const MountPoint& mount) {
+      return mount.type == "bind" && is_within(mount.source, engine.exec_root);
+    });
   for (const MountPoint& mount : c.mounts)
     if (is_empty_mount(engine, mount)) saved.empty_mounts.push_back(mount.destination);
   for (const auto& [name, endpoint] : engine.containers.records().network_owner(c).networks)

@@ -176,7 +176,7 @@ class StandaloneRestore {
         return was_empty || (current && (*current)->created == volume->created);
       path = bound_directory(volume->options);
     }
-    if (path.empty() || is_within(path, engine_.exec_root)) return true;
+    if (path.empty()) return true;
     const auto contains_path = [&](const std::string& other) { return is_within(path, other); };
     return engine_.restic.files.exists(path) &&
            (was_empty || std::ranges::any_of(request_.restored, contains_path) || has_own_files(path));

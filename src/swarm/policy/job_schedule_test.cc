@@ -40,6 +40,13 @@ TEST_CASE("a scheduled job runs only at its scheduled times") {
   CHECK(c.runs() == 2);
 }
 
+TEST_CASE("a rehearsal runs no scheduled job") {
+  ScheduledJobCluster c;
+  c.store.cluster.restore_holds[kRehearsalHold];
+  c.advance(11min);
+  CHECK(c.runs() == 0);
+}
+
 TEST_CASE("a scheduled time has one run, even after a clock step or hours without a leader") {
   ScheduledJobCluster c;
   c.complete_immediately();

@@ -35,6 +35,14 @@ struct FollowingCluster : Cluster {
 
 }  // namespace
 
+TEST_CASE("tags: a rehearsal follows none") {
+  FollowingCluster c("yes");
+  c.store.cluster.restore_holds[kRehearsalHold];
+  CHECK(!c.follower.next_lookup(c.store, c.now, {}));
+  c.resolve_to(kNew);
+  CHECK(c.image() == "web:1@" + kOld);
+}
+
 TEST_CASE("tags: a new digest is rolled out once") {
   FollowingCluster c("yes");
   c.resolve_to(kOld);
