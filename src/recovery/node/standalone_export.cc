@@ -3,6 +3,7 @@
 #include "base/path.h"
 #include "ca/http_ingress/local_store.h"
 #include "engine/networks/properties.h"
+#include "network/subnet.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/standalone_format.h"
 #include "swarm/spec/rehearsal.h"
@@ -50,11 +51,17 @@ static std::vector<StandaloneImage> describe_used_images(const ImageCatalog& cat
   return images;
 }
 
+// Such a registry is lost with the machine.
+static bool names_loopback_registry(const std::string& digest) {
+  const std::string host = digest.substr(0, digest.find_first_of(":/"));
+  return host == "localhost" || is_loopback_ip(host) || digest.starts_with("[::1]");
+}
+
 std::set<std::string> standalone_images(const BackupEngine& engine) {
   std::set<std::string> references;
   for (const Container* container : list_standalone(engine.containers))
     for (const StandaloneImage& image : describe_used_images(engine.images.catalog(), *container))
-      if (image.has_reference || image.digests.empty())
+      if (image.has_reference || std::ranges::all_of(image.digests, names_loopback_registry))
         references.insert(image.has_reference ? image.reference : image.id);
   return references;
 }
