@@ -81,6 +81,9 @@ struct ItemDecision {
   // Otherwise, this copy was restored there. Without one, a restore has left the item out.
   std::string snapshot, node_id;
   DataOrigin origin;
+  // The `local` volume to which the restore has moved the previous data.
+  std::string saved_as;
+  DataOrigin saved_origin;
 
   bool operator==(const ItemDecision&) const = default;
 };
@@ -98,6 +101,8 @@ void fields(A& a, ItemDecision& d) {
   a.opt("Snapshot", d.snapshot);
   a.opt("NodeID", d.node_id);
   a.opt("Origin", d.origin);
+  a.opt("SavedAs", d.saved_as);
+  a.opt("SavedOrigin", d.saved_origin);
 }
 template <class A>
 void fields(A& a, BackupDecisions& d) {

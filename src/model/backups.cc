@@ -16,7 +16,8 @@ std::string_view describe(DataLoss loss) {
       "is no longer the mount that it was",
       "is gone with its node",
       "is no longer covered",
-      "was not restored"};
+      "was not restored",
+      "was replaced by a restore"};
   return kPredicates[static_cast<size_t>(loss)];
 }
 

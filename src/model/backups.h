@@ -49,9 +49,20 @@ struct DataOrigin {
 };
 
 // Why the backups have the last copy of an item.
-enum class DataLoss { kNone, kRemoved, kEmptied, kReplaced, kUnmounted, kNodeGone, kUncovered, kNotRestored };
-inline constexpr std::array<std::string_view, 8> kDataLossNames = {
-    "", "removed", "emptied", "replaced", "unmounted", "node-gone", "uncovered", "not-restored"};
+enum class DataLoss {
+  kNone,
+  kRemoved,
+  kEmptied,
+  kReplaced,
+  kUnmounted,
+  kNodeGone,
+  kUncovered,
+  kNotRestored,
+  kOverwritten
+};
+inline constexpr std::array<std::string_view, 9> kDataLossNames = {
+    "",          "removed",   "emptied",      "replaced",   "unmounted",
+    "node-gone", "uncovered", "not-restored", "overwritten"};
 inline std::string_view name_of(DataLoss loss) { return kDataLossNames[static_cast<size_t>(loss)]; }
 inline bool from_name(std::string_view name, DataLoss& loss) {
   if (!find_enum(kDataLossNames, name, loss)) loss = DataLoss::kRemoved;
@@ -106,6 +117,7 @@ struct BackupNode {
   bool is_worker = false;
   int64_t container_count = 0;
   std::string containers;  // See recovery/node/standalone.h. It has secrets.
+  bool is_absent = false;  // It was down or removed.
 };
 
 // Something that a backup should have, but lacks.

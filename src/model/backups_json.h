@@ -60,6 +60,7 @@ void fields(A& a, BackupNode& n) {
   a.opt("Machine", n.machine);
   a.opt("Labels", n.labels);
   a.opt("Worker", n.is_worker);
+  a.opt("Absent", n.is_absent);
   a.opt("ContainerCount", n.container_count);
   a.opt("Containers", n.containers);
 }

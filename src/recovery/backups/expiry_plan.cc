@@ -7,6 +7,8 @@
 
 namespace panal {
 
+static constexpr Duration kPredecessorGrace = std::chrono::days(35);
+
 Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups,
                                                 const BackupSettings& settings) {
   TRY(const auto rules, parse_keep(settings.keep));
@@ -16,7 +18,13 @@ Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>
   std::erase_if(own, [&](const BackupSummary& backup) {
     return backup.is_foreign || (other && backup.writer != settings.writer);
   });
-  return find_expired_backups(own, rules);
+  std::vector<std::string> expired = find_expired_backups(own, rules);
+  // The original may still run, and its last backup has the records that its next one continues.
+  std::map<std::string, const BackupSummary*> last;
+  for (const BackupSummary& backup : own) last[backup.writer] = &backup;
+  for (const auto& [writer, backup] : last)
+    if (own.back().time - backup->time < kPredecessorGrace) std::erase(expired, backup->id);
+  return expired;
 }
 
 Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups,

@@ -10,6 +10,18 @@ ItemPlace place_of(const BackupItem& item) {
   return {item.kind, item.name, item.is_per_node() ? item.node_id : ""};
 }
 
+static void follow_replaced_data(const ItemDecision& restore, BackupItem& replaced) {
+  if (replaced.has_vanished() || replaced.origin != restore.origin || replaced.kind == BackupKind::kImage)
+    return;
+  if (restore.saved_origin == DataOrigin{}) {
+    replaced.loss = DataLoss::kOverwritten;
+    return;
+  }
+  replaced.name = restore.saved_as;
+  replaced.origin = restore.saved_origin;
+  replaced.owners.clear();
+}
+
 std::map<std::string, std::vector<std::string>> apply_decisions(const std::vector<ItemDecision>& decisions,
                                                                 BackupManifest& previous) {
   std::map<std::string, BackupItem*> by_id;
@@ -36,10 +48,8 @@ std::map<std::string, std::vector<std::string>> apply_decisions(const std::vecto
       record->fully_read = {};
       for (BackupOwner& owner : record->owners) owner.has_left = false;
       dropped.erase(record->id);
-      // The restore has set that data aside under another name.
-      const BackupItem* replaced = std::exchange(current[place_of(*record)], record);
-      if (replaced && !replaced->has_vanished() && replaced->origin == decision.origin)
-        dropped.insert(replaced->id);
+      if (BackupItem* replaced = std::exchange(current[place_of(*record)], record))
+        follow_replaced_data(decision, *replaced);
     }
   }
   std::erase_if(previous.items, [&dropped](const BackupItem& item) { return dropped.contains(item.id); });

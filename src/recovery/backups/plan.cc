@@ -216,7 +216,10 @@ class BackupPlanner {
         node.is_worker = is_worker(store_, id);
       }
     }
-    for (auto& [id, node] : listed) plan_.manifest.nodes.push_back(std::move(node));
+    for (auto& [id, node] : listed) {
+      node.is_absent = !nodes_.contains(id) || !nodes_.at(id)->inventory;
+      plan_.manifest.nodes.push_back(std::move(node));
+    }
   }
 
   // Returns the primary, or else the newest replica.

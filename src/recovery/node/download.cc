@@ -169,7 +169,7 @@ static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engi
 static Task<bool> has_original_data(const BackupEngine& engine, BackupItem item,
                                     std::vector<std::string> nested_paths) {
   const auto found = co_await find_data(engine, item);
-  if (!found || !item.was_copied_from(found->origin)) co_return false;
+  if (!found || item.loss == DataLoss::kEmptied || !item.was_copied_from(found->origin)) co_return false;
   HostFiles& files = engine.restic.files;
   const std::string& path = found->path.real_path;
   co_return found->path.is_regular ||
@@ -200,6 +200,8 @@ Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeReq
       CO_TRYV(co_await download_host_path(engine, item, request.nested_paths, repository));
     } else {
       CO_TRY(reply.saved_as, co_await download_local_volume(engine, item, repository));
+      if (const auto saved = engine.volumes.find(reply.saved_as))
+        reply.saved_origin.created = (*saved)->created;
     }
     reply.warning = repository.extract_warning();
   }

@@ -72,9 +72,10 @@ struct NodeReply {
   uint64_t index = 0;
   BackupCopy copy;
   std::string error;
-  std::string saved_as;  // download: the snapshot or volume that has the previous data
-  std::string warning;   // download: what the restored files lack
-  DataOrigin origin;     // download: of the data that the item now has
+  std::string saved_as;     // download: the snapshot or volume that has the previous data
+  std::string warning;      // download: what the restored files lack
+  DataOrigin origin;        // download: of the data that the item now has
+  DataOrigin saved_origin;  // download: of `saved_as`, if that is a `local` volume
   bool has_kept_original = false;
   bool is_target_full = false;     // upload: the cause of the error
   std::vector<std::string> notes;  // containers: what did not return or start, and why
@@ -130,6 +131,7 @@ void fields(A& a, NodeReply& r) {
   a.opt("ContainerCount", r.inventory.container_count);
   a.opt("Containers", r.inventory.containers);
   a.opt("Origin", r.origin);
+  a.opt("SavedOrigin", r.saved_origin);
   a.opt("KeptOriginal", r.has_kept_original);
   a.opt("TargetFull", r.is_target_full);
   a.opt("Notes", r.notes);

@@ -55,7 +55,9 @@ class ItemRestore {
         add_decisions(edit, {{.item_id = first.id,
                               .snapshot = first.copy.snapshot,
                               .node_id = node_id,
-                              .origin = reply->origin}});
+                              .origin = reply->origin,
+                              .saved_as = reply->saved_as,
+                              .saved_origin = reply->saved_origin}});
       return {};
     });
     co_return Result<>{};

@@ -39,6 +39,10 @@ class LocalPlacer {
     for (RestoreItem* entry : entries) reconsider(*entry);
     for (const RestoreItem* entry : entries)
       if (has_started(*entry)) taken_[{hold_key(entry->item), entry->node_id}] = entry;
+    for (const RestoreItem* entry : entries)
+      if (const Node* node = former_.successor(entry->item.node_id);
+          node && entry->step == RestoreStep::kPending && !entry->item.is_node_image)
+        reserved_.emplace(hold_key(entry->item), node->meta.id);
     std::list<ItemGroup> groups = form_groups(entries);
     groups.remove_if([this](ItemGroup& group) { return place_if_bound(group); });
 
@@ -222,6 +226,9 @@ class LocalPlacer {
 
   bool is_taken(const ItemGroup& group, const Node& node) const {
     return std::ranges::any_of(group.entries, [&](const RestoreItem* entry) {
+      if (&node != former_.successor(entry->item.node_id) && !has_started(*entry) &&
+          reserved_.contains({hold_key(entry->item), node.meta.id}))
+        return true;
       const auto other = taken_.find({hold_key(entry->item), node.meta.id});
       if (other == taken_.end() || other->second == entry || entry->item.is_node_image) return false;
       return !entry->item.is_definition || other->second->item.options != entry->item.options;
@@ -288,6 +295,8 @@ class LocalPlacer {
   const FormerNodes& former_;
   const std::string& own_id_;
   std::map<std::pair<std::string, std::string>, const RestoreItem*> taken_;  // by hold key and node ID
+  // A successor keeps these for its former node's items, until they have a place.
+  std::set<std::pair<std::string, std::string>> reserved_;
   std::map<BackupOwner, const Node*> slot_nodes_;
   RestoreHolds holds_;
 };

@@ -79,12 +79,22 @@ class CopyChooser {
     return numbers;
   }
 
+  // Whether the service can no longer run where another one goes on with their data. No node would suit both.
+  bool has_ceded(const Service& service, const BackupItem& item) const {
+    const Node* node = backup_.node(item.node_id);
+    return node && !satisfies_placement(service.spec.task, *node) &&
+           std::ranges::any_of(item.owners, [&](const BackupOwner& owner) {
+             const Service* other = service_of(backup_, owner);
+             return other && !owner.has_left && satisfies_placement(other->spec.task, *node);
+           });
+  }
+
   void choose(const Service& service, const std::vector<RestoreItem*>& copies, Owners& owners) const {
     const std::string& name = service.spec.name;
     std::vector<std::pair<RestoreItem*, BackupOwner>> uses;
     for (RestoreItem* entry : copies)
       for (const BackupOwner& owner : entry->item.owners)
-        if (owner.service == name) uses.emplace_back(entry, owner);
+        if (owner.service == name && !has_ceded(service, entry->item)) uses.emplace_back(entry, owner);
     // A service that is not known to have run would have found such data.
     const bool is_guess = uses.empty();
     for (RestoreItem* entry : copies)
@@ -135,6 +145,18 @@ std::vector<FormerNode> list_former_nodes(const BackupManifest& manifest, const 
   return nodes;
 }
 
+// A name stands for the node that had it last, also in constraints.
+void rename_replaced_nodes(RestoreState& restore) {
+  std::map<std::string, size_t> counts;
+  std::map<std::string, std::string> names;
+  for (const FormerNode& former : restore.nodes) ++counts[former.node.name];
+  for (FormerNode& former : restore.nodes)
+    if (BackupNode& node = former.node; node.is_absent && counts[node.name] > 1)
+      names[node.id] = node.name += "-" + node.id.substr(0, 6);
+  for (RestoreItem& entry : restore.items)
+    if (names.contains(entry.item.node_id)) entry.item.node = names[entry.item.node_id];
+}
+
 }  // namespace
 
 bool is_better_record(const BackupItem& a, const BackupItem& b) {
@@ -157,6 +179,7 @@ RestoreState begin_restore(const BackupManifest& manifest, const Store* backup) 
   }
   for (const BackupItem& definition : manifest.definitions)
     if (is_definition_needed(definition, backup)) restore.items.push_back({definition});
+  rename_replaced_nodes(restore);
   skip_displaced_records(restore.items);
   if (backup) CopyChooser(*backup, restore.items).run();
   // With fewer nodes than copies, the first ones get a place.

@@ -121,7 +121,10 @@ Result<Command> hand_over_placement(const control::Context& context, const Backu
     ServiceSpec spec = service.spec;
     const std::vector<Constraint> constraints = constraints_of(service);
     for (size_t i = 0; i < constraints.size(); ++i) {
-      if (!names_node(constraints[i], former) || matches(constraints[i], node)) continue;
+      const auto is_named = [&](const auto& entry) {
+        return entry.second.state == NodeState::kReady && matches(constraints[i], entry.second);
+      };
+      if (!names_node(constraints[i], former) || std::ranges::any_of(context.store.nodes, is_named)) continue;
       std::string& text = spec.task.placement.constraints.at(i);
       text = constraints[i].key + "==" + node_attribute(lower(constraints[i].key), node);
       notes.push_back(fmt::format("service {} now has the constraint {}: change it in its stack file, too",

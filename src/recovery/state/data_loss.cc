@@ -21,7 +21,8 @@ DataLoss compare_origins(const BackupItem& record, const DataOrigin& current, bo
 bool has_returned(const BackupItem& record, const BackupItem& current) {
   if (record.kind == BackupKind::kImage) return record.image_id == current.image_id;
   // These keep their origins while other data takes their place.
-  if (record.loss == DataLoss::kEmptied || (record.loss == DataLoss::kNotRestored && !record.is_per_node()))
+  if (record.loss == DataLoss::kEmptied || record.loss == DataLoss::kOverwritten ||
+      (record.loss == DataLoss::kNotRestored && !record.is_per_node()))
     return false;
   return !current.is_empty && record.origin != DataOrigin{} && current.origin != DataOrigin{} &&
          compare_origins(record, current.origin, /*is_replaceable=*/false) == DataLoss::kNone &&

@@ -13,19 +13,22 @@
 namespace panal::backup_sim {
 namespace {
 
-// The data that a restore replaces moves to a volume of its own.
-DataOrigin download_copy(const Target& target, Site& site, Machine& machine, const BackupItem& item) {
+// The data that a restore replaces moves to a volume of its own. The user clears a directory.
+ItemDecision download_copy(const Target& target, Site& site, Machine& machine, const BackupItem& item) {
   Data& data = site.ensure_data(machine, item.name);
-  if (data.content.writes > 0) {
-    site.promised.erase(data.content.lineage);
-    site.ensure_data(machine, fmt::format("before-restore-{}", site.world->next_number)).content.writes =
-        data.content.writes;
+  ItemDecision decision{
+      .item_id = item.id, .snapshot = item.copy.snapshot, .node_id = machine.node_id, .origin = data.origin};
+  if (data.content.writes > 0 && item.kind == BackupKind::kLocalVolume) {
+    decision.saved_as = fmt::format("before-restore-{}", site.world->next_number);
+    Data& saved = site.ensure_data(machine, decision.saved_as);
+    saved.content = data.content;
+    decision.saved_origin = saved.origin;
   }
   data.content = target.content_of(item);
   if (data.content.writes == 0) data.content.lineage = site.world->next_number++;
   site.world->note(fmt::format("{} gets {} {}.{} from {}", machine.name, item.name, data.content.lineage,
                                data.content.writes, item.node));
-  return data.origin;
+  return decision;
 }
 
 class WholeRestore {
@@ -126,7 +129,7 @@ class WholeRestore {
       const Data& data = site_.ensure_data(machine, entry.item.name);
       const bool is_original = data.content.writes > 0 && entry.item.was_copied_from(data.origin) &&
                                entry.item.loss != DataLoss::kEmptied;
-      entry.origin = is_original ? data.origin : download_copy(target_, site_, machine, entry.item);
+      entry.origin = is_original ? data.origin : download_copy(target_, site_, machine, entry.item).origin;
       entry.step = RestoreStep::kDone;
       site_.apply(record_restored_volume(site_.store, entry.item, entry.node_id, world_.now));
     }
@@ -145,6 +148,7 @@ class WholeRestore {
 
   // With as many nodes as before, the data of a complete backup must find a place.
   void check_progress() {
+    std::string stuck;
     for (const RestoreItem& entry : restore_.items) {
       const auto is_expected = [&](const auto& slot) {
         return slot.second.lineage == target_.content_of(entry.item).lineage;
@@ -152,10 +156,10 @@ class WholeRestore {
       world_.note(fmt::format("{}@{}: {} on {}: {} {}", entry.item.name, entry.item.node, name_of(entry.step),
                               entry.node, entry.message, encode_json(entry.item.owners)));
       if (backup_.summary.is_complete && !entry.has_ended() && std::ranges::any_of(expected_, is_expected))
-        stuck_ =
+        stuck =
             fmt::format("{} from {} is not restored: {}", entry.item.name, entry.item.node, entry.message);
     }
-    world_.require(stuck_.empty(), stuck_);
+    world_.require(stuck.empty(), stuck);
   }
 
   const Target& target_;
@@ -166,7 +170,6 @@ class WholeRestore {
   RestoreState restore_;
   Site site_;
   NodeInventories inventories_;
-  std::string stuck_;
 };
 
 }  // namespace
@@ -183,10 +186,8 @@ void restore_vanished(const Target& target, Site& site, const BackupItem& item) 
   Machine* home = site.machine_of(find_home_node(site.store, item));
   Machine& machine = home ? *home : site.machines.front();
   if (!machine.is_up || !check_no_other_owner(site.store, manifest, item, machine.node_id)) return;
-  const DataOrigin origin = download_copy(target, site, machine, item);
+  site.decisions.push_back(download_copy(target, site, machine, item));
   site.apply(record_restored_volume(site.store, item, machine.node_id, site.world->now));
-  site.decisions.push_back(
-      {.item_id = item.id, .snapshot = item.copy.snapshot, .node_id = machine.node_id, .origin = origin});
 }
 
 }  // namespace panal::backup_sim

@@ -254,6 +254,7 @@ class Years {
     target_.check(site_);
     world_.require(find_other_writer(target_.list(site_.settings)) != nullptr,
                    "the original does not notice the second writer");
+    live(site_);
   }
 
   World world_;
