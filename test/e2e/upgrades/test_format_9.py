@@ -41,3 +41,8 @@ class FormatNineTest(_ClusterCase):
         key = self.panal(1, "backup", "key").out
         self.panal(2, "backup", "restore", TARGET, "--advertise-addr", self.cluster.address(2), input=key.encode())
         until(lambda: "local\ncluster\n" in self.cluster.service_logs("db", node=2), "db has its data", PATIENCE)
+
+    def test_3_the_restored_swarm_continues_the_target(self):
+        self.panal(2, "backup", "resume")
+        self.assertNotIn("Vanished", self.panal(2, "backup", "now").out)
+        self.assertEqual(self.panal(2, "backup", "restore", "--volume", "plain", "--path", "row").out, "local\n")
