@@ -29,13 +29,14 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--backups | --engine | --membership | --paths | --volumes] [--seed N] [--seeds COUNT] "
+    "usage: sim [--backups | --deployments | --engine | --membership | --paths | --volumes] [--seed N] "
+    "[--seeds COUNT] "
     "[--minutes M] "
     "[--keep-going] "
     "[--verbose] "
     "[--stats]\n";
 
-enum class Simulator { kCluster, kBackups, kEngine, kMembership, kPaths, kVolumes };
+enum class Simulator { kCluster, kBackups, kDeployments, kEngine, kMembership, kPaths, kVolumes };
 
 struct Options {
   Simulator simulator = Simulator::kCluster;
@@ -76,6 +77,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       if (options.count == 1) options.count = UINT64_MAX;
     } else if (arg == "--backups") {
       options.simulator = Simulator::kBackups;
+    } else if (arg == "--deployments") {
+      options.simulator = Simulator::kDeployments;
     } else if (arg == "--engine") {
       options.simulator = Simulator::kEngine;
     } else if (arg == "--membership") {
@@ -131,8 +134,10 @@ std::string run_seed(const Options& options, uint64_t seed) {
   if (options.simulator == Simulator::kEngine) return panal::engine_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kPaths) return panal::path_sim::run_seed(seed, options.verbose);
   const uint64_t repeat_every = options.count < 100 ? 10 : 100;
-  const panal::sim::RunOptions run_options{
-      .verbose = options.verbose, .print_stats = options.print_stats, .repeat = seed % repeat_every == 0};
+  const panal::sim::RunOptions run_options{.verbose = options.verbose,
+                                           .print_stats = options.print_stats,
+                                           .repeat = seed % repeat_every == 0,
+                                           .only_deployments = options.simulator == Simulator::kDeployments};
   if (options.simulator == Simulator::kVolumes) return panal::volume_sim::run_seed(seed, run_options);
   if (options.simulator == Simulator::kMembership) return panal::membership_sim::run_seed(seed, run_options);
   return panal::sim::run_seed(seed, run_options);

@@ -60,6 +60,15 @@ ClusterShape draw_shape(Random random) {
   return shape;
 }
 
+ClusterShape draw_small_shape(Random random) {
+  ClusterShape shape;
+  shape.has_alerts = true;
+  shape.managers = random.chance(0.8) ? 3 : 1;
+  shape.workers = 2;
+  shape.retention = draw_shape(random).retention;
+  return shape;
+}
+
 // The workload, faults and checkers of one run.
 struct Scenario {
   Scenario(SimWorld& world, const FaultPlan& plan)
@@ -210,8 +219,8 @@ void Scenario::judge_deployments(std::vector<std::string>& steps) {
   raft.compare_stores();
 }
 
-Outcome run(uint64_t seed, bool verbose) {
-  const ClusterShape shape = draw_shape(Random(seed));
+Outcome run(uint64_t seed, bool verbose, bool only_deployments) {
+  const ClusterShape shape = only_deployments ? draw_small_shape(Random(seed)) : draw_shape(Random(seed));
   SimWorld world(seed, shape, verbose);
   g_world = &world;
   Random plans = world.random.fork(10);
@@ -228,7 +237,12 @@ Outcome run(uint64_t seed, bool verbose) {
   Scenario scenario(world, plan);
   std::string reason = "the cluster failed to start";
   Outcome out;
-  if (world.bootstrap()) {
+  const bool has_started = world.bootstrap();
+  if (has_started && only_deployments) {
+    reason.clear();
+    scenario.alerts.put_in_order();
+    scenario.judge_deployments(out.judged_steps);
+  } else if (has_started) {
     scenario.alerts.set_up();
     scenario.inject_faults(plans.between(10, 40));
     const MonoTime healed = world.timeline.now;
@@ -280,8 +294,9 @@ Outcome run(uint64_t seed, bool verbose) {
 }  // namespace
 
 std::string run_seed(uint64_t seed, const RunOptions& options) {
-  Outcome outcome = run(seed, options.verbose);
-  if (outcome.violation.empty() && options.repeat && run(seed, false).hash != outcome.hash)
+  Outcome outcome = run(seed, options.verbose, options.only_deployments);
+  if (outcome.violation.empty() && options.repeat &&
+      run(seed, /*verbose=*/false, options.only_deployments).hash != outcome.hash)
     outcome.violation = "two runs of this seed differ";
   g_world = nullptr;
   if (options.print_stats) {

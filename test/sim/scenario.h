@@ -9,7 +9,8 @@ namespace panal::sim {
 struct RunOptions {
   bool verbose = false;
   bool print_stats = false;
-  bool repeat = false;  // Runs the seed a second time, which must produce the same trace.
+  bool repeat = false;            // Runs the seed a second time, which must produce the same trace.
+  bool only_deployments = false;  // The stack is deployed on a new swarm.
 };
 
 // Returns the violation, or an empty string. A failed run prints the end of its trace.

@@ -111,15 +111,27 @@ class WorkingSpecFinder {
            (origin && !has_elapsed(deployment_.started, origin->time, kRevisionProbation));
   }
 
+  // A failed deployment may have written the very spec that its undo returned to. The first of two rollbacks
+  // in a row has restored only the failed service.
+  bool was_undone(const RecordedSpec& recorded) const {
+    const Revision* origin = history_.find(recorded.first_revision);
+    if (!origin || !origin->is_undone || origin->cause != RevisionCause::kDeploy) return false;
+    for (const Revision& revision : history_.revisions) {
+      const Revision* next = history_.find(revision.number + 1);
+      if (revision.number > recorded.first_revision && revision.number <= recorded.last_revision &&
+          revision.cause == RevisionCause::kRollback && (!next || next->cause != RevisionCause::kRollback))
+        return false;
+    }
+    return true;
+  }
+
   const RecordedSpec* find_predecessor(const RecordedSpec& base) const {
     for (const RecordedSpec& earlier : std::views::reverse(history_.specs)) {
       if (earlier.spec.name != base.spec.name || earlier.first_revision >= base.first_revision ||
           earlier.spec.mode != base.spec.mode)
         continue;
-      const Revision* origin = history_.find(earlier.first_revision);
       const bool has_image = kept_images_.contains(earlier.spec.task.container.image);
-      const bool is_rejected = is_from_broken_revision(earlier) ||
-                               (origin && origin->is_undone && origin->cause == RevisionCause::kDeploy);
+      const bool is_rejected = is_from_broken_revision(earlier) || was_undone(earlier);
       if (has_image && !is_rejected && is_proven(earlier)) return &earlier;
     }
     return nullptr;

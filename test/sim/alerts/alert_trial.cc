@@ -37,12 +37,16 @@ void AlertTrial::set_delay(Duration delay) {
   user_.call_leader([delay](SimNode& leader) { return leader.process->alerts->set_delay(delay); });
 }
 
-void AlertTrial::run() {
+void AlertTrial::put_in_order() {
   world_.note("---- alerts: the swarm is put in order");
   world_.set_raft_timeouts(kTrialRaftTimeouts);
   remove_leftovers();
   use_lasting_settings();
   adjust_members();
+}
+
+void AlertTrial::run() {
+  put_in_order();
   if (!world_.violation().empty()) return;
   const std::vector<SimNode*> workers = members(NodeRole::kWorker);
   SimNode& roaming = *random_.pick(workers);

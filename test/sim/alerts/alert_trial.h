@@ -14,6 +14,8 @@ class AlertTrial {
   void set_up();
   // Call it last, because it removes all services and changes the managers. A failure is a violation.
   void run();
+  // The first part of run().
+  void put_in_order();
 
   // The names of the routine steps and of the lasting faults that have occurred.
   const std::vector<std::string>& steps() const { return steps_; }
