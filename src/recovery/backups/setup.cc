@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "recovery/backups/survey.h"
-#include "recovery/storage/history.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
@@ -116,8 +115,7 @@ static Task<Result<>> open_new_target(BackupArchive& archive, bool continues, Ba
   CO_TRYV(Result(backups));
   if (backups->empty() || !backups->back().is_foreign) co_return Result<>{};
   if (!continues) co_return foreign;
-  for (const auto& [writer, sequence] : inherit_backups(*backups, backups->back().writer))
-    settings.inherited[writer] = sequence;
+  settings.inherited[backups->back().writer] = backups->back().sequence;
   co_return Result<>{};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/volumes/volume_call.h"
+#include "recovery/node/consistent_upload.h"
 #include "recovery/node/download.h"
 #include "recovery/node/inventory.h"
 #include "recovery/node/ledger.h"
@@ -160,6 +161,7 @@ Task<Result<>> BackupNodes::upload(NodeRequest request, SendReply send_reply, Ca
 Task<void> BackupNodes::recover() {
   const auto lock = co_await upload_mutex_.lock(engine_.restic.loop);
   co_await resume_containers(engine_);
+  co_await remove_local_copies(engine_);
 }
 
 }  // namespace panal

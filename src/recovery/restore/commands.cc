@@ -17,7 +17,8 @@ namespace {
 
 struct ChosenBackup {
   BackupManifest manifest;
-  std::map<std::string, int64_t> inherited;
+  std::string writer;
+  std::vector<BackupSummary> all;
 };
 
 }  // namespace
@@ -29,7 +30,7 @@ static Task<Result<ChosenBackup>> choose_backup(BackupArchive& archive, BackupSe
   for (BackupSummary& backup : backups) backup.is_foreign = false;
   if (selection.id.empty()) CO_TRYV(check_one_writer(backups));
   CO_TRY(const BackupSummary selected, select_backup(backups, selection));
-  ChosenBackup chosen{.inherited = inherit_backups(backups, selected.writer)};
+  ChosenBackup chosen{.writer = selected.writer, .all = backups};
   CO_TRY(chosen.manifest, co_await archive.read_manifest(selected.id));
   if (selected.id == backups.back().id) co_return chosen;
 
@@ -77,9 +78,10 @@ static void write_restore(const BackupContext& context, const BackupArchive& arc
   auto settings = edit.get<BackupSettings>().value_or(BackupSettings{.keep = "all"});
   settings.target = archive.target();
   settings.key = archive.key();
+  settings.writer = chosen.writer;
+  settings.inherited = inherit_backups(chosen.all, settings);
   settings.writer = generate_writer(context.entropy);
   settings.restored_at = {};
-  settings.inherited = chosen.inherited;
   if (restore.is_rehearsal) settings.inherited.clear();
   settings.is_paused = true;
   settings.requested_backup = settings.requested_check = settings.requested_removal = 0;

@@ -36,7 +36,11 @@ Result<BackupItem> find_item(const BackupManifest& manifest, const BackupSelecti
                                              manifest.id, selection.name,
                                              selection.node.empty() ? "" : " from " + selection.node));
   if (std::ranges::any_of(found, &BackupItem::has_data))
-    std::erase_if(found, [](const BackupItem& item) { return item.has_copy() && !item.has_data(); });
+    std::erase_if(found, [all = found](const BackupItem& item) {
+      // Another node's copy is no substitute for one that has failed.
+      return !item.has_data() &&
+             (item.has_copy() || std::ranges::count(all, item.node_id, &BackupItem::node_id) > 1);
+    });
   if (found.size() > 1) {
     std::vector<std::string> copies;
     for (const BackupItem& item : found)

@@ -79,14 +79,14 @@ class CopyChooser {
     return numbers;
   }
 
-  // Whether the service can no longer run where another one goes on with their data. No node would suit both.
-  bool has_ceded(const Service& service, const BackupItem& item) const {
+  // Whether the owner has left the data to another service, or can no longer run beside that one.
+  bool has_ceded(const BackupOwner& owner, const BackupItem& item) const {
     const Node* node = backup_.node(item.node_id);
-    return node && !satisfies_placement(service.spec.task, *node) &&
-           std::ranges::any_of(item.owners, [&](const BackupOwner& owner) {
-             const Service* other = service_of(backup_, owner);
-             return other && !owner.has_left && satisfies_placement(other->spec.task, *node);
-           });
+    const auto stays = [&](const BackupOwner& user) {
+      const Service* service = service_of(backup_, user);
+      return service && !user.has_left && (!node || satisfies_placement(service->spec.task, *node));
+    };
+    return !stays(owner) && std::ranges::any_of(item.owners, stays);
   }
 
   void choose(const Service& service, const std::vector<RestoreItem*>& copies, Owners& owners) const {
@@ -94,7 +94,7 @@ class CopyChooser {
     std::vector<std::pair<RestoreItem*, BackupOwner>> uses;
     for (RestoreItem* entry : copies)
       for (const BackupOwner& owner : entry->item.owners)
-        if (owner.service == name && !has_ceded(service, entry->item)) uses.emplace_back(entry, owner);
+        if (owner.service == name && !has_ceded(owner, entry->item)) uses.emplace_back(entry, owner);
     // A service that is not known to have run would have found such data.
     const bool is_guess = uses.empty();
     for (RestoreItem* entry : copies)

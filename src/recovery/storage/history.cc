@@ -59,15 +59,10 @@ const BackupSummary* find_other_writer(const std::vector<BackupSummary>& backups
 }
 
 std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups,
-                                               const std::string& writer) {
+                                               const BackupSettings& predecessor) {
   std::map<std::string, int64_t> last;
-  for (const BackupSummary& backup : backups) last[backup.writer] = backup.sequence;
-  // A swarm that has written after the first of them is no predecessor.
-  const auto first = std::ranges::find(backups, writer, &BackupSummary::writer);
-  if (first == backups.end()) return {};
-  std::erase_if(last, [&](const auto& entry) {
-    return entry.first != writer && (first->has_rival || entry.second > first->sequence);
-  });
+  for (const BackupSummary& backup : backups)
+    if (predecessor.owns(backup)) last[backup.writer] = backup.sequence;
   return last;
 }
 

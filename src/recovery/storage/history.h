@@ -2,7 +2,7 @@
 // Each list is in the order of the sequence numbers.
 #pragma once
 #include "base/result.h"
-#include "model/backups.h"
+#include "model/backup_settings.h"
 
 namespace panal {
 
@@ -15,8 +15,8 @@ Result<BackupSummary> select_backup(const std::vector<BackupSummary>& backups,
 Result<> check_one_writer(const std::vector<BackupSummary>& backups);
 // Returns the newest foreign backup if its swarm seems to be still writing, or null.
 const BackupSummary* find_other_writer(const std::vector<BackupSummary>& backups);
-// Returns BackupSettings::inherited for a swarm that continues the backups of `writer`.
+// Returns BackupSettings::inherited for a swarm that continues the backups of one with these settings.
 std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups,
-                                               const std::string& writer);
+                                               const BackupSettings& predecessor);
 
 }  // namespace panal

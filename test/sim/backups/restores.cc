@@ -42,7 +42,7 @@ class WholeRestore {
         restore_(begin_restore(backup_.manifest, &backup_.store)),
         site_{.world = lost.world, .settings = lost.settings, .promised = lost.promised} {
     site_.settings.writer = generate_writer(world_.entropy);
-    site_.settings.inherited = inherit_backups(target.list(lost.settings), backup_.summary.writer);
+    site_.settings.inherited = inherit_backups(target.list(lost.settings), lost.settings);
     Store store = backup_.store;
     forget_nodes(store, world_.entropy);
     store.cluster.restore_holds = find_restore_holds(restore_);
