@@ -48,6 +48,10 @@ struct DataOrigin {
   bool operator==(const DataOrigin&) const = default;
 };
 
+struct ParentDirectory {
+  uint32_t uid = 0, gid = 0, mode = 0755;
+};
+
 // Why the backups have the last copy of an item.
 enum class DataLoss {
   kNone,
@@ -93,6 +97,8 @@ struct BackupItem {
   bool is_labeled_live = false;  // Its user accepts that files change while they are read.
   WallTime fully_read;           // when no file was last skipped as unchanged
   DataLoss loss = DataLoss::kNone;
+  std::string real_path;                 // set if the host path has a symbolic link
+  std::vector<ParentDirectory> parents;  // of the host path, the nearest first
 
   // Whether several nodes can have different items of this name.
   bool is_per_node() const {
@@ -118,6 +124,7 @@ struct BackupNode {
   int64_t container_count = 0;
   std::string containers;  // See recovery/node/standalone.h. It has secrets.
   bool is_absent = false;  // It was down or removed.
+  WallTime removed_after;  // set if it was removed
 };
 
 // Something that a backup should have, but lacks.

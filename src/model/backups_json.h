@@ -28,6 +28,12 @@ void fields(A& a, DataOrigin& o) {
   a.opt("Mounts", o.mounts);
 }
 template <class A>
+void fields(A& a, ParentDirectory& d) {
+  a("Owner", d.uid);
+  a("Group", d.gid);
+  a("Mode", d.mode);
+}
+template <class A>
 void fields(A& a, BackupItem& i) {
   a("Kind", i.kind);
   a("Name", i.name);
@@ -51,6 +57,8 @@ void fields(A& a, BackupItem& i) {
   a.opt("NodeImage", i.is_node_image);
   a.opt("LabeledLive", i.is_labeled_live);
   a.opt("Vanished", i.loss);
+  a.opt("RealPath", i.real_path);
+  a.opt("Parents", i.parents);
   optional_time_field(a, "FullyReadAt", i.fully_read);
 }
 template <class A>
@@ -61,6 +69,7 @@ void fields(A& a, BackupNode& n) {
   a.opt("Labels", n.labels);
   a.opt("Worker", n.is_worker);
   a.opt("Absent", n.is_absent);
+  optional_time_field(a, "RemovedAfter", n.removed_after);
   a.opt("ContainerCount", n.container_count);
   a.opt("Containers", n.containers);
 }

@@ -48,7 +48,7 @@ static std::unexpected<Error> key_not_kept(const Error& cause) {
 
 Task<Result<>> remember_former_swarm(const BackupContext& context) {
   ManagerPtr manager = context.swarm.manager();
-  if (!manager) co_return Result<>{};
+  if (!manager || context.objects.is_rehearsal()) co_return Result<>{};
   const bool is_last =
       std::ranges::count(manager->replica().configuration(), raft::Role::kVoter, &raft::Server::role) <= 1;
   const bool may_be_last = is_last || manager->replica().leader_id() == 0;

@@ -14,6 +14,8 @@
 
 namespace panal {
 
+static constexpr Duration kContainerRestoreTimeout = 10min;
+
 Task<Result<>> pause_backups(const BackupContext& context) {
   CO_TRYV(co_await require_backup_settings(context));
   co_return co_await context.objects.edit<BackupSettings>([](BackupSettings& settings) -> Result<> {
@@ -32,13 +34,22 @@ static Result<> abandon_items(ObjectEdit& edit) {
   for (RestoreItem& entry : restore->items)
     if (!entry.has_ended())
       entry = {.item = entry.item, .step = RestoreStep::kSkipped, .message = "it was given up"};
-  for (FormerNode& former : restore->nodes) {
-    if (former.is_in_progress()) former.containers = RestoreStep::kSkipped;
-    former.has_labels = true;
-  }
   edit.put(*restore);
   edit.restore_holds = find_restore_holds(*restore);
   return {};
+}
+
+// The containers have waited for the abandoned items. They get one attempt.
+static Task<Result<>> await_containers(const BackupContext& context, Cancel cancel) {
+  const auto have_tried = [&context] {
+    return std::ranges::none_of(
+        context.objects.get<RestoreState>().value_or(RestoreState{}).nodes,
+        [](const FormerNode& former) { return former.is_in_progress() && former.error.empty(); });
+  };
+  if (co_await poll_until(context.loop, 200ms, have_tried, kContainerRestoreTimeout, cancel.get()))
+    co_return Result<>{};
+  co_return fail(Code::kTimeout,
+                 "the containers are still being restored: see \"panal backup status\", and try again");
 }
 
 static Result<> check_restore_has_ended(const RestoreState& restore) {
@@ -71,6 +82,7 @@ static Task<Result<std::map<std::string, int64_t>>> claim_target(const BackupCon
 Task<Result<>> resume_backups(const BackupContext& context, ResumeOptions options, Cancel cancel) {
   CO_TRY(BackupSettings current, co_await require_backup_settings(context));
   if (options.abandons_items) CO_TRYV(co_await context.objects.edit_all(abandon_items));
+  if (options.abandons_items) CO_TRYV(co_await await_containers(context, cancel));
   CO_TRYV(check_not_rehearsal(context));
   CO_TRY(const auto before, context.objects.get<RestoreState>());
   if (!options.abandons_items) CO_TRYV(check_restore_has_ended(before));

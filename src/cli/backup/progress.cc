@@ -201,7 +201,7 @@ static void print_restore_outcome(const RestoreState& restore, const std::vector
 }
 
 Result<int> follow_restore(const client::BackupApi& api) {
-  std::map<size_t, std::string> shown;
+  std::map<size_t, RestoreStep> shown;
   MonoTime last_advance = std::chrono::steady_clock::now();
   TRY(const BackupStatus first, api.status());
   if (first.restore.backup_id.empty())
@@ -214,8 +214,8 @@ Result<int> follow_restore(const client::BackupApi& api) {
         for (size_t i = 0; i < items.size(); ++i) {
           if (!items[i].has_ended() && !(items[i].step == RestoreStep::kRunning && is_advancing(items[i])))
             continue;
-          if (std::string line = describe_restore_item(items[i]); std::exchange(shown[i], line) != line)
-            print_escaped_line(line);
+          if (std::exchange(shown[i], items[i].step) != items[i].step)
+            print_escaped_line(describe_restore_item(items[i]));
         }
         const MonoTime now = std::chrono::steady_clock::now();
         if (std::ranges::any_of(items, is_advancing) ||

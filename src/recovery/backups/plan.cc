@@ -16,6 +16,13 @@
 namespace panal {
 namespace {
 
+// The labels and containers of a removed node wait that long for a successor.
+constexpr Duration kRemovedNodeLifetime = std::chrono::days(180);
+
+bool has_skip_label(const Labels& labels) {
+  return labels.contains(kBackupLabel) && parse_backup_mode(labels.at(kBackupLabel)) == BackupMode::kSkip;
+}
+
 bool is_container(const BackupOwner& owner) { return !owner.container.empty(); }
 
 bool is_worker(const Store* store, const std::string& node_id) {
@@ -38,6 +45,10 @@ BackupManifest follow_rejoined_nodes(const Store* store, const std::vector<NodeS
     if (const auto id = ids.find({item.node, machines[item.node_id]});
         id != ids.end() && (!store || !store->node(item.node_id)))
       item.node_id = id->second;
+  std::erase_if(previous.nodes, [&](const BackupNode& node) {
+    return !node.machine.empty() && ids.contains({node.name, node.machine}) &&
+           (!store || !store->node(node.id));
+  });
   // Releases before 0.15.0 do not mark them.
   for (BackupItem& item : previous.items)
     item.is_node_image |= item.kind == BackupKind::kImage && !previous.has_swarm && !store;
@@ -124,15 +135,18 @@ class BackupPlanner {
     plan_.manifest.items.push_back(std::move(item));
   }
 
-  // A label that skips the item ends its backups, unless that is only because another container is gone.
+  // A label that skips the item ends its backups, unless that is only because another of its users is gone.
   void skip(const BackupItem& item, const Holder& holder) {
     const bool is_labeled = !holder.entry->is_switched_off && !item.is_definition;
     if (is_labeled) leave_out(*holder.node, item.description() + ": it has the label panal.backup=skip");
     auto record = records_.take(item, holder.entry->is_replaceable);
-    const auto is_absent = [&item](const BackupOwner& owner) {
-      return is_container(owner) && std::ranges::count(item.owners, owner) == 0;
+    const auto is_absent = [&](const BackupOwner& owner) {
+      if (is_container(owner)) return std::ranges::count(item.owners, owner) == 0;
+      const Service* service = store_ ? service_of(*store_, owner) : nullptr;
+      return !service ||
+             !(has_skip_label(service->spec.labels) || has_skip_label(service->spec.task.container.labels));
     };
-    if (record && (record->has_vanished() || item.is_definition ||
+    if (record && (record->has_vanished() || !is_labeled ||
                    (!item.labels.contains(kBackupLabel) && std::ranges::any_of(record->owners, is_absent))))
       keep_or_drop(std::move(*record), DataLoss::kUncovered);
   }
@@ -197,9 +211,13 @@ class BackupPlanner {
     std::set<std::string> with_items;
     for (const BackupItem& item : plan_.manifest.items) with_items.insert(item.node_id);
     std::map<std::string, BackupNode> listed;
-    for (const BackupNode& node : previous_.nodes)
-      if (nodes_.contains(node.id) ? !nodes_.at(node.id)->inventory : with_items.contains(node.id))
+    for (BackupNode node : previous_.nodes) {
+      if (!nodes_.contains(node.id) && node.removed_after == WallTime{}) node.removed_after = previous_.time;
+      const bool is_recent = previous_.time - node.removed_after < kRemovedNodeLifetime;
+      if (nodes_.contains(node.id) ? !nodes_.at(node.id)->inventory
+                                   : with_items.contains(node.id) || is_recent)
         listed[node.id] = node;
+    }
     for (const BackupItem& definition : previous_.definitions)
       if (listed.contains(definition.node_id)) plan_.manifest.definitions.push_back(definition);
 

@@ -41,6 +41,16 @@ TEST_CASE("backup plan: a removed cluster volume keeps its copy only if its prim
   CHECK(plan_backup(&store, {surveyed("b", {})}, previous).manifest.items.at(0).has_vanished());
 }
 
+TEST_CASE("backup plan: a removed node keeps its labels, and another user's skip label drops no copy") {
+  const Store store;
+  BackupManifest previous{.nodes = {{.id = "gone", .name = "b", .labels = {{"disk", "ssd"}}}}};
+  previous.items = {{.name = "db", .node_id = "a", .copy = {"0123abcd", {}, 1}, .owners = {{"stopped"}}}};
+  const BackupManifest manifest =
+      plan_backup(&store, {surveyed("a", {{.item = {.name = "db"}, .is_skipped = true}})}, previous).manifest;
+  CHECK(manifest.items.at(0).loss == DataLoss::kUncovered);
+  CHECK(manifest.nodes.at(1).labels.at("disk") == "ssd");
+}
+
 TEST_CASE("backup plan: a worker gets no password for what it only claims to hold") {
   Store store;
   store.nodes["a"].spec.role = NodeRole::kManager;

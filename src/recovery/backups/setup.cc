@@ -101,12 +101,14 @@ static Task<Result<>> check_index_exists(BackupArchive& archive) {
 }
 
 // With `continues`, the settings inherit the backups that the target has.
-static Task<Result<>> open_new_target(BackupArchive& archive, bool continues, BackupSettings& settings) {
+static Task<Result<>> open_new_target(const BackupContext& context, BackupArchive& archive, bool continues,
+                                      BackupSettings& settings) {
   const auto foreign = fail(
       Code::kConflict,
       fmt::format(
           "{0} has the backups of another swarm or machine, which stay as they are: to get them back, run "
-          "\"panal backup restore {0}\"; to continue them, add --key-file; and otherwise choose another path",
+          "\"panal backup restore {0}\"; if they are of this machine, add --key-file; and otherwise choose "
+          "another path",
           archive.target().url));
   const auto backups = co_await archive.list();
   if (!backups && backups.error().is(kRepositoryMissing) && !continues)
@@ -115,6 +117,17 @@ static Task<Result<>> open_new_target(BackupArchive& archive, bool continues, Ba
   CO_TRYV(Result(backups));
   if (backups->empty() || !backups->back().is_foreign) co_return Result<>{};
   if (!continues) co_return foreign;
+  // The backups of an empty machine would hide those that it should restore, and let them expire.
+  CO_TRY(const BackupManifest newest, co_await archive.read_manifest(backups->back().id));
+  const bool is_listed =
+      newest.nodes.empty()
+          ? std::ranges::count(newest.items, context.hostname, &BackupItem::node) > 0 &&
+                !context.engine.volumes.all().empty()
+          : std::ranges::count(newest.nodes, context.engine.machine_id, &BackupNode::machine) > 0;
+  if (!is_listed)
+    co_return fail(Code::kConflict, fmt::format("this machine is not in the newest backup at {0}: run "
+                                                "\"panal backup restore {0}\", or choose another path",
+                                                archive.target().url));
   settings.inherited[backups->back().writer] = backups->back().sequence;
   co_return Result<>{};
 }
@@ -153,6 +166,14 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
   const bool is_new = target.url != settings.target.url, continues = !setup.location.key.empty();
   CO_TRYV(check_can_change_target(context, setup, is_new));
   BackupSetupResult result;
+  if (continues && setup.keep.empty()) {
+    setup.keep = "all";
+    result.warnings.emplace_back("No backup expires until you set the rules with --keep.");
+  }
+  if (const auto status = read_backup_status(context); status && is_new)
+    for (const BackupItem& item : status->state.vanished)
+      result.warnings.push_back(
+          fmt::format("Only {} has the last copy of the {}.", status->target, item.description()));
   if (target.is_directory()) {
     CO_TRY(result.warnings, co_await check_directory(context, target.url));
   }
@@ -172,7 +193,8 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
   }
   settings.target = std::move(target);
   BackupArchive archive = context.open(settings, cancel);
-  CO_TRYV(co_await (is_new ? open_new_target(archive, continues, settings) : check_index_exists(archive)));
+  CO_TRYV(co_await (is_new ? open_new_target(context, archive, continues, settings)
+                           : check_index_exists(archive)));
   CO_TRYV(apply_flags(setup, settings));
   result.uncovered = co_await list_uncovered(context, settings, std::move(cancel));
 

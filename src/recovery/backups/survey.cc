@@ -52,6 +52,9 @@ Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, N
       known[item.node_id.empty() ? context.swarm.node_id() : item.node_id].push_back(
           {.kind = item.kind, .name = item.name, .options = item.options});
 
+  // The machine may have created a swarm since the previous backup.
+  if (const auto own = forgotten.extract("")) forgotten.try_emplace(context.swarm.node_id(), own.mapped());
+
   const auto survey = [&](size_t i) -> Task<void> {
     NodeSurveyResult& node = nodes[i];
     NodeRequest own_request = request;

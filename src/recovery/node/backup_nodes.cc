@@ -5,6 +5,7 @@
 #include "agent/volumes/volume_call.h"
 #include "recovery/node/consistent_upload.h"
 #include "recovery/node/download.h"
+#include "recovery/node/host_path_download.h"
 #include "recovery/node/inventory.h"
 #include "recovery/node/ledger.h"
 #include "recovery/node/standalone.h"
@@ -150,6 +151,9 @@ Task<Result<>> BackupNodes::upload(NodeRequest request, SendReply send_reply, Ca
       const auto found = co_await find_data(engine_, item);
       if (!found || compare_origins(item, found->origin, item.is_file) != DataLoss::kNone)
         reply.error = "it was replaced or unmounted during the backup";
+      else if (const auto whole = check_no_unfinished_restore(engine_.restic.files, found->path.real_path);
+               !whole)
+        reply.error = whole.error().message;
     }
     co_return co_await send_reply(std::move(reply));
   };

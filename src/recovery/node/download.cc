@@ -1,17 +1,11 @@
 #include "recovery/node/download.h"
 
-#include <algorithm>
-
 #include "agent/volumes/retention.h"
-#include "base/path.h"
+#include "recovery/node/host_path_download.h"
 #include "recovery/node/image_download.h"
 #include "recovery/node/inventory.h"
-#include "recovery/node/mount_users.h"
 
 namespace panal {
-
-// In a bind mount's directory, it marks the other files as those of an interrupted restore.
-static constexpr const char* kUnfinishedMarker = ".panal-restore";
 
 static Task<Result<>> remove_directory(const BackupEngine& engine, std::string dir) {
   HostFiles& files = engine.restic.files;
@@ -97,39 +91,6 @@ static Task<Result<>> create_volume_with_options(const BackupEngine& engine, Bac
   co_return co_await engine.volumes.sync();
 }
 
-// ---- Host paths
-
-// `kept` are relative to `dir`. Empty directories do not count, because the start of a container creates
-// them.
-static bool has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept,
-                            const std::string& prefix = "") {
-  return std::ranges::any_of(files.list_dir(dir + "/" + prefix), [&](const std::string& name) {
-    const std::string path = prefix + name;
-    if (path == "lost+found" || std::ranges::count(kept, path) > 0) return false;
-    const auto info = files.stat(dir + "/" + path, HostFiles::Symlink::kNoFollow);
-    return !info || !info->is_directory() || has_other_files(files, dir, kept, path + "/");
-  });
-}
-
-static Task<Result<>> download_host_path(const BackupEngine& engine, BackupItem item,
-                                         std::vector<std::string> nested_paths, Repository& repository) {
-  HostFiles& files = engine.restic.files;
-  const std::string path = item.host_path(), marker = path + "/" + kUnfinishedMarker;
-  CO_TRYV(MountUsers(engine.containers, {}).check_stays_in_grant(files, path));
-  if (item.is_file) {
-    (void)files.remove_dir(path);  // A container creates a directory in place of a missing file.
-    if (files.exists(path)) co_return fail(Code::kConflict, path + " exists: move it away");
-    CO_TRYV(files.make_dirs(clean_absolute_path(path + "/.."), 0755));
-    co_return co_await repository.extract_file(item.copy.snapshot, path);
-  }
-  if (!files.exists(marker) && has_other_files(files, path, nested_paths))
-    co_return fail(Code::kConflict, "the directory " + path + " is not empty: move it away");
-  CO_TRYV(files.make_dirs(path, 0755));
-  CO_TRYV(files.write_file(marker, ""));
-  CO_TRYV(co_await repository.extract(item.copy.snapshot, path, std::move(nested_paths)));
-  co_return files.remove_file(marker);
-}
-
 // ---- Requests
 
 static Task<Result<>> check_copy_exists(Repository& repository, std::string snapshot) {
@@ -173,7 +134,7 @@ static Task<bool> has_original_data(const BackupEngine& engine, BackupItem item,
   HostFiles& files = engine.restic.files;
   const std::string& path = found->path.real_path;
   co_return found->path.is_regular ||
-      (!files.exists(path + "/" + kUnfinishedMarker) && has_other_files(files, path, nested_paths));
+      (check_no_unfinished_restore(files, path) && has_other_files(files, path, nested_paths));
 }
 
 Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeRequest& request,
@@ -197,13 +158,14 @@ Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeReq
     if (is_image) {
       CO_TRYV(co_await download_image(engine, item, repository));
     } else if (is_host_path) {
-      CO_TRYV(co_await download_host_path(engine, item, request.nested_paths, repository));
+      CO_TRY(reply.warning, co_await download_host_path(engine, request, repository));
     } else {
       CO_TRY(reply.saved_as, co_await download_local_volume(engine, item, repository));
       if (const auto saved = engine.volumes.find(reply.saved_as))
         reply.saved_origin.created = (*saved)->created;
     }
-    reply.warning = repository.extract_warning();
+    if (!repository.extract_warning().empty())
+      reply.warning += (reply.warning.empty() ? "" : "; ") + repository.extract_warning();
   }
   if (!is_image) reply.origin = (co_await find_data(engine, item)).value_or(FoundData{}).origin;
   co_return reply;

@@ -9,6 +9,7 @@
 #include "image/reference.h"
 #include "node/image_gc/image_holder.h"
 #include "recovery/node/bind_selection.h"
+#include "recovery/node/host_path_download.h"
 #include "recovery/node/image_download.h"
 #include "recovery/node/ledger.h"
 #include "recovery/node/standalone.h"
@@ -135,20 +136,23 @@ class InventoryBuilder {
       item.origin = found->origin;
       item.is_file = found->path.is_regular;
       item.is_empty = found->path.is_empty;
+      if (!path.empty() && found->path.real_path != path) item.real_path = found->path.real_path;
+      item.parents = describe_parents(engine_.restic.files, path);
     }
     LedgerEntry& row = ledger_[item.name];
+    const std::string earlier_real_path = row.real_path;
     if (!path.empty() && !users_.of(item).empty()) {
       const auto resolve = [&] { return users_.resolve_bind(engine_, path); };
       row.real_path =
           (co_await blocking(engine_.restic.loop, resolve, Lane::kRemote)).value_or(row.real_path);
     }
+    const bool has_new_link = row.real_path != path && row.real_path != earlier_real_path;
     const bool is_switched_off = !path.empty() && !row.is_labeled && !request_.includes_binds;
     if (!is_switched_off) binds_.left_out.erase(item.name);
     if (is_switched_off && !item.options.empty()) co_return add_definition(std::move(item));
 
     NodeInventory::Entry& entry = add(std::move(item));
-    entry.is_replaceable =
-        !path.empty() && (row.is_replaceable || entry.item.is_file || row.real_path != path);
+    entry.is_replaceable = !path.empty() && (row.is_replaceable || entry.item.is_file || has_new_link);
     entry.is_skipped |= is_switched_off;
     entry.is_switched_off = is_switched_off;
   }

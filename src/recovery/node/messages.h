@@ -56,6 +56,8 @@ struct NodeRequest {
   // download: data that the copy was taken from stays as it is, and so do these paths below a bind mount.
   bool keeps_original = false;
   std::vector<std::string> nested_paths;
+  bool is_covered = false;  // download: another item has brought the files already
+  bool is_manual = false;   // download: nothing has kept containers away from an unfinished earlier one
   // containers: their records, and the volumes and host paths that have their data on this node.
   std::string containers;
   std::vector<std::string> restored;
@@ -113,6 +115,8 @@ void fields(A& a, NodeRequest& r) {
   a.opt("Forgotten", r.forgotten);
   a.opt("KeepOriginal", r.keeps_original);
   a.opt("NestedPaths", r.nested_paths);
+  a.opt("Covered", r.is_covered);
+  a.opt("Manual", r.is_manual);
   a.opt("Containers", r.containers);
   a.opt("Restored", r.restored);
   a.opt("Rehearsal", r.is_rehearsal);

@@ -83,6 +83,11 @@ std::vector<LivePtr> MountUsers::to_suspend(const BackupItem& item, BackupMode m
   if (const std::string path = item.host_path(); !path.empty()) {
     for (const auto& [other, writers] : writers_)
       if (other.starts_with('/') && (is_within(other, path) || is_within(path, other))) add(writers);
+    // A file manager or a monitor sees many items, and can opt out of their pauses.
+    std::erase_if(found, [&](const LivePtr& user) {
+      return std::ranges::count(of(item), user) == 0 &&
+             parse_backup_mode(label_of(user->record, kBackupLabel)) <= BackupMode::kLive;
+    });
   } else if (const auto writers = writers_.find(item.name); writers != writers_.end()) {
     add(writers->second);
   }
@@ -121,7 +126,7 @@ Result<std::string> MountUsers::resolve_bind(const BackupEngine& engine, const s
       return fail(Code::kInvalid, fmt::format("it contains Panal's own directory {}: mount the directories "
                                               "beside that one, and list those in {}",
                                               own, kBackupBindsLabel));
-  // Only a container's record tells whether the link may be followed.
+  // Only a container's record shows whether the link may be followed.
   if (real != path && real != remembered && !host_paths_.contains(path))
     return fail(Code::kConflict,
                 fmt::format("a symbolic link in its path now leads to {}, and no container mounts it", real));

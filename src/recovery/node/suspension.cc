@@ -1,5 +1,7 @@
 #include "recovery/node/suspension.h"
 
+#include <algorithm>
+
 #include "base/log.h"
 
 namespace panal {
@@ -8,6 +10,18 @@ static constexpr const char* kSuspensionRow = "backup-suspension";
 static constexpr const char* kPausedForBackup = "\"paused\"";
 static constexpr const char* kStoppedForBackup = "\"stopped\"";
 
+static bool lends_namespace(const Containers& containers, const Container& owner) {
+  return std::ranges::any_of(containers.all(), [&owner](const auto& entry) {
+    const Container& other = entry.second->record;
+    const auto is_owners = [&owner](const std::string& mode) {
+      return mode == "container:" + owner.id || mode == "container:" + owner.name;
+    };
+    return is_running(other.state.phase) &&
+           (is_owners(other.host.network_mode) || is_owners(other.host.pid_mode) ||
+            is_owners(other.host.ipc_mode));
+  });
+}
+
 Task<Result<>> suspend_containers(const BackupEngine& engine, std::vector<LivePtr> containers,
                                   BackupMode mode) {
   Lifecycle& lifecycle = engine.containers.lifecycle();
@@ -15,8 +29,8 @@ Task<Result<>> suspend_containers(const BackupEngine& engine, std::vector<LivePt
     const Container& container = live->record;
     if (live->removed || container.state.phase != Phase::kRunning) continue;
     // The swarm would replace a stopped task, and the engine would remove a container with --rm.
-    const bool stops =
-        mode == BackupMode::kStop && !container.managed_by_swarm && !container.host.auto_remove;
+    const bool stops = mode == BackupMode::kStop && !container.managed_by_swarm &&
+                       !container.host.auto_remove && !lends_namespace(engine.containers, container);
     CO_TRYV(engine.db.put(kSuspensionRow, container.id, stops ? kStoppedForBackup : kPausedForBackup));
     CO_TRYV(co_await engine.db.wait_synced(engine.db.begin_sync()));
     // As during a commit, the ingress keeps a paused container, and its health check does not fail.

@@ -9,6 +9,7 @@
 #include "recovery/backups/setup.h"
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/node_calls.h"
+#include "recovery/restore/overlaps.h"
 #include "recovery/restore/plan.h"
 #include "recovery/restore/succession.h"
 #include "recovery/state/item_users.h"
@@ -27,6 +28,9 @@ class ItemRestore {
 
   // Several items must be the cluster volumes of one group. Those with an ID continue their records.
   Task<Result<>> download(std::vector<BackupItem> items, std::string node_id, NodeRequest request = {}) {
+    request.is_manual = true;
+    request.is_covered = std::ranges::any_of(
+        restored, [&items](const BackupItem& outer) { return covers(outer, items.front()); });
     for (const BackupItem& inner : restored)
       if (std::string path = nested_path(inner, items.front()); !path.empty())
         request.nested_paths.push_back(std::move(path));
@@ -95,6 +99,9 @@ Result<> rename_item(BackupItem& item, const std::string& name) {
   item.name = name.starts_with('/') ? clean_absolute_path(name) : name;
   item.id.clear();
   item.labels.clear();
+  item.real_path.clear();
+  item.parents.clear();
+  item.origin = {};
   item.owners.clear();
   remove_backup_options(item.options);
   return {};
@@ -233,6 +240,11 @@ static Result<BackupNode> find_lost_node(const Store& store, const BackupManifes
     all.push_back({node});
     if (!store.node(node.id) || store.node(node.id)->state == NodeState::kDown) lost.push_back({node});
   }
+  // An earlier node of that name may have had its successor already.
+  const auto has_no_items = [&manifest](const FormerNode& former) {
+    return std::ranges::count(manifest.items, former.node.id, &BackupItem::node_id) == 0;
+  };
+  if (!find_former_node(lost, name)) std::erase_if(lost, has_no_items);
   if (const auto found = find_former_node(lost, name)) return (*found)->node;
   TRYV(find_former_node(all, name));
   return fail(Code::kConflict, "node " + name + " is not down, and has newer data than the backup");

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "recovery/backups/item_records.h"
+#include "recovery/restore/overlaps.h"
 #include "recovery/restore/plan.h"
 #include "recovery/state/item_users.h"
 #include "swarm/volumes/mounts.h"
@@ -70,6 +71,10 @@ std::vector<BackupItem> find_items_of_node(const BackupManifest& manifest, const
   items.reserve(best.size());
   for (const auto& [place, item] : best) items.push_back(*item);
   std::ranges::stable_sort(items, std::greater(), &BackupItem::host_path);
+  std::ranges::stable_partition(items, [&best](const BackupItem& item) {
+    return item.host_path().empty() ||
+           std::ranges::none_of(best, [&item](const auto& other) { return covers(*other.second, item); });
+  });
   return items;
 }
 

@@ -10,7 +10,7 @@ std::vector<BackupItem> find_named_items(const BackupManifest& manifest, const s
                                          const std::string& node);
 // Fails unless the selection means one volume or bind mount that has a copy.
 Result<BackupItem> find_item(const BackupManifest& manifest, const BackupSelection& selection);
-// Returns the best record at each of a node's places, with nested paths before their parents.
+// Returns the best record at each of a node's places, in the order of overlaps.h.
 std::vector<BackupItem> find_items_of_node(const BackupManifest& manifest, const std::string& node_id);
 // Returns the item and the others of its tasks and containers, in the same order.
 std::vector<BackupItem> find_item_group(const BackupManifest& manifest, const BackupItem& item,

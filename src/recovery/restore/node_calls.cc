@@ -13,12 +13,6 @@ std::string limit_node_text(const std::string& text) {
   return to_utf8(text.substr(0, kMaxRestoreMessageBytes));
 }
 
-std::string nested_path(const BackupItem& inner, const BackupItem& outer) {
-  if (inner.node_id != outer.node_id || inner.is_definition) return {};
-  const std::string path = inner.host_path(), dir = outer.host_path();
-  return !dir.empty() && path.starts_with(dir + "/") ? path.substr(dir.size() + 1) : "";
-}
-
 static Task<Result<>> propose_until_current(const BackupContext& context,
                                             std::function<Result<Command>(const Store&)> build) {
   const ManagerPtr manager = context.swarm.manager();

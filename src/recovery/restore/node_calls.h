@@ -16,9 +16,6 @@ Task<Result<std::vector<std::string>>> restore_containers_on(const BackupContext
 Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context, BackupNode former,
                                                     std::string node_id);
 
-// Returns the path of `inner` relative to `outer` if both were on one node, and otherwise an empty string.
-// The inner one is restored first, because its own copy may be the only consistent one.
-std::string nested_path(const BackupItem& inner, const BackupItem& outer);
 // Limits a text that a node has sent.
 std::string limit_node_text(const std::string& text);
 

@@ -6,6 +6,7 @@
 
 #include "model/cluster_state.h"
 #include "recovery/backups/item_records.h"
+#include "recovery/restore/succession.h"
 #include "recovery/state/item_users.h"
 #include "swarm/scheduler/scheduler.h"
 
@@ -134,6 +135,9 @@ bool is_definition_needed(const BackupItem& definition, const Store* backup) {
 std::vector<FormerNode> list_former_nodes(const BackupManifest& manifest, const Store* backup) {
   std::vector<FormerNode> nodes;
   for (BackupNode node : manifest.nodes) {
+    if (node.removed_after != WallTime{} &&
+        std::ranges::count(manifest.items, node.id, &BackupItem::node_id) == 0)
+      continue;
     const bool has_records = !std::exchange(node.containers, {}).empty();
     nodes.push_back(
         {.node = std::move(node), .containers = has_records ? RestoreStep::kPending : RestoreStep::kSkipped});
@@ -178,7 +182,8 @@ RestoreState begin_restore(const BackupManifest& manifest, const Store* backup) 
     entry.former_copies.insert(entry.former_copies.begin(), volume->primary);
   }
   for (const BackupItem& definition : manifest.definitions)
-    if (is_definition_needed(definition, backup)) restore.items.push_back({definition});
+    if (find_former_node(restore.nodes, definition.node_id) && is_definition_needed(definition, backup))
+      restore.items.push_back({definition});
   rename_replaced_nodes(restore);
   skip_displaced_records(restore.items);
   if (backup) CopyChooser(*backup, restore.items).run();

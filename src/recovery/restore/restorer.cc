@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "recovery/backups/survey.h"
 #include "recovery/restore/node_calls.h"
+#include "recovery/restore/overlaps.h"
 #include "swarm/control/volumes.h"
 
 namespace panal {
@@ -113,7 +114,7 @@ Task<void> Restorer::survey(Session& session, std::string node_id, NodeRequest r
 
 // ---- Items
 
-// Returns nullopt while a directory below the item has yet to be restored.
+// Returns nullopt while a bind mount with some of the same files has yet to be restored.
 static std::optional<NodeRequest> make_download_request(const RestoreState& restore,
                                                         const RestoreItem& entry) {
   const auto is_awaited = [&entry](const FormerNode& former) {
@@ -124,10 +125,12 @@ static std::optional<NodeRequest> make_download_request(const RestoreState& rest
                           !restore.is_rehearsal &&
                           (!restore.is_rollback || std::ranges::any_of(restore.nodes, is_awaited))};
   for (const RestoreItem& other : restore.items) {
+    if (other.node_id != entry.node_id || other.node.empty()) continue;
     const std::string path = nested_path(other.item, entry.item);
-    if (path.empty() || other.node_id != entry.node_id || other.node.empty()) continue;
-    if (!other.has_ended()) return std::nullopt;
-    if (other.step == RestoreStep::kDone) request.nested_paths.push_back(path);
+    if (path.empty() && !covers(other.item, entry.item)) continue;
+    if (other.step != RestoreStep::kDone) return std::nullopt;
+    request.is_covered |= path.empty();
+    if (!path.empty()) request.nested_paths.push_back(path);
   }
   return request;
 }
@@ -149,7 +152,7 @@ void Restorer::start_downloads(Session& session, const BackupSettings& settings,
     auto request = make_download_request(restore, entry);
     if (!request) {
       entry.step = RestoreStep::kWaiting;
-      entry.message = "a bind mount below it comes first";
+      entry.message = "a bind mount that overlaps it comes first";
       continue;
     }
     busy_nodes.insert(entry.node_id);

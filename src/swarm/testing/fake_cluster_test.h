@@ -3,6 +3,7 @@
 // settle() repeats both until the cluster converges.
 #pragma once
 #include <doctest/doctest.h>
+
 #include <memory>
 
 #include "swarm/allocator/allocator.h"

@@ -136,4 +136,59 @@ class SecondWriterTest(VanishedCase):
         self.panal("backup", "target", "--rm", node=2).check()
         self.assertFails(self.panal("backup", "restore", target.url, "--key-file", key, node=2), "two swarms have written")
         self.assertFails(self.panal("backup", "target", target.url, node=2), "--key-file")
-        self.panal("backup", "target", target.url, "--key-file", key, node=2).check()
+        self.assertFails(self.panal("backup", "target", target.url, "--key-file", key, node=2), "not in the newest backup")
+
+
+class HostPathTest(VanishedCase):
+    long = True
+    managers, workers = 1, 1
+
+    def start(self, name, *flags):
+        self.panal("run", "-d", "--init", "--name", name, *flags, "alpine", "sleep", "1000").check()
+
+    def test_a_directory_in_use_or_half_restored(self):
+        real, link = self.storage.directory("real/db").directory, self.storage.root + "/link/db"
+        os.symlink("real", os.path.dirname(link))
+        self.storage.write("real/db/note", "good")
+        self.start("db", "-l", "panal.backup=stop", "-v", link + ":/v")
+        self.start("side", "--network", "container:db")
+        self.set_target(self.storage.directory(), "--bind-mounts", "all", "--keep", "all")
+        self.assertIn("eth0", self.panal("exec", "side", "ip", "link").out)
+        self.assertFails(self.panal("backup", "restore", "--volume", link), "container db is using")
+
+        self.panal("stop", "db").check()
+        for name in ("note", ".panal-restore"):
+            self.storage.write("real/db/" + name, "go")
+        self.assertIn("unfinished restore", self.panal("backup", "now").check(1).out)
+        self.assertFails(self.panal("backup", "restore", "--volume", link), "not empty")
+        shutil.rmtree(real)
+        self.storage.write(self.storage.directory("real/db").directory + "/note", "fresh")
+        self.back_up()
+        self.assertEqual(self.vanished(), {link: "replaced"})
+
+    def test_links_disks_and_overlaps_on_a_new_machine(self):
+        app, inner, disk = (self.storage.directory("home/" + name).directory for name in ("app", "app/data", "disk"))
+        home, link = os.path.dirname(app), app + "-link"
+        os.symlink("app", link)
+        os.chown(home, 1000, 1000)
+        self.on_host(f"mount -t tmpfs none {disk}; echo x > {disk}/note; echo old > {inner}/note")
+        for name, path in (("app", app), ("linked", link), ("disk", disk)):
+            self.start(name, "-l", "panal.backup.binds=/v", "-v", path + ":/v")
+        self.start("inner", "-v", inner + ":/v")
+        target = self.storage.directory()
+        key = self.set_target(target, "--bind-mounts", "all", "--keep", "all")
+        self.panal("backup", "target", "--bind-mounts", "labeled").check()
+        self.storage.write(inner + "/note", "new")
+        self.back_up()
+        self.assertEqual(self.vanished(), {inner: "uncovered"})
+        self.cluster.power_off(1)
+        shutil.rmtree(home)
+
+        waiting = self.panal("backup", "restore", target.url, "--key-file", key, node=2).check(1).out
+        for text in ("through a symbolic link", "it was on a disk at " + disk):
+            self.assertIn(text, waiting)
+        os.symlink("app", link)
+        self.wait(lambda: sum(item["Step"] != "done" for item in self.status(2)["Restore"]["Items"]) == 1, "only the disk is left")
+        self.panal("backup", "resume", "--force", node=2).check()
+        self.assertEqual(sorted(self.panal("ps", "--format", "{{.Names}}", node=2).lines), ["app", "inner", "linked"])
+        self.assertEqual((self.panal("exec", "linked", "cat", "/v/data/note", node=2).line, os.stat(home).st_uid), ("new", 1000))
