@@ -17,7 +17,7 @@ std::string_view describe(DataLoss loss) {
       "is gone with its node",
       "is no longer covered",
       "was not restored",
-      "was replaced by a restore"};
+      "was replaced by a restore or a failover"};
   return kPredicates[static_cast<size_t>(loss)];
 }
 

@@ -97,6 +97,7 @@ struct BackupItem {
   bool is_labeled_live = false;  // Its user accepts that files change while they are read.
   WallTime fully_read;           // when no file was last skipped as unchanged
   DataLoss loss = DataLoss::kNone;
+  bool is_uncovered = false;             // A restore lists it only because a surviving node has it.
   std::string real_path;                 // set if the host path has a symbolic link
   std::vector<ParentDirectory> parents;  // of the host path, the nearest first
 

@@ -57,6 +57,7 @@ void fields(A& a, BackupItem& i) {
   a.opt("NodeImage", i.is_node_image);
   a.opt("LabeledLive", i.is_labeled_live);
   a.opt("Vanished", i.loss);
+  a.opt("Uncovered", i.is_uncovered);
   a.opt("RealPath", i.real_path);
   a.opt("Parents", i.parents);
   optional_time_field(a, "FullyReadAt", i.fully_read);

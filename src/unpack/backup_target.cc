@@ -17,7 +17,8 @@
 namespace panal {
 namespace {
 
-constexpr uint64_t kBaseReserveBytes = 8 << 20;
+// The size of the indexes is known only in a directory.
+constexpr uint64_t kBaseReserveBytes = 8 << 20, kMinDirectoryReserveBytes = 512 << 10;
 // The reserve takes at most this fraction of a file system.
 constexpr uint64_t kReserveDivisor = 32;
 constexpr const char* kReserveFile = "reserve";
@@ -59,7 +60,7 @@ uint64_t largest_restic_index_bytes(const std::string& target_dir) {
   return largest;
 }
 
-// Whoever controls the share may have put links there.
+// Another user of the share may have put links there.
 Result<Fd> open_index_repository(const std::string& target_dir) {
   const std::string path = target_dir + "/" + kIndexRepository;
   Fd dir(::open(path.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
@@ -96,9 +97,9 @@ Result<> create_directory_reserve(const std::string& target_dir) {
   struct statvfs space{};
   if (::fstatvfs(dir.get(), &space) != 0) return fail(sys_error(errno, "statvfs", target_dir));
   const uint64_t current = size_or_zero(fmt::format("{}/{}/{}", target_dir, kIndexRepository, kReserveFile));
-  const uint64_t wanted = std::min<uint64_t>({kBaseReserveBytes + 2 * largest_restic_index_bytes(target_dir),
-                                              space.f_blocks * space.f_frsize / kReserveDivisor,
-                                              (current + space.f_bavail * space.f_frsize) / 2});
+  const uint64_t wanted = std::min<uint64_t>(
+      {kMinDirectoryReserveBytes + 2 * largest_restic_index_bytes(target_dir),
+       space.f_blocks * space.f_frsize / kReserveDivisor, (current + space.f_bavail * space.f_frsize) / 2});
   // An index grows with each backup, which must not cause a new reserve each time.
   if (current >= wanted / 4 * 3) return {};
 

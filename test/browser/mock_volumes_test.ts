@@ -46,7 +46,7 @@ clusterTest('only an unused cluster volume can be removed', { hash: '#/stock', w
 function withBackups() {
   const world = homeCluster(true, true);
   world.resources.backups.status.Target = 'sftp:me@nas.local:/backups';
-  world.resources.backups.list = [1, 2, 3].map((day) => ({ ID: `0000000${day}`, Time: `2026-03-0${day}T03:00:00Z`, Complete: true, Foreign: day === 3 }));
+  world.resources.backups.list = [1, 2, 3].map((day) => ({ ID: `0000000${day}`, Time: Date.UTC(2026, 2, day, 3) * 1e6, Complete: true, Foreign: day === 3 }));
   return world;
 }
 

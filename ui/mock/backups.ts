@@ -7,7 +7,7 @@ function itemsOf({ Time }: Backup): BackupItem[] {
   const Copy = { Snapshot: '0123abcd', Time, SizeBytes: 41_000_000 };
   return [
     { ID: 'item1', Kind: 'local volume', Name: 'datos', Node: 'oficina', Copy },
-    { ID: 'item2', Kind: 'local volume', Name: 'datos', Node: 'laptop-ana', Vanished: 'removed', Copy: { ...Copy, Time: '2026-02-01T03:00:00Z' } },
+    { ID: 'item2', Kind: 'local volume', Name: 'datos', Node: 'laptop-ana', Vanished: 'removed', Copy: { ...Copy, Time: Date.UTC(2026, 1, 1, 3) * 1e6 } },
     { ID: 'item3', Kind: 'image', Name: 'tienda:1', Copy },
   ];
 }
@@ -20,7 +20,7 @@ export class MockBackups {
     if (route === '') return { status: 200, body: this.status };
     if (route === '/list') return { status: 200, body: this.list };
     if (route === '/run') {
-      Object.assign(this.status.State.Last, { StartedAt: new Date().toISOString(), SizeBytes: 123_000_000 });
+      Object.assign(this.status.State.Last, { StartedAt: Date.now() * 1e6, SizeBytes: 123_000_000 });
       return { status: 200, body: ++this.status.State.ServedBackup };
     }
     const { ID, Name } = body as { ID: string; Name?: string };

@@ -2,6 +2,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "base/text.h"
+#include "recovery/node/standalone.h"
 
 namespace panal {
 
@@ -55,6 +56,7 @@ static Task<Result<>> handle_put_archive(ApiDeps& deps, Call& call) {
   auto result = co_await deps.containers.files().extract_archive(
       live, path, call.request().flag("noOverwriteDirNonDir"), owner, call.body_source());
   if (!result) co_return fail(describe_missing_file(result.error(), call));
+  CO_TRYV(note_copied_files(deps.containers, live->record, path));
   co_return co_await call.reply(200);
 }
 

@@ -191,9 +191,12 @@ static void print_restore_outcome(const RestoreState& restore, const std::vector
   const bool has_skipped = std::ranges::any_of(restore.items, [](const RestoreItem& entry) {
     return entry.step == RestoreStep::kSkipped && entry.item.has_data();
   });
-  const char* next = restore.has_swarm ? ", and the services are starting. Other machines can join the swarm."
-                     : restore.nodes.empty() ? ". Start your containers again from their Compose files."
-                                             : ".";
+  const char* next =
+      restore.has_swarm       ? ", and the services are starting. Other machines can join the swarm."
+      : restore.nodes.empty() ? ". Start your containers again from their Compose files."
+      : std::ranges::any_of(restore.nodes, [](const FormerNode& former) { return !former.messages.empty(); })
+          ? ", but see the notes about the containers."
+          : ".";
   print_escaped_line(
       fmt::format("\nAll data is back{}{}", has_skipped ? " except the skipped copies" : "", next));
   print_escaped_line(restore.is_rehearsal ? "This is a rehearsal. Erase its machines when you are done."

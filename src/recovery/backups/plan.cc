@@ -11,6 +11,7 @@
 #include "recovery/state/data_loss.h"
 #include "recovery/state/item_users.h"
 #include "recovery/storage/archive.h"
+#include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -83,6 +84,10 @@ class BackupPlanner {
       for (const NodeInventory::Entry& entry : node.inventory->entries)
         holders_[entry.item.kind][entry.item.name].push_back({&node, &entry});
       for (const std::string& text : node.inventory->uncovered) leave_out(node, text);
+      if (is_older_node(node.node_id))
+        leave_out(node,
+                  "its standalone containers, its unlabeled bind mounts and the last copies of replaced "
+                  "volumes: upgrade it to 0.15.0");
     }
   }
 
@@ -168,9 +173,15 @@ class BackupPlanner {
     } else if (!record.has_data()) {
       return;
     } else if (!record.has_vanished()) {
-      record.loss = node ? cause : DataLoss::kNodeGone;
+      // Such a node reports a bind mount only while a container has it.
+      if (record.kind == BackupKind::kBind && is_older_node(record.node_id)) cause = DataLoss::kUncovered;
+      record.loss = node || cause == DataLoss::kOverwritten ? cause : DataLoss::kNodeGone;
     }
     plan_.manifest.items.push_back(std::move(record));
+  }
+
+  bool is_older_node(const std::string& id) const {
+    return store_ && store_->node(id) && is_older(*store_->node(id), kRelease15);
   }
 
   bool is_removed_on_purpose(const BackupItem& record, const NodeSurveyResult* node) {
@@ -253,10 +264,18 @@ class BackupPlanner {
     return best;
   }
 
+  // Whether a failover since that copy has gone on with older data.
+  static bool has_fallen_behind(const ClusterVolume& volume, WallTime copied) {
+    return std::ranges::any_of(volume.history, [&](const EpochStart& start) {
+      return start.cause == EpochCause::kFailover && start.data_time + volume.options.interval < copied &&
+             copied < start.time;
+    });
+  }
+
   void add_cluster_volumes() {
     for (const auto& [id, volume] : store_->volumes) {
       if (!volume.has_data || volume.removal || volume.is_removed) continue;
-      const Holder source = find_source(volume);
+      Holder source = find_source(volume);
       BackupItem item{.kind = BackupKind::kClusterVolume,
                       .name = volume.name,
                       .node_id = source.node ? source.node->node_id : volume.primary,
@@ -270,6 +289,14 @@ class BackupPlanner {
         skip(item, source);
         continue;
       }
+      const BackupItem* record = records_.find(item);
+      const WallTime copied = record && !record->has_vanished() && record->was_copied_from(item.origin)
+                                  ? record->copy.time
+                                  : WallTime{};
+      if (source.entry && source.entry->is_replica && source.entry->item.copy.time < copied) source = {};
+      if (auto newer = has_fallen_behind(volume, copied) ? records_.take(item, /*is_replaceable=*/false)
+                                                         : std::nullopt)
+        keep_or_drop(std::move(*newer), DataLoss::kOverwritten);
       if (!source.entry || source.entry->is_replica) add_unavailable_primary(volume, source, item);
       add(std::move(item), source.entry ? Source::kUpload : Source::kPreviousCopy);
     }
@@ -279,7 +306,7 @@ class BackupPlanner {
     const Node* primary = store_->node(volume.primary);
     const std::string name = node_name(*store_, volume.primary);
     item.error = fmt::format("its primary {} is unavailable, {}", name,
-                             source.entry ? "so a replica was read" : "and so are its replicas");
+                             source.entry ? "so a replica was read" : "and no replica has newer data");
     plan_.manifest.gaps.push_back({volume.primary, name, primary && primary->state == NodeState::kDown,
                                    item.description() + ": " + item.error});
   }

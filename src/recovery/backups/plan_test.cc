@@ -74,6 +74,31 @@ TEST_CASE("backup plan: a worker gets no password for what it only claims to hol
   CHECK(!plan.uploads.contains("worker"));
 }
 
+TEST_CASE("backup plan: a stale replica displaces no newer copy") {
+  const WallTime copied(1000h);
+  Store store;
+  ClusterVolume& volume = store.volumes["v"];
+  volume.meta.created = WallTime(1h);
+  volume.name = "db";
+  volume.primary = "dead";
+  volume.replicas = {"b"};
+  volume.has_data = true;
+  BackupManifest previous;
+  previous.items = {
+      {.kind = BackupKind::kClusterVolume, .name = "db", .node_id = "dead", .copy = {"0123abcd", copied, 1}}};
+  NodeInventory::Entry replica{
+      .item = {.kind = BackupKind::kClusterVolume, .name = "db", .copy = {.time = copied - 1h}},
+      .is_replica = true};
+  CHECK(plan_backup(&store, {surveyed("b", {replica})}, previous).uploads.empty());
+
+  volume.primary = "b";
+  volume.history = {{.cause = EpochCause::kFailover, .time = copied + 1h, .data_time = copied - 1h}};
+  replica.is_replica = false;
+  const BackupPlan plan = plan_backup(&store, {surveyed("b", {replica})}, previous);
+  CHECK(plan.manifest.items.at(0).loss == DataLoss::kOverwritten);
+  CHECK(plan.uploads.contains("b"));
+}
+
 TEST_CASE("backup plan: an image is uploaded once, and not at all if a registry has it") {
   NodeInventory::Entry image{{.kind = BackupKind::kImage, .name = "app", .image_id = "1"}};
   BackupManifest previous;

@@ -94,7 +94,7 @@ static Problem describe_vanished(const BackupItem& item, WallTime now) {
                   item.node, describe(item.loss), describe_age(item.copy.time, now)),
       fmt::format("{} If you no longer need that data, run `panal backup forget {}`.",
                   item.loss == DataLoss::kUnmounted ? "Mount it again and back up, or else restore it."
-                                                    : "Restore it.",
+                                                    : "Restore it, unless you have replaced it on purpose.",
                   item.id),
       {item.loss == DataLoss::kUnmounted ? "panal backup now" : "panal backup restore --volume " + item.id});
   problem.object = "backups/" + item.id;

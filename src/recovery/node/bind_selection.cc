@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "recovery/node/standalone.h"
 
 namespace panal {
 namespace {
@@ -36,6 +37,10 @@ class BindSelector {
     for (const std::string& entry : split(users_.label_of(container, kBackupBindsLabel), ','))
       if (!trim(entry).empty()) entries.emplace(trim(entry));
 
+    if (has_setup_files(engine_.containers, container))
+      report(container, fmt::format("the files that were copied into {} before its start: keep their source, "
+                                    "such as its Compose file",
+                                    owner_of(container)));
     std::set<std::string> unmatched = entries;
     for (const MountPoint& mount : container.mounts) {
       const Volume* volume =

@@ -121,7 +121,17 @@ static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engi
     if (reply.warning.empty()) reply.warning = repository.extract_warning();
     co_return Result<>{};
   };
-  CO_TRY(reply.saved_as, co_await engine.trees.replace(volumes, size_bytes, extract));
+  // Only a running container makes them a group.
+  const bool are_idle = std::ranges::all_of(volumes, [&engine](const ExportableVolume& volume) {
+    return check_not_running(engine, volume.name).has_value();
+  });
+  for (const ExportableVolume& volume : volumes) {
+    CO_TRY(const std::string saved_as,
+           co_await engine.trees.replace(are_idle ? std::vector(1, volume) : volumes, size_bytes, extract));
+    if (!saved_as.empty()) reply.saved_as = saved_as;
+    if (!are_idle) break;
+    size_bytes -= transfers[volume.name]->item.copy.size_bytes;
+  }
   for (const ExportableVolume& volume : engine.trees.list())
     if (volume.name == volumes.front().name) reply.origin.created = volume.created;
   co_return reply;

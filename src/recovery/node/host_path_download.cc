@@ -1,9 +1,11 @@
 #include "recovery/node/host_path_download.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
 #include <span>
 #include <sstream>
+
 #include "base/path.h"
 #include "recovery/node/mount_users.h"
 

@@ -111,10 +111,11 @@ class InventoryBuilder {
   }
 
   void add_definition(BackupItem item) {
-    binds_.left_out.try_emplace(item.name,
-                                fmt::format("volume {}: its data is {}", item.name,
-                                            item.driver.empty() ? "on the device that its options name"
-                                                                : "with the plugin " + item.driver));
+    if (label_value(item.options, "type") != "tmpfs")
+      binds_.left_out.try_emplace(item.name,
+                                  fmt::format("volume {}: its data is {}", item.name,
+                                              item.driver.empty() ? "on the device that its options name"
+                                                                  : "with the plugin " + item.driver));
     item.is_definition = true;
     // A leader before 0.15.0 would otherwise upload the empty mount point.
     add(std::move(item)).is_skipped = true;

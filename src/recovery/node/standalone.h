@@ -15,6 +15,11 @@ StandaloneRecords export_standalone(const BackupEngine& engine);
 // Returns the references of the images that those containers need: an ID if the tag has moved since.
 std::set<std::string> standalone_images(const BackupEngine& engine);
 
+// Call it after files were copied to `path`. Before the first start, they are part of the container's setup,
+// as Compose's inline configs and secrets are, so a restore must not start it without them.
+Result<> note_copied_files(Containers& containers, const Container& container, const std::string& path);
+bool has_setup_files(Containers& containers, const Container& container);
+
 // Creates what `request.containers` has and this node lacks, and starts the containers that ran and have
 // their data. Returns notes for the user. It does all that it can before it fails, and can be repeated.
 Task<Result<std::vector<std::string>>> restore_standalone(const BackupEngine& engine, NodeRequest request);

@@ -73,8 +73,23 @@ static bool is_empty_mount(const BackupEngine& engine, const MountPoint& mount) 
   return !dir.empty() && engine.restic.files.is_empty_dir(dir).value_or(false);
 }
 
+static constexpr const char* kSetupFilesMarker = "/has-setup-files";
+
+Result<> note_copied_files(Containers& containers, const Container& container, const std::string& path) {
+  const auto has_path = [&path](const MountPoint& mount) {
+    return is_within(clean_absolute_path(path), mount.destination);
+  };
+  if (container.state.started_at != WallTime{} || std::ranges::any_of(container.mounts, has_path)) return {};
+  return containers.host_files().write_file(containers.dir(container) + kSetupFilesMarker, "");
+}
+
+bool has_setup_files(Containers& containers, const Container& container) {
+  return containers.host_files().exists(containers.dir(container) + kSetupFilesMarker);
+}
+
 static StandaloneContainer describe_standalone(const BackupEngine& engine, const Container& c) {
   StandaloneContainer saved{.record = c, .images = describe_used_images(engine.images.catalog(), c)};
+  saved.lacks_setup_files = has_setup_files(engine.containers, c);
   saved.record.layers.clear();
   saved.record.ports.clear();
   saved.record.state = {.phase = c.state.phase,

@@ -19,6 +19,7 @@ struct StandaloneContainer {
   std::vector<StandaloneImage> images;    // its own, and then those that it mounts
   std::vector<std::string> empty_mounts;  // the destinations of those that had no files
   std::string physical_network;           // one on which other machines see its address
+  bool lacks_setup_files = false;
 };
 
 struct StandaloneState {
@@ -43,6 +44,7 @@ void fields(A& a, StandaloneContainer& c) {
   a("Record", c.record);
   a("Images", c.images);
   a.opt("EmptyMounts", c.empty_mounts);
+  a.opt("SetupFiles", c.lacks_setup_files);
   a.opt("PhysicalNetwork", c.physical_network);
 }
 template <class A>

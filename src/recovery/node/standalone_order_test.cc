@@ -6,7 +6,8 @@ TEST_CASE("restored containers start after what they depend on, also with a cycl
   const auto service = [](const std::string& project, const std::string& name,
                           const std::string& depends_on) {
     Container c;
-    c.id = c.name = project + "-" + name;
+    c.name = project + "-" + name;
+    c.id = "id-" + c.name;
     c.config.labels = {{"com.docker.compose.project", project},
                        {"com.docker.compose.service", name},
                        {"com.docker.compose.depends_on", depends_on}};

@@ -192,6 +192,8 @@ class StandaloneRestore {
                         : volume->anonymous ? "the anonymous volume at " + mount.destination
                                             : "the volume " + mount.name);
     }
+    if (saved.lacks_setup_files)
+      missing.emplace_back("the files that were copied into it (`compose up` adds its own again)");
     return join(missing, " and ");
   }
 
@@ -255,6 +257,10 @@ class StandaloneRestore {
     // No restart policy applies to a container that has never been started.
     if (c.state.phase != Phase::kExited || !describe_missing_data(saved).empty()) c.state = {};
     c.desired_state = c.state.phase == Phase::kExited ? DesiredState::kStopped : DesiredState::kNone;
+    // `compose up` copies its files only into a container that it creates.
+    if (const auto hash = c.config.labels.find("com.docker.compose.config-hash");
+        saved.lacks_setup_files && hash != c.config.labels.end())
+      hash->second = "incomplete";
     c.restart_count = 0;
     c.paused_for_commit = false;
     c.networks.clear();
@@ -309,6 +315,7 @@ class StandaloneRestore {
     if (!live || live->record.state.started_at != WallTime{} || saved.record.state.started_at == WallTime{})
       co_return;
     if (const std::string missing = describe_missing_data(saved); !missing.empty()) {
+      held_.insert(saved.record.id);
       notes_.push_back(
           fmt::format("container {0} was not started, because the data of {1} is not back: "
                       "provide it if it is needed, and run `panal start {0}`",
@@ -321,6 +328,11 @@ class StandaloneRestore {
       const Container& other = state_.containers[index].record;
       if (failed_.contains("container " + other.name) && is_running(other.state.phase)) {
         failed_.insert("container " + name);
+        co_return;
+      }
+      if (held_.contains(other.id) && is_running(other.state.phase)) {
+        held_.insert(saved.record.id);
+        notes_.push_back(fmt::format("container {} was not started, because it needs {}", name, other.name));
         co_return;
       }
       if (LivePtr dependency = engine_.containers.records().get(other.id); dependency && needs_health)
@@ -343,6 +355,7 @@ class StandaloneRestore {
   std::map<std::string, Result<std::string>> image_ids_;  // by the saved ID
   std::vector<std::string> notes_;
   std::set<std::string> failed_;  // "container NAME" and "network NAME", for the next attempt
+  std::set<std::string> held_;    // the IDs of the containers that wait for a person
   std::optional<Error> first_error_;
 };
 

@@ -76,6 +76,9 @@ static void write_restore(const BackupContext& context, const BackupArchive& arc
 
   // If the rules for expiry are unknown, nothing expires.
   auto settings = edit.get<BackupSettings>().value_or(BackupSettings{.keep = "all"});
+  if (restore.backup_id != chosen.all.back().id && std::exchange(settings.keep, "all") != "all")
+    restore.notes.emplace_back(
+        "newer backups exist, so none expires until you run \"panal backup target --keep RULES\"");
   settings.target = archive.target();
   settings.key = archive.key();
   settings.writer = chosen.writer;
@@ -103,6 +106,7 @@ static Task<Result<>> restore_swarm_state(const BackupContext& context, BackupAr
   CO_TRY(const SwarmBackup backup, decode_swarm_backup(std::move(text)));
   Store store;
   CO_TRYV(store.restore(backup.snapshot));
+  add_uncovered_data(store, selection.survivors, chosen.manifest);
   options.node_id = context.entropy.swarm_id();
   CO_TRY(const RestoreState restore,
          plan_restore(context, selection, chosen.manifest, &store, options.node_id));
@@ -122,7 +126,7 @@ static Task<Result<>> restore_swarm_state(const BackupContext& context, BackupAr
 // Returns true if the restore has begun already.
 static Result<bool> check_can_restore(const BackupContext& context, const BackupSelection& selection) {
   TRY(const auto settings, context.objects.get<BackupSettings>());
-  TRY(const auto restore, context.objects.get<RestoreState>());
+  TRY(auto restore, context.objects.get<RestoreState>());
   TRY(const std::string url, parse_target_url(selection.location.target));
   const bool has_begun = !restore.backup_id.empty() && settings.target.url == url;
   const bool is_same = selection.id.empty()
@@ -132,6 +136,12 @@ static Result<bool> check_can_restore(const BackupContext& context, const Backup
     return fail(Code::kConflict, restore.is_rehearsal
                                      ? "this machine has a rehearsal: erase it before a real restore"
                                      : "this machine has a real restore: rehearse on another one");
+  for (const std::string& name : selection.survivors)
+    if (const auto former = find_former_node(restore.nodes, name);
+        has_begun && !(former && (*former)->is_awaited))
+      return fail(Code::kConflict, "the restore has begun without waiting for " + name +
+                                       ": let that node join and run \"panal doctor\", or start again after "
+                                       "\"panal swarm leave --force\"");
   if (has_begun && is_same) return true;
   if (context.swarm.is_member())
     return fail(

@@ -15,6 +15,12 @@ const Node* FormerNodes::successor(const std::string& id) const {
   return nodes_.contains(id) ? store_.node(nodes_.at(id)->successor_id) : nullptr;
 }
 
+bool FormerNodes::has_survived(const std::string& id) const {
+  const Node* node = successor(id);
+  return node && nodes_.at(id)->is_awaited && inventories_ && inventories_->contains(node->meta.id) &&
+         inventories_->at(node->meta.id).machine == nodes_.at(id)->node.machine;
+}
+
 bool FormerNodes::is_usable(const Node& node) const {
   return node.state == NodeState::kReady && (!inventories_ || inventories_->contains(node.meta.id));
 }
@@ -36,7 +42,7 @@ const NodeInventory::Entry* FormerNodes::find_original(const std::string& id, co
     if (entry.item.kind != item.kind || entry.item.name != item.name) continue;
     if (item.kind == BackupKind::kClusterVolume
             ? entry.is_unlisted
-            : !entry.item.is_empty && item.was_copied_from(entry.item.origin))
+            : !entry.item.is_empty && (has_survived(id) || item.was_copied_from(entry.item.origin)))
       return &entry;
   }
   return nullptr;

@@ -17,6 +17,8 @@ class FormerNodes {
   bool keeps_data(const std::string& id) const {
     return !is_rollback_ || (nodes_.contains(id) && nodes_.at(id)->is_awaited);
   }
+  // Whether the awaited machine itself is back. All that it has under an item's name then counts as original.
+  bool has_survived(const std::string& id) const;
   // Returns why the node's data must wait for it, or an empty string.
   std::string explain_wait(const std::string& id) const;
   // Returns the successor's entry for the data that the item was copied from.

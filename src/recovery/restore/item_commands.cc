@@ -50,18 +50,20 @@ class ItemRestore {
       else
         result.items.push_back({item.name, node, item.copy.time, reply->saved_as, reply->warning});
     }
-    const BackupItem& first = items.front();
-    if (first.id.empty() || has_live_source(first, node_id)) co_return Result<>{};
+    std::vector<ItemDecision> decisions;
+    for (const BackupItem& item : items)
+      if (!item.id.empty() && !has_live_source(item, node_id))
+        decisions.push_back({.item_id = item.id,
+                             .snapshot = item.copy.snapshot,
+                             .node_id = node_id,
+                             .origin = items.size() > 1 ? find_volume_origin(item.name) : reply->origin,
+                             .saved_as = reply->saved_as,
+                             .saved_origin = reply->saved_origin});
+    if (decisions.empty()) co_return Result<>{};
     // After a failure, the backups only keep the old record, too.
     (void)co_await context_.objects.edit_all([&](ObjectEdit& edit) -> Result<> {
       TRY(const auto settings, edit.get<BackupSettings>());
-      if (settings.target.url == archive_.target().url)
-        add_decisions(edit, {{.item_id = first.id,
-                              .snapshot = first.copy.snapshot,
-                              .node_id = node_id,
-                              .origin = reply->origin,
-                              .saved_as = reply->saved_as,
-                              .saved_origin = reply->saved_origin}});
+      if (settings.target.url == archive_.target().url) add_decisions(edit, decisions);
       return {};
     });
     co_return Result<>{};
@@ -71,6 +73,14 @@ class ItemRestore {
   std::vector<BackupItem> restored;
 
  private:
+  DataOrigin find_volume_origin(const std::string& name) const {
+    if (const Store* store = context_.objects.store())
+      return store->volume_by_name(name) ? DataOrigin{store->volume_by_name(name)->meta.created}
+                                         : DataOrigin{};
+    const auto volume = context_.engine.volumes.find(name);
+    return volume ? DataOrigin{(*volume)->created} : DataOrigin{};
+  }
+
   bool has_live_source(const BackupItem& item, const std::string& node_id) const {
     const Node* source = context_.objects.store() ? context_.objects.store()->node(item.node_id) : nullptr;
     return item.is_per_node() && !item.has_vanished() && node_id != item.node_id && source &&
@@ -119,6 +129,21 @@ void match_existing_kind(const BackupContext& context, BackupItem& item) {
   item.options.clear();
 }
 
+std::string explain_lost_primary(const std::string& volume) {
+  return fmt::format(
+      "volume {0} has lost its node: run \"panal volume failover {0}\"; without a replica, remove its "
+      "services, run "
+      "\"panal volume rm --force {0}\" and \"panal backup restore --volume {0}\", and deploy them again",
+      volume);
+}
+
+// Each node has data of its own for such a service.
+bool is_of_global_service(const Store& store, const BackupItem& item) {
+  return !item.owners.empty() && std::ranges::all_of(item.owners, [&store](const BackupOwner& owner) {
+    return service_of(store, owner) && service_of(store, owner)->spec.mode == ServiceMode::kGlobal;
+  });
+}
+
 Result<std::string> choose_destination(const BackupContext& context, const BackupManifest& manifest,
                                        const BackupSelection& selection, const BackupItem& item) {
   const Store* store = context.objects.store();
@@ -129,6 +154,10 @@ Result<std::string> choose_destination(const BackupContext& context, const Backu
   const Node* node = store->node(volume               ? volume->primary
                                  : item.is_per_node() ? find_home_node(*store, item)
                                                       : "");
+  if (volume && !volume->primary.empty() && (!node || node->state == NodeState::kDown))
+    return fail(Code::kUnavailable, explain_lost_primary(item.name));
+  if (!node && selection.destination.empty() && is_of_global_service(*store, item))
+    return fail(Code::kInvalid, item.node + " is gone: drain its successor, and name that with --to-node");
   if (!selection.destination.empty()) {
     TRY(const Node* named, control::find_node(*store, selection.destination));
     if (volume && node && node != named)
@@ -140,9 +169,8 @@ Result<std::string> choose_destination(const BackupContext& context, const Backu
   }
   if (node && node->state == NodeState::kDown)
     return fail(Code::kUnavailable,
-                fmt::format("restore {} on {}: the node is down; {}", item.name, display_name(*node),
-                            volume ? "\"panal volume failover\" gives the volume another one"
-                                   : "--to-node selects another one"));
+                fmt::format("restore {} on {}: the node is down, and --to-node selects another one",
+                            item.name, display_name(*node)));
   const std::string id = node ? node->meta.id : context.swarm.node_id();
   if (selection.new_name.empty()) TRYV(check_no_other_owner(*store, manifest, item, id));
   return id;
@@ -255,12 +283,11 @@ static std::string explain_omission(const Store& store, const BackupItem& item, 
   if (!item.has_copy() && !item.is_definition) return "the backup has no copy of it";
   if (item.owners.empty()) return {};
   if (std::ranges::all_of(item.owners, &BackupOwner::has_left)) return "its services had left it behind";
+  const bool is_new_node = store.node(node_id) && store.node(node_id)->meta.created > item.copy.time;
+  if (is_new_node) return {};
   BackupItem there{.kind = item.kind, .name = item.name, .node_id = node_id};
   DataLocations(store).update_owners(there);
-  const auto is_global = [&store](const BackupOwner& owner) {
-    return service_of(store, owner) && service_of(store, owner)->spec.mode == ServiceMode::kGlobal;
-  };
-  return !there.owners.empty() && std::ranges::all_of(item.owners, is_global)
+  return !there.owners.empty() && is_of_global_service(store, item)
              ? "its global service has its own data on that node"
              : "";
 }
@@ -283,14 +310,12 @@ static Result<std::vector<BackupItem>> plan_succession(const BackupContext& cont
     if (std::ranges::any_of(decisions, is_done)) {
       restore.restored.push_back(std::move(item));
     } else if (volume) {
-      if (volume->primary == former.id)
-        restore.result.notes.push_back(
-            fmt::format("volume {0} still needs \"panal volume failover {0}\"", item.name));
+      if (volume->primary == former.id) restore.result.notes.push_back(explain_lost_primary(item.name));
     } else if (const std::string reason = explain_omission(store, item, successor.meta.id); !reason.empty()) {
       restore.result.notes.push_back(fmt::format("{} was not restored: {}", item.description(), reason));
     } else {
       std::erase_if(item.owners, [](const BackupOwner& owner) { return owner.has_left; });
-      TRYV(check_owners_stopped(store, item));
+      TRYV(check_owners_stopped(store, item, successor.meta.id));
       TRYV(check_no_other_owner(store, manifest, item, successor.meta.id));
       items.push_back(std::move(item));
     }
@@ -326,6 +351,11 @@ Task<Result<ItemsRestoreResult>> restore_node(const BackupContext& context, Back
   std::vector<std::string>& notes = restore.result.notes;
   CO_TRY(const auto constraints, co_await hand_over_to(context, former, successor.meta.id));
   notes.insert(notes.end(), constraints.begin(), constraints.end());
+  if (Command moves = move_slots_to(
+          {.store = manager->store(), .entropy = context.entropy, .now = context.loop.wall_now()},
+          restore.restored, successor.meta.id, notes);
+      !moves.empty())
+    CO_TRYV(co_await manager->propose(std::move(moves)));
   if (former.containers.empty()) co_return std::move(restore.result);
   CO_TRY(const auto unstarted, co_await restore_containers_on(context, successor.meta.id, former.containers,
                                                               restore.restored, cancel));

@@ -120,8 +120,11 @@ Result<> check_no_other_owner(const Store& store, const BackupManifest& manifest
   DataLocations(store).update_owners(there);
   const std::set<BackupOwner> owners = owners_of(item, &store);
   for (const BackupOwner& other : there.owners) {
-    const auto is_same = [&other](const BackupOwner& owner) {
-      return owner.service == other.service && owner.container == other.container;
+    // A slot that has moved to another replica's node must not replace that one's data.
+    const Service* service = service_of(store, other);
+    const auto is_same = [&](const BackupOwner& owner) {
+      return owner.service == other.service && owner.container == other.container &&
+             (owner.slot == other.slot || owner.slot == 0 || (service && desired_replicas(*service) == 1));
     };
     if (other.has_left || (other.container.empty() && !service_of(store, other)) ||
         std::ranges::any_of(owners, is_same))
@@ -135,14 +138,19 @@ Result<> check_no_other_owner(const Store& store, const BackupManifest& manifest
   return {};
 }
 
-Result<> check_owners_stopped(const Store& store, const BackupItem& item) {
+Result<> check_owners_stopped(const Store& store, const BackupItem& item, const std::string& node_id) {
   for (const BackupOwner& owner : item.owners) {
     const Service* service = service_of(store, owner);
-    if (!service || owner.slot == 0 || owner.has_left) continue;
+    if (!service || is_job(service->spec.mode) || owner.has_left) continue;
     for (const std::string& id : store.indexes.tasks_by_service(service->meta.id)) {
       const ClusterTask& task = *store.task(id);
-      if (should_run(task) && is_placed(task) && task.node_id != item.node_id &&
-          (task.slot == owner.slot || has_one_slot(*service)))
+      if (!should_run(task) || !is_placed(task) || task.node_id == item.node_id) continue;
+      if (!has_one_slot(*service) && task.node_id == node_id && task.slot == owner.slot)
+        return fail(Code::kConflict,
+                    fmt::format("service {0} has started on {1} without its {2}: run \"panal node update "
+                                "--availability drain {1}\" first",
+                                owner.service, node_name(store, node_id), item.description()));
+      if (has_one_slot(*service))
         return fail(Code::kConflict,
                     fmt::format("service {0} has started on {1} without its {2}: run \"panal service scale "
                                 "{0}=0\" first, and scale it up afterwards",

@@ -21,7 +21,7 @@ std::string find_home_node(const Store& store, const BackupItem& item);
 // Fails if the data of that name on another node belongs to other services or containers.
 Result<> check_no_other_owner(const Store& store, const BackupManifest& manifest, const BackupItem& item,
                               const std::string& node_id);
-// Fails if a task that has started without the item runs on another node, and would thus not get it.
-Result<> check_owners_stopped(const Store& store, const BackupItem& item);
+// Fails if a task that has started without the item is on that node, or is its service's only one.
+Result<> check_owners_stopped(const Store& store, const BackupItem& item, const std::string& node_id);
 
 }  // namespace panal

@@ -157,7 +157,7 @@ class LocalPlacer {
 
     const Node* successor = former_.successor(old_id);
     const bool is_tied = std::ranges::any_of(group.entries, [&](const RestoreItem* entry) {
-      return needs_successor(entry->item) ||
+      return entry->item.is_uncovered || needs_successor(entry->item) ||
              (former_.keeps_data(old_id) && former_.find_original(old_id, entry->item));
     });
     if (is_tied)
@@ -180,6 +180,13 @@ class LocalPlacer {
       taken_[{hold_key(entry->item), node.meta.id}] = entry;
       if (has_started(*entry)) continue;
       assign_item(*entry, node);
+      const BackupItem& item = entry->item;
+      entry->has_kept_original = former_.has_survived(item.node_id) &&
+                                 &node == former_.successor(item.node_id) &&
+                                 (item.is_uncovered || former_.find_original(item.node_id, item));
+      // With the old origin, the next backup notices if that is other data.
+      if (entry->has_kept_original)
+        std::tie(entry->step, entry->origin) = std::pair(RestoreStep::kDone, item.origin);
       if (node.state != NodeState::kReady) defer_item(*entry, "its node " + display_name(node) + " is down");
     }
     for (const BackupOwner& slot : group.slots) slot_nodes_.emplace(slot, &node);

@@ -97,7 +97,7 @@ bool place_cluster_volume(const Store& store, const FormerNodes& former, Restore
 std::string explain_unrestorable(const RestoreState& restore, const BackupItem& item) {
   if (item.is_definition)
     return restore.is_rehearsal ? "a rehearsal must not mount the original's device" : "";
-  return item.has_copy() ? "" : "the backup has no copy, because " + item.error;
+  return item.has_copy() || item.is_uncovered ? "" : "the backup has no copy, because " + item.error;
 }
 
 }  // namespace
@@ -130,6 +130,11 @@ RestorePlacement place_items(const Store* store, const std::string& own_id, cons
       defer_item(entry, std::move(reason));
       if (entry.item.is_definition && (!store || services_needing(*store, entry.item).empty()))
         entry.step = RestoreStep::kSkipped;
+    }
+  for (RestoreItem& entry : restore.items)
+    if (entry.item.is_uncovered && entry.step == RestoreStep::kPending && !entry.node.empty()) {
+      entry.step = RestoreStep::kDone;
+      entry.message = "the backup does not cover it";
     }
   placement.holds.merge(find_restore_holds(restore));
   for (const std::string& key : released) placement.holds.erase(key);

@@ -4,11 +4,13 @@
 
 #include <algorithm>
 
+#include "base/path.h"
 #include "model/cluster_state.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/restore/succession.h"
 #include "recovery/state/item_users.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/local_volumes.h"
 
 namespace panal {
 namespace {
@@ -199,6 +201,37 @@ RestoreState begin_restore(const BackupManifest& manifest, const Store* backup) 
   return restore;
 }
 
+void add_uncovered_data(const Store& backup, const std::vector<std::string>& survivors,
+                        BackupManifest& manifest) {
+  std::set<ItemPlace> listed;
+  for (const auto* list : {&manifest.items, &manifest.definitions})
+    for (const BackupItem& item : *list) listed.insert(place_of(item));
+  const auto add = [&](BackupKind kind, const std::string& name, const std::string& node_id) {
+    const Node* node = backup.node(node_id);
+    if (!node ||
+        std::ranges::count(survivors, node_id) + std::ranges::count(survivors, display_name(*node)) == 0)
+      return;
+    const BackupItem item{
+        .kind = kind, .name = name, .node_id = node_id, .node = display_name(*node), .is_uncovered = true};
+    if (listed.insert(place_of(item)).second) manifest.items.push_back(item);
+  };
+  for (const auto& [id, volume] : backup.volumes)
+    for (const std::string& node_id : member_nodes(volume))
+      if (volume.has_data && !volume.removal && !volume.is_removed)
+        add(BackupKind::kClusterVolume, volume.name, node_id);
+  for (const auto& [id, node] : backup.nodes)
+    for (const LocalVolumeUse& use : node.local_volumes)
+      if (service_of(backup, {use.service})) add(BackupKind::kLocalVolume, use.volume, id);
+  for (const auto& [id, task] : backup.tasks) {
+    if (task.slot == 0 || task.status.state != TaskState::kRunning) continue;
+    for (const std::string& volume : local_volume_names(backup, task))
+      add(BackupKind::kLocalVolume, volume, task.node_id);
+    for (const Mount& mount : task.spec.container.mounts)
+      if (mount.type == "bind" && !mount.read_only && !mount.source.ends_with(".sock"))
+        add(BackupKind::kBind, clean_absolute_path(mount.source), task.node_id);
+  }
+}
+
 void forget_nodes(Store& backup, Entropy& entropy) {
   backup.nodes.clear();
   // A completed task stays, so that a job or a one-time migration does not run again.
@@ -246,6 +279,7 @@ std::vector<ItemDecision> conclude_restore(const RestoreState& restore) {
     const BackupItem& item = entry.item;
     if (item.id.empty() || !item.has_copy() || (item.kind == BackupKind::kImage && !item.is_node_image))
       continue;
+    if (entry.has_kept_original && item.has_vanished()) continue;
     if (entry.step == RestoreStep::kDone)
       decisions.push_back({.item_id = item.id,
                            .snapshot = item.copy.snapshot,

@@ -9,6 +9,9 @@ namespace panal {
 // Lists the items to restore. `backup` is the swarm as it was backed up, and null if there was none.
 // Afterwards, an item's owners are those that get this copy.
 RestoreState begin_restore(const BackupManifest& manifest, const Store* backup);
+// Call it before begin_restore(). It makes the services of these nodes also wait for what the backup lacks.
+void add_uncovered_data(const Store& backup, const std::vector<std::string>& survivors,
+                        BackupManifest& manifest);
 // Removes all that belongs to the lost machines. Only the tables are valid afterwards.
 void forget_nodes(Store& backup, Entropy& entropy);
 // Keeps the copy of a cluster volume from writing to the original's backup directory.

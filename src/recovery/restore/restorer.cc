@@ -49,7 +49,8 @@ Task<bool> Restorer::step(Session& session) {
   });
   for (RestoreItem& entry : restore.items)
     if (entry.step == RestoreStep::kRunning) entry.step = RestoreStep::kPending;
-  for (const auto& [index, attempt] : session.items) restore.items.at(index) = attempt.outcome;
+  for (const auto& [index, attempt] : session.items)
+    if (restore.items.at(index).step != RestoreStep::kSkipped) restore.items.at(index) = attempt.outcome;
 
   if (objects.store()) {
     start_surveys(session, *settings);

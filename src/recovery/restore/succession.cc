@@ -8,6 +8,7 @@
 #include "recovery/state/item_users.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/services.h"
+#include "swarm/orchestrator/service_slots.h"
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
@@ -137,6 +138,41 @@ Result<Command> hand_over_placement(const control::Context& context, const Backu
     else
       notes.back() =
           fmt::format("service {} still requires {}: {}", spec.name, former.name, update.error().message);
+  }
+  return command;
+}
+
+Command move_slots_to(const control::Context& context, const std::vector<BackupItem>& items,
+                      const std::string& node_id, std::vector<std::string>& notes) {
+  const Store& store = context.store;
+  const Node* node = store.node(node_id);
+  std::set<BackupOwner> slots;
+  for (const BackupItem& item : items) slots.insert(item.owners.begin(), item.owners.end());
+  Command command;
+  command.time = context.now;
+  if (!node || !is_schedulable(*node)) {
+    notes.emplace_back(
+        "that node takes no tasks now: make it active, and repeat this command if it has the data of one of "
+        "several replicas");
+    return command;
+  }
+  for (const BackupOwner& owner : slots) {
+    const Service* service = service_of(store, owner);
+    if (!service || owner.slot == 0 || owner.has_left || has_one_slot(*service)) continue;
+    std::vector<const ClusterTask*> tasks;
+    for (const std::string& id : store.indexes.tasks_by_service(service->meta.id))
+      if (const ClusterTask* task = store.task(id); task->slot == owner.slot && should_run(*task))
+        tasks.push_back(task);
+    if (tasks.empty() || std::ranges::count(tasks, node_id, &ClusterTask::node_id) > 0) continue;
+    ClusterTask next = make_task({}, *service, context.entropy.swarm_id(), context.now);
+    next.slot = owner.slot;
+    next.node_id = node_id;
+    next.replaces = tasks.front()->meta.id;
+    next.verdict = Verdict::kPassed;
+    command.put(Kind::kTask, std::move(next));
+    notes.push_back(
+        fmt::format("task {0}.{1} moves to its data on {2}: check that with \"panal service ps {0}\"",
+                    owner.service, owner.slot, display_name(*node)));
   }
   return command;
 }

@@ -23,6 +23,10 @@ std::vector<const Service*> services_bound_to(const Store& store, const BackupNo
 // note for each such service.
 Result<Command> hand_over_placement(const control::Context& context, const BackupNode& former,
                                     const std::string& successor_id, std::vector<std::string>& notes);
+// The scheduler does not tie one of several replicas to its data. This moves the items' slots as a rebalance
+// does, and adds a note for each.
+Command move_slots_to(const control::Context& context, const std::vector<BackupItem>& items,
+                      const std::string& node_id, std::vector<std::string>& notes);
 // Makes the scheduler look for the owners' data on that node, also for a service that has no task now.
 Command record_restored_volume(const Store& store, const BackupItem& item, const std::string& node_id,
                                WallTime now);

@@ -24,6 +24,9 @@ bool has_returned(const BackupItem& record, const BackupItem& current) {
   if (record.loss == DataLoss::kEmptied || record.loss == DataLoss::kOverwritten ||
       (record.loss == DataLoss::kNotRestored && !record.is_per_node()))
     return false;
+  if (record.loss == DataLoss::kUncovered && record.origin == DataOrigin{})
+    return !current.is_empty &&
+           compare_origins(record, current.origin, /*is_replaceable=*/false) == DataLoss::kNone;
   return !current.is_empty && record.origin != DataOrigin{} && current.origin != DataOrigin{} &&
          compare_origins(record, current.origin, /*is_replaceable=*/false) == DataLoss::kNone &&
          (current.origin.created != WallTime{} || record.was_copied_from(current.origin));

@@ -313,8 +313,12 @@ Task<Result<>> Repository::remove(std::vector<std::string> snapshots) {
 }
 
 Task<Result<>> Repository::check(int percent_of_data) {
-  return run_locked({.args = {"check", fmt::format("--read-data-subset={}%", percent_of_data)}},
-                    discard_output);
+  ResticJob job{.args = {"check", fmt::format("--read-data-subset={}%", percent_of_data)}};
+  const auto checked = co_await run_locked(job, discard_output);
+  if (checked || !checked.error().is(kTargetFull)) co_return checked;
+  // A failed check would prevent the expiry that makes room for the lock.
+  job.args.emplace_back("--no-lock");
+  co_return co_await run(std::move(job), discard_output);
 }
 
 Task<void> remove_other_caches(const ResticHost& host, std::vector<std::string> repositories) {

@@ -68,21 +68,49 @@ class DisasterTest(RecoveryCase):
         self.assertEqual(self.seen("blog", 1), "blog")
         self.assertNotIn("before-restore", self.panal("volume", "prune", "-af").check().out)
 
+    def test_a_dead_worker_with_a_replica_and_a_global_task(self):
+        cluster = self.cluster
+        self.form_swarm(2)
+        self.serve("queue", "src=queue")
+        self.serve("agent", "src=agent", "--mode", "global", "--constraint", "node.role==worker")
+        self.panal("service", "scale", "-d", "queue=2").check()
+        cluster.wait_tasks("queue", 2)
+        for node in (1, 2):
+            cluster.exec("queue", "sh", "-c", f"echo node{node} > /v/note", number=node).check()
+        self.set_target(self.storage.directory(), "--keep", "all")
+        cluster.power_off(2)
+        self.panal("node", "rm", "--force", "node2").check()
+        self.wait(lambda: len(cluster.containers("queue")) == 2, "both replicas run on node1")
+        replace = ("backup", "restore", "--node", "node2", "--to-node")
+        self.assertFails(self.panal("backup", "restore", "--volume", "queue", "--node", "node2"), "has the data of queue")
+
+        cluster.join(3, "worker")
+        self.assertEqual(self.seen("agent", 3), "empty")
+        self.assertFails(self.panal(*replace, "node3"), "--availability drain node3")
+        self.panal("node", "update", "--availability", "drain", "node3").check()
+        self.wait(lambda: not cluster.containers("agent"), "the task has ended")
+        self.assertIn("repeat this command", self.panal(*replace, "node3").check().err)
+        self.panal("node", "update", "--availability", "active", "node3").check()
+        self.panal(*replace, "node3").check()
+        self.assertEqual([self.seen(service, 3) for service in ("agent", "queue")], ["agent", "node2"])
+
     def test_the_only_manager(self):
         self.form_swarm(2)
         self.panal("node", "update", "--availability", "pause", "node1").check()
         self.serve("wiki", "src=wiki")
         self.serve("db", "src=db,volume-driver=panal,volume-opt=replicas=0")
-        target = self.storage.directory()
+        self.serve("cache", "src=cache", "-l", "panal.backup=skip")
+        self.serve("index", "src=index,volume-driver=panal,volume-opt=replicas=0", "-l", "panal.backup=skip")
+        services, target = ("wiki", "db", "cache", "index"), self.storage.directory()
         key = self.set_target(target, "--keep", "all")
-        for service in ("wiki", "db"):
+        for service in services:
             self.write(service, "newer")
         self.cluster.power_off(1)
 
         self.assertIn("node2 has not joined again yet", self.restore_all(target, key, 3, "--surviving", "node2").check(1).out)
         self.panal("swarm", "leave", node=2).check()
         self.cluster.join(2, "worker", through=3)
-        self.assertEqual([self.seen(service, 2) for service in ("wiki", "db")], ["newer", "newer"])
+        self.assertEqual([self.seen(service, 2) for service in services], ["newer"] * 4)
         self.panal("backup", "restore", node=3).check()
         self.check_backups_go_on(3)
 

@@ -106,11 +106,15 @@ class VanishedTest(VanishedCase):
         for volume in ("tables", "wal"):
             self.panal("volume", "create", "-d", "panal", volume).check()
             self.shell(volume, "echo one > note")
-        self.panal("run", "-d", "--init", "-v", "tables:/t", "-v", "wal:/w", "alpine", "sleep", "1000").check()
+        self.panal("run", "-d", "--init", "--name", "db", "-v", "tables:/t", "-v", "wal:/w", "alpine", "sleep", "1000").check()
         self.set_target(self.storage.directory(), "--keep", "all")
         self.assertIn("used together with wal", self.panal("backup", "restore", "--volume", "tables").check().err)
         for volume in ("tables", "wal"):
             self.shell(volume, "echo two > note")
+        self.panal("backup", "restore", "--volume", "tables", "--group").check()
+        self.assertEqual([self.shell(volume, "cat note") for volume in ("tables", "wal")], ["one", "one"])
+        self.panal("rm", "-f", "db").check()
+        self.panal("volume", "rm", "tables", "wal").check()
         self.panal("backup", "restore", "--volume", "tables", "--group").check()
         self.assertEqual([self.shell(volume, "cat note") for volume in ("tables", "wal")], ["one", "one"])
 
@@ -175,6 +179,10 @@ class HostPathTest(VanishedCase):
         for name, path in (("app", app), ("linked", link), ("disk", disk)):
             self.start(name, "-l", "panal.backup.binds=/v", "-v", path + ":/v")
         self.start("inner", "-v", inner + ":/v")
+        self.start("dependent", "--network", "container:disk")
+        self.panal("create", "--init", "--name", "configured", "alpine", "sleep", "1000").check()
+        self.panal("cp", inner + "/note", "configured:/").check()
+        self.panal("start", "configured").check()
         target = self.storage.directory()
         key = self.set_target(target, "--bind-mounts", "all", "--keep", "all")
         self.panal("backup", "target", "--bind-mounts", "labeled").check()

@@ -28,7 +28,7 @@ const msg = defineMessages({
 });
 
 interface Attempt {
-  StartedAt?: string;
+  StartedAt?: number;
   Error: string;
   SizeBytes: number;
   Gaps: { Message: string }[];

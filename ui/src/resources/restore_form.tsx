@@ -30,7 +30,7 @@ const msg = defineMessages({
 
 export interface Backup {
   ID: string;
-  Time: string;
+  Time: number;
   Complete: boolean;
   Foreign?: boolean;
   Damaged?: boolean;
@@ -43,18 +43,19 @@ export interface BackupItem {
   Node?: string;
   Error?: string;
   Vanished?: string;
-  Copy: { Snapshot: string; Time: string; SizeBytes: number; Warning?: string };
+  Copy: { Snapshot: string; Time: number; SizeBytes: number; Warning?: string };
 }
 
 export interface Restored {
   Name: string;
   Node: string;
-  Time: string;
+  Time: number;
   Previous: string;
   Warning?: string;
 }
 
-export const formatDate = (time: string): string => new Date(time).toLocaleString(language.value, { dateStyle: 'medium', timeStyle: 'short' });
+/** The routes of backups give times in nanoseconds. */
+export const formatDate = (time: number): string => new Date(time / 1e6).toLocaleString(language.value, { dateStyle: 'medium', timeStyle: 'short' });
 
 /** Reads from the target, unless `id` is undefined. It never returns the answer for an earlier `id`. */
 function useTarget<T>(route: 'list' | 'show', id: string | undefined): { value?: T; error?: string } {
