@@ -12,6 +12,7 @@
 #include "recovery/requests.h"
 #include "recovery/restore/commands.h"
 #include "recovery/restore/item_commands.h"
+#include "recovery/restore/node_command.h"
 #include "recovery/storage/history.h"
 
 namespace panal {

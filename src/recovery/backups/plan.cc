@@ -17,44 +17,11 @@
 namespace panal {
 namespace {
 
-// The labels and containers of a removed node wait that long for a successor.
-constexpr Duration kRemovedNodeLifetime = std::chrono::days(180);
-
 bool has_skip_label(const Labels& labels) {
   return labels.contains(kBackupLabel) && parse_backup_mode(labels.at(kBackupLabel)) == BackupMode::kSkip;
 }
 
 bool is_container(const BackupOwner& owner) { return !owner.container.empty(); }
-
-bool is_worker(const Store* store, const std::string& node_id) {
-  return store && store->node(node_id) && store->node(node_id)->spec.role == NodeRole::kWorker;
-}
-
-// A machine gets another node ID when it creates or joins a swarm.
-BackupManifest follow_rejoined_nodes(const Store* store, const std::vector<NodeSurveyResult>& nodes,
-                                     BackupManifest previous) {
-  std::map<std::pair<std::string, std::string>, std::string> ids;  // by name and machine
-  for (const NodeSurveyResult& node : nodes) {
-    if (!node.inventory) continue;
-    if (!node.inventory->machine.empty()) ids[{node.node, node.inventory->machine}] = node.node_id;
-    // Older backups lack the machines, and a worker could claim any name.
-    if (!is_worker(store, node.node_id)) ids[{node.node, ""}] = node.node_id;
-  }
-  std::map<std::string, std::string> machines;
-  for (const BackupNode& node : previous.nodes) machines[node.id] = node.machine;
-  for (BackupItem& item : previous.items)
-    if (const auto id = ids.find({item.node, machines[item.node_id]});
-        id != ids.end() && (!store || !store->node(item.node_id)))
-      item.node_id = id->second;
-  std::erase_if(previous.nodes, [&](const BackupNode& node) {
-    return !node.machine.empty() && ids.contains({node.name, node.machine}) &&
-           (!store || !store->node(node.id));
-  });
-  // Releases before 0.15.0 do not mark them.
-  for (BackupItem& item : previous.items)
-    item.is_node_image |= item.kind == BackupKind::kImage && !previous.has_swarm && !store;
-  return previous;
-}
 
 struct Holder {
   const NodeSurveyResult* node = nullptr;
@@ -103,7 +70,7 @@ class BackupPlanner {
         for (const Holder& holder : holders) add_own_item(holder);
     for (auto& [place, leftover] : records_.leftovers())
       keep_or_drop(std::move(leftover.record), leftover.cause);
-    add_nodes();
+    add_node_records(store_, nodes_, previous_, plan_.manifest);
     if (omitted_count_ > 0)
       plan_.manifest.gaps.push_back(
           {.message = fmt::format("{} items exceed the limit of {}: label volumes with panal.backup=skip",
@@ -218,39 +185,6 @@ class BackupPlanner {
           add(std::move(item), Source::kPreviousCopy);
   }
 
-  void add_nodes() {
-    std::set<std::string> with_items;
-    for (const BackupItem& item : plan_.manifest.items) with_items.insert(item.node_id);
-    std::map<std::string, BackupNode> listed;
-    for (BackupNode node : previous_.nodes) {
-      if (!nodes_.contains(node.id) && node.removed_after == WallTime{}) node.removed_after = previous_.time;
-      const bool is_recent = previous_.time - node.removed_after < kRemovedNodeLifetime;
-      if (nodes_.contains(node.id) ? !nodes_.at(node.id)->inventory
-                                   : with_items.contains(node.id) || is_recent)
-        listed[node.id] = node;
-    }
-    for (const BackupItem& definition : previous_.definitions)
-      if (listed.contains(definition.node_id)) plan_.manifest.definitions.push_back(definition);
-
-    for (const auto& [id, surveyed] : nodes_) {
-      BackupNode& node = listed[id];
-      if (const auto& inventory = surveyed->inventory)
-        node = {.machine = inventory->machine,
-                .container_count = inventory->container_count,
-                .containers = inventory->containers};
-      node.id = id;
-      node.name = surveyed->node;
-      if (const Node* stored = store_ ? store_->node(id) : nullptr) {
-        node.labels = stored->spec.labels;
-        node.is_worker = is_worker(store_, id);
-      }
-    }
-    for (auto& [id, node] : listed) {
-      node.is_absent = !nodes_.contains(id) || !nodes_.at(id)->inventory;
-      plan_.manifest.nodes.push_back(std::move(node));
-    }
-  }
-
   // Returns the primary, or else the newest replica.
   Holder find_source(const ClusterVolume& volume) {
     Holder best;
@@ -336,7 +270,7 @@ class BackupPlanner {
         // A manager before 0.15.0 does not name the containers of its images.
         const bool is_wanted = !item.owners.empty() || (record ? !is_superseded(*record, containers)
                                                                : !service_images_.contains(reference) &&
-                                                                     !is_worker(store_, item.node_id));
+                                                                     !is_worker_node(store_, item.node_id));
         if (is_wanted && !(holder.entry->is_in_registry && is_registry_safe))
           add(std::move(item), Source::kUpload);
         else
@@ -379,7 +313,7 @@ class BackupPlanner {
   ItemRecords records_;
   std::optional<DataLocations> locations_;
   std::map<std::string, SpecImage> service_images_;
-  std::map<std::string, const NodeSurveyResult*> nodes_;                      // by ID
+  SurveysById nodes_;
   std::map<BackupKind, std::map<std::string, std::vector<Holder>>> holders_;  // by kind and name
   std::set<ItemPlace> added_;
   std::set<std::string> unlisted_;

@@ -4,16 +4,9 @@
 // An item that cannot be read now, or that has vanished, keeps its copy from the previous backup. The newest
 // backup thus has the last copy of everything, and expiry cannot take that.
 #pragma once
-#include "recovery/node/messages.h"
-#include "store/store.h"
+#include "recovery/backups/node_records.h"
 
 namespace panal {
-
-struct NodeSurveyResult {
-  std::string node_id, node;
-  bool is_down = false;
-  Result<NodeInventory> inventory;
-};
 
 struct BackupPlan {
   BackupManifest manifest;  // The items have their previous copies, and new ones have no ID yet.

@@ -160,4 +160,18 @@ Result<> check_owners_stopped(const Store& store, const BackupItem& item, const 
   return {};
 }
 
+std::string explain_lost_primary(const std::string& volume) {
+  return fmt::format(
+      "volume {0} has lost its node: run \"panal volume failover {0}\"; without a replica, remove its "
+      "services, run "
+      "\"panal volume rm --force {0}\" and \"panal backup restore --volume {0}\", and deploy them again",
+      volume);
+}
+
+bool is_of_global_service(const Store& store, const BackupItem& item) {
+  return !item.owners.empty() && std::ranges::all_of(item.owners, [&store](const BackupOwner& owner) {
+    return service_of(store, owner) && service_of(store, owner)->spec.mode == ServiceMode::kGlobal;
+  });
+}
+
 }  // namespace panal

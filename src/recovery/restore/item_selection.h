@@ -23,5 +23,8 @@ Result<> check_no_other_owner(const Store& store, const BackupManifest& manifest
                               const std::string& node_id);
 // Fails if a task that has started without the item is on that node, or is its service's only one.
 Result<> check_owners_stopped(const Store& store, const BackupItem& item, const std::string& node_id);
+// Each node has data of its own for such a service.
+bool is_of_global_service(const Store& store, const BackupItem& item);
+std::string explain_lost_primary(const std::string& volume);
 
 }  // namespace panal

@@ -131,6 +131,9 @@ Task<Result<std::string>> BackupArchive::add(BackupManifest manifest, std::strin
                                    fmt::format("sequence={}", manifest.sequence)};
   if (!manifest.other_writer.empty()) tags.emplace_back("second-writer");
   std::map<std::string, std::string> files = {{kManifestFile, encode_json(manifest)}};
+  if (files[kManifestFile].size() > kMaxManifestBytes)
+    co_return fail(Code::kTooLarge,
+                   "the records of the items and containers exceed 64 MiB: remove unused containers");
   if (manifest.has_swarm) files[kSwarmFile] = std::move(swarm.insert(0, kSwarmFileHeader));
   Repository index = repository(kIndexRepository);
   const auto added = co_await index.add_files(std::move(files), tags);

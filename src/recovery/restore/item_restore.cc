@@ -1,0 +1,73 @@
+#include "recovery/restore/item_restore.h"
+
+#include <fmt/core.h>
+#include <algorithm>
+#include "recovery/restore/node_calls.h"
+#include "recovery/restore/overlaps.h"
+#include "swarm/volumes/mounts.h"
+
+namespace panal {
+
+Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string node_id,
+                                     NodeRequest request) {
+  request.is_manual = true;
+  request.is_covered = std::ranges::any_of(
+      restored, [&items](const BackupItem& outer) { return covers(outer, items.front()); });
+  for (const BackupItem& inner : restored)
+    if (std::string path = nested_path(inner, items.front()); !path.empty())
+      request.nested_paths.push_back(std::move(path));
+  const Store* store = context_.objects.store();
+  const std::string node = store ? node_name(*store, node_id) : context_.hostname;
+  const auto reply = co_await restore_items_on(context_, archive_, node_id, items, std::move(request));
+  if (!reply)
+    co_return fail(wrap(fmt::format("{}restore {} on {}", describe_progress(), items.front().name, node),
+                        reply.error()));
+
+  for (const BackupItem& item : items) {
+    restored.push_back(item);
+    if (reply->has_kept_original || item.is_definition)
+      result.notes.push_back(fmt::format(
+          "{} on {} {}", item.description(), node,
+          item.is_definition ? "has its options, but no data from the backup" : "keeps its newer data"));
+    else
+      result.items.push_back({item.name, node, item.copy.time, reply->saved_as, reply->warning});
+  }
+  std::vector<ItemDecision> decisions;
+  for (const BackupItem& item : items)
+    if (!item.id.empty() && !has_live_source(item, node_id))
+      decisions.push_back({.item_id = item.id,
+                           .snapshot = item.copy.snapshot,
+                           .node_id = node_id,
+                           .origin = items.size() > 1 ? find_volume_origin(item.name) : reply->origin,
+                           .saved_as = reply->saved_as,
+                           .saved_origin = reply->saved_origin});
+  if (decisions.empty()) co_return Result<>{};
+  // After a failure, the backups only keep the old record, too.
+  (void)co_await context_.objects.edit_all([&](ObjectEdit& edit) -> Result<> {
+    TRY(const auto settings, edit.get<BackupSettings>());
+    if (settings.target.url == archive_.target().url) add_decisions(edit, decisions);
+    return {};
+  });
+  co_return Result<>{};
+}
+
+DataOrigin ItemRestore::find_volume_origin(const std::string& name) const {
+  if (const Store* store = context_.objects.store())
+    return store->volume_by_name(name) ? DataOrigin{store->volume_by_name(name)->meta.created} : DataOrigin{};
+  const auto volume = context_.engine.volumes.find(name);
+  return volume ? DataOrigin{(*volume)->created} : DataOrigin{};
+}
+
+bool ItemRestore::has_live_source(const BackupItem& item, const std::string& node_id) const {
+  const Node* source = context_.objects.store() ? context_.objects.store()->node(item.node_id) : nullptr;
+  return item.is_per_node() && !item.has_vanished() && node_id != item.node_id && source &&
+         source->state == NodeState::kReady;
+}
+
+std::string ItemRestore::describe_progress() const {
+  std::string text;
+  for (const VolumeRestoreResult& item : result.items) text += item.name + " is restored; ";
+  return text;
+}
+
+}  // namespace panal

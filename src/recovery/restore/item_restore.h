@@ -1,0 +1,27 @@
+// Restores items one after the other for a user's command, and collects what the user is shown.
+#pragma once
+#include "recovery/backups/context.h"
+
+namespace panal {
+
+class ItemRestore {
+ public:
+  ItemRestore(const BackupContext& context, const BackupArchive& archive)
+      : context_(context), archive_(archive) {}
+
+  // Several items must be the cluster volumes of one group. Those with an ID continue their records.
+  Task<Result<>> download(std::vector<BackupItem> items, std::string node_id, NodeRequest request = {});
+
+  ItemsRestoreResult result;
+  std::vector<BackupItem> restored;
+
+ private:
+  DataOrigin find_volume_origin(const std::string& name) const;
+  bool has_live_source(const BackupItem& item, const std::string& node_id) const;
+  std::string describe_progress() const;
+
+  const BackupContext& context_;
+  const BackupArchive& archive_;
+};
+
+}  // namespace panal
