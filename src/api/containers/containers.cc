@@ -11,6 +11,8 @@
 #include "engine/containers/transitions.h"
 #include "engine/disk/disk_usage.h"
 #include "model/container_json.h"
+#include "recovery/backups.h"
+#include "recovery/node/suspension.h"
 
 namespace panal {
 
@@ -195,11 +197,13 @@ static Task<Result<>> handle_start(ApiDeps& deps, Call& call) {
   if (!call.request().param("checkpoint").empty())
     co_return fail(Code::kInvalid, "starting a container from a checkpoint is not supported");
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_await wait_for_backup_pause(deps.backups->context().engine, live);
   co_return co_await deps.containers.lifecycle().start(live);
 }
 static Task<Result<>> handle_stop(ApiDeps& deps, Call& call) {
   CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  CO_TRYV(cancel_restart_after_backup(deps.backups->context().engine, live->record));
   co_return co_await deps.containers.lifecycle().stop(live, timeout, stop_signal_param(call.request()));
 }
 static Task<Result<>> handle_restart(ApiDeps& deps, Call& call) {
@@ -291,11 +295,13 @@ static Task<Result<>> handle_remove_container(std::shared_ptr<AttachedExits> exi
 static Task<Result<>> prune_containers(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
+  const std::set<std::string> suspended = list_suspended(deps.backups->context().engine);
   std::vector<LivePtr> candidates;
   for (const auto& [id, live] : deps.containers.all()) {
     const Phase phase = live->record.state.phase;
     if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
     if (live->record.is_ingress_proxy || !filters.matches_prune_labels(live->record.config.labels)) continue;
+    if (suspended.contains(id)) continue;
     if (!until || live->record.created < *until) candidates.push_back(live);
   }
   JsonArray deleted;

@@ -9,6 +9,8 @@
 #include "base/text.h"
 #include "engine/containers/transitions.h"
 #include "io/websocket.h"
+#include "recovery/backups.h"
+#include "recovery/node/suspension.h"
 
 namespace panal {
 
@@ -57,6 +59,7 @@ static Task<Result<>> handle_create_exec(ApiDeps& deps, Call& call) {
   CO_TRYV(decode_detach_keys(body.keys));  // The keys are stored as text, and decoded again at the start.
   if (const auto rights = rights_of(deps, call.user); body.config.privileged && rights.is_limited())
     co_return rights.deny_without_admin("a privileged exec");
+  co_await wait_for_backup_pause(deps.backups->context().engine, live);
   const Execs::Attach attach{body.attach_stdin, body.attach_stdout, body.attach_stderr};
   CO_TRY(const ExecPtr exec, co_await deps.containers.execs().create(live, std::move(body.config), attach));
   set_console_size(*exec, body.console);
@@ -113,6 +116,7 @@ static Task<Result<>> handle_start_exec(ApiDeps& deps, Call& call) {
   CO_TRY(const auto body, from_json<ExecStartBody>(json));
   set_console_size(*exec, body.console);
   CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
+  co_await wait_for_backup_pause(deps.backups->context().engine, live);
   co_await wait_for_transition(deps.loop, live);
   if (body.detach) {
     CO_TRYV(co_await deps.containers.execs().start(exec, /*detach=*/true));

@@ -341,8 +341,9 @@ static Task<Result<>> remove_image(ApiDeps& deps, Call& call) {
   auto removal = platforms.empty() ? deps.images.remove(call.arg(), force, parents, in_use)
                                    : store.remove_platforms(call.arg(), platforms, options);
   CO_TRY(const ImageRemoval removed, co_await std::move(removal));
-  for (const std::string& tag : removed.untagged)
-    record_discarded(deps.backups->context().engine, {.kind = BackupKind::kImage, .name = tag});
+  for (const auto* names : {&removed.untagged, &removed.deleted})
+    for (const std::string& name : *names)
+      record_discarded(deps.backups->context().engine, {.kind = BackupKind::kImage, .name = name});
   JsonArray out;
   append_removal(removed, out);
   co_return co_await call.reply_json(200, out);

@@ -1,11 +1,14 @@
 #include "engine/containers/host_mounts.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <deque>
 #include <set>
 
+#include "base/path.h"
 #include "base/text.h"
 #include "engine/containers/mount_requests.h"
 
@@ -162,9 +165,19 @@ Result<MountTable::Resolved> MountTable::resolve(const std::string& path) const 
 
 }  // namespace
 
+Result<> check_no_unfinished_restore(HostFiles& files, const std::string& dir) {
+  // Releases before 0.15.0 may have left an empty one in a directory that has long been in use.
+  if (files.stat(dir + kUnfinishedMarker, HostFiles::Symlink::kNoFollow).value_or(FileInfo{}).size_bytes == 0)
+    return {};
+  return fail(Code::kConflict, fmt::format("{0} has the files of an unfinished restore: move them away and "
+                                           "restore it again, or accept them by deleting {0}{1}",
+                                           dir, kUnfinishedMarker));
+}
+
 Result<> prepare_bind_source(HostFiles& files, const HostConfig& host, const MountPoint& mount,
                              const std::string& data_root) {
   TRYV(ensure_bind_source(files, host, mount));
+  TRYV(check_no_unfinished_restore(files, clean_absolute_path(mount.source + "/" + mount.subpath)));
   return prepare_propagation(files, mount, data_root);
 }
 

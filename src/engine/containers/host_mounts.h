@@ -5,6 +5,11 @@
 
 namespace panal {
 
+// A directory has this file while it is being restored from a backup.
+inline constexpr const char* kUnfinishedMarker = "/.panal-restore";
+// Fails if the directory has the files of a restore that was interrupted.
+Result<> check_no_unfinished_restore(HostFiles& files, const std::string& dir);
+
 // Recreates a missing source unless --mount requires it to exist, and checks that the host mount which holds
 // it passes on the mount events that the requested propagation needs. For a slave mount of a source inside
 // `data_root`, it makes that host mount shared if necessary.

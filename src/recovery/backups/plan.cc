@@ -278,7 +278,11 @@ class BackupPlanner {
       }
     }
     std::erase_if(records_.leftovers(), [&containers](const auto& entry) {
-      return entry.second.record.is_node_image && is_superseded(entry.second.record, containers);
+      // The image is gone, and one of its containers has moved on.
+      const BackupItem& image = entry.second.record;
+      return image.is_node_image && std::ranges::any_of(image.owners, [&](const BackupOwner& owner) {
+               return containers.contains({image.node_id, owner});
+             });
     });
   }
 

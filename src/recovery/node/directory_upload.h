@@ -23,7 +23,8 @@ class DirectoryUpload {
   // The copy has a warning if files have changed meanwhile.
   Task<Result<BackupCopy>> add_live(std::string dir, BackupCopy previous);
   // Set if add_live() has reached the target, and then failed while files were changing. restic 0.14 does not
-  // always tell a vanished file from an unreadable one. This is no copy, but can be the next `previous`.
+  // always distinguish a vanished file from an unreadable one. This is no copy, but can be the next
+  // `previous`.
   const std::optional<BackupCopy>& disturbed_pass() const { return disturbed_pass_; }
   // `previous` is empty, or a result of add_live() that the repository is known to have.
   Task<Result<BackupCopy>> add_live_pass(std::string dir, BackupCopy previous);

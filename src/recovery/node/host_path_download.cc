@@ -11,8 +11,6 @@
 
 namespace panal {
 
-static constexpr const char* kUnfinishedMarker = "/.panal-restore";
-
 static std::string parent_of(const std::string& path) { return clean_absolute_path(path + "/.."); }
 
 std::vector<ParentDirectory> describe_parents(HostFiles& files, std::string path) {
@@ -35,13 +33,6 @@ static Result<> create_parents(HostFiles& files, const std::string& path,
   return {};
 }
 
-Result<> check_no_unfinished_restore(HostFiles& files, const std::string& dir) {
-  if (!files.exists(dir + kUnfinishedMarker)) return {};
-  return fail(Code::kConflict, fmt::format("{0} has the files of an unfinished restore: move them away and "
-                                           "restore it again, or accept them by deleting {0}{1}",
-                                           dir, kUnfinishedMarker));
-}
-
 static bool has_files_below(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept,
                             const std::string& prefix) {
   return std::ranges::any_of(files.list_dir(dir + "/" + prefix), [&](const std::string& name) {
@@ -55,6 +46,19 @@ static bool has_files_below(HostFiles& files, const std::string& dir, const std:
 
 bool has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept) {
   return has_files_below(files, dir, kept, /*prefix=*/"");
+}
+
+// restic 0.14 overwrites only regular files.
+static Result<> remove_special_files(HostFiles& files, const std::string& dir,
+                                     const std::vector<std::string>& kept, const std::string& prefix = "") {
+  for (const std::string& name : files.list_dir(dir + "/" + prefix)) {
+    const std::string path = prefix + name;
+    TRY(const FileInfo info, files.stat(dir + "/" + path, HostFiles::Symlink::kNoFollow));
+    if (info.is_regular() || std::ranges::count(kept, path) > 0) continue;
+    TRYV(info.is_directory() ? remove_special_files(files, dir, kept, path + "/")
+                             : files.remove_file(dir + "/" + path));
+  }
+  return {};
 }
 
 static bool is_in_mount_table(HostFiles& files, const std::string& table, const std::string& dir) {
@@ -98,7 +102,12 @@ Task<Result<std::string>> download_host_path(const BackupEngine& engine, const N
   const MountUsers users(engine.containers, {});
   CO_TRYV(users.check_stays_in_grant(files, path));
   CO_TRY(const std::string warning, check_place(files, item));
-  if (request.is_covered && files.exists(path) && (item.is_file || has_other_files(files, path, {})))
+  // The leader repeats an item whose end it has not stored. Each whole restore has a writer of its own.
+  const std::string receipt = repository.manifest_dir() + "/restored",
+                    attempt = request.writer + item.copy.snapshot + path;
+  const bool is_repeated = !request.is_manual && files.read_file(receipt) == attempt && !files.exists(marker);
+  if ((request.is_covered || is_repeated) && files.exists(path) &&
+      (item.is_file || has_other_files(files, path, {})))
     co_return warning;
   // It would go on with the directory that was moved away.
   for (const LivePtr& user : users.of(item))
@@ -109,21 +118,28 @@ Task<Result<std::string>> download_host_path(const BackupEngine& engine, const N
               "container {} is using {}: stop it or scale its service to 0, or restore to another path",
               user->record.name, path));
 
+  CO_TRYV(files.make_dirs(repository.manifest_dir()));
   CO_TRYV(create_parents(files, path, item.parents));
   if (item.is_file) {
     (void)files.remove_dir(path);  // A container creates a directory in place of a missing file.
     if (files.exists(path)) co_return fail(Code::kConflict, path + " exists: move it away");
     CO_TRYV(co_await repository.extract_file(item.copy.snapshot, path));
+    CO_TRYV(files.write_file(receipt, attempt));
     co_return warning;
   }
   const bool continues = !request.is_manual && files.read_file(marker) == item.copy.snapshot;
   if (!continues && has_other_files(files, path, request.nested_paths))
     co_return fail(Code::kConflict, "the directory " + path + " is not empty: move it away");
+  const auto clear = [&] { return remove_special_files(files, path, request.nested_paths); };
+  if (continues) CO_TRYV(co_await blocking(engine.restic.loop, clear, Lane::kRemote));
   CO_TRYV(files.make_dirs(path, 0755));
   (void)files.remove_file(marker);  // A container may have left a link there.
   CO_TRYV(files.write_file(marker, item.copy.snapshot));
+  CO_TRYV(co_await engine.restic.host.sync_file_system(path));
   CO_TRYV(co_await repository.extract(item.copy.snapshot, path, request.nested_paths));
+  CO_TRYV(files.write_file(receipt, attempt));
   CO_TRYV(files.remove_file(marker));
+  CO_TRYV(co_await engine.restic.host.sync_file_system(path));
   co_return warning;
 }
 

@@ -1,5 +1,6 @@
 // Restores a bind mount. It never replaces a file.
 #pragma once
+#include "engine/containers/host_mounts.h"
 #include "recovery/node/engine.h"
 #include "recovery/node/messages.h"
 
@@ -7,8 +8,6 @@ namespace panal {
 
 // A restore gives the parents that it creates these owners and modes. An empty path has none.
 std::vector<ParentDirectory> describe_parents(HostFiles& files, std::string path);
-// Fails if the directory has the files of a restore that was interrupted.
-Result<> check_no_unfinished_restore(HostFiles& files, const std::string& dir);
 // `kept` are relative to `dir`. Empty directories do not count, because the start of a container creates
 // them.
 bool has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept);

@@ -291,7 +291,13 @@ class StandaloneRestore {
       if (failed_.contains("network " + network))
         co_return fail(Code::kNotFound, "its network " + network + " is missing");
     Container c = make_record(saved);
-    CO_TRYV(co_await obtain_images(saved, c));
+    if (const auto obtained = co_await obtain_images(saved, c); !obtained) {
+      if (is_running(saved.record.state.phase) || obtained.error().code != Code::kNotFound)
+        co_return obtained;
+      notes_.push_back(
+          fmt::format("the stopped container {} was not created: {}", name, obtained.error().message));
+      co_return Result<>{};
+    }
     CO_TRYV(co_await create_volumes(c));
     co_return co_await engine_.containers.import(std::move(c));
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "io/event.h"
 
 namespace panal {
 
@@ -60,6 +61,25 @@ Task<void> resume_containers(const BackupEngine& engine) {
       log::error("failed to resume a container after a backup",
                  {{"container", id}, {"error", resumed.error().message}});
   }
+}
+
+std::set<std::string> list_suspended(const BackupEngine& engine) {
+  std::set<std::string> ids;
+  if (const auto rows = engine.db.list(kSuspensionRow))
+    for (const auto& [id, action] : *rows) ids.insert(id);
+  return ids;
+}
+
+Task<void> wait_for_backup_pause(const BackupEngine& engine, LivePtr live) {
+  const auto has_resumed = [&live] { return live->record.state.phase != Phase::kPaused; };
+  if (has_resumed() || !list_suspended(engine).contains(live->record.id)) co_return;
+  (void)co_await poll_until(engine.restic.loop, 50ms, has_resumed,
+                            65s);  // The command then reports the pause.
+}
+
+Result<> cancel_restart_after_backup(const BackupEngine& engine, const Container& container) {
+  if (container.state.phase != Phase::kExited || !list_suspended(engine).contains(container.id)) return {};
+  return engine.db.erase(kSuspensionRow, container.id);
 }
 
 }  // namespace panal

@@ -1,7 +1,9 @@
 #include "recovery/restore/item_restore.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "recovery/restore/node_calls.h"
 #include "recovery/restore/overlaps.h"
 #include "swarm/volumes/mounts.h"

@@ -1,7 +1,9 @@
 #include "recovery/restore/node_command.h"
 
 #include <fmt/core.h>
+
 #include <algorithm>
+
 #include "model/cluster_state.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/item_restore.h"

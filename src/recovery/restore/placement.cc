@@ -15,7 +15,7 @@ RestoreHolds find_restore_holds(const RestoreState& restore) {
   RestoreHolds holds;
   if (restore.is_rehearsal) holds[kRehearsalHold];
   for (const RestoreItem& entry : restore.items) {
-    if (entry.has_ended()) continue;
+    if (entry.has_ended() && !(restore.is_rehearsal && entry.item.is_definition)) continue;
     holds[hold_key(entry.item)];
     if (entry.item.kind == BackupKind::kClusterVolume) holds[creation_hold_key(entry.item)];
   }
@@ -128,8 +128,7 @@ RestorePlacement place_items(const Store* store, const std::string& own_id, cons
     if (std::string reason = explain_unrestorable(restore, entry.item);
         !reason.empty() && !entry.has_ended()) {
       defer_item(entry, std::move(reason));
-      if (entry.item.is_definition && (!store || services_needing(*store, entry.item).empty()))
-        entry.step = RestoreStep::kSkipped;
+      if (entry.item.is_definition) entry.step = RestoreStep::kSkipped;
     }
   for (RestoreItem& entry : restore.items)
     if (entry.item.is_uncovered && entry.step == RestoreStep::kPending && !entry.node.empty()) {

@@ -83,8 +83,10 @@ static void check_former_nodes(const RestoreState& restore, const Store& store, 
         .kind = ProblemKind::kRestoreNode,
         .message =
             fmt::format("No node has taken the place of {}, with its labels, data and containers.", old.name),
-        .fix =
-            "If that machine still has its data, run `panal swarm leave` there, and let it join this swarm.",
+        .fix = restore.is_rehearsal
+                   ? "Leave the real machine alone. You can ignore this if you need not test its services."
+                   : "If the old swarm is lost, but that machine still has its data, run `panal swarm leave` "
+                     "there, and let it join this swarm.",
         .object = "backups/" + old.id};
     if (Node* node = former.is_awaited ? nullptr : suggest_successor(nodes, used, old)) {
       used.insert(node->meta.id);

@@ -123,7 +123,7 @@ static std::optional<NodeRequest> make_download_request(const RestoreState& rest
   };
   // The original of a rehearsal is a share that the real swarm uses.
   NodeRequest request{.keeps_original =
-                          !restore.is_rehearsal &&
+                          (!restore.is_rehearsal || entry.item.host_path().empty()) &&
                           (!restore.is_rollback || std::ranges::any_of(restore.nodes, is_awaited))};
   for (const RestoreItem& other : restore.items) {
     if (other.node_id != entry.node_id || other.node.empty()) continue;

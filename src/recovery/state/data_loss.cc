@@ -35,7 +35,8 @@ bool has_returned(const BackupItem& record, const BackupItem& current) {
 bool was_discarded(const BackupItem& record, const std::vector<BackupItem>& discarded) {
   const bool is_image = record.kind == BackupKind::kImage;
   return std::ranges::any_of(discarded, [&](const BackupItem& removal) {
-    if (removal.name != (is_image ? record.image_tag : record.name)) return false;
+    if (removal.name != (is_image ? record.image_tag : record.name) && removal.name != record.image_id)
+      return false;
     const bool has_volume_origin = record.origin != DataOrigin{} && record.host_path().empty();
     if (has_volume_origin) return record.was_copied_from(removal.origin);
     return removal.origin.created <= record.copy.time && record.copy.time <= removal.copy.time;

@@ -121,6 +121,36 @@ class PauseTest(ContentCase):
         self.assertIn("local volume data on node1: its containers were resumed after 2s", self.problems()["backup-failed"]["Message"])
 
 
+class CommandsDuringBackupTest(ContentCase):
+    long = True
+
+    def back_up_until(self, mode, state):
+        """Returns once the container has that state. The target then hangs until the returned event is set."""
+        released = threading.Event()
+        self.addCleanup(released.set)
+        prevent_local_copy(data := self.create_volume("data"))
+        self.panal("run", "-d", "--init", "--name", "db", "-l", "panal.backup=" + mode, "-v", "data:/data", "alpine", "sleep", "1000").check()
+        server = self.enterContext(RestServer(self.cluster.switch, cluster.CLIENT, lambda *_: released.wait() if self.state() == state else os.utime(data)))
+        self.panal("backup", "target", *server.target.arguments, "--keep", "all").check()
+        self.wait(lambda: self.state() == state, f"the container is {state}")
+        return released
+
+    def state(self):
+        return self.cluster.host(1).inspect("db")["State"]["Status"]
+
+    def test_an_exec_waits_for_the_pause(self):
+        self.back_up_until("pause", "paused").set()
+        self.cluster.host(1).api("POST", "/containers/db/exec", {"Cmd": ["true"]}).expect(201)
+
+    def test_a_prune_spares_a_stopped_container_and_a_stop_lasts(self):
+        released = self.back_up_until("stop", "exited")
+        self.panal("container", "prune", "-f").check()
+        self.panal("stop", "db").check()
+        released.set()
+        self.wait(lambda: self.status()["State"]["Last"]["ID"], "the backup ends")
+        self.assertEqual(self.state(), "exited")
+
+
 class BindTest(ContentCase):
     def test_a_requested_directory_is_never_left_out_silently(self):
         parent = os.path.dirname(self.cluster.host(1).data_root)

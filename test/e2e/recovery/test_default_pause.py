@@ -23,7 +23,7 @@ def counter(*paths):
 
 @contextlib.contextmanager
 def changed_when_opened(path, change, response):
-    """Whoever opens the file waits until `change` has been applied to it."""
+    """A process that opens the file waits until `change` has been applied to it."""
     libc, ended = ctypes.CDLL(None, use_errno=True), threading.Event()
     events = libc.fanotify_init(FAN_CLOEXEC | FAN_CLASS_CONTENT, os.O_RDONLY)
     if events < 0 or libc.fanotify_mark(events, FAN_MARK_ADD, ctypes.c_uint64(FAN_OPEN_PERM), -1, path.encode()) != 0:

@@ -163,12 +163,26 @@ class HostPathTest(VanishedCase):
         self.panal("stop", "db").check()
         for name in ("note", ".panal-restore"):
             self.storage.write("real/db/" + name, "go")
+        self.assertFails(self.panal("start", "db"), "unfinished restore")
         self.assertIn("unfinished restore", self.panal("backup", "now").check(1).out)
         self.assertFails(self.panal("backup", "restore", "--volume", link), "not empty")
         shutil.rmtree(real)
         self.storage.write(self.storage.directory("real/db").directory + "/note", "fresh")
         self.back_up()
         self.assertEqual(self.vanished(), {link: "replaced"})
+
+    def test_an_interrupted_directory_with_a_link_continues(self):
+        site = self.storage.directory("site").directory
+        os.symlink(self.storage.write("site/note", "good"), site + "/link")
+        self.start("web", "-v", site + ":/v")
+        target = self.storage.directory()
+        key = self.set_target(target, "--bind-mounts", "all", "--keep", "all")
+        [copy] = [item["Copy"] for item in self.cluster.host(1).api("POST", "/panal/backups/show", {}).expect().json["Items"] if item["Name"] == site]
+        self.cluster.power_off(1)
+        self.storage.write("site/note", "go")
+        self.storage.write("site/.panal-restore", copy["Snapshot"])
+        self.panal("backup", "restore", target.url, "--key-file", key, node=2).check()
+        self.assertEqual(self.panal("exec", "web", "cat", "/v/note", node=2).line, "good")
 
     def test_links_disks_and_overlaps_on_a_new_machine(self):
         app, inner, disk = (self.storage.directory("home/" + name).directory for name in ("app", "app/data", "disk"))
