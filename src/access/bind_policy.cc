@@ -6,6 +6,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "model/bind_grant.h"
+#include "swarm/spec/backup_label.h"
 
 namespace panal::access {
 
@@ -81,6 +82,9 @@ Result<> check_backed_up_binds(const Rights& rights, const ServiceSpec& spec, co
         mount.type == "bind" && before.contains(source) && !after.contains(source))
       denials.add(
           rights.deny("only the role admin can end the backups of " + source + ": keep it in " + label));
+  if (!before.empty() && !after.empty() && skips_backups(spec) && !skips_backups(current->spec))
+    denials.add(rights.deny("only the role admin can end the backups of " + *before.begin() +
+                            ": remove panal.backup=skip"));
   return denials.result();
 }
 

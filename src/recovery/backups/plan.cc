@@ -17,10 +17,6 @@
 namespace panal {
 namespace {
 
-bool has_skip_label(const Labels& labels) {
-  return labels.contains(kBackupLabel) && parse_backup_mode(labels.at(kBackupLabel)) == BackupMode::kSkip;
-}
-
 bool is_container(const BackupOwner& owner) { return !owner.container.empty(); }
 
 struct Holder {
@@ -115,8 +111,8 @@ class BackupPlanner {
     const auto is_absent = [&](const BackupOwner& owner) {
       if (is_container(owner)) return std::ranges::count(item.owners, owner) == 0;
       const Service* service = store_ ? service_of(*store_, owner) : nullptr;
-      return !service ||
-             !(has_skip_label(service->spec.labels) || has_skip_label(service->spec.task.container.labels));
+      // A user without the role admin may have added the label, and cannot give up a host's directory.
+      return !service || !skips_backups(service->spec) || item.kind == BackupKind::kBind;
     };
     if (record && (record->has_vanished() || !is_labeled ||
                    (!item.labels.contains(kBackupLabel) && std::ranges::any_of(record->owners, is_absent))))

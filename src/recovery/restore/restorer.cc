@@ -42,6 +42,8 @@ Task<bool> Restorer::step(Session& session) {
   const auto settings = objects.get<BackupSettings>();
   auto stored = objects.get<RestoreState>();
   if (!settings || !stored) co_return false;
+  // A new manager adds its own node only after its election, and would count as a successor that was removed.
+  if (objects.store() && !objects.store()->node(context_.swarm.node_id())) co_return true;
   const std::string text = objects.table().at(RestoreState::kObjectId).text;
   RestoreState& restore = *stored;
   std::erase_if(session.items, [&restore](const auto& entry) {

@@ -15,6 +15,13 @@ BackupMode parse_backup_mode(std::string_view text) {
   return value == "stop" ? BackupMode::kStop : BackupMode::kInvalid;
 }
 
+bool skips_backups(const ServiceSpec& spec) {
+  for (const Labels* labels : {&spec.task.container.labels, &spec.labels})
+    if (const auto label = labels->find(kBackupLabel); label != labels->end() && !label->second.empty())
+      return parse_backup_mode(label->second) == BackupMode::kSkip;
+  return false;
+}
+
 std::string backup_label_warning(const ServiceSpec& spec) {
   std::vector<const Labels*> label_sets = {&spec.labels, &spec.task.container.labels};
   for (const Mount& mount : spec.task.container.mounts) label_sets.push_back(&mount.volume_labels);

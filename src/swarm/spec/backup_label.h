@@ -14,6 +14,8 @@ inline constexpr const char* kBackupLabel = "panal.backup";
 enum class BackupMode { kSkip, kLive, kUnlabeled, kInvalid, kPause, kStop };
 
 BackupMode parse_backup_mode(std::string_view text);
+// Whether its tasks have the value "skip".
+bool skips_backups(const ServiceSpec& spec);
 
 // Describes an invalid value on the service, its containers or its volumes, or returns an empty string. It is
 // only a warning, because files with such a value must remain deployable.

@@ -59,5 +59,6 @@ class BindGrantTest(ShopCase):
         self.accepted(self.user, service)
         self.accepted(self.user, spec("shop_web", bind(uploads), Labels={"panal.backup.binds": "/host"}))
         self.assertIn("end the backups of " + uploads, self.denial(spec("shop_web", bind(uploads))))
+        self.assertIn("remove panal.backup=skip", self.denial(spec("shop_web", bind(uploads), Labels={"panal.backup.binds": "/host", "panal.backup": "skip"})))
         self.assertIn("lists /srv/bank", self.denial(spec("shop_web", bind(uploads), labels={"panal.backup.binds": "/host,/srv/bank"})))
         self.accepted(self.user, spec("shop_web"))
