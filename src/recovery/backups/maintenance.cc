@@ -87,14 +87,17 @@ class BackupCheck {
       co_return fail(Code::kNotFound, "there are no backups at " + archive_.target().url + " yet");
     std::ranges::reverse(backups);
     std::set<std::string> images;  // A restore takes these from the newest backup.
+    std::set<std::string> retired;
     for (const BackupSummary& backup : backups) {
       CO_TRY(const BackupManifest manifest, co_await archive_.read_manifest(backup.id));
       const bool is_newest = &backup == &backups.front();
+      retired.insert(manifest.retired_repositories.begin(), manifest.retired_repositories.end());
       bool is_damaged = false;
       for (const BackupItem& item : manifest.items) {
         if (!item.has_copy() || (!is_newest && images.contains(item.image_id))) continue;
         if (is_newest) current_.insert(item.repository);
         if (is_newest && item.kind == BackupKind::kImage) images.insert(item.image_id);
+        is_damaged |= retired.contains(item.repository);
         const Result<> found = co_await find_copy(item);
         if (found) continue;
         if (found.error().code == Code::kTimeout || archive_.cancel()->is_cancelled()) co_return found;

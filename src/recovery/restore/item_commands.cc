@@ -76,7 +76,7 @@ Result<std::string> choose_destination(const BackupContext& context, const Backu
     return fail(Code::kUnavailable,
                 fmt::format("restore {} on {}: the node is down, and --to-node selects another one",
                             item.name, display_name(*node)));
-  const std::string id = node ? node->meta.id : context.swarm.node_id();
+  std::string id = node ? node->meta.id : context.swarm.node_id();
   if (selection.new_name.empty()) TRYV(check_no_other_owner(*store, manifest, item, id));
   return id;
 }

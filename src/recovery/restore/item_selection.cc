@@ -44,6 +44,7 @@ Result<BackupItem> find_item(const BackupManifest& manifest, const BackupSelecti
     });
   if (found.size() > 1) {
     std::vector<std::string> copies;
+    copies.reserve(found.size());
     for (const BackupItem& item : found)
       copies.push_back(fmt::format("{} (ID {}{}{})", item.node, item.id,
                                    item.has_vanished() ? ", the last copy of what " : "",

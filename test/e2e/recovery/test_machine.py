@@ -156,6 +156,7 @@ class HistoryTest(RecoveryCase):
         for command in self.problems()["backup-check"]["Commands"]:
             self.panal(*command.split()[1:]).check()
         self.assertEqual(self.problems(), {})
+        self.assertEqual(self.panal("backup", "ls", "--format", "{{.State}}").lines, ["damaged", "damaged", "complete"])
         self.back_up()
         self.panal("backup", "restore", "--volume", "big", "--to", "copy").check()
 
