@@ -17,7 +17,7 @@ static Result<> check_restore_flags(const Args& args) {
   if (!args.has("volume") && args.has("node") != args.has("to-node"))
     return fail(Code::kInvalid, args.has("node") ? "--node needs --volume or --to-node"
                                                  : "--to-node needs --volume or --node");
-  for (const char* flag : {"rehearsal", "surviving"})
+  for (const char* flag : {"test", "surviving"})
     if (args.has(flag) && (is_part || args.positional.empty()))
       return fail(Code::kInvalid,
                   fmt::format("--{} applies only to the restore of everything from a TARGET", flag));
@@ -101,7 +101,7 @@ Result<int> restore_backup(Session& session) {
   const Args& args = session.args;
   const client::BackupApi api(session.client);
   TRYV(check_restore_flags(args));
-  TRYV(check_daemon_knows(session, {"group", "rehearsal", "surviving", "to-node"}));
+  TRYV(check_daemon_knows(session, {"group", "test", "surviving", "to-node"}));
   TRY(BackupSelection selection, selection_from(session));
   if (args.has("volume") || args.has("node")) return restore_part(session, std::move(selection));
   if (args.positional.empty()) return follow_restore(api);
@@ -109,7 +109,7 @@ Result<int> restore_backup(Session& session) {
   selection.listen = args.get("listen-addr");
   selection.advertise = args.get("advertise-addr");
   selection.data_path = args.get("data-path-addr");
-  selection.is_rehearsal = args.get_bool("rehearsal");
+  selection.is_rehearsal = args.get_bool("test");
   std::string survivors = join(args.get_list("surviving"), ",");
   const bool has_typed_key = ::isatty(0) && !selection.location.key.empty() && !args.has("key-file");
   if (has_typed_key && !selection.is_rehearsal && !args.has("surviving")) {

@@ -41,7 +41,7 @@ class RehearsalTest(RecoveryCase):
         self.panal("alerts", "rm", channel, "heartbeat").check()
         self.stored = digests(self.target.directory)
         self.receiver.deliveries.clear()
-        output = self.panal("backup", "restore", self.target.url, "--key-file", key, "--rehearsal", *flags, node=2).check().out
+        output = self.panal("backup", "restore", self.target.url, "--key-file", key, "--test", *flags, node=2).check().out
         self.cluster.host(2).restart()
         self.cluster.host(2).load("alpine")
         Client.of_node(self.cluster, 2).wait("shop.example.org", tls=HTTP1)
