@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import time
 from typing import Any
 
 import cluster
@@ -52,7 +53,9 @@ class RecoveryCase(OwnClusterCase):
 
     def set_target(self, target: Target, *flags: str) -> str:
         """Waits for the first backup, and returns the file of the recovery key."""
-        self.panal("backup", "target", *target.arguments, *flags).check()
+        # A scheduled backup would expire those that the test relies on.
+        schedule = f"0 {(time.gmtime().tm_hour + 12) % 24} * * *"
+        self.panal("backup", "target", *target.arguments, "--schedule", schedule, *flags).check()
         self.wait(lambda: "FinishedAt" in self.status()["State"]["Last"], "the first backup ends")
         return self.storage.write("recovery-key", self.panal("backup", "key").check().out)
 
