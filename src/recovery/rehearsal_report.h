@@ -1,4 +1,4 @@
-// Tells `doctor` what the rehearsal of a restore leaves out on purpose.
+// Adds what a test restore leaves out on purpose to the report of `doctor`.
 #pragma once
 #include "model/doctor_report.h"
 #include "store/store.h"

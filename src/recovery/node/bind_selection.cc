@@ -45,8 +45,7 @@ class BindSelector {
     for (const MountPoint& mount : container.mounts) {
       const Volume* volume =
           mount.type == "volume" ? engine_.volumes.find(mount.name).value_or(nullptr) : nullptr;
-      std::string source = mount.type == "bind" ? mounted_path(mount) : "";
-      if (volume && volume->driver == "local") source = BackupItem{.options = volume->options}.host_path();
+      const std::string source = volume || mount.type == "bind" ? host_path_of(mount, engine_.volumes) : "";
       const auto names_mount = [&](const std::string& entry) {
         return entry_names_mount(entry, container, mount, source);
       };

@@ -14,8 +14,7 @@ std::string mounted_path(const MountPoint& mount) {
   return clean_absolute_path(mount.source + "/" + mount.subpath);
 }
 
-// It is empty for a volume whose data is not in a directory of the user's.
-static std::string host_path_of(const MountPoint& mount, Volumes& volumes) {
+std::string host_path_of(const MountPoint& mount, Volumes& volumes) {
   if (mount.type == "bind") return mounted_path(mount);
   const auto volume = volumes.find(mount.name);
   return volume && (*volume)->driver == "local" ? BackupItem{.options = (*volume)->options}.host_path() : "";

@@ -7,6 +7,8 @@ namespace panal {
 
 // The source of a confined bind mount is the granted directory above it.
 std::string mounted_path(const MountPoint& mount);
+// It is empty for a volume whose data is not in a directory of the user's.
+std::string host_path_of(const MountPoint& mount, Volumes& volumes);
 std::string label_value(const Labels& labels, const char* key);
 
 // The containers of this node at one moment, by the volumes and directories that they mount.
