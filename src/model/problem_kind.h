@@ -18,6 +18,8 @@ enum class ProblemKind {
   kPrograms,
   kProgramVersion,
   kApparmor,
+  kSelinux,
+  kDockerLeftover,
   kUpgrade,
   kBoot,
   kConfigInvalid,
@@ -58,6 +60,7 @@ enum class ProblemKind {
   kPlainTransport,
   kRoamingPorts,
   kPortsNotClosed,
+  kFloatingAddress,
   // The managers
   kQuorum,
   kManagersEven,
