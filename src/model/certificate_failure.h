@@ -10,7 +10,7 @@ enum class CertificateFailure {
   kNoProxy,        // No proxy serves port 80, so no order has started.
   kHttpChallenge,  // The CA has resolved the host name, but has not received the right HTTP-01 response.
   kHostName,       // The CA could not resolve the host name.
-  kDnsChallenge,   // The DNS job has failed, or the CA has not found the DNS-01 record.
+  kDnsChallenge,   // The DNS provider or job has failed, or the CA has not found the DNS-01 record.
   kRateLimit,      // of the CA, or of Panal's client
   kCaUnavailable,  // The CA is unreachable or has failed.
   kSecret,         // The route's secret is missing, unusable or expired.

@@ -29,7 +29,7 @@ struct AcmeOrder {
   std::string url = {};  // empty until the CA has created the order
   std::string key = {};  // the private key of the future certificate, in PEM
   WallTime started{};
-  // The TXT record of a DNS-01 challenge. It is stored before the DNS job runs, so it may not exist yet.
+  // The TXT record of a DNS-01 challenge. It is stored before it is created, so it may not exist yet.
   std::string dns_name = {}, dns_value = {};
   bool is_over = false;  // the order has succeeded or failed, and only its DNS record is left to remove
   bool operator==(const AcmeOrder&) const = default;
@@ -91,6 +91,15 @@ struct AccountBinding {
   bool operator==(const AccountBinding&) const = default;
 };
 
+// The access to a DNS provider's API, with the names that the user has given.
+struct DnsCredentials {
+  std::string provider = {};
+  std::map<std::string, std::string> variables = {};
+
+  bool empty() const { return provider.empty(); }
+  bool operator==(const DnsCredentials&) const = default;
+};
+
 struct AcmeAccount {
   std::string key = {};         // PEM; it is kept when the directory changes
   std::string thumbprint = {};  // of the key (RFC 7638), with which the proxies answer HTTP-01
@@ -100,6 +109,7 @@ struct AcmeAccount {
   // The client's own rate limits, by name: the time at which each is full again, in Unix nanoseconds.
   std::map<std::string, int64_t> budgets = {};
   AccountBinding binding = {};  // used only while `settings` has the same key ID
+  DnsCredentials dns_credentials = {};
   bool operator==(const AcmeAccount&) const = default;
 };
 

@@ -55,6 +55,11 @@ void fields(A& a, AccountBinding& b) {
   a.opt("HMACKey", b.hmac_key);
 }
 template <class A>
+void fields(A& a, DnsCredentials& c) {
+  a.opt("Provider", c.provider);
+  a.opt("Variables", c.variables);
+}
+template <class A>
 void fields(A& a, AcmeAccount& c) {
   a.opt("Key", c.key);
   a.opt("Thumbprint", c.thumbprint);
@@ -63,6 +68,7 @@ void fields(A& a, AcmeAccount& c) {
   optional_time_field(a, "RetryAt", c.retry_at);
   a.opt("Budgets", c.budgets);
   a.opt("Binding", c.binding);
+  a.opt("DNSCredentials", c.dns_credentials);
 }
 template <class A>
 void fields(A& a, CertificateIssuer& i) {

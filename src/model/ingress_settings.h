@@ -16,8 +16,11 @@ struct AcmeSettings {
   // DNS-01 instead of HTTP-01.
   std::string dns_job = {};
   std::string eab_key_id = {};  // of the external account binding, whose key only AcmeAccount has
+  // The alternative to `dns_job`: the name of a DNS provider, whose credentials only AcmeAccount has.
+  std::string dns_provider = {};
 
   bool is_enabled() const { return !directory.empty(); }
+  bool uses_dns() const { return !dns_job.empty() || !dns_provider.empty(); }
   bool operator==(const AcmeSettings&) const = default;
 };
 

@@ -13,6 +13,7 @@ void fields(A& a, AcmeSettings& s) {
   a.opt("CACert", s.ca_bundle);
   a.opt("DNSJob", s.dns_job);
   a.opt("EABKeyID", s.eab_key_id);
+  a.opt("DNSProvider", s.dns_provider);
 }
 template <class A>
 void fields(A& a, IngressSettings& s) {

@@ -14,6 +14,11 @@ struct AcmeSettingsUpdate {
   bool accepts_terms = false;  // required whenever the directory changes
   // The external account binding. Both are set together, and empty values remove it. The key is base64url.
   std::optional<std::string> eab_key_id = {}, eab_hmac_key = {};
+  // A provider replaces the DNS job, and an empty name removes the provider with its credentials.
+  std::optional<std::string> dns_provider = {};
+  std::optional<std::map<std::string, std::string>> dns_credentials = {};  // variables, by name
+  // The domains in which the daemon tests the credentials. By default, they are those of the routes.
+  std::vector<std::string> dns_test_domains = {};
 };
 
 struct IngressSettingsUpdate {
@@ -34,6 +39,9 @@ void fields(A& a, AcmeSettingsUpdate& u) {
   a.opt("AcceptTerms", u.accepts_terms);
   a.opt("EABKeyID", u.eab_key_id);
   a.opt("EABHMACKey", u.eab_hmac_key);
+  a.opt("DNSProvider", u.dns_provider);
+  a.opt("DNSCredentials", u.dns_credentials);
+  a.opt("DNSTestDomains", u.dns_test_domains);
 }
 template <class A>
 void fields(A& a, IngressSettingsUpdate& u) {
