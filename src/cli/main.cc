@@ -21,12 +21,12 @@
 #include "cli/compose/compose.h"
 #include "cli/lab_command.h"
 #include "cli/markdown_reference.h"
-#include "cli/migrate/node/agent.h"
 #include "cli/options/validation.h"
 #include "cli/plugins.h"
 #include "cli/system/version.h"
 #include "cli/terminal/stdio.h"
 #include "cli/ui/lab_handler.h"
+#include "migration/agent.h"
 
 namespace panal::cli {
 
@@ -244,8 +244,8 @@ static std::optional<int> run_hidden_command(const Invocation& invocation) {
       return complete_daemon(invocation.bin_dir + "/panald", argv.back());
     return complete({argv.begin() + 1, argv.end()});
   }
-  if (argv[0] == "__migrate-agent") return migrate::run_agent(invocation.bin_dir);
-  if (argv[0] == "__migrate-guard") return migrate::run_guard(invocation.bin_dir);
+  if (argv[0] == "__migrate-agent") return migration::run_agent(invocation.bin_dir);
+  if (argv[0] == "__migrate-guard") return migration::run_guard(invocation.bin_dir);
   if (argv[0] != "__reference") return std::nullopt;
   const bool is_markdown = argv.size() == 2 && argv[1] == "markdown";
   return print_text(is_markdown ? markdown_reference() : all_commands_help() + compose::reference_text());

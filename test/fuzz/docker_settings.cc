@@ -1,10 +1,10 @@
 // Fuzzes the conversion of dockerd's settings. The first line is its file, and each further one a flag.
 #include "base/text.h"
-#include "cli/migrate/node/settings.h"
 #include "fuzz.h"
+#include "migration/settings.h"
 
 using namespace panal;
-using namespace panal::cli::migrate;
+using namespace panal::migration;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::vector<std::string> lines = split(as_text(data, size), '\n');

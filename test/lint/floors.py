@@ -47,13 +47,14 @@ FLOORS = {
     "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone
     "client": ["base", "model", "io", "sys"],
-    "cli": ["base", "model", "compose", "dockerfile", "filesync", "io", "sys", "client"],
+    "migration": ["base", "model", "io", "sys", "client"],
+    "cli": ["base", "model", "compose", "dockerfile", "filesync", "io", "sys", "client", "migration"],
     "lab": ["base", "model", "io", "sys", "client", "cli"],
     "daemon": ["*"],
 }
 
 # Headers of libraries (regular expressions on what stands between <>) -> the floors that may include them.
-_IO = ["sys", "daemon", "unpack", "client", "cli", "lab"]
+_IO = ["sys", "daemon", "unpack", "client", "migration", "cli", "lab"]
 LIBRARIES = {
     r"boost/asio(\.hpp|/.*)": _IO,
     r"boost/beast(\.hpp|/.*)": _IO,

@@ -1,4 +1,4 @@
-#include "cli/migrate/node/tree_copy.h"
+#include "migration/tree_copy.h"
 
 #include <sched.h>
 #include <sys/mount.h>
@@ -8,7 +8,7 @@
 
 #include "unit/volume_trees.h"
 
-namespace panal::cli::migrate {
+namespace panal::migration {
 
 TEST_CASE("tree copy: each pass makes an exact copy of a changing tree") {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
@@ -59,4 +59,4 @@ TEST_CASE("tree copy: equal inode numbers on two file systems are different file
   }).join();
 }
 
-}  // namespace panal::cli::migrate
+}  // namespace panal::migration

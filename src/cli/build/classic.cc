@@ -15,7 +15,6 @@
 #include "base/path.h"
 #include "cli/build/build.h"
 #include "cli/build/request/build_request.h"
-#include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
 #include "cli/format/json_progress.h"
 #include "cli/format/values.h"
@@ -23,6 +22,7 @@
 #include "cli/options/platform.h"
 #include "cli/options/runtime.h"
 #include "client/credentials.h"
+#include "client/pipe_worker.h"
 #include "dockerfile/ignore.h"
 #include "model/container_json.h"
 
@@ -182,7 +182,7 @@ Result<int> upload_directory(Session& session, BuildContext& context, JsonProgre
     };
   }
   int64_t bytes = 0;
-  PipeWorker worker(PipeWorker::Direction::kWorkerWrites, [&](int fd) {
+  client::PipeWorker worker(client::PipeWorker::Direction::kWorkerWrites, [&](int fd) {
     auto result = write_tar(context.tar_options, fd);
     if (result) bytes = *result;
     return result;
@@ -209,7 +209,7 @@ Result<int> upload_stdin(Session& session, JsonProgressPrinter& progress) {
   TRY(const std::string query,
       build_query(session, session.args.has("file") ? session.args.get("file") : "Dockerfile"));
   // The worker puts the block that was already read in front of the rest of stdin.
-  PipeWorker worker(PipeWorker::Direction::kWorkerWrites, [&](int fd) -> Result<int64_t> {
+  client::PipeWorker worker(client::PipeWorker::Direction::kWorkerWrites, [&](int fd) -> Result<int64_t> {
     TRYV(write_all(fd, prefix));
     std::string data(1 << 18, '\0');
     for (ssize_t n; (n = ::read(0, data.data(), data.size())) > 0;)

@@ -8,12 +8,12 @@
 
 #include "base/path.h"
 #include "cli/container/commands.h"
-#include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
 #include "cli/files/user_files.h"
 #include "cli/format/values.h"
 #include "client/containers.h"
 #include "client/image_reference.h"
+#include "client/pipe_worker.h"
 
 namespace panal::cli {
 
@@ -96,7 +96,7 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
     return fail(sys_error(ENOENT, "invalid output path: directory", "\"" + dir + "\" does not exist"));
   // The archive's top-level entry has the source's name, which extract_tar() replaces with `name`.
   const std::string archive_root = source_stat.name == "/" ? "" : source_stat.name;
-  PipeWorker worker(PipeWorker::Direction::kWorkerReads, [&](int fd) {
+  client::PipeWorker worker(client::PipeWorker::Direction::kWorkerReads, [&](int fd) {
     return extract_tar(fd, dir, selects_contents(from.path) && archive_root == "." ? "" : archive_root, name,
                        session.args.get_bool("archive"));
   });
@@ -139,7 +139,8 @@ Result<int> copy_to_container(Session& session, const std::string& from, CopyPat
                          .name = base_name(into_dir ? std::filesystem::absolute(from).string() : to.path),
                          .follow_root_symlink = session.args.get_bool("follow-link")};
   if (into_dir && selects_contents(from)) tar_options.name = "";
-  PipeWorker worker(PipeWorker::Direction::kWorkerWrites, [&](int fd) { return write_tar(tar_options, fd); });
+  client::PipeWorker worker(client::PipeWorker::Direction::kWorkerWrites,
+                            [&](int fd) { return write_tar(tar_options, fd); });
   const auto sent = upload(into_dir ? to.path : parent_dir(to.path), worker.fd());
   const auto tar_result = worker.finish();
   if (!sent) return fail(sent.error());

@@ -2,7 +2,7 @@
 // docs/internals/migration.md describes the steps.
 #pragma once
 #include "cli/command/session.h"
-#include "cli/migrate/node_link.h"
+#include "migration/node_link.h"
 
 namespace panal::cli::migrate {
 
@@ -11,6 +11,6 @@ Result<int> migrate_back(Session& session);
 Result<int> finish(Session& session);
 
 // Returns all nodes to Docker. The first link is that of the first manager, or of the only host.
-Result<> roll_back(const Links& links);
+Result<> roll_back(const migration::Links& links);
 
 }  // namespace panal::cli::migrate

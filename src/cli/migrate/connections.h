@@ -1,9 +1,14 @@
 // Opens the links to this machine and to the other nodes of its swarm.
 #pragma once
 #include "cli/command/session.h"
-#include "cli/migrate/node_link.h"
+#include "migration/node_link.h"
 
 namespace panal::cli::migrate {
+
+using migration::call_all;
+using migration::Links;
+using migration::NodeLink;
+using migration::say;
 
 // The SSH destination of each other node, by hostname.
 using SshHosts = std::map<std::string, std::string>;

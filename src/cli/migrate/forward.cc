@@ -8,12 +8,15 @@
 #include "base/time.h"
 #include "cli/migrate/commands.h"
 #include "cli/migrate/connections.h"
-#include "cli/migrate/report.h"
 #include "client/credentials.h"
+#include "migration/report.h"
 
 namespace panal::cli::migrate {
 
 namespace {
+
+using migration::Report;
+using migration::SwarmNode;
 
 // Each node has a connection and two threads.
 constexpr size_t kMaxNodes = 200;
@@ -37,7 +40,7 @@ class Migration {
     if (string_at(status, {"State"}) != "docker") return report_earlier_migration(status);
 
     TRYV(examine_nodes());
-    std::string text = format_reports(reports_);
+    std::string text = migration::format_reports(reports_);
     text.pop_back();
     say(text);
     size_t blockers = 0;
@@ -125,7 +128,7 @@ Result<Report> Migration::examine_other_node(const SwarmNode& node, const JsonOb
   if (!is_dry_run_) TRYV(link->call("lock"));
   link->name.clear();
   TRY(const Json encoded, link->call("examine", arguments));
-  TRY(Report report, decode_report(encoded));
+  TRY(Report report, migration::decode_report(encoded));
   if (report.node_id != node.id)
     return fail(Code::kConflict, host + " is another machine: use --node " + node.hostname + "=HOST");
   link->name = node.hostname;
@@ -146,7 +149,7 @@ Result<> Migration::examine_nodes() {
   }
   own_arguments.insert({{"Secrets", secrets}, {"IsFirst", true}});
   TRY(const Json encoded, links_[0]->call("examine", own_arguments));
-  TRY(const Report own, decode_report(encoded));
+  TRY(const Report own, migration::decode_report(encoded));
   reports_.push_back(own);
   if (own.nodes.size() > kMaxNodes)
     return fail(Code::kTooLarge, fmt::format("a migration supports at most {} nodes", kMaxNodes));
@@ -191,7 +194,7 @@ void Migration::read_credentials() {
     reports_[0].notes.push_back(
         "You are not logged in to the registries of these services. If those are private, only "
         "nodes that have the image can run them: " +
-        summarize_names(without) + ".");
+        migration::summarize_names(without) + ".");
 }
 
 // Docker rejects a node whose certificate has expired. Returns 0 outside a swarm.

@@ -1,0 +1,313 @@
+#include "migration/agent.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+#include <thread>
+
+#include "base/text.h"
+#include "client/swarm.h"
+#include "client/system.h"
+#include "migration/changes.h"
+#include "migration/cutover.h"
+#include "migration/docker_state.h"
+#include "migration/docker_swarm.h"
+#include "migration/finish.h"
+#include "migration/host_paths.h"
+#include "migration/rollback.h"
+#include "migration/volume_data.h"
+#include "model/docker_marker.h"
+#include "sys/tls/sha256_digest.h"
+
+namespace panal::migration {
+
+namespace {
+
+constexpr int kSilenceTimeoutMs = 60'000;
+constexpr Duration kGuardInterval = 2s;
+
+Result<Fd> lock_node(const Host& host) {
+  constexpr const char* kPath = "/run/panal-migration.lock";
+  Fd lock(::open(kPath, O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock) return fail(sys_error(errno, "open", kPath));
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  host.report("Waiting for the migration or rollback that is in progress");
+  if (::flock(lock.get(), LOCK_EX) != 0) return fail(sys_error(errno, "flock", kPath));
+  return lock;
+}
+
+// Brings an interrupted migration to an end, unless that depends on the first manager. Returns notes for the
+// user.
+Result<std::vector<std::string>> recover(const Host& host, bool may_use_old_copies) {
+  TRY(auto journal, Journal::load());
+  std::vector<std::string> no_notes;
+  if (!journal || journal->phase == Phase::kMigrated) return no_notes;
+  if (journal->phase == Phase::kFollowing && !has_first_manager_returned(*journal)) return no_notes;
+  if (journal->phase == Phase::kFinishing) {
+    TRYV(finish_migration(host, *journal));
+    return no_notes;
+  }
+  host.report("Returning to Docker, because a migration or a rollback was interrupted");
+  return Rollback(host, *journal, may_use_old_copies).run();
+}
+
+class Agent {
+ public:
+  explicit Agent(const Host& host) : host_(host) {}
+
+  Result<Json> handle(const Json& request) {
+    const std::string step = string_at(request, {"Step"});
+    if (step == "status") return status();
+    if (step == "lock") return lock(request);
+    if (step == "examine") return examine(request);
+    if (step == "list-purge-risks") return list_purge_risks();
+    if (cutover_)
+      if (auto result = advance_cutover(step, request)) return std::move(*result);
+    return handle_with_journal(step, request);
+  }
+
+ private:
+  static Result<Json> done(const Result<>& result) { return result ? Result<Json>{} : fail(result.error()); }
+
+  Result<Json> lock(const Json& request) {
+    may_use_old_copies_ = bool_at(request, {"UseOldCopies"});
+    TRY(lock_, lock_node(host_));
+    TRY(const auto notes, recover(host_, may_use_old_copies_));
+    for (const std::string& note : notes) host_.report(note);
+    return status();
+  }
+
+  // The State is "docker", "migrated" while a rollback is possible, "finished", or "interrupted".
+  static Result<Json> status() {
+    TRY(const auto journal, Journal::load());
+    if (!journal) return JsonObject{{"State", exists(kDockerDisabledFile) ? "finished" : "docker"}};
+    const bool is_migrated = journal->phase == Phase::kMigrated || journal->phase == Phase::kFollowing;
+    return JsonObject{{"State", is_migrated ? "migrated" : "interrupted"},
+                      {"FirstManager", journal->is_follower() ? journal->first_manager : ""},
+                      {"Hostname", journal->hostname},
+                      {"IsManager", journal->is_manager},
+                      {"SSHHosts", to_json(journal->ssh_hosts)},
+                      {"RollbackDeadline", journal->rollback_deadline}};
+  }
+
+  Result<Json> examine(const Json& request) {
+    Options options{.skip = strings_at(request, {"Skip"}),
+                    .data_root = string_at(request, {"DataRoot"}),
+                    .secrets = string_map_at(request, {"Secrets"})};
+    TRY(Layout layout, read_layout(host_, options));
+    TRY(const Json info, Host::connect(layout.journal.docker_socket).system().info());
+    const std::string state = string_at(info, {"Swarm", "LocalNodeState"});
+    if (state == "locked")
+      return fail(Code::kUnavailable, "Docker's manager is locked: run 'docker swarm unlock'");
+    if (state != "active" && state != "inactive")
+      return fail(Code::kUnavailable,
+                  "Docker's membership in its swarm is in the state " + state + ": see 'docker info'");
+    if (state == "active" && bool_at(request, {"IsFirst"})) {
+      if (!bool_at(info, {"Swarm", "ControlAvailable"}))
+        return fail(Code::kConflict,
+                    "this node is a worker: run the command on a manager, which migrates all nodes");
+      options.scope = Scope::kSwarm;
+    }
+    layout.journal.hostname = string_at(info, {"Name"});
+    layout.journal.is_manager = bool_at(info, {"Swarm", "ControlAvailable"});
+    cutover_.emplace(host_, std::move(layout), std::move(options));
+    TRY(const Report report, cutover_->examine());
+    return encode_report(report);
+  }
+
+  // Returns nullopt for any other step.
+  std::optional<Result<Json>> advance_cutover(const std::string& step, const Json& request) {
+    const Duration timeout(int_at(request, {"Timeout"}));
+    if (step == "prepare") return done(cutover_->prepare(request));
+    if (step == "arm") return done(cutover_->arm());
+    if (step == "stop-containers") return done(cutover_->stop_containers());
+    if (step == "has-static-overlay-address") return Json(cutover_->has_static_overlay_address());
+    if (step == "switch-engines") return done(cutover_->switch_engines());
+    if (step == "create-swarm") return cutover_->create_swarm();
+    if (step == "join-swarm") return done(cutover_->join_swarm(string_at(request, {"Token"})));
+    if (step == "create-services")
+      return done(cutover_->create_services(object_at(request, {"RegistryAuth"})));
+    if (step == "start-containers") return done(cutover_->start_containers(timeout));
+    if (step == "verify") return done(cutover_->verify(timeout));
+    return std::nullopt;
+  }
+
+  Result<Json> handle_with_journal(const std::string& step, const Json& request) {
+    if (!rollback_) {
+      TRY(journal_, Journal::load());
+    }
+    // A node without a journal has not begun, or has already completed these steps by itself.
+    if (!journal_)
+      return step == "commit" ? fail(Code::kConflict, "this node has returned to Docker") : Result<Json>{};
+    Journal& journal = *journal_;
+    if (step == "commit") return done(journal.advance(Phase::kMigrated));
+    if (step == "list-changes") return describe_changes(request);
+    if (step == "list-left-behind") return describe_left_behind(request);
+    if (step == "finish") return done(finish());
+    if (step == "follow") return done(follow());
+    if (!rollback_) rollback_.emplace(host_, journal, may_use_old_copies_);
+    if (step == "decide-rollback") return decide_rollback();
+    if (step == "leave-panal") return done(rollback_->leave_panal());
+    if (step == "start-docker") return done(rollback_->start_docker(string_at(request, {"UnlockKey"})));
+    if (step == "resume-swarm") return done(rollback_->resume_swarm());
+    if (step != "complete-rollback") return fail(Code::kUnsupported, "this release has no step " + step);
+    TRY(const auto notes, rollback_->complete());
+    return to_json(notes);
+  }
+
+  Result<> follow() {
+    if (journal_->phase == Phase::kMigrated) TRYV(journal_->advance(Phase::kFollowing));
+    TRYV(host_.run({"start-guard"}));
+    return {};
+  }
+
+  // Returns the unlock key.
+  Result<Json> decide_rollback() {
+    if (cutover_) unlock_key_ = cutover_->unlock_key();
+    if (journal_->phase == Phase::kMigrated) TRYV(host_.run({"start-guard"}));
+    TRYV(rollback_->decide());
+    return Json(unlock_key_);
+  }
+
+  // Panal has the same key as Docker, unless it has been rotated.
+  Result<> find_unlock_key(const std::string& given) {
+    if (journal_->unlock_key_digest.empty()) return {};
+    unlock_key_ = given.empty() && host_.is_panal_responding()
+                      ? host_.panal().swarm().unlock_key().value_or("")
+                      : given;
+    if (sha256_hex(unlock_key_) == journal_->unlock_key_digest) return {};
+    return fail(Code::kConflict, "Docker's managers need the unlock key from before the migration: " +
+                                     std::string(given.empty() ? "supply it with --unlock-key-file"
+                                                               : "--unlock-key-file has another key"));
+  }
+
+  Result<std::vector<std::string>> find_data_obstacles(const std::set<std::string>& used_paths) const {
+    if (const auto checked = check_docker_state(host_, *journal_); !checked)
+      return std::vector{checked.error().message};
+    if (const auto checked = check_data_root(*journal_); !checked)
+      return may_use_old_copies_ ? std::vector<std::string>{} : std::vector{checked.error().message};
+    return find_conflicts(*journal_, used_paths);
+  }
+
+  // Obstacles prevent a rollback even with --force.
+  Result<Json> describe_changes(const Json& request) {
+    const Scope scope = journal_->availability.empty() ? Scope::kHost : Scope::kSwarm;
+    const auto panal = host_.is_panal_responding() ? read_inventory(host_.panal(), scope)
+                                                   : fail(Code::kUnavailable, "its daemon does not respond");
+    TRY(auto obstacles, find_data_obstacles(panal ? find_used_paths(*panal) : std::set<std::string>{}));
+    if (const auto checked = host_.run({"check-docker"}); !checked)
+      obstacles.push_back(checked.error().message);
+    if (const auto found = find_unlock_key(string_at(request, {"UnlockKey"})); !found)
+      obstacles.push_back(found.error().message);
+    const auto listed = panal ? list_changes(*panal) : fail(panal.error());
+    std::vector<std::string> changes = listed.value_or(std::vector<std::string>{});
+    if (!listed) changes.push_back("Panal cannot list the changes: " + listed.error().message);
+    for (const Json& volume : panal ? panal->volumes : JsonArray{})
+      if (string_at(volume, {"Driver"}) == "panal")
+        obstacles.push_back("Docker cannot use the cluster volume " + display_name(volume) +
+                            ": copy its data to a local volume, and remove it");
+    return JsonObject{
+        {"Changes", to_json(changes)},
+        {"Obstacles", to_json(obstacles)},
+        {"HasFirstManagerReturned", journal_->is_follower() && has_first_manager_returned(*journal_)}};
+  }
+
+  // Commands and agents before 0.12.0 exchange only the list.
+  Result<Json> describe_left_behind(const Json& request) {
+    TRYV(prepare_finish(host_, *journal_));
+    Json objects = to_json(std::vector(journal_->skipped.begin(), journal_->skipped.end()));
+    if (!bool_at(request, {"AsObject"})) return objects;
+    return JsonObject{{"Objects", std::move(objects)}};
+  }
+
+  Result<> finish() {
+    TRYV(prepare_finish(host_, *journal_));
+    return finish_migration(host_, *journal_);
+  }
+
+  Result<Json> list_purge_risks() const {
+    TRY(const auto risks, find_purge_risks(host_));
+    return to_json(risks);
+  }
+
+  const Host& host_;
+  Fd lock_;
+  bool may_use_old_copies_ = false;
+  std::string unlock_key_;  // of Docker's swarm
+  std::optional<Cutover> cutover_;
+  std::optional<Journal> journal_;  // The cutover has its own, and saves each change.
+  std::optional<Rollback> rollback_;
+};
+
+// Returns nullopt at the end of the input, or after a silence.
+std::optional<std::string> read_request(std::string& buffer) {
+  for (;;) {
+    buffer.erase(0, buffer.find_first_not_of('\n'));
+    if (const size_t end = buffer.find('\n'); end != std::string::npos) {
+      std::string line = buffer.substr(0, end);
+      buffer.erase(0, end);
+      return line;
+    }
+    pollfd input{.fd = STDIN_FILENO, .events = POLLIN};
+    std::array<char, 65536> chunk;
+    const ssize_t size =
+        ::poll(&input, 1, kSilenceTimeoutMs) > 0 ? ::read(STDIN_FILENO, chunk.data(), chunk.size()) : 0;
+    if (size <= 0) return std::nullopt;
+    buffer.append(chunk.data(), static_cast<size_t>(size));
+  }
+}
+
+void prepare_process() {
+  ::umask(022);
+  ::signal(SIGHUP, SIG_IGN);
+  // The memory holds secrets, and each container needs a connection.
+  const rlimit no_core{0, 0};
+  ::setrlimit(RLIMIT_CORE, &no_core);
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = std::min<rlim_t>(files.rlim_max, 65536);
+    ::setrlimit(RLIMIT_NOFILE, &files);
+  }
+}
+
+}  // namespace
+
+int run_agent(const std::string& bin_dir) {
+  prepare_process();
+  // If the command is gone, the next read notices it.
+  const auto send = [](const char* key, const Json& value) {
+    (void)write_all(STDOUT_FILENO, "\n" + dump(JsonObject{{key, value}}) + "\n");
+  };
+  const Host host(bin_dir, [&send](const std::string& text) { send("Progress", Json(to_utf8(text))); });
+  Agent agent(host);
+  std::string buffer;
+  while (const auto line = read_request(buffer)) {
+    const auto request = parse_json(*line);
+    const auto result = request ? agent.handle(*request) : request;
+    if (result)
+      send("Result", *result);
+    else
+      send("Error", Json(to_utf8(result.error().message)));
+  }
+  return 0;
+}
+
+int run_guard(const std::string& bin_dir) {
+  prepare_process();
+  const Progress print = [](const std::string& text) { (void)write_all(STDOUT_FILENO, text + "\n"); };
+  const Host host(bin_dir, print);
+  for (;; std::this_thread::sleep_for(kGuardInterval)) {
+    const auto lock = lock_node(host);
+    const auto notes = lock ? recover(host, /*may_use_old_copies=*/false) : fail(lock.error());
+    if (!notes) print("The step has failed, and will be repeated: " + notes.error().message);
+    if (!notes) continue;
+    std::ranges::for_each(*notes, print);
+    if (const auto journal = Journal::load(); journal && (!*journal || (*journal)->phase == Phase::kMigrated))
+      return 0;
+  }
+}
+
+}  // namespace panal::migration

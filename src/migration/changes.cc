@@ -1,0 +1,73 @@
+#include "migration/changes.h"
+
+#include "migration/journal.h"
+#include "sys/tls/sha256_digest.h"
+
+namespace panal::migration {
+
+static const std::string kBaselineFile = kStateDir + std::string("/baseline.json");
+
+static const std::string kAnonymousVolume = "the anonymous volume ";
+
+// The digest of each object's settings, by kind and name.
+using Descriptions = std::map<std::string, std::string>;
+
+static Descriptions describe_objects(const Inventory& panal) {
+  Descriptions out;
+  const auto add = [&out](const std::string& kind, const JsonArray& objects, const char* key) {
+    for (const Json& object : objects)
+      // Tasks create anonymous volumes all the time.
+      if (!find_at(object, {"Labels", "com.docker.volume.anonymous"}))
+        out[kind + " " + display_name(object)] = id_of(object) + string_at(object, {key});
+  };
+  add("container", panal.containers, "HostConfig");
+  for (const Json& container : panal.containers)
+    for (const auto& [network, endpoint] : object_at(container, {"NetworkSettings", "Networks"}))
+      out["container " + display_name(container)] += " " + std::string(network);
+  for (const Json& container : panal.containers)
+    for (const Json& mount : array_at(container, {"Mounts"}))
+      if (is_anonymous_volume(mount))
+        out[kAnonymousVolume + string_at(mount, {"Destination"}) + " of container " +
+            display_name(container)] = string_at(mount, {"Name"});
+  add("network", panal.networks, "Id");
+  out.erase("network docker_gwbridge");  // The first task that needs it creates it.
+  add("volume", panal.volumes, "CreatedAt");
+  if (const auto& swarm = panal.swarm) {
+    out["a setting of the swarm"] = string_at(swarm->cluster, {"Spec"});
+    out["a join token"] = string_at(swarm->cluster, {"JoinTokens"});
+    add("node", swarm->nodes, "Spec");
+    add("network", swarm->networks, "Id");
+    add("secret", swarm->secrets, "Spec");
+    add("config", swarm->configs, "Spec");
+    add("service", swarm->services, "Spec");
+  }
+  const std::string cluster = string_at(panal.info, {"Swarm", "NodeID"});
+  if (!cluster.empty()) out["the membership in the swarm"] = cluster;
+  for (auto& [object, description] : out) description = sha256_hex(description);
+  return out;
+}
+
+Result<> save_baseline(const Inventory& panal) {
+  return write_file_atomic(kBaselineFile, encode_json(describe_objects(panal)));
+}
+
+Result<std::vector<std::string>> list_changes(const Inventory& panal) {
+  TRY(const std::string text, read_file(kBaselineFile, 256 << 20));
+  TRY(const Descriptions before, decode_json<Descriptions>(text));
+  const Descriptions now = describe_objects(panal);
+  std::vector<std::string> changes;
+  for (const auto& [object, description] : before) {
+    if (now.contains(object) && now.at(object) == description) continue;
+    if (!object.starts_with(kAnonymousVolume))
+      changes.push_back(object + (now.contains(object) ? " was changed" : " was removed"));
+    else if (now.contains(object))
+      changes.push_back(object +
+                        " was replaced, and Docker would use the former one, which is outdated or empty");
+  }
+  for (const auto& [object, description] : now)
+    if (!before.contains(object) && !object.starts_with(kAnonymousVolume))
+      changes.push_back(object + " was created");
+  return changes;
+}
+
+}  // namespace panal::migration

@@ -1,0 +1,16 @@
+// Keeps the state with which Docker can serve again, out of the reach of a dockerd that is started by hand.
+#pragma once
+#include "migration/host.h"
+#include "migration/journal.h"
+
+namespace panal::migration {
+
+// With views, the directories of the containers and of the volumes move as a whole. Otherwise, only Docker's
+// containers move, and other files keep their paths.
+Result<> set_docker_state_aside(const Journal& journal);
+// It may be repeated.
+Result<> restore_docker_state(const Journal& journal);
+// Fails if Docker's files have been deleted since a completed migration.
+Result<> check_docker_state(const Host& host, const Journal& journal);
+
+}  // namespace panal::migration

@@ -1,0 +1,227 @@
+#include "migration/docker_swarm.h"
+
+#include <sys/stat.h>
+
+#include <thread>
+
+#include "base/text.h"
+#include "client/swarm.h"
+#include "migration/report.h"
+#include "migration/swarm_slots.h"
+
+namespace panal::migration {
+
+static constexpr Duration kUpdateTimeout = 20s;
+static constexpr Duration kLeaderTimeout = 2min;
+// All services are down meanwhile. Those with data on a node that takes longer keep waiting for it.
+static constexpr Duration kNodeTimeout = 20s;
+static constexpr Duration kScheduleTimeout = 10s;
+// An agent reports the tasks that it has lost shortly after it has connected.
+static constexpr Duration kAgentReportTime = 2s;
+
+// Repeats the update if the engine has changed the object meanwhile. `edit` returns false if it is not
+// needed.
+static Result<> update_spec(const client::Client& engine, const char* collection, const std::string& id,
+                            const std::function<bool(JsonObject&)>& edit) {
+  return retry_until(kUpdateTimeout, [&]() -> Result<> {
+    const auto object = engine.get(client::object_path(collection, id));
+    if (!object) return object.error().code == Code::kNotFound ? Result<>{} : fail(object.error());
+    JsonObject spec = object_at(*object, {"Spec"});
+    if (!edit(spec)) return {};
+    const std::string version = string_at(*object, {"Version", "Index"});
+    TRYV(engine.post(
+        client::Query(client::object_path(collection, id, "update")).add("version", version).target(), spec));
+    return {};
+  });
+}
+
+Result<> set_availability(const client::Client& engine, const std::string& node_id,
+                          const std::string& availability) {
+  return update_spec(engine, "nodes", node_id, [&availability](JsonObject& spec) {
+    return str(std::exchange(spec["Availability"], Json(availability))) != availability;
+  });
+}
+
+namespace {
+
+class SwarmResumption {
+ public:
+  SwarmResumption(const Host& host, const Journal& journal)
+      : host_(host), journal_(journal), docker_(Host::connect(journal.docker_socket)) {}
+
+  Result<> run() {
+    TRYV(await_nodes());
+    TRY(auto displaced, find_displaced_services());
+    for (const auto& [id, placement] : displaced) TRYV(scale(id, 0));
+    TRYV(activate_only(""));
+    if (displaced.empty()) return {};
+
+    // The other services spread over all nodes first.
+    await_scheduling();
+    std::vector<std::string> waiting;
+    std::erase_if(displaced, [&](const auto& service) {
+      const auto absent =
+          std::ranges::find_if(service.second, [this](const auto& id) { return absent_.contains(id); });
+      if (absent != service.second.end()) waiting.push_back(absent_.at(*absent));
+      return absent != service.second.end();
+    });
+    host_.report("Starting the services on the nodes that have their data");
+    const auto placed = place(displaced);
+    TRYV(activate_only(""));
+    TRYV(Result<>(placed));
+    if (waiting.empty()) return {};
+    return fail(Code::kUnavailable, "the services with data on " + summarize_names(waiting) +
+                                        " stay at 0 replicas until Docker is ready there");
+  }
+
+  Result<> restore_paused_nodes() const {
+    const auto is_paused = [](const auto& node) { return node.second == "pause"; };
+    if (std::ranges::none_of(journal_.availability, is_paused)) return {};
+    // Such a node first gets the tasks of its global services back.
+    std::this_thread::sleep_for(kAgentReportTime);
+    await_scheduling();
+    for (const auto& node : journal_.availability)
+      if (is_paused(node)) TRYV(set_availability(docker_, node.first, "pause"));
+    return {};
+  }
+
+ private:
+  Result<> find_absent_nodes() {
+    TRY(const Json info, docker_.get("/info"));
+    if (string_at(info, {"Swarm", "LocalNodeState"}) == "locked")
+      return fail(Code::kUnavailable, kPermanentFailure,
+                  "Docker's swarm is locked: run 'docker swarm unlock' on each manager");
+    TRY(const JsonArray nodes, read_list(docker_, "/nodes"));
+    absent_.clear();
+    for (const Json& node : nodes)
+      if (string_at(node, {"Status", "State"}) != "ready") absent_[id_of(node)] = display_name(node);
+    return {};
+  }
+
+  Result<> await_nodes() {
+    TRYV(retry_until(kLeaderTimeout, [this] { return find_absent_nodes(); }));
+    if (retry_until(kNodeTimeout, [this]() -> Result<> {
+          TRYV(find_absent_nodes());
+          return absent_.empty() ? Result<>{} : fail(Code::kUnavailable, "");
+        }))
+      return {};
+    for (const auto& [id, hostname] : absent_)
+      host_.report("Continuing without " + hostname + ", on which Docker is not ready");
+    return {};
+  }
+
+  Result<std::map<std::string, Placement>> find_displaced_services() const {
+    std::map<std::string, Placement> displaced;
+    for (const Duration delay : {Duration(0s), kAgentReportTime}) {
+      if (displaced.size() == journal_.placements.size()) break;
+      std::this_thread::sleep_for(delay);
+      TRY(const JsonArray tasks, read_list(docker_, "/tasks"));
+      TRY(const JsonArray services, read_list(docker_, "/services"));
+      for (const auto& [id, placement] : journal_.placements) {
+        const Json* service = find_by_id(services, id);
+        // A service whose tasks all run was never stopped, or an earlier attempt has placed it.
+        if (service && running_tasks(*service, tasks).size() < placement.size()) displaced[id] = placement;
+      }
+    }
+    return displaced;
+  }
+
+  Result<> scale(const std::string& id, size_t replicas) const {
+    return update_spec(docker_, "services", id, [replicas](JsonObject& spec) {
+      spec["Mode"] = JsonObject{{"Replicated", JsonObject{{"Replicas", replicas}}}};
+      return true;
+    });
+  }
+
+  // An empty ID selects all nodes.
+  Result<> activate_only(const std::string& node_id) const {
+    for (const auto& [id, availability] : journal_.availability)
+      if (!node_id.empty() && id != node_id) TRYV(set_availability(docker_, id, "pause"));
+    for (const auto& [id, availability] : journal_.availability)
+      if (node_id.empty() || id == node_id) TRYV(set_availability(docker_, id, "active"));
+    return {};
+  }
+
+  // A task that stays pending would also do so without the migration.
+  void await_scheduling() const {
+    (void)retry_until(kScheduleTimeout, [this]() -> Result<> {
+      TRY(const JsonArray tasks, read_list(docker_, "/tasks"));
+      const auto is_unassigned = [](const Json& task) {
+        const std::string desired = string_at(task, {"DesiredState"});
+        const std::string state = string_at(task, {"Status", "State"});
+        return (state == "new" || state == "pending") && (desired == "running" || desired == "ready");
+      };
+      return std::ranges::any_of(tasks, is_unassigned) ? fail(Code::kUnavailable, "") : Result<>{};
+    });
+  }
+
+  // Waits until nodes have accepted tasks for `count` slots, because the next slot may otherwise get the same
+  // node. Returns false if a node does not respond, since Docker would then move the task away from its data.
+  bool await_acceptance(const std::string& id, size_t count) const {
+    bool is_unanswered = false;
+    const auto are_accepted = [&]() -> Result<> {
+      const client::Filters filters{
+          {"service", id}, {"desired-state", "running"}, {"desired-state", "ready"}};
+      TRY(const auto tasks, docker_.tasks().list(filters));
+      is_unanswered =
+          std::ranges::count(tasks, client::TaskInfo::State::kAssigned, &client::TaskInfo::state) > 0;
+      const auto assigned =
+          std::ranges::count_if(tasks, [](const client::TaskInfo& task) { return !task.node_id.empty(); });
+      return static_cast<size_t>(assigned) == count && !is_unanswered ? Result<>{}
+                                                                      : fail(Code::kUnavailable, "");
+    };
+    return retry_until(kScheduleTimeout, are_accepted) || !is_unanswered;
+  }
+
+  Result<> place(const std::map<std::string, Placement>& services) const {
+    std::map<std::pair<size_t, std::string>, std::vector<std::string>> rounds;  // by replica count and node
+    for (const auto& [id, placement] : services)
+      for (size_t i = 0; i < placement.size(); ++i) rounds[{i + 1, placement[i]}].push_back(id);
+    for (const auto& [round, ids] : rounds) {
+      const auto& [replicas, node_id] = round;
+      // Docker does not know a node that has joined under Panal.
+      TRYV(activate_only(journal_.availability.contains(node_id) ? node_id : ""));
+      for (const std::string& id : ids) TRYV(scale(id, replicas));
+      if (std::ranges::all_of(ids, [&](const std::string& id) { return await_acceptance(id, replicas); }))
+        continue;
+      for (const std::string& id : ids) TRYV(scale(id, 0));
+      return fail(Code::kUnavailable, "a node does not accept its tasks");
+    }
+    // Otherwise, `docker service rollback` would remove the last replica.
+    for (const auto& [id, placement] : services) TRYV(scale(id, placement.size()));
+    return {};
+  }
+
+  const Host& host_;
+  const Journal& journal_;
+  const client::Client docker_;
+  std::map<std::string, std::string> absent_;  // the hostnames of the nodes that are not ready, by ID
+};
+
+}  // namespace
+
+Result<> resume_docker_swarm(const Host& host, const Journal& journal) {
+  return SwarmResumption(host, journal).run();
+}
+
+Result<> restore_paused_nodes(const Host& host, const Journal& journal) {
+  return SwarmResumption(host, journal).restore_paused_nodes();
+}
+
+bool has_first_manager_returned(const Journal& journal) {
+  const std::string ca_file = kStateDir + std::string("/docker-ca.pem");
+  if (!exists(ca_file) && !write_file_atomic(ca_file, journal.docker_ca)) return false;
+  const std::string host = "tcp://" + journal.first_manager_address;
+  auto socket = client::dial({.host = host});
+  // Only a manager's certificate has this name.
+  return socket &&
+         client::start_tls(std::move(*socket), {.host = host, .tls = true, .ca = ca_file}, "swarm-manager");
+}
+
+int64_t docker_certificate_time(const Journal& journal) {
+  struct stat status{};
+  if (::stat((journal.docker_root + "/swarm/certificates/swarm-node.crt").c_str(), &status) != 0) return 0;
+  return status.st_mtime;
+}
+
+}  // namespace panal::migration

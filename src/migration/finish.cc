@@ -1,0 +1,73 @@
+#include "migration/finish.h"
+
+#include "migration/docker_root.h"
+#include "migration/files.h"
+#include "migration/host_paths.h"
+#include "migration/report.h"
+#include "migration/volume_data.h"
+
+namespace panal::migration {
+
+static Result<Inventory> read_serving_panal(const Host& host) {
+  if (!host.is_panal_responding())
+    return fail(Code::kUnavailable, "Panal's daemon does not respond: see 'panal doctor'");
+  return read_inventory(host.panal(), Scope::kHost);
+}
+
+static Result<DockerFiles> classify_remaining_files(const Journal& journal) {
+  DockerRoot root{.path = trace_path(journal.docker_root).back(),
+                  .panal_root = journal.data_root,
+                  .volumes = journal.copied_volumes,
+                  .used_paths = journal.used_paths};
+  for (const std::string& object : journal.skipped)
+    if (object.starts_with("volume/")) root.volumes.insert(object.substr(object.find('/') + 1));
+  return classify_docker_files(root);
+}
+
+Result<> prepare_finish(const Host& host, Journal& journal) {
+  TRYV(check_data_root(journal));
+  TRYV(host.run({"check-finish"}));
+  TRY(const Inventory panal, read_serving_panal(host));
+  if (const std::string root = string_at(panal.info, {"DockerRootDir"});
+      !is_same_inode(root, journal.data_root))
+    return fail(Code::kConflict, "Panal uses " + root + ", but the volumes have moved to " +
+                                     journal.data_root + ": correct data-root in /etc/panal/daemon.json");
+  journal.used_paths = find_used_paths(panal);
+  TRYV(classify_remaining_files(journal));
+  return {};
+}
+
+Result<> finish_migration(const Host& host, Journal& journal) {
+  TRY(const DockerFiles files, classify_remaining_files(journal));
+  TRYV(journal.advance(Phase::kFinishing));
+  host.report("Deleting Docker's data in " + journal.docker_root);
+  for (const std::string& path : files.own) TRYV(remove_tree(path));
+  // A mount point stays, and so does a directory with other files.
+  for (const std::string& path : files.directories) ::rmdir(path.c_str());
+  for (const std::string& path : files.foreign)
+    if (path != journal.data_root) host.report("Keeping " + path + ", which is in use or not Docker's own");
+  TRYV(host.run({"finish", journal.containerd_socket}));
+  TRYV(remove_tree(journal.staging_dir()));
+  return Journal::remove();
+}
+
+// The packages delete the default root, whichever one dockerd has used.
+Result<std::vector<std::string>> find_purge_risks(const Host& host) {
+  const std::string purged = trace_path("/var/lib/docker").back();
+  TRY(const Inventory panal, read_serving_panal(host));
+  const std::string data_root = string_at(panal.info, {"DockerRootDir"});
+  TRY(DockerFiles files,
+      classify_docker_files({.path = purged, .panal_root = data_root, .used_paths = find_used_paths(panal)}));
+  std::vector<std::string> risks;
+  const auto is_data_root = [&data_root](const std::string& path) { return is_same_inode(path, data_root); };
+  if (std::erase_if(files.foreign, is_data_root) > 0 || is_within(trace_path(data_root).back(), purged))
+    risks.push_back("Panal's data root " + data_root +
+                    ", with all volumes. Docker is disabled, and may stay installed. To purge it, first stop "
+                    "all containers, panal.socket and panal.service, and unmount that disk. Afterwards, "
+                    "mount it at the same path. The guide \"Coming from Docker\" has the commands.");
+  if (!files.foreign.empty())
+    risks.push_back(summarize_names(files.foreign) + ". First move these files elsewhere.");
+  return risks;
+}
+
+}  // namespace panal::migration

@@ -1,0 +1,21 @@
+// Finds the paths on the host that containers, services and volumes use.
+#pragma once
+#include "migration/inventory.h"
+
+namespace panal::migration {
+
+struct HostPath {
+  std::string kind, name;  // of the object that uses it
+  std::string path;
+  bool is_writable = true;
+  bool is_device = false;  // of a volume, rather than the source of a bind mount
+};
+
+// Returns the sources of a container's bind mounts. Those of a task belong to its service.
+std::vector<HostPath> bind_sources_of(const Json& container);
+// Returns the sources of bind mounts and the devices of volumes, except those of Inventory::other_containers.
+std::vector<HostPath> list_host_paths(const Inventory& inventory);
+// Returns the real paths that any object needs, including the symlinks that lead to them.
+std::set<std::string> find_used_paths(const Inventory& inventory);
+
+}  // namespace panal::migration

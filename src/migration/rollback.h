@@ -1,0 +1,48 @@
+// One node's way back to Docker, from any point of a migration. Every step may be repeated after a crash.
+#pragma once
+#include "migration/host.h"
+#include "migration/journal.h"
+
+namespace panal::migration {
+
+class Rollback {
+ public:
+  // `may_use_old_copies` lets Docker start although Panal's data root is lost.
+  Rollback(const Host& host, Journal& journal, bool may_use_old_copies)
+      : host_(host),
+        journal_(journal),
+        docker_(Host::connect(journal.docker_socket)),
+        may_use_old_copies_(may_use_old_copies) {}
+
+  // Makes the rollback final. After a complete migration, it first records where the tasks and their data are
+  // now.
+  Result<> decide();
+  // Stops Panal, and moves the volumes back.
+  Result<> leave_panal();
+  // Starts Docker and the containers that were running. `unlock_key` may be empty.
+  Result<> start_docker(const std::string& unlock_key);
+  // On the first manager, activates the nodes and starts the services.
+  Result<> resume_swarm();
+  // Starts the containers that need the swarm, and removes the journal. Returns what the user must know.
+  Result<std::vector<std::string>> complete();
+  // Runs the steps above without waiting for other nodes.
+  Result<std::vector<std::string>> run();
+
+ private:
+  Result<> stop_panal_containers();
+  Result<> restore_containers();
+  void restore_swarm_containers();
+  void finish_start(const Result<>& started);
+  Result<> discard_panal_objects();
+
+  const Host& host_;
+  Journal& journal_;
+  const client::Client docker_;
+  const bool may_use_old_copies_;
+  std::vector<std::string> notes_;
+  JsonArray swarm_containers_;
+  std::optional<Result<>> resumed_;
+  bool has_started_docker_ = false;
+};
+
+}  // namespace panal::migration

@@ -1,0 +1,102 @@
+#include "migration/swarm_slots.h"
+
+#include "base/time.h"
+
+namespace panal::migration {
+
+bool is_job(const Json& service) {
+  return find_at(service, {"Spec", "Mode", "ReplicatedJob"}) ||
+         find_at(service, {"Spec", "Mode", "GlobalJob"});
+}
+
+static bool may_stay_down(const Json& service) {
+  const std::string condition = string_at(service, {"Spec", "TaskTemplate", "RestartPolicy", "Condition"});
+  return condition == "none" || condition == "on-failure" ||
+         int_at(service, {"Spec", "TaskTemplate", "RestartPolicy", "MaxAttempts"}) > 0;
+}
+
+static bool is_live(const Json& task) {
+  static const std::set<std::string> kEnded = {"complete", "failed",   "rejected",
+                                               "shutdown", "orphaned", "remove"};
+  const std::string desired = string_at(task, {"DesiredState"});
+  return !kEnded.contains(string_at(task, {"Status", "State"})) && desired != "shutdown" &&
+         desired != "remove";
+}
+
+static bool belongs_to(const Json& task, const Json& service) {
+  return string_at(task, {"ServiceID"}) == id_of(service) && string_at(task, {"DesiredState"}) != "remove" &&
+         (!is_job(service) ||
+          int_at(task, {"JobIteration", "Index"}) == int_at(service, {"JobStatus", "JobIteration", "Index"}));
+}
+
+// `tasks` are those of one slot. Its node is that of the task which runs, or else of the newest one with a
+// node.
+static std::optional<Slot> summarize_slot(const Json& service, const std::vector<const Json*>& tasks) {
+  const auto rank = [](const Json* task) {
+    return std::tuple(!string_at(*task, {"NodeID"}).empty(),
+                      is_live(*task) && string_at(*task, {"Status", "State"}) == "running",
+                      parse_rfc3339(string_at(*task, {"CreatedAt"})));
+  };
+  const Json& last = *std::ranges::max(tasks, {}, rank);
+  Slot slot{.number = int_at(last, {"Slot"}), .node_id = string_at(last, {"NodeID"})};
+  // Docker counts the slots of a job from 0.
+  if (find_at(service, {"Spec", "Mode", "ReplicatedJob"})) ++slot.number;
+  if (slot.node_id.empty()) return std::nullopt;
+  if (std::ranges::any_of(tasks, [](const Json* task) { return is_live(*task); })) return slot;
+  const std::string state = string_at(last, {"Status", "State"});
+  if (state != "complete" && state != "failed") return std::nullopt;
+  if (is_job(service) || may_stay_down(service)) slot.final_state = state;
+  return slot;
+}
+
+std::vector<Slot> slots_of(const Json& service, const JsonArray& tasks) {
+  const bool is_global =
+      find_at(service, {"Spec", "Mode", "Global"}) || find_at(service, {"Spec", "Mode", "GlobalJob"});
+  std::map<std::pair<int64_t, std::string>, std::vector<const Json*>> by_slot;
+  for (const Json& task : tasks)
+    if (belongs_to(task, service))
+      by_slot[{int_at(task, {"Slot"}), is_global ? string_at(task, {"NodeID"}) : ""}].push_back(&task);
+  std::vector<Slot> slots;
+  for (const auto& [key, slot_tasks] : by_slot)
+    if (auto slot = summarize_slot(service, slot_tasks)) slots.push_back(std::move(*slot));
+  // The history may still have slots that were scaled away.
+  if (const Json* replicas = find_at(service, {"Spec", "Mode", "Replicated", "Replicas"}))
+    for (size_t i = slots.size(); i-- > 0 && std::ssize(slots) > int_at(*replicas, {});)
+      if (std::ranges::none_of(by_slot[{slots[i].number, ""}],
+                               [](const Json* task) { return is_live(*task); }))
+        slots.erase(slots.begin() + static_cast<ptrdiff_t>(i));
+  return slots;
+}
+
+std::set<std::string> running_tasks(const Json& service, const JsonArray& tasks) {
+  std::set<std::string> ids;
+  for (const Json& task : tasks)
+    if (string_at(task, {"ServiceID"}) == id_of(service) && is_live(task) &&
+        string_at(task, {"Status", "State"}) == "running")
+      ids.insert(id_of(task));
+  return ids;
+}
+
+static bool keeps_data(const Json& mount) {
+  const std::string type = string_at(mount, {"Type"}), source = string_at(mount, {"Source"});
+  return !source.empty() && (type == "volume" || (type == "bind" && !bool_at(mount, {"ReadOnly"})));
+}
+
+std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
+  std::map<std::string, Placement> placements;
+  for (const Json& service : swarm.services) {
+    const JsonArray& mounts = array_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Mounts"});
+    const bool can_lose_data = swarm.nodes.size() > 1 && std::ranges::any_of(mounts, keeps_data);
+    const int64_t replicas = int_at(service, {"Spec", "Mode", "Replicated", "Replicas"});
+    const std::vector<Slot> slots = slots_of(service, swarm.tasks);
+    const bool has_ended =
+        std::ranges::all_of(slots, [](const Slot& slot) { return !slot.final_state.empty(); });
+    if (replicas == 0 || has_ended || !(can_lose_data || may_stay_down(service))) continue;
+    Placement& placement = placements[id_of(service)];
+    for (const Slot& slot : slots) placement.push_back(slot.node_id);
+    placement.resize(static_cast<size_t>(replicas));  // An empty ID stands for any node.
+  }
+  return placements;
+}
+
+}  // namespace panal::migration

@@ -1,0 +1,23 @@
+// Derives from the tasks of a service where its slots run. It does no I/O.
+#pragma once
+#include "migration/inventory.h"
+#include "migration/journal.h"
+
+namespace panal::migration {
+
+struct Slot {
+  int64_t number = 0;  // 0 for a global service
+  std::string node_id;
+  std::string final_state;  // "complete" or "failed" if no task follows; otherwise empty
+};
+
+bool is_job(const Json& service);
+// Returns the slots that have a node, ordered by number.
+std::vector<Slot> slots_of(const Json& service, const JsonArray& tasks);
+// Returns the IDs of the service's tasks that run and should keep running.
+std::set<std::string> running_tasks(const Json& service, const JsonArray& tasks);
+// Returns the placements of the replicated services that Docker alone might start without their data, or not
+// at all.
+std::map<std::string, Placement> find_placements(const SwarmInventory& swarm);
+
+}  // namespace panal::migration
