@@ -46,7 +46,7 @@ static AttachRequest make_attach_request(const Container& container, const std::
                         .address = endpoint.ipam.ipv4_address,
                         .aliases = endpoint.aliases,
                         .ipv6_disabled = disables_ipv6(container.host.sysctls),
-                        .is_ingress_proxy = container.is_ingress_proxy};
+                        .is_ingress_proxy = container.is_system};
   // The container's short ID and its hostname are DNS names, too.
   for (const std::string& name : {container.id.substr(0, 12), container.hostname}) {
     const bool is_known =
@@ -95,7 +95,7 @@ Task<void> ContainerAttachments::reclaim_lost(const Assignments& assignments) {
   for (const std::string& container_id : attached_containers_) {
     const LivePtr live = deps_.containers.records().get(container_id);
     // The ingress proxy reconnects by itself.
-    if (!live || !is_up(live->record.state.phase) || live->record.is_ingress_proxy) continue;
+    if (!live || !is_up(live->record.state.phase) || live->record.is_system) continue;
     for (const auto& [name, endpoint] : live->record.networks) {
       if (endpoint.attachment.empty() || is_assigned(endpoint.attachment) ||
           !reclaiming_.insert(endpoint.attachment).second)

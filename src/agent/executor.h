@@ -12,6 +12,7 @@
 
 namespace panal {
 
+class AddressKeeper;
 class FactSource;
 class NodeIngress;
 struct PathQuery;
@@ -101,10 +102,11 @@ class Executor {
 
   // Requests network attachments for standalone containers. It is set only while the node is in a swarm.
   LeaderCall call_leader;
-  Signal<> attachments_changed;    // An attachment_state() may have changed.
-  Signal<> description_changed;    // The result of describe() has changed.
-  NodeIngress* ingress = nullptr;  // The HTTP ingress proxy; null if the executor cannot run one.
-  FactSource* facts = nullptr;     // Null if the node reports no facts.
+  Signal<> attachments_changed;               // An attachment_state() may have changed.
+  Signal<> description_changed;               // The result of describe() has changed.
+  NodeIngress* ingress = nullptr;             // The HTTP ingress proxy; null if the executor cannot run one.
+  FactSource* facts = nullptr;                // Null if the node reports no facts.
+  AddressKeeper* floating_address = nullptr;  // Null if the executor cannot hold one.
 };
 
 }  // namespace panal

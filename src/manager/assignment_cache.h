@@ -65,6 +65,7 @@ class AssignmentCache {
   void update_rows(const Store& store, Kind kind, const std::string& id);
   void update_cluster_rows(const Store& store, std::set<std::string>& tasks);
   void update_dependent_routes(const Store& store, const Touched& touched);
+  void update_address_candidates(const Store& store, const Touched& touched);
   void update_http_access(const std::string& node_id, const Node* node);
   void set_row(uint64_t index, const std::string& scope, const std::string& key, const std::string& json);
   void subscribe(const std::string& node_scope, const std::string& scope);
@@ -93,6 +94,8 @@ class AssignmentCache {
   uint64_t generation_ = 0;
   std::optional<LogDriver> log_driver_;  // The default for tasks.
   RestoreHolds restore_holds_;
+  std::optional<FloatingAddress> floating_address_;
+  std::vector<std::string> address_candidates_;  // Node IDs, by rank.
 };
 
 }  // namespace panal

@@ -5,6 +5,7 @@
 #pragma once
 #include "model/container.h"
 #include "model/failure_cause.h"
+#include "model/floating_address.h"
 #include "model/image.h"
 #include "model/ingress_settings.h"
 #include "model/local_volume_use.h"
@@ -516,6 +517,7 @@ struct ClusterSettings {
   // The stored objects in their older form. See store/document_form.h.
   std::map<std::string, std::string> documents;
   RestoreHolds restore_holds;
+  std::optional<FloatingAddress> floating_address;
 };
 
 // Returns the PEM certificates that nodes trust, starting with the CA that signs.

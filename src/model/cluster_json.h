@@ -604,6 +604,7 @@ void fields(A& a, ClusterSettings& c) {
   a.opt("Ingress", c.ingress);
   a.opt("Documents", c.documents);
   a.opt("RestoreHolds", c.restore_holds);
+  a.opt("FloatingAddress", c.floating_address);
 }
 
 PANAL_JSON(extern, NodeSpec)

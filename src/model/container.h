@@ -194,8 +194,8 @@ struct Container {
   // The container runs a swarm task. Its task and service labels are trusted only if this is set.
   bool managed_by_swarm = false;
   bool is_build_step = false;  // runs a build step, and never outlives the daemon
-  // Runs the HTTP ingress proxy. It has no image, the daemon manages it, and lists of containers omit it.
-  bool is_ingress_proxy = false;
+  // Runs HAProxy or keepalived. It has no image, the daemon manages it, and lists of containers omit it.
+  bool is_system = false;
 };
 
 // Infers the desired state of a record from a release that did not store one. In those releases, a start did

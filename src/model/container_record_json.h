@@ -95,7 +95,7 @@ void fields(A& a, Container& c) {
   a("RestartCount", c.restart_count);
   a.opt("VolumesGo", c.remove_volumes);
   a.opt("OfBuild", c.is_build_step);
-  a.opt("IngressProxy", c.is_ingress_proxy);
+  a.opt("IngressProxy", c.is_system);
   a("ManagedBySwarm", c.managed_by_swarm);
   a.opt("PausedToCopy", c.paused_for_commit);
   a.opt("LeftNone", c.left_none_network);

@@ -11,6 +11,7 @@
 
 #include "base/time.h"
 #include "model/enum_names.h"
+#include "model/floating_address.h"
 
 namespace panal {
 
@@ -98,6 +99,7 @@ struct NodeFacts {
   uint32_t omitted_containers = 0;
   std::vector<std::string> volumes;  // the names of the `local` volumes that have data, sorted
   uint32_t omitted_volumes = 0;
+  std::optional<AddressFacts> floating_address = {};
   bool operator==(const NodeFacts&) const = default;
 };
 
@@ -134,6 +136,7 @@ void fields(A& a, NodeFacts& facts) {
   a.opt("Omitted", facts.omitted_containers);
   a.opt("Volumes", facts.volumes);
   a.opt("OmittedVolumes", facts.omitted_volumes);
+  a.opt("FloatingAddress", facts.floating_address);
 }
 
 }  // namespace panal

@@ -78,6 +78,7 @@ struct Assignments {
   NodeRole role = NodeRole::kWorker;
   std::string ca_bundle;  // the PEM certificates that the node trusts
   TransportSettings transport;
+  std::optional<AddressAssignment> floating_address;  // unset if the node must not hold one
   // Null if the swarm has neither routes nor ingress settings, or if the node runs no proxy. encode() omits
   // it. An update that changes the table replaces it, so comparing the pointers detects a change.
   std::shared_ptr<const HttpIngressTable> http;

@@ -172,6 +172,7 @@ void fields(A& a, Assignments& s) {
   a("Role", s.role);
   a.opt("Authorities", s.ca_bundle);
   transport_field(a, s.transport);
+  a.opt("FloatingAddress", s.floating_address);
 }
 
 }  // namespace panal

@@ -10,7 +10,7 @@
 namespace panal {
 
 bool is_standalone_workload(const Container& c) {
-  return !c.managed_by_swarm && !c.is_build_step && !c.is_ingress_proxy &&
+  return !c.managed_by_swarm && !c.is_build_step && !c.is_system &&
          !c.config.labels.contains(acme::kDnsJobLabel);
 }
 

@@ -28,7 +28,7 @@ static std::string source_id_of(const Container& container) {
 // Returns true for a user's standalone container that is not being removed. The container of `compose run` is
 // excluded, because it has the labels of its service but is no replica.
 static bool can_have_routes(const Container& container) {
-  return !container.managed_by_swarm && !container.is_build_step && !container.is_ingress_proxy &&
+  return !container.managed_by_swarm && !container.is_build_step && !container.is_system &&
          compose_label(container, "oneoff") != "True" && container.state.phase != Phase::kRemoving &&
          container.state.phase != Phase::kDead;
 }

@@ -95,7 +95,7 @@ void NodeIngress::on_tables_changed(const RouteTables& tables) {
 }
 
 void NodeIngress::on_container_changed(const Container& container) {
-  if (routes_.on_container_changed(container) || container.is_ingress_proxy) wake();
+  if (routes_.on_container_changed(container) || container.is_system) wake();
 }
 
 // ---- Reconciling

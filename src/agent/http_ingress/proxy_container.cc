@@ -24,7 +24,7 @@ static constexpr const char* kInitialProxyConfig = R"(global
 
 void ProxyContainer::adopt() {
   for (const auto& [id, live] : deps_.containers.all())
-    if (live->record.is_ingress_proxy) (joins_network(live->record) ? secondary_ : live_) = live;
+    if (live->record.is_system) (joins_network(live->record) ? secondary_ : live_) = live;
   if (live_) pid_ = live_->record.state.pid;
 }
 
@@ -177,7 +177,7 @@ Task<Result<>> ProxyContainer::create_and_start(std::string program) {
   std::string name = kIngressProxyName;
   if (!deps_.containers.records().check_name_free(name)) name.clear();
   CO_TRY(const auto created,
-         co_await deps_.containers.create(name, config, host, {}, ContainerOrigin::kIngress));
+         co_await deps_.containers.create(name, config, host, {}, ContainerOrigin::kSystem));
   CO_TRY(live_, deps_.containers.find(created.id));
   CO_TRYV(co_await deps_.containers.lifecycle().start(live_));
   pid_ = live_->record.state.pid;

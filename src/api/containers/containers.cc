@@ -133,7 +133,7 @@ static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
   std::optional<Container> copy;
   for (const auto& [id, live] : deps.containers.all()) {
     const Container& c = listed_record(*live, copy);
-    if (c.is_ingress_proxy || (!all && !is_running(c.state.phase))) continue;
+    if (c.is_system || (!all && !is_running(c.state.phase))) continue;
     if (filters.has("is-task") &&
         (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") != c.managed_by_swarm)
       continue;
@@ -300,7 +300,7 @@ static Task<Result<>> prune_containers(ApiDeps& deps, Call& call) {
   for (const auto& [id, live] : deps.containers.all()) {
     const Phase phase = live->record.state.phase;
     if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
-    if (live->record.is_ingress_proxy || !filters.matches_prune_labels(live->record.config.labels)) continue;
+    if (live->record.is_system || !filters.matches_prune_labels(live->record.config.labels)) continue;
     if (suspended.contains(id)) continue;
     if (!until || live->record.created < *until) candidates.push_back(live);
   }

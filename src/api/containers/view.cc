@@ -308,7 +308,7 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
 ContainerCounts count_container_states(const Containers& containers) {
   ContainerCounts counts;
   for (const auto& [id, live] : containers.all()) {
-    if (live->record.is_ingress_proxy) continue;
+    if (live->record.is_system) continue;
     const Phase phase = live->record.state.phase;
     if (phase == Phase::kRunning || phase == Phase::kRestarting)
       ++counts.running;

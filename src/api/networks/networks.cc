@@ -27,7 +27,7 @@ static Json ipam_options_json(const Network& network) {
 // Returns null unless the container is the ingress proxy, which joins the networks of routed containers.
 static LivePtr find_ingress_proxy(ApiDeps& deps, const std::string& container_id) {
   const LivePtr live = deps.containers.records().get(container_id);
-  return live && live->record.is_ingress_proxy ? live : nullptr;
+  return live && live->record.is_system ? live : nullptr;
 }
 
 // Returns a network in the API's format. `detailed` fills in the containers that are connected on this node.

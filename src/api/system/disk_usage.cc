@@ -88,7 +88,7 @@ static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) 
 static Task<Json> container_usages(ApiDeps& deps, const ApiUser* user, int minor) {
   std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
   for (const auto& [id, container] : deps.containers.all())
-    if (!container->record.is_ingress_proxy && sees_container(rights_of(deps, user), container->record))
+    if (!container->record.is_system && sees_container(rights_of(deps, user), container->record))
       snapshot.push_back(container);
   JsonArray out;
   const LinkNames links = deps.containers.links().names();

@@ -146,7 +146,7 @@ std::map<std::string, EngineFeed::Rows> EngineFeed::read_tables() const {
   std::map<std::string, std::vector<const Container*>> groups;
   for (const auto& [id, live] : deps_.containers.all()) {
     // The engine runs these containers for its own purposes, so the UI does not list them.
-    if (live->record.is_build_step || live->record.is_ingress_proxy) continue;
+    if (live->record.is_build_step || live->record.is_system) continue;
     out["tasks"][id] = container_row(deps_, live->record);
     groups[group_of(live->record).id].push_back(&live->record);
   }

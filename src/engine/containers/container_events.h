@@ -17,7 +17,7 @@ class ContainerEvents {
   // nothing for the ingress proxy.
   void emit(const Container& c, std::string action, std::map<std::string, std::string> attributes = {}) {
     constexpr size_t kMaxActionLength = 4096;  // an exec command can be long, and many events are buffered
-    if (c.is_ingress_proxy) return;            // Clients do not see this container in lists either.
+    if (c.is_system) return;                   // Clients do not see this container in lists either.
     emitted.emit(c, action);
     attributes.insert({{"name", c.name}, {"image", c.image_ref}});
     attributes.insert(c.config.labels.begin(), c.config.labels.end());

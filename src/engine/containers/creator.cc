@@ -106,7 +106,7 @@ Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerC
   c.created = host_.loop.wall_now();
   c.managed_by_swarm = origin == ContainerOrigin::kSwarm;
   c.is_build_step = origin == ContainerOrigin::kBuild;
-  c.is_ingress_proxy = origin == ContainerOrigin::kIngress;
+  c.is_system = origin == ContainerOrigin::kSystem;
 
   // Nothing suspends until the name is reserved and the layers are pinned.
   if (!c.name.empty()) CO_TRYV(check_container_name(c.name));
@@ -140,11 +140,11 @@ Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlat
   const ContainerSettings& settings = host_.settings;
   apply_defaults(c.host, settings.defaults, *settings.default_runtime);
   // HAProxy rejects its configuration if a default limit leaves it too few files for its connections.
-  if (c.is_ingress_proxy) c.host.ulimits.clear();
+  if (c.is_system) c.host.ulimits.clear();
   TRYV(validate_container(c.config, c.host, settings.machine));
   TRYV(check_user_namespace_options(c.host, settings.ids));
   // The proxy of the HTTP ingress has no image. Its program is mounted from the host.
-  if (!c.is_ingress_proxy) TRYV(apply_image(deps_.images.catalog(), c, platform));
+  if (!c.is_system) TRYV(apply_image(deps_.images.catalog(), c, platform));
 
   // The warnings are also logged, because no client receives those of a swarm task.
   warnings = discard_unsupported_limits(c.host, settings.machine, settings.cgroup_v2);

@@ -10,7 +10,7 @@
 
 namespace panal {
 
-enum class ContainerOrigin { kUser, kSwarm, kBuild, kIngress };
+enum class ContainerOrigin { kUser, kSwarm, kBuild, kSystem };
 
 struct CreateResult {
   std::string id;

@@ -138,9 +138,7 @@ class BindSelector {
 
 }  // namespace
 
-bool is_workload(const Container& container) {
-  return !container.is_build_step && !container.is_ingress_proxy;
-}
+bool is_workload(const Container& container) { return !container.is_build_step && !container.is_system; }
 
 BindSelection select_binds(const BackupEngine& engine, const MountUsers& users, const NodeRequest& request) {
   BindSelector selector(engine, users, request);

@@ -32,7 +32,7 @@ MountUsers::MountUsers(Containers& containers, ServiceLabels service_labels)
 
       const std::string path = host_path_of(mount, containers.volumes());
       if (!path.empty()) host_paths_.insert(path);
-      if (mount.rw && is_running(live->record.state.phase) && !live->record.is_ingress_proxy)
+      if (mount.rw && is_running(live->record.state.phase) && !live->record.is_system)
         writers_[path.empty() ? mount.name : path].push_back(live);
     }
 }

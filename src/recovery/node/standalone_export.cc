@@ -17,7 +17,7 @@ static constexpr size_t kMaxStandaloneBytes = 8 << 20;
 static std::vector<const Container*> list_standalone(const Containers& containers) {
   std::vector<const Container*> found;
   for (const auto& [id, live] : containers.all())
-    if (const Container& c = live->record; !c.managed_by_swarm && !c.is_build_step && !c.is_ingress_proxy &&
+    if (const Container& c = live->record; !c.managed_by_swarm && !c.is_build_step && !c.is_system &&
                                            !c.host.auto_remove && c.desired_state != DesiredState::kRemoved)
       found.push_back(&c);
   std::ranges::stable_sort(found, std::greater(), [](const Container* c) {

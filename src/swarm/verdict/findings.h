@@ -32,6 +32,7 @@ struct WorkloadFindings {
   // The nodes that are ready and have reported no facts, and the names of the first few.
   uint64_t unreported_node_count = 0;
   std::vector<std::string> unreported_nodes;
+  std::map<std::string, AddressFacts> floating_address;  // by node ID; only of connected nodes
 };
 
 WorkloadFindings collect_findings(const Store& store, const LeaderFacts& facts, const FindingQuery& query,
@@ -62,6 +63,7 @@ void fields(A& a, WorkloadFindings& findings) {
   a.opt("ContainerCounts", findings.container_counts);
   a.opt("UnreportedNodeCount", findings.unreported_node_count);
   a.opt("UnreportedNodes", findings.unreported_nodes);
+  a.opt("FloatingAddress", findings.floating_address);
 }
 
 }  // namespace panal
