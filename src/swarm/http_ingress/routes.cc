@@ -263,7 +263,7 @@ static std::string route_warning(const HttpRoute& route, const IngressSettings& 
   if (route.tls != RouteTls::kAcme) return {};
   if (!settings.acme.is_enabled())
     return describe_route(route) + " uses the internal CA until you set up ACME with `panal ingress acme`";
-  if (settings.acme.dns_job.empty() && std::ranges::any_of(route.matches, is_wildcard))
+  if (!settings.acme.uses_dns() && std::ranges::any_of(route.matches, is_wildcard))
     return describe_route(route) +
            " uses the internal CA, because a wildcard needs `panal ingress acme --dns-job`";
   return {};

@@ -113,7 +113,7 @@ static Result<> check_tls_options(const std::string& reference, const TraefikIns
 // Chooses the certificates for the names in tls.domains, and for the route's host patterns.
 static void choose_certificates(std::vector<std::string> domains, const IngressSettings& settings,
                                 HttpRoute& route) {
-  const bool can_order_wildcards = route.tls == RouteTls::kAcme && !settings.acme.dns_job.empty();
+  const bool can_order_wildcards = route.tls == RouteTls::kAcme && settings.acme.uses_dns();
   for (const RouteMatch& match : route.matches) {
     if (const std::string wildcard = wildcard_of(match.host);
         route.tls == RouteTls::kAcme && std::ranges::count(domains, wildcard)) {
