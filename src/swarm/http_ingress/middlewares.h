@@ -8,14 +8,15 @@
 
 namespace panal {
 
-// With kHttps, the proxy does not verify the server's certificate.
-enum class RouteProtocol { kHttp1, kH2c, kHttps };
+// kHttps negotiates HTTP/2, and kHttpsHttp1 does not. The proxy does not verify a server's certificate.
+enum class RouteProtocol { kHttp1, kH2c, kHttps, kHttpsHttp1 };
 
 namespace middleware {
 
 struct AllowList {
   std::vector<std::string> subnets;  // in canonical CIDR notation
   bool checks_peer = false;          // It ignores the client that a trusted proxy names.
+  int depth = 0;  // If positive, it checks this entry of the received X-Forwarded-For, counted from the end.
   bool operator==(const AllowList&) const = default;
 };
 struct BasicAuth {
@@ -38,6 +39,8 @@ struct ForwardAuth {
   bool keeps_method = false;
   std::string sign_in_url = {};                 // A 401 becomes a redirect to it.
   std::string source_id = {}, network_id = {};  // of the service, once link_auth_service() has found it
+  // The host to ask if no source has the name. Only Traefik's stored configuration sets it.
+  std::string upstream_host = {};
   bool operator==(const ForwardAuth&) const = default;
 };
 struct RateLimit {
@@ -64,6 +67,7 @@ struct RedirectRegex {
 };
 struct StripPrefix {
   std::vector<std::string> prefixes;  // only the first one that matches is removed
+  std::string regex = {};             // matches the prefix if there are no `prefixes`
   bool operator==(const StripPrefix&) const = default;
 };
 struct AddPrefix {
@@ -92,6 +96,7 @@ struct Headers {
   bool operator==(const Headers&) const = default;
 };
 struct Compress {
+  std::vector<std::string> content_types = {};
   bool operator==(const Compress&) const = default;
 };
 

@@ -23,6 +23,8 @@ constexpr const char* kTraefikEnableLabel = "traefik.enable";
 constexpr const char* kContainerSourcePrefix = "container/";
 // The ID and the name of the source that stands for the routers in Traefik's own configuration.
 constexpr const char* kTraefikSource = "traefik";
+// The network ID of a route to containers on the host's network, which the proxy reaches without joining it.
+constexpr const char* kHostRouteNetwork = "host";
 
 struct RouteNetwork {
   std::string id, name;
@@ -40,6 +42,9 @@ struct RouteSource {
   std::map<std::string, std::string> secrets = {};  // the contents of the password_secrets(), by name
   std::vector<std::string> aliases = {};            // its other names on its networks
   uint16_t lowest_port = 0;                         // that a standalone container exposes
+  bool uses_host_network = false;
+  bool is_stopped = false;       // No container runs, or the service is scaled to 0.
+  std::string image_label = {};  // the key of one of `labels` that a container has from its image
   bool is_container() const { return id.starts_with(kContainerSourcePrefix); }
   bool operator==(const RouteSource&) const = default;
 };
@@ -81,6 +86,13 @@ enum class PlainHttp {
   kRedirectIfUnrouted,  // Any other route for the request comes first.
 };
 
+// A server that a route names by its address, such as a NAS.
+struct RouteUpstream {
+  std::string host;  // an IPv4 address, or a name that each node resolves
+  uint16_t port = 0;
+  bool operator==(const RouteUpstream&) const = default;
+};
+
 struct HttpRoute {
   // Unique, stable while the source and the label's key stay the same, and valid as an HAProxy backend name.
   std::string id = {};
@@ -106,7 +118,10 @@ struct HttpRoute {
   std::string network_id = {};
   uint16_t port = 0;  // 0: the only port that each container exposes
   RouteProtocol protocol = RouteProtocol::kHttp1;
-  std::string traefik_service = {};  // its name, if the labels define one
+  std::string tls_server_name = {};           // sent to an HTTPS server in the handshake
+  std::vector<RouteUpstream> upstreams = {};  // They replace the source's tasks, its network and `port`.
+  bool is_suspended = false;                  // The upstreams get no requests, because the source is stopped.
+  std::string traefik_service = {};           // its name, if the labels define one
   std::string balanced_by =
       {};  // the ID of an identical route of another source, which also uses these servers
 
