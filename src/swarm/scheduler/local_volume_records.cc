@@ -144,7 +144,7 @@ class RecordWriter {
     std::set<std::string> used, missed;
     bool has_warning = false;
     for (const std::string& id : store_.indexes.tasks_by_service(task.service_id)) {
-      used.insert(store_.task(id)->node_id);
+      if (!was_never_accepted(*store_.task(id))) used.insert(store_.task(id)->node_id);
       has_warning |= !store_.task(id)->volume_warning.empty();
     }
     if (!reports_ || !has_warning) return missed;
@@ -206,6 +206,10 @@ bool is_separate_volume(const Store& store, const VolumeLocation& location, cons
 bool is_unchecked_node(const ReportedVolumes& reports, const Node& node, const ClusterTask& task) {
   return !reports.has_reported(node.meta.id) && !is_older(node, kRelease13) &&
          satisfies_placement(task.spec, node);
+}
+
+bool was_never_accepted(const ClusterTask& task) {
+  return task.status.state == TaskState::kAssigned && !should_run(task);
 }
 
 const ClusterTask* find_last_writer(const Store& store, const Service& service) {

@@ -40,6 +40,9 @@ bool is_separate_volume(const Store& store, const VolumeLocation& location, cons
 // never report.
 bool is_unchecked_node(const ReportedVolumes& reports, const Node& node, const ClusterTask& task);
 
+// Whether the task was given up before its node had confirmed it, as when that node was already unreachable.
+bool was_never_accepted(const ClusterTask& task);
+
 // Returns the task that has the service's latest data, or null if no task has run.
 const ClusterTask* find_last_writer(const Store& store, const Service& service);
 

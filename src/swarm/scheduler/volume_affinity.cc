@@ -22,7 +22,7 @@ static constexpr size_t kMaxCopiesInWarning = 3;
 
 static bool was_assigned_with_volume(const Store& store, const ClusterTask* task, const std::string& volume) {
   return task && !task->node_id.empty() && task->status.state >= TaskState::kAssigned &&
-         std::ranges::count(local_volume_names(store, *task), volume) > 0;
+         !was_never_accepted(*task) && std::ranges::count(local_volume_names(store, *task), volume) > 0;
 }
 
 static bool is_mounted_by_service(const Store& store, const Node& node, const std::string& volume) {

@@ -191,6 +191,22 @@ TEST_CASE("volume affinity: a new service names the nodes that have not reported
   CHECK(c.deploy().volume_warning == expected);
 }
 
+TEST_CASE("volume affinity: a task that its node never accepted does not count as the first use") {
+  ReportingCluster c;
+  for (const char* node : {"a", "b"}) {
+    c.report(node, {});
+    c.set_availability(node, Availability::kPause);
+  }
+  const std::string id = c.add_service(c.spec);
+  for (int second = 0; second < 10; ++second, c.now += 1s) c.reconcile_once();
+  REQUIRE(c.tasks(id).at(0).node_id == "c");
+  c.set_state("c", NodeState::kDown);
+  c.set_availability("a", Availability::kActive);
+  c.advance(1min);
+  CHECK(c.running(id).at(0).volume_warning == describe_unchecked_node("c", "data"));
+  CHECK(find_left_data(c.store).at(0).node_id == "c");
+}
+
 TEST_CASE("volume affinity: a node that has not reported stays on record until it is checked or dismissed") {
   ReportingCluster c;
   for (const char* node : {"a", "b"}) c.report(node, {});
