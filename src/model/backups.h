@@ -137,7 +137,9 @@ struct BackupGap {
 
 // The table of contents of one backup, which the index repository stores.
 struct BackupManifest {
-  int format = 1;
+  // Releases before 0.15.0 refuse the second format. They would let a vanished item's last copy expire.
+  static constexpr int kPlainFormat = 1, kVanishedItemsFormat = 2;
+  int format = kPlainFormat;
   std::string id;  // It is known only once the manifest is stored.
   WallTime time;
   bool has_swarm = false;

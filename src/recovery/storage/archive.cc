@@ -103,7 +103,7 @@ Task<Result<BackupManifest>> BackupArchive::read_manifest(std::string id) {
   const auto text = co_await index.read(id, index_path(kManifestFile), kMaxManifestBytes);
   if (!text) co_return fail(wrap("read backup " + id, text.error()));
   auto manifest = decode_json<BackupManifest>(*text);
-  if (!manifest || manifest->format != BackupManifest{}.format)
+  if (!manifest || manifest->format > BackupManifest::kVanishedItemsFormat)
     co_return fail(Code::kUnsupported, "backup " + id + " was written by a newer release: upgrade this node");
   manifest->id = std::move(id);
   // Releases before 0.15.0 write no IDs.
@@ -122,6 +122,8 @@ Task<Result<std::string>> BackupArchive::read_swarm(std::string id) {
 }
 
 Task<Result<std::string>> BackupArchive::add(BackupManifest manifest, std::string swarm) {
+  if (std::ranges::any_of(manifest.items, &BackupItem::has_vanished))
+    manifest.format = BackupManifest::kVanishedItemsFormat;
   int64_t size_bytes = 0;
   for (const BackupItem& item : manifest.items) size_bytes += item.copy.size_bytes;
   std::vector<std::string> tags = {manifest.gaps.empty() ? "complete" : "partial",

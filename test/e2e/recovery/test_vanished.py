@@ -1,8 +1,10 @@
 """Data that vanishes keeps its last copy, and a target stays true about what it has."""
 
 import glob
+import json
 import os
 import shutil
+import subprocess
 
 from recovery.base import RecoveryCase
 
@@ -25,11 +27,18 @@ class LastCopyTest(VanishedCase):
     def test_a_prune_keeps_the_last_copy_and_a_removal_does_not(self):
         for volume in ("pruned", "removed"):
             self.shell(volume, "echo one > note")
-        self.set_target(self.storage.directory(), "--keep", "all")
+        target = self.storage.directory()
+        key = self.set_target(target, "--keep", "all")
+
+        def manifest_format():
+            dump = ["restic", "--no-cache", "-r", target.url + "/index", "-p", key, "dump", "latest", "/files/backup/manifest.json"]
+            return json.loads(subprocess.check_output(dump))["Format"]
+        self.assertEqual(manifest_format(), 1)
         self.panal("volume", "rm", "removed").check()
         self.panal("volume", "prune", "-af").check()
         self.back_up()
         self.assertEqual(self.vanished(), {"pruned": "removed"})
+        self.assertEqual(manifest_format(), 2, "an older leader must refuse to continue this backup")
         [command] = self.problems()["backup-data-vanished"]["Commands"]
         self.panal(*command.split()[1:]).check()
         self.assertEqual((self.shell("pruned", "cat note"), self.problems()), ("one", {}))
