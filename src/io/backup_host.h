@@ -108,6 +108,10 @@ class BackupHost {
   // Call it before restic reads a directory that containers may write to.
   virtual Task<Result<PreparedPass>> prepare_pass(std::string dir, EarlierPass earlier) = 0;
   virtual Task<TreeSurvey> survey(std::string dir, WallTime since) = 0;
+  // Whether the tree has a symbolic link with extended attributes, or with a target that is not UTF-8.
+  virtual Task<bool> has_unusual_link(std::string dir) = 0;
+  // Whether a container's writable layer has a file that Compose has copied into it.
+  virtual Task<bool> has_injected_file(std::string layer, WallTime container_created) = 0;
   // Fails instead of leaving less than a tenth of the disk free.
   virtual Task<Result<>> update_local_copy(LocalCopyJob job, std::shared_ptr<CancelToken> cancel) = 0;
   // Takes the manifests of two snapshots of a cluster volume. Returns whether files with the same path, size

@@ -65,6 +65,7 @@ class Containers {
   Result<LivePtr> find(const std::string& reference) const { return records_.find(reference); }
   const std::map<std::string, LivePtr>& all() const { return records_.all(); }
   std::string dir(const Container& c) const { return host_.paths.dir(c); }
+  std::string writable_layer(const Container& c) const { return host_.paths.writable_layer(c); }
   std::string rootfs(const Container& c) const { return host_.paths.rootfs(c); }
   // Returns the profile that inspect shows, or an empty string.
   std::string apparmor_profile_name(const Container& c) const {

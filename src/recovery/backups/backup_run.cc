@@ -15,7 +15,6 @@ namespace panal {
 namespace {
 
 constexpr size_t kConcurrentUploads = 8;
-constexpr size_t kMaxNodeTextBytes = 1000;
 // No file that was wrongly taken for unchanged stays so for longer.
 constexpr Duration kFullReadInterval = std::chrono::days(30);
 
@@ -177,7 +176,10 @@ class BackupRun {
     if (reply.error.empty()) {
       if (reads_all_files(index)) plan_.manifest.items[index].fully_read = plan_.manifest.time;
       outcome_.has_lost_copies |= std::exchange(reply.copy.has_lost_predecessor, false);
-      reply.copy.warning = to_utf8(reply.copy.warning.substr(0, kMaxNodeTextBytes));
+      reply.copy.warning = limit_node_text(reply.copy.warning);
+      if (const BackupItem& item = plan_.manifest.items[index]; !reply.warning.empty())
+        plan_.manifest.uncovered.push_back(
+            fmt::format("in {} on {}, {}", item.description(), item.node, limit_node_text(reply.warning)));
       plan_.record_copy(index, repositories_.at(index), std::move(reply.copy));
     } else {
       has_failed_upload_ = true;
@@ -191,7 +193,7 @@ class BackupRun {
 
   void record_gap(size_t index, const std::string& error) {
     const Store* store = context_.objects.store();
-    plan_.record_gap(index, to_utf8(error.substr(0, kMaxNodeTextBytes)),
+    plan_.record_gap(index, limit_node_text(error),
                      store && is_node_down(*store, plan_.manifest.items[index].node_id));
   }
 

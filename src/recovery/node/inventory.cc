@@ -222,6 +222,7 @@ class InventoryBuilder {
 }  // namespace
 
 Task<Result<NodeInventory>> take_inventory(const BackupEngine& engine, const NodeRequest& request) {
+  CO_TRYV(co_await note_earlier_copied_files(engine));
   InventoryBuilder builder(engine, request);
   co_return co_await builder.run();
 }

@@ -75,13 +75,19 @@ struct NodeReply {
   BackupCopy copy;
   std::string error;
   std::string saved_as;     // download: the snapshot or volume that has the previous data
-  std::string warning;      // download: what the restored files lack
+  std::string warning;      // what the uploaded or restored files lack
   DataOrigin origin;        // download: of the data that the item now has
   DataOrigin saved_origin;  // download: of `saved_as`, if that is a `local` volume
   bool has_kept_original = false;
   bool is_target_full = false;     // upload: the cause of the error
   std::vector<std::string> notes;  // containers: what did not return or start, and why
 };
+// Makes a text from a node fit for the swarm's state.
+inline std::string limit_node_text(const std::string& text) {
+  constexpr size_t kMaxNodeTextBytes = 1000;
+  return to_utf8(text.substr(0, kMaxNodeTextBytes));
+}
+
 using SendReply = std::function<Task<Result<>>(NodeReply)>;
 
 template <class A>

@@ -18,6 +18,8 @@ std::set<std::string> standalone_images(const BackupEngine& engine);
 // Call it after files were copied to `path`. Before the first start, they are part of the container's setup,
 // as Compose's inline configs and secrets are, so a restore must not start it without them.
 Result<> note_copied_files(Containers& containers, const Container& container, const std::string& path);
+// Does the same for the Compose containers that Docker or a release before 0.15.0 has created.
+Task<Result<>> note_earlier_copied_files(const BackupEngine& engine);
 bool has_setup_files(Containers& containers, const Container& container);
 
 // Creates what `request.containers` has and this node lacks, and starts the containers that ran and have

@@ -83,6 +83,21 @@ Result<> note_copied_files(Containers& containers, const Container& container, c
   return containers.host_files().write_file(containers.dir(container) + kSetupFilesMarker, "");
 }
 
+Task<Result<>> note_earlier_copied_files(const BackupEngine& engine) {
+  std::vector<Container> unmarked;
+  for (const Container* c : list_standalone(engine.containers))
+    if (c->config.labels.contains("com.docker.compose.config-hash") &&
+        !has_setup_files(engine.containers, *c))
+      unmarked.push_back(*c);
+  for (const Container& c : unmarked) {
+    const bool has_files =
+        co_await engine.restic.host.has_injected_file(engine.containers.writable_layer(c), c.created);
+    if (has_files && engine.containers.find(c.id))
+      CO_TRYV(engine.restic.files.write_file(engine.containers.dir(c) + kSetupFilesMarker, ""));
+  }
+  co_return Result<>{};
+}
+
 bool has_setup_files(Containers& containers, const Container& container) {
   return containers.host_files().exists(containers.dir(container) + kSetupFilesMarker);
 }

@@ -41,11 +41,20 @@ Task<void> Uploader::run() {
   if (!cancel_->is_cancelled()) co_await remove_other_caches(engine_.restic, std::move(repositories));
 }
 
+Task<void> Uploader::check_links(size_t index, std::string dir) {
+  Repository target = repository(index);
+  if (!co_await engine_.restic.host.has_unusual_link(std::move(dir))) co_return;
+  if (co_await target.saves_unusual_links()) co_return;
+  omissions_[index] =
+      "the attributes of symbolic links, and their targets that are not UTF-8: install restic 0.16 or later";
+}
+
 Task<void> Uploader::finish(size_t index, Result<BackupCopy> copy) {
   handled_.insert(index);
   NodeReply reply{.index = index,
                   .copy = copy.value_or(BackupCopy{}),
                   .error = copy ? "" : copy.error().message,
+                  .warning = omissions_[index],
                   .is_target_full = !copy && copy.error().is(kTargetFull)};
   if (!co_await send_reply_(std::move(reply))) cancel_->cancel();
 }
@@ -76,6 +85,7 @@ Task<void> Uploader::upload_cluster_volume(size_t index, std::function<Task<bool
       DirectoryUpload upload(engine_.restic, repository(*member));
       auto copy = co_await upload.add_clone(volume.dir, item(*member).copy);
       if (copy) copy->time = volume.time;
+      co_await check_links(*member, volume.dir);
       co_await finish(*member, std::move(copy));
     }
   };
@@ -162,6 +172,7 @@ Task<Result<BackupCopy>> Uploader::upload_first_pass(const MountUsers& users, Li
   CO_TRY(live.dir, co_await blocking(engine_.restic.loop, resolve, Lane::kRemote));
   DirectoryUpload upload(engine_.restic, repository(live.index));
   auto copy = co_await upload.add_live(live.dir, next.copy);
+  co_await check_links(live.index, live.dir);
   live.mode = MountUsers(engine_.containers, request_.service_labels).mode_of(next);
   // The reading during the pause replaces such a pass, or finds the real error.
   if (upload.disturbed_pass() && needs_consistency(live.mode)) co_return *upload.disturbed_pass();

@@ -31,6 +31,7 @@ class Uploader {
   Task<std::vector<LiveDirectory>> upload_first_passes();
   Task<Result<BackupCopy>> upload_first_pass(const MountUsers& users, LiveDirectory& live);
   ConsistentUpload::SnapshotUpload snapshot_upload_for(const std::vector<LiveDirectory>& group);
+  Task<void> check_links(size_t index, std::string dir);
   Task<void> finish(size_t index, Result<BackupCopy> copy);
 
   const BackupEngine& engine_;
@@ -39,6 +40,7 @@ class Uploader {
   const Cancel cancel_;
   const std::map<std::string, std::string> remembered_real_paths_;
   std::set<size_t> handled_;
+  std::map<size_t, std::string> omissions_;
   std::vector<LiveDirectory> live_directories_;
 };
 

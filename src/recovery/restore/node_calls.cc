@@ -9,10 +9,6 @@ namespace panal {
 static constexpr size_t kMaxRestoreMessageBytes = 1000, kMaxContainerNotes = 100;
 static constexpr int kMaxRestoreConflicts = 10;
 
-std::string limit_node_text(const std::string& text) {
-  return to_utf8(text.substr(0, kMaxRestoreMessageBytes));
-}
-
 static Task<Result<>> propose_until_current(const BackupContext& context,
                                             std::function<Result<Command>(const Store&)> build) {
   const ManagerPtr manager = context.swarm.manager();

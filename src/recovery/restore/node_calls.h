@@ -17,6 +17,4 @@ Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context
                                                     std::string node_id);
 
 // Limits a text that a node has sent.
-std::string limit_node_text(const std::string& text);
-
 }  // namespace panal

@@ -6,6 +6,7 @@
 
 #include "base/path.h"
 #include "io/restic_extensions.h"
+#include "model/release.h"
 
 namespace panal {
 
@@ -118,6 +119,12 @@ Task<Result<std::string>> Repository::run_briefly(ResticJob job) {
 Task<Result<std::vector<ResticSnapshot>>> Repository::list() {
   CO_TRY(const std::string output, co_await run_briefly({.args = {"snapshots", "--no-lock", "--json"}}));
   co_return parse_snapshots(output);
+}
+
+Task<bool> Repository::saves_unusual_links() {
+  const std::string output = (co_await run_briefly({.args = {"version"}})).value_or("");
+  const auto words = split(output, ' ');
+  co_return words.size() > 1 && parse_release(words[1]) >= Release{0, 16, 0};
 }
 
 Task<Result<std::vector<ResticSnapshot>>> Repository::create_if_missing() {

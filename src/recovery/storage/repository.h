@@ -46,6 +46,8 @@ class Repository {
 
   // Call one of these three first. Unlike the others, they give up on an unreachable target within a minute.
   Task<Result<std::vector<ResticSnapshot>>> list();
+  // Whether this node's restic is known to save what BackupHost::has_unusual_link() finds.
+  Task<bool> saves_unusual_links();
   // Returns the snapshots.
   Task<Result<std::vector<ResticSnapshot>>> create_if_missing();
   // Fails with kNotFound if the repository or one of the snapshots is missing.

@@ -14,6 +14,7 @@
 
 #include "base/in_root.h"
 #include "filetree/manifest.h"
+#include "sys/backup/tree_search.h"
 
 namespace panal {
 
@@ -25,22 +26,6 @@ static WallTime change_time(const struct stat& info) {
   constexpr int64_t kMaxSeconds = INT64_MAX / 1'000'000'000 - 1;
   return WallTime(std::chrono::seconds(std::clamp<int64_t>(info.st_ctim.tv_sec, 0, kMaxSeconds)) +
                   Duration(info.st_ctim.tv_nsec));
-}
-
-// Returns false if a part of the tree cannot be read. It passes over files that vanish meanwhile.
-static bool visit_live_tree(std::string dir, const std::function<void(const FTSENT&)>& visit) {
-  const std::array<char*, 2> roots = {dir.data(), nullptr};
-  const std::unique_ptr<FTS, decltype(&fts_close)> walk(
-      ::fts_open(roots.data(), FTS_PHYSICAL | FTS_NOCHDIR, nullptr), ::fts_close);
-  if (!walk) return false;
-  bool is_readable = true;
-  while (const FTSENT* entry = ::fts_read(walk.get())) {
-    if (entry->fts_info != FTS_NS && entry->fts_info != FTS_DNR && entry->fts_info != FTS_ERR)
-      visit(*entry);
-    else if (entry->fts_errno != ENOENT)
-      is_readable = false;
-  }
-  return is_readable && errno == 0;
 }
 
 // Setting the atime to its own value changes nothing but the ctime.

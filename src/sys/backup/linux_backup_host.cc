@@ -10,6 +10,7 @@
 #include "base/fd.h"
 #include "base/json.h"
 #include "sys/backup/change_detection.h"
+#include "sys/backup/tree_search.h"
 #include "sys/process/find_program.h"
 #include "sys/process/unpack_process.h"
 
@@ -62,6 +63,14 @@ Task<Result<PreparedPass>> LinuxBackupHost::prepare_pass(std::string dir, Earlie
 
 Task<TreeSurvey> LinuxBackupHost::survey(std::string dir, WallTime since) {
   return blocking(loop_, [dir, since] { return survey_live_tree(dir, since); }, Lane::kRemote);
+}
+
+Task<bool> LinuxBackupHost::has_unusual_link(std::string dir) {
+  return blocking(loop_, [dir] { return tree_has_unusual_link(dir); }, Lane::kRemote);
+}
+
+Task<bool> LinuxBackupHost::has_injected_file(std::string layer, WallTime container_created) {
+  return blocking(loop_, [=] { return layer_has_injected_file(layer, container_created); }, Lane::kLong);
 }
 
 Task<Result<bool>> LinuxBackupHost::mtimes_show_all_changes(std::string old_manifest,

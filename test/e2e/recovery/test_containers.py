@@ -50,19 +50,19 @@ class LostHostTest(ContainerCase):
     images = ("alpine", "echo")
     engine_flags = ("--insecure-registry", CLIENT + ":5000")
 
-    def compose_up(self, client, node):
+    def compose_up(self, project, client, node):
         command = [*CLIENTS[client], "up", "-d"]
-        done = subprocess.run(command, cwd=self.project, env=self.cluster.host(node).environment(), capture_output=True, text=True, timeout=120)
+        done = subprocess.run(command, cwd=project, env=self.cluster.host(node).environment(), capture_output=True, text=True, timeout=120)
         Result(command, done.returncode, done.stdout, done.stderr).check()
 
     def test_a_compose_project_returns_with_one_command(self):
         old, new = self.cluster.hosts
         Registry(self.cluster.switch, CLIENT).start()
         self.push("10.77.0.100:5000/db:1", "version 1")
-        self.project = self.storage.directory("shop").directory
+        project = self.storage.directory("shop").directory
         self.storage.write("shop/compose.yaml", PROJECT)
         self.storage.write("shop/Dockerfile", "FROM alpine\nCOPY Dockerfile /built\n")
-        self.compose_up("panal", 1)
+        self.compose_up(project, "panal", 1)
         old.exec("shop-db-1", "sh", "-c", "echo apples > /data/orders").check()
         old.exec("shop-app-1", "sh", "-c", "echo photo > /uploads/1").check()
         self.panal("ingress", "trust", "192.0.2.0/24").check()
@@ -78,7 +78,7 @@ class LostHostTest(ContainerCase):
         target = self.storage.directory()
         key = self.set_target(target, "--bind-mounts", "all")
         self.cluster.power_off(1)
-        shutil.rmtree(self.project + "/uploads")
+        shutil.rmtree(project + "/uploads")
 
         self.panal("backup", "restore", target.url, "--key-file", key, node=2).check()
         new.wait_logs("shop-app-1", "ready")
@@ -86,8 +86,29 @@ class LostHostTest(ContainerCase):
         self.assertEqual(new.exec("shop-app-1", "cat", "/uploads/1").check().line, "photo")
         Client.of_node(self.cluster, 2).wait("site.test", tls=HTTP1)
         for client in CLIENTS:
-            self.compose_up(client, 2)
+            self.compose_up(project, client, 2)
             self.assertEqual(identities(2), before, client)
+
+    def test_a_container_waits_for_its_inline_config(self):
+        old, new = self.cluster.hosts
+        service = "image: alpine, network_mode: none, stop_grace_period: 0s, command: sh -c 'date > /pid; exec sleep 1000'"
+        text = f"services: {{app: {{{service}, configs: [site]}}, plain: {{{service}}}}}\nconfigs: {{site: {{content: closed}}}}"
+        projects = {client: self.storage.directory(client).directory for client in CLIENTS}
+        for client, project in projects.items():
+            self.storage.write(client + "/compose.yaml", text)
+            self.compose_up(project, client, 1)
+            self.panal("restart", client + "-app-1", client + "-plain-1").check()
+            # Docker and the releases before 0.15.0 leave no such marker.
+            os.unlink(os.path.dirname(old.inspect(client + "-app-1")["LogPath"]) + "/has-setup-files")
+        target = self.storage.directory()
+        key = self.set_target(target)
+        self.cluster.power_off(1)
+
+        self.assertIn("compose up", self.panal("backup", "restore", target.url, "--key-file", key, node=2).out)
+        for client, project in projects.items():
+            self.assertEqual([self.states(2)[f"{client}-{name}-1"] for name in ("app", "plain")], ["created", "running"])
+            self.compose_up(project, client, 2)
+            self.assertEqual(new.exec(client + "-app-1", "cat", "/site").check().line, "closed")
 
     def test_a_container_waits_for_its_data_and_its_image(self):
         old, new = self.cluster.hosts

@@ -104,6 +104,8 @@ class TargetTest(RecoveryCase):
         for path in paths:
             self.assertEqual({name: os.getxattr(copy + path, name) for name in os.listxattr(copy + path)}, attributes)
         self.assertEqual(os.listxattr(outside), [])
+        is_named = any("symbolic links" in line for line in self.status()["State"]["Last"]["Uncovered"])
+        self.assertEqual(os.listxattr(copy + "/link", follow_symlinks=False), [] if is_named else ["trusted.link"])
 
         plain = self.storage.directory("without-attributes").url
         host.run_in("nsenter", "-m", "-t", str(host.engine_pid), "mount", "-t", "ramfs", "none", plain).check()
