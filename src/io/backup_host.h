@@ -117,7 +117,8 @@ class BackupHost {
   // Takes the manifests of two snapshots of a cluster volume. Returns whether files with the same path, size
   // and mtime have the same data in both.
   virtual Task<Result<bool>> mtimes_show_all_changes(std::string old_manifest, std::string new_manifest) = 0;
-  virtual Task<Result<>> copy_file(std::string from, std::string to) = 0;
+  // Copies a file or a directory of the daemon.
+  virtual Task<Result<>> copy_tree(std::string from, std::string to) = 0;
   virtual Task<Result<>> sync_file_system(std::string dir) = 0;
   virtual Task<bool> share_file_system(std::string dir, std::string other_dir) = 0;
 };

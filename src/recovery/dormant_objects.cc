@@ -46,7 +46,28 @@ static std::unexpected<Error> key_not_kept(const Error& cause) {
       wrap("the node stays in the swarm, because it cannot keep the recovery key of the backups", cause));
 }
 
+// A locked manager cannot read the recovery key. It knows of backups only by the cache that it has as their
+// leader.
+static Task<Result<>> keep_locked_state(const BackupContext& context) {
+  const BackupEngine& engine = context.engine;
+  if (!engine.restic.files.exists(engine.restic.cache_dir + "/" + kIndexRepository)) co_return Result<>{};
+  const FormerSwarm former{.locked_state = engine.data_root + "/locked-swarm-" +
+                                           std::to_string(context.loop.wall_now().time_since_epoch() / 1s)};
+  if (auto copied = co_await engine.restic.host.copy_tree(engine.data_root + "/swarm", former.locked_state);
+      !copied) {
+    (void)engine.restic.files.remove_tree(former.locked_state);  // The first error names the cause.
+    co_return copied;
+  }
+  CO_TRYV(co_await engine.restic.host.sync_file_system(engine.data_root));
+  co_return co_await context.objects.edit_local([&former](ObjectEdit& local) -> Result<> {
+    local.put(former);
+    return {};
+  });
+}
+
 Task<Result<>> remember_former_swarm(const BackupContext& context) {
+  if (context.swarm.is_locked())
+    if (const auto kept = co_await keep_locked_state(context); !kept) co_return key_not_kept(kept.error());
   ManagerPtr manager = context.swarm.manager();
   if (!manager || context.objects.is_rehearsal()) co_return Result<>{};
   const bool is_last =
@@ -115,6 +136,15 @@ void check_former_swarm(const ObjectTable& active, HostFiles& files, DoctorRepor
          .fix = "Store the key somewhere else, and then delete the file.",
          .commands = {"cat " + shell_quote(former.key_file)},
          .object = "backups"});
+  if (!former.locked_state.empty() && files.exists(former.locked_state))
+    report.hints.push_back({.kind = ProblemKind::kBackupDormant,
+                            .message = "This machine has left a locked swarm, whose backups no longer cover "
+                                       "it. The encrypted state with their recovery key is in " +
+                                       former.locked_state + ".",
+                            .fix = "If you have the recovery key, delete that directory. Otherwise, stop the "
+                                   "daemon while it is in no swarm, rename the directory to `swarm`, start "
+                                   "the daemon, and run `panal swarm unlock` and `panal backup key`.",
+                            .object = "backups"});
 }
 
 void check_dormant_objects(const ObjectTable& dormant, const ObjectTable& active, DoctorReport& report) {

@@ -14,7 +14,8 @@ struct FormerSwarm {
   static constexpr const char* kObjectId = "former-swarm";
   std::string target;
   bool had_alerts = false;
-  std::string key_file;  // Set if the recovery key could not stay in the node's settings.
+  std::string key_file;      // Set if the recovery key could not stay in the node's settings.
+  std::string locked_state;  // Set if the key could not be read.
 };
 
 template <class A>
@@ -22,6 +23,7 @@ void fields(A& a, FormerSwarm& swarm) {
   a.opt("Target", swarm.target);
   a.opt("Alerts", swarm.had_alerts);
   a.opt("KeyFile", swarm.key_file);
+  a.opt("LockedState", swarm.locked_state);
 }
 
 // Call it before the node leaves by force. It fails only if the recovery key would be lost.

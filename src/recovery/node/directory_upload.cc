@@ -64,7 +64,7 @@ Task<Result<BackupCopy>> DirectoryUpload::add_local_copy(const LocalCopyJob& job
 Task<Result<>> DirectoryUpload::keep_manifest(std::string path) {
   CO_TRYV(repository_.check_name());
   CO_TRYV(host_.files.make_dirs(repository_.manifest_dir()));
-  co_return co_await host_.host.copy_file(std::move(path), manifest_path(kNextManifest));
+  co_return co_await host_.host.copy_tree(std::move(path), manifest_path(kNextManifest));
 }
 
 Task<Result<BackupCopy>> DirectoryUpload::add_clone(std::string dir, BackupCopy previous) {

@@ -1,6 +1,7 @@
 // What the leader asks of a node for backups and restores, and what the node replies. The JSON keys are
 // frozen.
 #pragma once
+#include "base/text.h"
 #include "model/backups_json.h"
 #include "recovery/storage/repository.h"
 #include "swarm/spec/backup_label.h"

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-static constexpr size_t kMaxRestoreMessageBytes = 1000, kMaxContainerNotes = 100;
+static constexpr size_t kMaxContainerNotes = 100;
 static constexpr int kMaxRestoreConflicts = 10;
 
 static Task<Result<>> propose_until_current(const BackupContext& context,

@@ -16,5 +16,4 @@ Task<Result<std::vector<std::string>>> restore_containers_on(const BackupContext
 Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context, BackupNode former,
                                                     std::string node_id);
 
-// Limits a text that a node has sent.
 }  // namespace panal

@@ -81,10 +81,11 @@ Task<Result<bool>> LinuxBackupHost::mtimes_show_all_changes(std::string old_mani
   return blocking(loop_, compare, Lane::kLong);
 }
 
-Task<Result<>> LinuxBackupHost::copy_file(std::string from, std::string to) {
+Task<Result<>> LinuxBackupHost::copy_tree(std::string from, std::string to) {
   const auto copy = [from, to]() -> Result<> {
     std::error_code error;
-    std::filesystem::copy_file(from, to, std::filesystem::copy_options::overwrite_existing, error);
+    using enum std::filesystem::copy_options;
+    std::filesystem::copy(from, to, overwrite_existing | recursive, error);
     if (error) return fail(sys_error(error.value(), "copy", from));
     return {};
   };

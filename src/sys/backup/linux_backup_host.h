@@ -18,7 +18,7 @@ class LinuxBackupHost final : public BackupHost {
   Task<bool> has_injected_file(std::string layer, WallTime container_created) override;
   Task<Result<>> update_local_copy(LocalCopyJob job, std::shared_ptr<CancelToken> cancel) override;
   Task<Result<bool>> mtimes_show_all_changes(std::string old_manifest, std::string new_manifest) override;
-  Task<Result<>> copy_file(std::string from, std::string to) override;
+  Task<Result<>> copy_tree(std::string from, std::string to) override;
   Task<Result<>> sync_file_system(std::string dir) override;
   Task<bool> share_file_system(std::string dir, std::string other_dir) override;
 

@@ -8,7 +8,6 @@
 #include <memory>
 
 #include "base/text.h"
-#include "base/text_encoding.h"
 
 namespace panal {
 

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import sqlite3
 
 import cluster
@@ -146,6 +147,25 @@ class LeftSwarmTest(RecoveryCase):
         self.back_up()
         self.assertEqual(self.status()["Keep"], "all")
         self.assertNotIn("left its swarm", self.hints())
+
+    def test_a_locked_manager_keeps_the_state_with_the_key(self):
+        host, target = self.cluster.host(1), self.storage.directory()
+        self.form_swarm(flags=("--autolock",))
+        key_file = self.set_target(target, "--keep", "all")
+        key, unlock_key = self.panal("backup", "key").check().line, self.panal("swarm", "unlock-key", "-q").check().line
+        host.restart()
+        [kept] = re.findall(r"/\S+/locked-swarm-\d+", self.panal("swarm", "leave", "--force").check().err)
+        self.assertEqual(os.stat(kept).st_mode & 0o077, 0)
+        self.panal("backup", "target", target.url, "--key-file", key_file).check()
+        self.back_up()
+        self.assertNotIn("another swarm", self.panal("backup", "ls").check().out)
+
+        host.stop()
+        os.rename(kept, os.path.dirname(kept) + "/swarm")
+        host.start()
+        self.panal("swarm", "unlock", stdin=unlock_key + "\n").check()
+        self.cluster.wait_manager(1)
+        self.assertEqual(self.panal("backup", "key").check().line, key)
 
     def test_a_last_manager_with_its_own_key_keeps_both(self):
         self.panal("backup", "target", self.storage.directory("own").url, node=2).check()
