@@ -18,7 +18,9 @@ find_library(TIME_ZONES date-tz REQUIRED)
 pkg_check_modules(ARCHIVE REQUIRED libarchive)
 find_library(ARCHIVE_STATIC libarchive.a REQUIRED)
 find_library(CRYPTO_STATIC libcrypto.a REQUIRED)  # Only for SHA-256.
-set(UNPACK_LIBRARIES ${ARCHIVE_STATIC} lzma bz2 zstd z ${CRYPTO_STATIC})
+add_library(panal_zstd_window STATIC cmake/zstd_window.cc)
+target_link_options(panal_zstd_window INTERFACE LINKER:--wrap=ZSTD_createDStream)
+set(UNPACK_LIBRARIES ${ARCHIVE_STATIC} panal_zstd_window lzma bz2 zstd z ${CRYPTO_STATIC})
 
 # Each shared library adds 0.2 ms to every command of the client, so the client links these statically. The daemon does not.
 find_library(NGHTTP2_STATIC NAMES libnghttp2.a nghttp2 REQUIRED)

@@ -1,15 +1,29 @@
 #include "base/host_tools.h"
 
-#include <utility>
-
 namespace panal {
+namespace {
 
-static constexpr std::pair<const char*, const char*> kPackageInstallCommands[] = {
-    {"/usr/bin/apt-get", "apt-get install --reinstall"},
-    {"/usr/bin/dnf", "dnf install"},
-    {"/usr/bin/zypper", "zypper install --force"},
-    {"/usr/bin/pacman", "pacman -S"},
-    {"/sbin/apk", "apk add"}};
+struct PackageManager {
+  const char* path;
+  const char* install;
+  const char* reinstall;
+  const char* ssh_package;
+};
+
+constexpr PackageManager kPackageManagers[] = {
+    {"/usr/bin/apt-get", "apt install", "apt-get install --reinstall", "openssh-client"},
+    {"/usr/bin/dnf", "dnf install", "dnf install", "openssh-clients"},
+    {"/usr/bin/zypper", "zypper install", "zypper install --force", "openssh-clients"},
+    {"/usr/bin/pacman", "pacman -S", "pacman -S", "openssh"},
+    {"/sbin/apk", "apk add", "apk add", "openssh-client"}};
+
+const PackageManager* find_package_manager(const std::function<bool(const std::string&)>& has_path) {
+  for (const PackageManager& manager : kPackageManagers)
+    if (has_path(manager.path)) return &manager;
+  return nullptr;
+}
+
+}  // namespace
 
 // The service managers and the log file are those of packaging/setup/functions.
 HostTools choose_host_tools(const std::function<bool(const std::string&)>& has_path) {
@@ -24,14 +38,24 @@ HostTools choose_host_tools(const std::function<bool(const std::string&)>& has_p
     tools.synchronize_clock.clear();
   }
 
-  tools.install_package.clear();
-  for (const auto& [program, command] : kPackageInstallCommands)
-    if (tools.install_package.empty() && has_path(program)) tools.install_package = command;
+  const PackageManager* manager = find_package_manager(has_path);
+  tools.install_package = manager ? manager->reinstall : "";
   // Only an installation from the archive has the checksums.
   if (!has_path("/usr/bin/apt-get") || has_path("/usr/lib/panal/SHA256SUMS")) tools.reinstall_panal.clear();
   if (!has_path("/usr/sbin/update-grub")) tools.update_grub.clear();
   if (!has_path("/usr/bin/editor")) tools.editor = "vi";
+  tools.join_docker_group = has_path("/usr/bin/doas") && !has_path("/usr/bin/sudo") ? "doas " : "sudo ";
+  tools.join_docker_group +=
+      has_path("/usr/sbin/usermod") ? "usermod -aG docker \"$USER\"" : "addgroup \"$USER\" docker";
   return tools;
+}
+
+std::string missing_program_message(const std::string& program, const std::string& package,
+                                    const std::function<bool(const std::string&)>& has_path) {
+  const PackageManager* manager = find_package_manager(has_path);
+  if (!manager) return program + " is not installed: install it in a directory of the daemon's PATH";
+  return program + " is not installed: run \"" + manager->install + " " +
+         (program == "ssh" ? manager->ssh_package : package) + "\"";
 }
 
 }  // namespace panal

@@ -16,10 +16,15 @@ struct HostTools {
   std::string install_package = "apt-get install --reinstall";  // takes a name
   std::string reinstall_panal = "apt-get install --reinstall ./panal_*.deb";
   std::string update_grub = "update-grub";
+  std::string join_docker_group = "sudo usermod -aG docker \"$USER\"";
   std::string editor = "editor";  // takes files; never empty
 };
 
 // `has_path` returns whether a file or directory exists.
 HostTools choose_host_tools(const std::function<bool(const std::string&)>& has_path);
+
+// Says that `program` is not installed, and how to install it on this host. `package` is Debian's name.
+std::string missing_program_message(const std::string& program, const std::string& package,
+                                    const std::function<bool(const std::string&)>& has_path);
 
 }  // namespace panal

@@ -6,7 +6,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-#include <sys/utsname.h>
 
 #include <cstdio>
 #include <cstring>
@@ -16,6 +15,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "daemon/security_profiles.h"
+#include "sys/diagnostics/kernel_features.h"
 
 namespace panal {
 
@@ -53,9 +53,7 @@ HostFeatures detect_host_features(int cpus) {
   limits.blkio_weight = cgroup_is_v2() || exists(cgroup + "/blkio.weight");
   limits.blkio_weight_device = cgroup_is_v2() ? has_bfq() : limits.blkio_weight;
   limits.cpu_realtime = !cgroup_is_v2() && exists("/sys/fs/cgroup/cpu/cpu.rt_runtime_us");
-  utsname kernel{};
-  // Linux 5.12 added mount_setattr(), which makes a tree of mounts read-only.
-  if (::uname(&kernel) == 0) limits.recursive_read_only = ::strverscmp(kernel.release, "5.12") >= 0;
+  limits.recursive_read_only = has_mount_setattr();
   limits.apparmor = apparmor_enabled();
   limits.apparmor_default = limits.apparmor && apparmor_parser_exists();
   return limits;

@@ -4,7 +4,9 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/utsname.h>
+#include <sys/xattr.h>
 
+#include <array>
 #include <bit>
 #include <filesystem>
 
@@ -65,6 +67,7 @@ KernelFacts kernel_facts() {
   KernelFacts facts{.release = names.release,
                     .missing_modules = missing_kernel_features({"bridge", "veth", "vxlan"})};
   facts.has_module_directory = exists("/lib/modules/" + facts.release);
+  facts.has_mount_setattr = has_mount_setattr();
   // Raspberry Pi OS keeps the kernel command line in this file.
   facts.is_raspberry_pi = exists("/boot/firmware/cmdline.txt");
   add_cgroup_facts(facts);
@@ -84,12 +87,20 @@ StorageFacts storage_facts(const std::string& data_root) {
   return facts;
 }
 
+bool is_selinux_enforcing() { return read_trimmed("/sys/fs/selinux/enforce") == "1"; }
+
+std::string selinux_context_of(const char* path) {
+  std::array<char, 1024> context{};
+  return ::getxattr(path, "security.selinux", context.data(), context.size() - 1) > 0 ? context.data() : "";
+}
+
 HostFacts read_host_facts(const DaemonOptions& options) {
   HostFacts facts{.kernel = kernel_facts(), .storage = storage_facts(options.data_root)};
   facts.config_file = options.config_file;
   facts.tools = choose_host_tools(exists);
   struct stat info{};
   if (::stat("/proc/self/exe", &info) == 0) facts.installed = WallTime(std::chrono::seconds(info.st_mtime));
+  if (is_selinux_enforcing()) facts.program_selinux_context = selinux_context_of("/proc/self/exe");
   for (const char* program : {"conmon", "crun", "nft"})
     if (find_program(required_program_path(program)).empty()) facts.missing_programs.emplace_back(program);
   if (find_program(own_executable().parent_path() / "panal-unpack").empty())
@@ -202,6 +213,7 @@ DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
   }
   facts.docker_config_ignored = !docker_config_warnings(options).empty();
   facts.lacks_apparmor_parser = apparmor_enabled() && !apparmor_parser_exists();
+  if (is_selinux_enforcing()) facts.selinux_context = read_trimmed("/proc/self/attr/current");
   // The kernel appends this suffix to /proc/self/exe once an upgrade has replaced the file.
   facts.executable_replaced = own_executable().string().ends_with(" (deleted)");
   facts.starts_at_boot = starts_at_boot();

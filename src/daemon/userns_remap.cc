@@ -1,11 +1,8 @@
 #include "daemon/userns_remap.h"
 
 #include <sys/stat.h>
-#include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cstring>
 
 #include "base/fd.h"
 #include "base/log.h"
@@ -78,12 +75,6 @@ static Result<IdMap> read_remap(const std::string& setting) {
 
 Result<IdMap> load_userns_remap(const DaemonOptions& options) {
   if (options.userns_remap.empty()) return IdMap{};
-  utsname kernel{};
-  // Linux 5.19 added overlayfs on ID-mapped layers.
-  if (::uname(&kernel) == 0 && ::strverscmp(kernel.release, "5.19") < 0)
-    return fail(
-        Code::kUnsupported,
-        std::string("userns-remap requires Linux 5.19 or later, but this host runs ") + kernel.release);
   auto out = read_remap(options.userns_remap);
   if (!out) return fail(wrap("userns-remap", out.error()));
   return out;

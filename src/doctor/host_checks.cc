@@ -92,6 +92,15 @@ Problem missing_controller(const HostFacts& facts, const std::string& name) {
 void check_kernel(const HostFacts& facts, Problems& out) {
   const KernelFacts& kernel = facts.kernel;
   check_kernel_modules(facts, out);
+  if (!kernel.has_mount_setattr)
+    out.push_back(with_remedy(
+        "mount_setattr", Remedy::kManual,
+        {ProblemKind::kKernel,
+         fmt::format(
+             "The kernel {} does not provide the system call mount_setattr, which Panal's sandboxes need.",
+             kernel.release),
+         "Upgrade the kernel. If this host is a container, allow the call in its seccomp profile.",
+         {"uname -r"}}));
   for (const auto& name : kernel.missing_controllers) out.push_back(missing_controller(facts, name));
   // The table is reported once it is 90% full. A maximum of 0 means that it could not be read.
   if (kernel.conntrack_max > 0 && kernel.conntrack_count >= kernel.conntrack_max / 10 * 9)
@@ -105,7 +114,23 @@ void check_kernel(const HostFacts& facts, Problems& out) {
          {fmt::format("sysctl -w net.netfilter.nf_conntrack_max={}", kernel.conntrack_max * 4)}}));
 }
 
+// Files in /usr/lib have the type lib_t by default, and such a program stays in systemd's domain. Any other
+// domain is unconfined, or the administrator's choice.
+void check_selinux(const HostFacts& facts, Problems& out) {
+  const bool is_confined = facts.daemon.selinux_context.contains(":init_t:");
+  if (!is_confined && !facts.program_selinux_context.contains(":lib_t:")) return;
+  const std::string cause =
+      is_confined ? "The daemon runs" : "Panal's programs have the type lib_t, so the daemon will start";
+  out.push_back(with_remedy(
+      "", Remedy::kRun,
+      {ProblemKind::kSelinux,
+       cause + " in the SELinux domain init_t, where the policy may keep it from pulling and running images.",
+       "Restore the labels of the programs, and restart the daemon.",
+       {"panal install", facts.tools.restart_daemon}}));
+}
+
 void check_installation(const HostFacts& facts, Problems& out) {
+  check_selinux(facts, out);
   for (const auto& program : facts.missing_programs) {
     const bool is_panal_program = program.starts_with("panal");
     out.push_back(with_remedy(

@@ -18,6 +18,7 @@ struct KernelFacts {
   std::string release;
   std::set<std::string> missing_modules;  // features that the kernel neither has nor can load
   bool has_module_directory = true;       // /lib/modules/RELEASE
+  bool has_mount_setattr = true;
   bool is_raspberry_pi = false;
   bool cgroup_v2 = true;
   std::set<std::string> missing_controllers;   // not available below /sys/fs/cgroup
@@ -70,6 +71,7 @@ struct DaemonFacts {
   std::string metrics_error;
   bool docker_config_ignored = false;  // /etc/docker/daemon.json has settings that no daemon reads
   bool lacks_apparmor_parser = false;
+  std::string selinux_context;       // of the process; empty unless SELinux is enforcing
   bool executable_replaced = false;  // panald was upgraded on disk, but not restarted
   bool starts_at_boot = true;
 };
@@ -101,6 +103,7 @@ struct HostFacts {
   std::optional<DnsFacts> dns;
   std::vector<std::string> missing_programs;
   std::map<std::string, std::string> outdated_programs;  // The values are messages.
+  std::string program_selinux_context;  // of the file panald; empty unless SELinux is enforcing
   std::string config_file, config_error;
   DaemonFacts daemon;
   MembershipFacts swarm;

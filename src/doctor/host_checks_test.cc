@@ -29,6 +29,23 @@ TEST_CASE("doctor: VXLAN is needed only in a swarm") {
   CHECK(check_host(facts).at(0).commands == Strings{"reboot"});
 }
 
+TEST_CASE("doctor: a kernel is judged by its features, not by its number") {
+  CHECK(failed_checks({.kernel = {.release = "5.14.0-503.el9.x86_64"}}) == "");
+  CHECK(failed_checks({.kernel = {.release = "6.1.0", .has_mount_setattr = false}}) == "kernel");
+}
+
+TEST_CASE("doctor: the daemon must not stay in systemd's SELinux domain") {
+  HostFacts facts{.program_selinux_context = "system_u:object_r:bin_t:s0"};
+  for (const std::string domain : {"unconfined_service_t", "initrc_t", "cloud_init_t"}) {
+    facts.daemon.selinux_context = "system_u:system_r:" + domain + ":s0";
+    CHECK(failed_checks(facts) == "");
+  }
+  facts.daemon.selinux_context = "system_u:system_r:init_t:s0";
+  CHECK(failed_checks(facts) == "selinux");
+  CHECK(check_host(facts).at(0).commands == Strings{"panal install", "systemctl restart panal"});
+  CHECK(failed_checks({.program_selinux_context = "system_u:object_r:lib_t:s0"}) == "selinux");
+}
+
 TEST_CASE("doctor: the fix for a disabled memory controller depends on the boot loader") {
   HostFacts facts{.kernel = {.missing_controllers = {"memory"}, .disabled_controllers = {"memory"}}};
   CHECK(check_host(facts).at(0).commands.at(1) == "update-grub");

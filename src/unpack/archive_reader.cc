@@ -42,7 +42,8 @@ std::vector<std::pair<std::string, std::string>> entry_xattrs(archive_entry* ent
   size_t size = 0;
   archive_entry_xattr_reset(entry);
   while (archive_entry_xattr_next(entry, &name, &value, &size) == ARCHIVE_OK)
-    xattrs.emplace_back(name, std::string_view(static_cast<const char*>(value), size));
+    if (std::string_view(name) != "security.selinux")
+      xattrs.emplace_back(name, std::string_view(static_cast<const char*>(value), size));
   return xattrs;
 }
 

@@ -51,7 +51,8 @@ inline Error invalid_tar_error(archive* reader) {
   return {Code::kInvalid, "archive/tar: invalid tar header: " + text};
 }
 
-// Returns the names and values of the entry's extended attributes.
+// Returns the names and values of the entry's extended attributes. It omits the SELinux label, which belongs
+// to another host and may be invalid in this one's policy.
 std::vector<std::pair<std::string, std::string>> entry_xattrs(archive_entry* entry);
 
 // Reads the headers of one tar stream as Go's archive/tar does, where libarchive differs: names are bytes,

@@ -42,7 +42,7 @@ Problem connection_problem(const Session& session, const Error& error) {
     return {ProblemKind::kPermission,
             "This user may not use the daemon's socket " + host + ".",
             "Use sudo, or join the docker group and log in again. Its members have root access.",
-            {"sudo usermod -aG docker \"$USER\""}};
+            {choose_host_tools(exists).join_docker_group}};
   if (!is_local(session))
     return {ProblemKind::kDaemon,
             "The request to the daemon at " + host + " failed: " + error.message,

@@ -78,9 +78,11 @@ Result<uint64_t> parse_field(const Field& field, const std::string& text) {
   return bits;
 }
 
+bool is_utc(const std::string& zone) { return zone.empty() || zone == "UTC" || zone == "Etc/UTC"; }
+
 // Returns null for UTC, which therefore works without a time zone database, and for an unknown name.
 const date::time_zone* find_zone(const std::string& name) {
-  if (name.empty()) return nullptr;
+  if (is_utc(name)) return nullptr;
   try {
     return date::locate_zone(name);
   } catch (const std::runtime_error&) {
@@ -127,7 +129,7 @@ Result<Cron> Cron::parse(const std::string& input, const std::string& zone) {
   out.any_weekday_ = fields[kWeekday].starts_with('*');
   // Only such a schedule runs in both occurrences of the hour that repeats when daylight saving time ends.
   out.has_wildcard_hour_ = fields[kHour].starts_with('*');
-  if (!zone.empty() && !find_zone(zone))
+  if (!is_utc(zone) && !find_zone(zone))
     return fail(Code::kInvalid,
                 "unknown time zone \"" + zone +
                     "\": use a name such as Europe/Madrid, and check that tzdata is installed");

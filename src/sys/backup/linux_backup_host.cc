@@ -1,13 +1,13 @@
 #include "sys/backup/linux_backup_host.h"
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <signal.h>
 #include <sys/stat.h>
 
 #include <filesystem>
 
 #include "base/fd.h"
+#include "base/host_tools.h"
 #include "base/json.h"
 #include "sys/backup/change_detection.h"
 #include "sys/backup/tree_search.h"
@@ -18,8 +18,7 @@ namespace panal {
 
 static Result<std::string> find_package_program(const std::string& program, const std::string& package) {
   if (std::string path = find_program(program); !path.empty()) return path;
-  return fail(Code::kUnsupported,
-              fmt::format("{} is not installed: run \"apt install {}\"", program, package));
+  return fail(Code::kUnsupported, missing_program_message(program, package, exists));
 }
 
 static Task<Result<>> run_until_cancelled(AsioLoop& loop, std::vector<std::string> argv, Source input,

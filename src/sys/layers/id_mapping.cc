@@ -20,11 +20,22 @@ static Result<> mount_mapped(const std::string& source, const std::string& user_
       .attr_set = MOUNT_ATTR_IDMAP, .propagation = MS_PRIVATE, .userns_fd = static_cast<uint64_t>(ns.get())};
   if (::mount_setattr(tree.get(), "", AT_EMPTY_PATH, &attributes, sizeof attributes) != 0)
     return fail(Code::kUnsupported,
-                "userns-remap requires Linux 5.19 or later and a data root on a filesystem that supports "
+                "userns-remap requires a data root on a filesystem that supports "
                 "ID-mapped mounts (ext4, xfs, btrfs): " +
                     sys_error(errno, "mount_setattr", source).message);
   if (::move_mount(tree.get(), "", AT_FDCWD, target.c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0)
     return fail(sys_error(errno, "move_mount", target));
+  return {};
+}
+
+// Briefly covers the mapped data root with an overlay. It is read-only, so that this works on a full disk.
+static Result<> probe_mapped_overlay(const std::string& view) {
+  const std::string options = "lowerdir=" + view + "/layers:" + view + "/blobs";
+  if (::mount("overlay", view.c_str(), "overlay", MS_RDONLY, options.c_str()) != 0)
+    return fail(Code::kUnsupported,
+                "userns-remap requires overlayfs on ID-mapped mounts, which Linux 5.19 added: " +
+                    sys_error(errno, "mount overlay", view).message);
+  if (::umount2(view.c_str(), MNT_DETACH) != 0) return fail(sys_error(errno, "umount", view));
   return {};
 }
 
@@ -42,6 +53,7 @@ Result<> IdMappedRoot::mount(const IdMap& ids, const std::string& dir) {
   if (auto created = create_user_namespace(ids, "", user, ""); !created)
     return fail(wrap("userns-remap", created.error()));
   TRYV(mount_mapped(root_, user, view));
+  TRYV(probe_mapped_overlay(view));
   id_map_ = ids;
   mapped_root_ = view;
   return {};

@@ -13,7 +13,8 @@ class IdMappedRoot {
  public:
   explicit IdMappedRoot(std::string root) : root_(std::move(root)) {}
 
-  // Replaces the mounts in `dir`. With an empty map, it only removes those of an earlier daemon.
+  // Replaces the mounts in `dir`. With an empty map, it only removes those of an earlier daemon. The layer
+  // store's directories must exist.
   Result<> mount(const IdMap& ids, const std::string& dir);
   // Empty without userns-remap.
   const IdMap& ids() const { return id_map_; }

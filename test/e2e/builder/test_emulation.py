@@ -3,6 +3,7 @@ they are."""
 
 import os
 import shutil
+import subprocess
 import sys
 
 import lab
@@ -34,7 +35,7 @@ class EmulatedRunTest(_Case):
     long = True
 
     def test_run_for_arm64(self):
-        if tuple(int(number) for number in os.uname().release.split(".")[:2]) < (6, 7):
+        if subprocess.run(["unshare", "-Urm", "mount", "-t", "binfmt_misc", "none", "/mnt"], capture_output=True, check=False).returncode != 0:
             self.skipTest("this kernel has no binfmt_misc in user namespaces")
         with lab.Host() as host:
             host.stop()

@@ -5,7 +5,7 @@ import json
 import os
 
 import lab
-from registry import LAYER, digest_of, tar_of
+from registry import CONFIG, LAYER, MANIFEST, digest_of, run, tar_of
 from test_registry import RegistryCase
 
 
@@ -79,6 +79,21 @@ class LayerTransferTest(RegistryCase):
         self.registry.put_image("zeros", "1", [{"zeros": bytes(100 << 20)}], how="zstd")
         self.docker("pull", f"{self.name}/zeros:1").check()
         self.assertEqual(self.host.inspect(f"{self.name}/zeros:1", "image")["Size"], 100 << 20)
+
+    def test_a_zstd_window_may_have_512_mib(self):
+        def descriptor(media_type, data):
+            return {"mediaType": media_type, "digest": self.registry.put_blob("window", data), "size": len(data)}
+
+        def pull(window_log):
+            plain = tar_of({window_log: b"content"})
+            config = {"architecture": "amd64", "os": "linux", "rootfs": {"type": "layers", "diff_ids": [digest_of(plain)]}}
+            layer = descriptor(LAYER + "+zstd", run("zstd", "-c", "--single-thread", "--long=" + window_log, input=plain))
+            manifest = {"schemaVersion": 2, "mediaType": MANIFEST, "config": descriptor(CONFIG, json.dumps(config).encode()), "layers": [layer]}
+            self.registry.put_manifest("window", window_log, manifest)
+            return self.docker("pull", f"{self.name}/window:{window_log}")
+
+        pull("29").check()
+        self.assertFails(pull("30"), "window size exceeded" if lab.IS_DOCKERD else "requires too much memory")
 
 
 class StrictRegistryTest(RegistryCase):
