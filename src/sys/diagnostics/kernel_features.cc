@@ -64,4 +64,10 @@ std::set<std::string> missing_kernel_features(const std::vector<std::string>& in
   return missing;
 }
 
+bool has_mount_setattr() {
+  // The kernel rejects the size of 0 before it checks any permission.
+  mount_attr attributes{};
+  return ::mount_setattr(-1, "", 0, &attributes, 0) != 0 && errno == EINVAL;
+}
+
 }  // namespace panal

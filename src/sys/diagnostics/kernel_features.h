@@ -10,4 +10,8 @@ namespace panal {
 // Interfaces are created in a temporary network namespace. Without privileges, it returns nothing. Blocks.
 std::set<std::string> missing_kernel_features(const std::vector<std::string>& interface_kinds);
 
+// Returns whether the kernel has mount_setattr(), which makes a tree of mounts read-only. It needs no
+// privileges.
+bool has_mount_setattr();
+
 }  // namespace panal
