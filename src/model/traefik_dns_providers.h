@@ -1,0 +1,23 @@
+// Translates the names that Traefik has for common DNS providers and their variables, which are those of its
+// library lego, to the names of acme.sh.
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include "model/certificates.h"
+
+namespace panal {
+
+// Returns the variables of Traefik's that Panal uses for the provider, or none if it has no translation.
+std::vector<std::string> traefik_dns_variables(std::string_view provider);
+
+struct AcmeShInput {
+  std::string provider = {};  // as in dnsapi/dns_PROVIDER.sh
+  std::map<std::string, std::string> variables = {};
+  std::map<std::string, std::string> files = {};  // the contents, by the paths that the variables name
+};
+// Names that are not Traefik's stay as they are.
+AcmeShInput translate_for_acme_sh(const DnsCredentials& credentials);
+
+}  // namespace panal
