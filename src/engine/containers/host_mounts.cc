@@ -8,6 +8,7 @@
 #include <deque>
 #include <set>
 
+#include "base/mount_path.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "engine/containers/mount_requests.h"
@@ -21,17 +22,6 @@ struct HostMount {
   bool shared = false;
   bool slave = false;
 };
-
-// mountinfo writes spaces and other special characters as octal escapes such as "\040".
-std::string unescape_mount_path(const std::string& text) {
-  std::string path;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const bool escaped = text[i] == '\\' && i + 3 < text.size();
-    path += escaped ? static_cast<char>(std::strtol(text.substr(i + 1, 3).c_str(), nullptr, 8)) : text[i];
-    if (escaped) i += 3;
-  }
-  return path;
-}
 
 std::vector<HostMount> read_host_mounts(HostFiles& files) {
   std::vector<HostMount> mounts;

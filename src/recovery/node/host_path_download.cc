@@ -6,6 +6,7 @@
 #include <span>
 #include <sstream>
 
+#include "base/mount_path.h"
 #include "base/path.h"
 #include "recovery/node/mount_users.h"
 
@@ -62,12 +63,13 @@ static Result<> remove_special_files(HostFiles& files, const std::string& dir,
 }
 
 static bool is_in_mount_table(HostFiles& files, const std::string& table, const std::string& dir) {
-  return std::ranges::any_of(
-      split(files.read_file(table).value_or(""), '\n'), [&dir](const std::string& line) {
-        std::string device, mount_point;
-        std::istringstream(line) >> device >> mount_point;
-        return !device.starts_with('#') && !mount_point.empty() && clean_absolute_path(mount_point) == dir;
-      });
+  return std::ranges::any_of(split(files.read_file(table).value_or(""), '\n'),
+                             [&dir](const std::string& line) {
+                               std::string device, mount_point;
+                               std::istringstream(line) >> device >> mount_point;
+                               return !device.starts_with('#') && !mount_point.empty() &&
+                                      clean_absolute_path(unescape_mount_path(mount_point)) == dir;
+                             });
 }
 
 // The data must not land on the root disk only because a link or a disk is still missing. Returns a warning.

@@ -8,8 +8,7 @@
 namespace panal {
 
 static std::string compose_label_of(const Container& c, const std::string& name) {
-  const auto label = c.config.labels.find("com.docker.compose." + name);
-  return label == c.config.labels.end() ? "" : label->second;
+  return label_value(c.config.labels, "com.docker.compose." + name);
 }
 
 // Returns IDs, names and "PROJECT:SERVICE", each with whether it must be healthy.
