@@ -1,5 +1,6 @@
 // Tests creating, correcting, updating, opening and removing a stack on a real node.
 import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
 import { pageSuite, waitUntil } from './browser';
 import { type Opened, enterCode, lab, runPanal, startUi } from './lab';
 
@@ -150,4 +151,24 @@ step('a secret, a network and a volume are created and removed', async (page) =>
     await row.waitFor({ state: 'detached' });
     assert.ok(!docker(kind, 'ls').includes(`mi-${kind}`));
   }
+});
+
+step('a backup is taken, and a volume is restored from it', async (page) => {
+  const target = `/var/lib/panal-lab/${engineLab}/nas`;
+  const shell = (script: string) => docker('run', '--rm', '-v', 'notas:/v', '--entrypoint', 'sh', 'saludos:1', '-c', script).trim();
+  const section = page.locator('.backups');
+  const click = (name: string) => section.getByRole('button', { name }).click({ timeout: timeoutMs });
+  mkdirSync(target);
+  docker('volume', 'prune', '--all', '--force');
+  docker('backup', 'target', target, '--keep', 'all');
+  shell('echo uno > /v/nota');
+  await click('Back up now');
+  await click('Start the backup');
+  await section.getByText('is complete, with').waitFor({ timeout: timeoutMs });
+
+  shell('echo dos > /v/nota');
+  await click('Restore a volume');
+  await click('Restore notas');
+  await section.getByText(/notas on node1 has the data of/).waitFor({ timeout: timeoutMs });
+  assert.equal(shell('cat /v/nota'), 'uno');
 });

@@ -15,8 +15,6 @@ namespace panal {
 namespace {
 
 constexpr size_t kConcurrentUploads = 8;
-// No file that was wrongly taken for unchanged stays so for longer.
-constexpr Duration kFullReadInterval = std::chrono::days(30);
 
 class BackupRun {
  public:
@@ -145,7 +143,7 @@ class BackupRun {
     std::map<uint64_t, size_t> awaited;
     for (const size_t index : indices) {
       Transfer transfer{plan_.manifest.items[index]};
-      if (reads_all_files(index)) transfer.item.copy = {};
+      if (plan_.reads_all_files(index, repositories_.at(index))) transfer.item.copy = {};
       transfer.item.repository = repositories_.at(index);
       transfer.password = archive_.access(transfer.item.repository).password;
       awaited[request.transfers.size()] = index;
@@ -164,17 +162,10 @@ class BackupRun {
     }
   }
 
-  bool reads_all_files(size_t index) const {
-    const BackupItem& item = plan_.manifest.items[index];
-    return item.repository != repositories_.at(index) ||
-           has_elapsed(plan_.manifest.time, item.fully_read, kFullReadInterval);
-  }
-
   void record_upload(size_t index, NodeReply reply) {
     if (reply.error.empty() && !is_snapshot_id(reply.copy.snapshot))
       reply.error = "the node has named no snapshot";
     if (reply.error.empty()) {
-      if (reads_all_files(index)) plan_.manifest.items[index].fully_read = plan_.manifest.time;
       outcome_.has_lost_copies |= std::exchange(reply.copy.has_lost_predecessor, false);
       reply.copy.warning = limit_node_text(reply.copy.warning);
       if (const BackupItem& item = plan_.manifest.items[index]; !reply.warning.empty())

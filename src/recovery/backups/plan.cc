@@ -328,7 +328,15 @@ BackupPlan plan_backup(const Store* store, const std::vector<NodeSurveyResult>& 
   return BackupPlanner(store, nodes, follow_rejoined_nodes(store, nodes, previous)).run();
 }
 
+bool BackupPlan::reads_all_files(size_t index, const std::string& repository) const {
+  // No file that was wrongly taken for unchanged stays so for longer.
+  constexpr Duration kFullReadInterval = std::chrono::days(30);
+  const BackupItem& item = manifest.items[index];
+  return item.repository != repository || has_elapsed(manifest.time, item.fully_read, kFullReadInterval);
+}
+
 void BackupPlan::record_copy(size_t index, std::string repository, BackupCopy copy) {
+  if (reads_all_files(index, repository)) manifest.items[index].fully_read = manifest.time;
   // Empty directories or files may be all that is left.
   if (manifest.items[index].copy.size_bytes > 0 && copy.size_bytes == 0) {
     BackupItem last = manifest.items[index];

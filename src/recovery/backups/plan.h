@@ -13,6 +13,8 @@ struct BackupPlan {
   std::map<std::string, std::vector<size_t>> uploads;  // the indices of items, by node ID
   std::map<size_t, BackupItem> replaced_images;        // the earlier versions, by the index of the new one
 
+  // Whether the upload to that repository may skip no file as unchanged.
+  bool reads_all_files(size_t index, const std::string& repository) const;
   // One of these two follows each upload. The first may add an item.
   void record_copy(size_t index, std::string repository, BackupCopy copy);
   void record_gap(size_t index, std::string error, bool is_node_down);

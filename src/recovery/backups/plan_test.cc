@@ -32,6 +32,20 @@ TEST_CASE("backup plan: a removed node's volume keeps its copy, also beside a ne
   CHECK(manifest.items.at(1).loss == DataLoss::kNodeGone);
 }
 
+TEST_CASE("backup plan: daily backups read all files every 30 days") {
+  const Store store;
+  BackupManifest previous;
+  std::vector<int> days;
+  for (int day = 0; day < 70; ++day) {
+    BackupPlan plan = plan_backup(&store, {surveyed("a", {{{.name = "db"}}})}, previous);
+    plan.manifest.time = WallTime(std::chrono::days(20'000 + day));
+    if (plan.reads_all_files(0, "r")) days.push_back(day);
+    plan.record_copy(0, "r", {"0123abcd", plan.manifest.time, 1});
+    previous = plan.manifest;
+  }
+  CHECK(days == std::vector{0, 30, 60});
+}
+
 TEST_CASE("backup plan: a removed cluster volume keeps its copy only if its primary was lost") {
   const Store store;
   BackupManifest previous{.has_swarm = true};

@@ -114,6 +114,32 @@ class DisasterTest(RecoveryCase):
         self.panal("backup", "restore", node=3).check()
         self.check_backups_go_on(3)
 
+    def test_an_earlier_backup_displaces_no_newer_one(self):
+        target = self.storage.directory()
+        key = self.set_target(target, "--keep", "last:2")
+        first, second = self.status()["State"]["Last"]["ID"], self.back_up()
+        self.cluster.power_off(1)
+        self.assertIn("none expires", self.restore_all(target, key, 2, "--at", first).check().out)
+        self.assertEqual(self.status(2)["Keep"], "all")
+        self.assertIn(second, self.panal("backup", "ls", node=2).check().out)
+
+    def test_a_worker_that_returns_after_the_restore_is_reported(self):
+        self.form_swarm(2)
+        self.panal("node", "update", "--availability", "pause", "node1").check()
+        self.serve("wiki", "src=wiki")
+        target = self.storage.directory()
+        key = self.set_target(target, "--keep", "all")
+        self.write("wiki", "newer")
+        self.cluster.power_off(1)
+
+        self.restore_all(target, key, 3).check()
+        self.assertEqual(self.seen("wiki", 3), "wiki")
+        self.panal("swarm", "leave", node=2).check()
+        self.cluster.join(2, "worker", through=3)
+        [command] = self.wait(lambda: self.problems(3).get("restore-newer-data"), "doctor names both copies")["Commands"]
+        self.panal(*command.split()[1:], "--detach", node=3).check()
+        self.assertEqual(self.seen("wiki", 2), "newer")
+
     def test_all_machines(self):
         self.form_swarm(2)
         app, media = self.storage.directory("srv/app").directory, self.storage.directory("srv/media").directory

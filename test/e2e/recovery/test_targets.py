@@ -124,6 +124,8 @@ class TargetTest(RecoveryCase):
         run('mv "$0"/*/index/reserve "$0"/hidden; cat /dev/zero > "$0"/other').check(1)
         self.assertFails(self.panal("backup", "rm", first), "raise its quota")
         run('cd "$0"/*/index && mv "$0"/hidden reserve').check()
+        self.panal("backup", "check")
+        self.assertNotIn("damaged", self.panal("backup", "ls").check().out, "a full disk is no damage")
         self.panal("backup", "rm", first).check()
         self.assertGreater(int(run('test -s "$0"/*/index/reserve && df -B1 --output=avail "$0"').check().lines[-1]), 1_900_000)
         self.assertEqual(self.panal("backup", "restore", "--volume", "notes", "--path", "note").check().out, "one\n")
