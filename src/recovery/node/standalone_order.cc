@@ -8,7 +8,8 @@
 namespace panal {
 
 static std::string compose_label_of(const Container& c, const std::string& name) {
-  return label_value(c.config.labels, "com.docker.compose." + name);
+  const auto label = c.config.labels.find("com.docker.compose." + name);
+  return label == c.config.labels.end() ? "" : label->second;
 }
 
 // Returns IDs, names and "PROJECT:SERVICE", each with whether it must be healthy.
