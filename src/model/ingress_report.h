@@ -32,6 +32,8 @@ struct RouteReport {
   // Only in a preview. For each scheme that it serves, a digest of each way in which it keeps requests from
   // the tasks. They are comparable only between previews of one daemon.
   std::map<std::string, std::vector<std::string>> guards = {};
+  // Only in a preview: the network on which the proxy reaches its servers.
+  std::string network_id = {};
   bool is_rejected = false;      // IngressReport::rejected_routes has the error. Not in the JSON.
   ProblemCauses caused_by = {};  // of the error. Not in the JSON.
   CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;  // Not in the JSON.
@@ -78,6 +80,7 @@ void fields(A& a, RouteReport& route) {
   a.opt("Warnings", route.warnings);
   a.opt("Restrictions", route.restrictions);
   a.opt("Guards", route.guards);
+  a.opt("NetworkID", route.network_id);
 }
 template <class A>
 void fields(A& a, ProxyReport& proxy) {

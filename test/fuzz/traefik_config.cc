@@ -2,6 +2,7 @@
 #include "cli/http_ingress/traefik_config.h"
 
 #include "base/text.h"
+#include "cli/http_ingress/traefik_losses.h"
 #include "fuzz.h"
 #include "swarm/http_ingress/haproxy_config.h"
 #include "swarm/http_ingress/routes.h"
@@ -19,6 +20,9 @@ static void check_routes_with(const TraefikOptions& options) {
   const auto files = render_haproxy(routes, {}, {}, {.directory = "/config"});
   MUST(std::ranges::all_of(files.at(kHaproxyConfigFile),
                            [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); }));
+  for (const auto& losses :
+       {cli::find_lost_options(options), cli::find_lost_connections({options, {}, {}}, {})})
+    for (const cli::TraefikLoss& loss : losses) MUST(!loss.subject.empty());
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -2,15 +2,15 @@
 #include <fmt/core.h>
 
 #include <cstdio>
-#include <set>
 
 #include "base/fd.h"
 #include "base/text.h"
 #include "cli/command/tables.h"
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
-#include "cli/http_ingress/traefik_import.h"
+#include "cli/http_ingress/traefik_acme.h"
 #include "cli/http_ingress/traefik_keys.h"
+#include "cli/http_ingress/traefik_sites.h"
 #include "client/ingress.h"
 #include "client/swarm.h"
 
@@ -39,11 +39,6 @@ constexpr Flag kTraefikFlags[] = {
     {"unset", 0, FlagType::kStringList, "Remove a stored option of Traefik, or a section of them"},
 };
 
-void set_running_error(TraefikImport& stored, std::string message) {
-  stored.running_error = std::move(message);
-  stored.notes.push_back("WARNING: " + stored.running_error);
-}
-
 // Traefik may have changed since its configuration was stored, so the sites are compared with what it has
 // now.
 void add_running_traefik(const TraefikFinder& finder, const std::string& name, TraefikImport& stored) {
@@ -51,9 +46,10 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
   if (traefik && traefik->container_id.empty()) return;  // Without a task, it protects no site.
   auto running = traefik ? import_traefik(finder, *traefik) : fail(traefik.error());
   if (!running || !running->is_complete()) {
-    set_running_error(stored, fmt::format("failed to read the configuration of {}, which may protect a site "
-                                          "that the stored one would open: {}",
-                                          name, running ? running->notes.front() : running.error().message));
+    stored.set_running_error(
+        fmt::format("failed to read the configuration of {}, which may protect a site "
+                    "that the stored one would open: {}",
+                    name, running ? running->notes.front() : running.error().message));
     return;
   }
   stored.running_options = stored_traefik_options(running->options);
@@ -62,6 +58,7 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
     if (glob_match("*serverstransport*.insecureskipverify", key)) stored.running_options[key] = value;
   stored.has_drifted = stored.running_options != stored.options;
   stored.certificates = std::move(running->certificates);
+  stored.unfiltered_running_options = std::move(running->options);
 }
 
 // Only Traefik has one of its files with a mistake, or one of its providers for labels.
@@ -79,15 +76,15 @@ Result<TraefikImport> choose_traefik_options(const Session& session, const Traef
                                              const IngressSettings& current) {
   const std::string name = session.args.get("from");
   if (name == "none") return TraefikImport{};
-  TraefikImport stored{.options = current.traefik_options};
+  TraefikImport stored{.options = current.traefik_options, .is_stored = true};
   const std::vector<std::string> candidates = finder.candidates();
   if (name.empty() && (candidates.size() != 1 || (!stored.options.empty() && stored.is_complete()))) {
     if (candidates.size() == 1 && (!current.traefik_labels || !session.args.positional.empty()))
       add_running_traefik(finder, candidates.front(), stored);
     if (candidates.size() > 1 && !current.traefik_labels && !stored.options.empty())
-      set_running_error(
-          stored, "each of " + join(candidates, " and ") +
-                      " may protect a site that the stored configuration would open: choose one with --from");
+      stored.set_running_error(
+          "each of " + join(candidates, " and ") +
+          " may protect a site that the stored configuration would open: choose one with --from");
     if (!candidates.empty() && (stored.options.empty() || stored.options != stored.running_options))
       stored.notes.push_back("The configuration of " + join(candidates, " and ") + " was not imported" +
                              (stored.options.empty() ? "" : ", because one is stored") +
@@ -104,11 +101,11 @@ Result<TraefikImport> choose_traefik_options(const Session& session, const Traef
   return stored;
 }
 
-Result<TraefikImport> read_traefik(const Session& session, const IngressSettings& current) {
+Result<TraefikImport> read_traefik(const Session& session, TraefikFinder& finder,
+                                   const IngressSettings& current) {
   const std::string name = session.args.get("from");
   if (session.args.has("from") && name.empty())
     return fail(Code::kInvalid, "--from is empty: name Traefik's service or container");
-  TraefikFinder finder(session.client);
   TRYV(finder.load());
   const bool is_named = !name.empty() && name != "none";
   if (!is_named)
@@ -141,7 +138,7 @@ void check_private_ports(TraefikImport& imported) {
         fmt::format("{} is published only on {}, but the ingress serves its sites on all addresses",
                     imported.deployment.name, *address);
     if (entry_points.empty() && imported.running_error.empty()) {
-      set_running_error(imported, text + " unless it knows the entry points: add --file or --set");
+      imported.set_running_error(text + " unless it knows the entry points: add --file or --set");
     } else if (std::ranges::any_of(entry_points, is_public)) {
       imported.notes.push_back("WARNING: " + text + ".");
       imported.is_unchecked = true;
@@ -178,7 +175,7 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
     return fail(Code::kInvalid,
                 "it has no entry points, providers, middlewares, routers or TLS options of Traefik");
   TRYV(check_traefik_keys(file));
-  normalize_providers(file, "", imported.notes);
+  normalize_providers(file, "");
   // The file has the addresses in the container, which the host may publish on only one of its own.
   for (auto& [key, value] : file)
     if (glob_match("entrypoints.*.address", key))
@@ -222,7 +219,7 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
     const auto is_flag = [&key](const char* end) { return key.ends_with(end); };
     if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
       return invalid_flag_value("--set", text, "the value must be true or false");
-    if (!key.starts_with("file:") && key != kIncompleteImportOption) {
+    if (!key.starts_with("file:") && !key.starts_with("host:") && key != kIncompleteImportOption) {
       // Traefik's own labels have the keys of a file, after a prefix.
       const auto known =
           check_traefik_keys({{key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key, value}});
@@ -239,165 +236,52 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
   return {};
 }
 
-// Returns the hosts that have a certificate from elsewhere than the internal CA, or would after the import.
-Result<std::set<std::string>> certified_hosts(const Session& session, const TraefikImport& imported) {
-  TRY(const auto names, client::IngressSettingsApi(session.client)
-                            .import_certificates(imported.certificates, client::ImportMode::kDryRun));
-  TRY(const IngressReport current, client::fetch_ingress_report(session.client));
-  std::set<std::string> hosts(names.begin(), names.end());
-  for (const RouteReport& route : current.routes)
-    if (route.certificate == "acme" || route.certificate == "imported") hosts.insert(route.host);
-  return hosts;
-}
-
-JsonObject site_row(RouteReport route, const std::set<std::string>& certified, bool is_known) {
-  const std::string wildcard = "*" + route.host.substr(std::min(route.host.size(), route.host.find('.')));
-  const bool is_certified = certified.contains(route.host) || certified.contains(wildcard);
-  if (route.certificate == "acme" && !is_certified)
-    route.warnings.emplace_back(
-        "Traefik has no certificate to import, so the internal CA's is served until ACME has issued one");
-  if (route.certificate == "internal" && is_certified)
-    route.warnings.emplace_back("its imported certificate is not renewed, because ACME is off");
-  const char* result = !route.error.empty()      ? "closed"
-                       : !route.warnings.empty() ? "differs"
-                       : is_known                ? "same"
-                                                 : "unchecked";
-  return {{"Site", problem_line(route.host.empty() ? route.label
-                                                   : route.host + (route.path == "/" ? "" : route.path))},
-          {"Service", problem_line(route.service)},
-          {"Label", problem_line(route.label)},
-          {"Result", result},
-          {"Reason", problem_line(route.error.empty() ? join(route.warnings, "; ") : route.error)}};
-}
-
-using TraefikSite = std::tuple<std::string, std::string, std::string, std::string>;
-
-TraefikSite site_of(const RouteReport& route) { return {route.service, route.label, route.host, route.path}; }
-
-struct SiteProtection {
-  uint64_t restrictions = 0;
-  std::map<std::string, std::set<std::string>> guards;  // by scheme
-  bool has_error = false;
-  bool has_guards() const {
-    return std::ranges::any_of(guards, [](const auto& scheme) { return !scheme.second.empty(); });
-  }
-};
-
-std::map<TraefikSite, SiteProtection> protection_by_site(const IngressReport& report) {
-  std::map<TraefikSite, SiteProtection> sites;
-  for (const RouteReport& route : report.routes) {
-    if (route.host.empty()) continue;
-    SiteProtection& site = sites[site_of(route)];
-    site.restrictions += route.restrictions;
-    site.has_error |= !route.error.empty();
-    for (const auto& [scheme, guards] : route.guards)
-      site.guards[scheme].insert(guards.begin(), guards.end());
-  }
-  return sites;
-}
-
-// Whether `after` lacks one of the guards, or serves a further scheme.
-bool may_admit_more(const SiteProtection& before, SiteProtection after) {
-  for (const auto& [scheme, guards] : before.guards) {
-    if (!std::ranges::includes(after.guards[scheme], guards)) return true;
-    after.guards.erase(scheme);
-  }
-  return !after.guards.empty() && !after.has_error;
-}
-
-// Warns of each site that may admit more clients than with other options, and of each blocking router that is
-// gone. `is_on` says that the ingress already applies the stored options.
-void compare_restrictions(const IngressReport& before, IngressReport& after, bool is_on,
-                          TraefikImport& imported) {
-  auto earlier = protection_by_site(before), later = protection_by_site(after);
-  // Otherwise, the user has asked for the difference.
-  const bool is_unintended = imported.has_drifted && !is_on;
-  if (is_unintended && !later.empty() &&
-      std::ranges::all_of(later, [](const auto& site) { return site.second.guards.empty(); }))
-    set_running_error(imported,
-                      "Traefik's configuration differs from the stored one, and a daemon before 0.12.0 "
-                      "cannot compare them: import it again with --from");
-  for (RouteReport& route : after.routes) {
-    const SiteProtection &was = earlier[site_of(route)], &is = later[site_of(route)];
-    if (was.restrictions > is.restrictions) {
-      route.warnings.emplace_back("this change removes a password, an allowlist or a forward authentication");
-      imported.removes_protection = true;
-    } else if ((imported.has_drifted || was.restrictions > 0) && may_admit_more(was, is)) {
-      route.warnings.emplace_back(
-          "this change may admit other clients, because its restrictions or entry points differ");
-      imported.removes_protection |= is_unintended;
-    }
-  }
-  for (const auto& [site, was] : earlier) {
-    const bool was_protected = was.restrictions > 0 || was.has_error;
-    if (later.contains(site) || (!was_protected && !was.has_guards())) continue;
-    imported.removes_protection |= was_protected || is_unintended;
-    const auto& [service, label, host, path] = site;
-    for (RouteReport& route : after.routes)
-      if (imported.has_drifted && (route.host == host || host.find_first_of("*~") == 0))
-        route.warnings.push_back(fmt::format("this change removes the router that guards {}{}", host, path));
-    imported.notes.push_back(fmt::format(
-        "WARNING: this change removes the router that guards {}{}, so other routers may serve its requests.",
-        host, path));
-  }
-}
-
-// Returns one row for each host and path of Traefik's routers. `baseline` are the options that apply today.
-Result<std::vector<JsonObject>> compare_sites(const Session& session, IngressSettings settings,
-                                              const TraefikOptions& baseline,
-                                              const IngressSettingsUpdate& update, TraefikImport& imported) {
-  const bool is_on = std::exchange(settings.traefik_labels, true);
-  settings.traefik_options = stored_traefik_options(imported.options);
-  if (update.acme) settings.acme.directory = update.acme->directory.value_or("");
-  TRY(IngressReport preview, client::preview_ingress(session.client, settings));
-  if (IngressSettings before = settings; !baseline.empty() && baseline != settings.traefik_options) {
-    before.traefik_options = baseline;
-    TRY(const IngressReport earlier, client::preview_ingress(session.client, before));
-    compare_restrictions(earlier, preview, is_on, imported);
-  }
-  TRY(const auto certified, certified_hosts(session, imported));
-
-  const bool has_entry_points = !traefik_options_below(settings.traefik_options, "entrypoints.").empty();
-  const bool is_known =
-      has_entry_points && imported.is_complete() && imported.running_error.empty() && !imported.is_unchecked;
-  std::vector<JsonObject> rows;
-  for (RouteReport& route : preview.routes)
-    if (route.label.starts_with("traefik."))
-      if (JsonObject row = site_row(std::move(route), certified, is_known);
-          rows.empty() || rows.back() != row)
-        rows.push_back(std::move(row));
-  sort_rows(rows, "Site");
-  if (!has_entry_points && !rows.empty())
-    imported.notes.emplace_back(
-        "Traefik's entry points are unknown, so their redirects and middlewares do not apply. Add --from "
-        "SERVICE or --file traefik.yml.");
-  return rows;
+Result<> store_traefik_import(const Session& session, const TraefikImport& imported,
+                              IngressSettingsUpdate update) {
+  const client::IngressSettingsApi api(session.client);
+  // The certificates come first, so that no route is ever served without its own.
+  TRYV(api.import_certificates(imported.certificates, client::ImportMode::kStore));
+  update.traefik_options = stored_traefik_options(imported.options);
+  const auto stored = api.update(update);
+  const bool sets_provider = update.acme && update.acme->dns_provider;
+  if (!stored && sets_provider)
+    return fail(stored.error().code, stored.error().message +
+                                         "\nTo switch without Traefik's DNS provider, add --unset "
+                                         "certificatesresolvers, and run `panal ingress acme` afterwards.");
+  if (!stored) return fail(stored.error());
+  if (sets_provider && !stored->acme.uses_dns())
+    print_error("WARNING: the daemon is older than 0.15.0, so it ignores Traefik's DNS provider.");
+  return {};
 }
 
 Result<int> switch_to_ingress(Session& session, const IngressSettings& current, bool turns_on) {
   TRY(const client::LocalNodeInfo node, session.client.swarm().local_node());
   if (node.state == "active" && !node.is_manager)
     return fail(Code::kUnavailable, "this node is not a swarm manager: run the command on a manager");
-  TRY(TraefikImport imported, read_traefik(session, current));
+  TraefikFinder finder(session.client);
+  TRY(TraefikImport imported, read_traefik(session, finder, current));
   const TraefikOptions baseline = !imported.running_options.empty() ? imported.running_options
                                   : current.traefik_options.empty() ? stored_traefik_options(imported.options)
                                                                     : current.traefik_options;
   TRYV(apply_option_flags(session.args, imported));
   check_private_ports(imported);
   IngressSettingsUpdate update = settings_like_traefik(imported, current);
-  auto rows = compare_sites(session, current, baseline, update, imported);
+  update.acme = acme_like_traefik(finder, current.acme, imported);
+  IngressSettings settings = current;
+  if (update.acme) settings.acme = acme_after_switch(current.acme, *update.acme);
+  auto sites = compare_sites(finder, std::move(settings), baseline, imported);
   // A daemon before release 0.9.0 has only the switch.
-  const bool is_older_daemon = !rows && rows.error().code == Code::kNotFound;
+  const bool is_older_daemon = !sites && sites.error().code == Code::kNotFound;
   if (is_older_daemon && session.args.get_bool("dry-run"))
     return fail(Code::kUnsupported, "a dry run needs a daemon of Panal 0.9.0 or later");
-  if (!rows && !is_older_daemon) return fail(rows.error());
+  if (!sites && !is_older_daemon) return fail(sites.error());
 
   if (session.args.get_bool("dry-run")) {
     const ListSpec list_spec{
         .go_type = "*ingress.siteContext",
         .columns = {{"SITE", "Site"}, {"SERVICE", "Service"}, {"RESULT", "Result"}, {"REASON", "Reason"}},
         .extra_columns = {{"LABEL", "Label"}}};
-    TRYV(print_list(session, list_spec, *rows));
+    TRYV(print_list(session, list_spec, sites->rows));
   } else if (imported.removes_protection && !imported.running_options.empty() && turns_on) {
     return fail(Code::kConflict,
                 "the running Traefik protects a site that the stored configuration would open, so nothing "
@@ -414,20 +298,15 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
     imported.notes = {
         "The daemon is older than 0.9.0, so it ignores Traefik's configuration and certificates."};
   } else {
-    const client::IngressSettingsApi api(session.client);
-    // The certificates come first, so that no route is ever served without its own.
-    TRYV(api.import_certificates(imported.certificates, client::ImportMode::kStore));
-    update.traefik_options = stored_traefik_options(imported.options);
     if (turns_on) update.traefik_labels = true;
-    TRYV(api.update(update));
-    for (const JsonObject& row : *rows)
-      if (!str(row.at("Reason")).empty())
-        print_error(fmt::format("WARNING: {} of {} {}: {}", str(row.at("Site")), str(row.at("Service")),
-                                row.at("Result") == "closed" ? "is closed" : "differs",
-                                str(row.at("Reason"))));
+    if (update.acme && update.acme->dns_provider) update.acme->dns_test_domains = sites->acme_domains;
+    TRYV(store_traefik_import(session, imported, std::move(update)));
+    for (const std::string& warning : sites->warnings) print_error("WARNING: " + warning);
   }
   if (!session.args.get_bool("dry-run")) std::puts(turns_on || current.traefik_labels ? "on" : "off");
   std::fflush(stdout);
+  for (const TraefikLoss& loss : imported.losses)
+    print_error(problem_line(fmt::format("Lost: {}: {}.", loss.subject, loss.advice)));
   for (const std::string& note : imported.notes) print_error(problem_line(note));
   return 0;
 }

@@ -32,7 +32,8 @@ std::string child_key(const std::string& parent, std::string_view name) {
 // Traefik tells such names apart, but their options would merge here.
 Result<> check_distinct_name(const TraefikOptions& options, const std::string& key) {
   const bool is_definition = std::ranges::count(key, '.') == 2 &&
-                             (key.starts_with("http.routers.") || key.starts_with("http.middlewares."));
+                             (key.starts_with("http.routers.") || key.starts_with("http.services.") ||
+                              key.starts_with("http.middlewares."));
   if (!is_definition || traefik_options_below(options, key + ".").empty()) return {};
   return fail(Code::kInvalid, "the name " + escape_control_characters(key) +
                                   " differs from another only by its case or by a part after a dot");
@@ -90,12 +91,6 @@ Result<> flatten_toml(const std::string& text, TraefikOptions& options) {
               fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));
 }
 
-std::string environment_value(std::span<const std::string> environment, const std::string& name) {
-  const auto entry = std::ranges::find_if(
-      environment, [&name](const std::string& text) { return text.starts_with(name + "="); });
-  return entry == environment.end() ? "" : entry->substr(name.size() + 1);
-}
-
 // Only a dynamic file is a template. In a static one, "{{" belongs to a provider's default rule.
 Result<std::string> expand_templates(const std::string& text, std::span<const std::string> environment) {
   std::string out;
@@ -123,7 +118,37 @@ Result<std::string> expand_templates(const std::string& text, std::span<const st
   return out;
 }
 
+// Returns the key of the surrounding section if that may hold secrets and is never applied, or else nullopt.
+std::optional<std::string> secret_section(const std::string& key) {
+  constexpr std::string_view kPlugin = ".plugin.", kHealthCheck = ".loadbalancer.healthcheck";
+  if (key.starts_with("file:") || key.starts_with("host:")) return std::nullopt;
+  if (key.contains(kPlugin)) return key.substr(0, key.find('.', key.find(kPlugin) + kPlugin.size()));
+  if (key.contains(kHealthCheck)) return key.substr(0, key.find(kHealthCheck) + kHealthCheck.size());
+  if (glob_match("http.serverstransports.*.certificates[*", key)) return key.substr(0, key.rfind('['));
+  return std::nullopt;
+}
+
+std::string without_user_info(std::string url) {
+  if (!url.contains("//")) return url;
+  const size_t start = url.find("//") + 2, at = url.rfind('@', url.find('/', start));
+  if (at != std::string::npos && at >= start) url.erase(start, at + 1 - start);
+  return url;
+}
+
 }  // namespace
+
+std::set<std::string> traefik_section_names(const TraefikOptions& options, const std::string& prefix) {
+  std::set<std::string> names;
+  for (const auto& [key, value] : traefik_options_below(options, prefix))
+    names.insert(key.substr(0, key.find('.')));
+  return names;
+}
+
+std::string environment_value(std::span<const std::string> environment, const std::string& name) {
+  const auto entry = std::ranges::find_if(
+      environment, [&name](const std::string& text) { return text.starts_with(name + "="); });
+  return entry == environment.end() ? "" : entry->substr(name.size() + 1);
+}
 
 TraefikOptions parse_traefik_flags(std::span<const std::string> arguments) {
   TraefikOptions options;
@@ -213,32 +238,37 @@ std::vector<Result<ImportedCertificate>> read_named_certificates(const TraefikOp
 bool is_stored_traefik_option(const std::string& key) {
   static constexpr const char* kPatterns[] = {"entrypoints.*.address",
                                               "entrypoints.*.asdefault",
+                                              "entrypoints.*.forwardedheaders.trustedips",
                                               "entrypoints.*.http.middlewares",
                                               "entrypoints.*.http.tls*",
                                               "entrypoints.*.http.redirections.entrypoint.*",
                                               "core.defaultrulesyntax",
-                                              "serverstransport.insecureskipverify",
-                                              "http.serverstransports.*.insecureskipverify",
+                                              "serverstransport.*",
+                                              "http.serverstransports.*",
+                                              "http.services.*",
                                               "http.routers.*",
                                               "http.middlewares.*",
                                               "tls.options.*",
                                               "traefik.http.routers.*",
                                               "traefik.http.middlewares.*",
+                                              "traefik.http.services.*",
                                               "file:*",
+                                              "host:*",
                                               kIncompleteImportOption};
   for (const char* provider : {"providers.docker", "providers.swarm"})
-    for (const char* option : {"", ".exposedbydefault", ".network", ".constraints"})
+    for (const char* option : {"", ".exposedbydefault", ".network", ".constraints", ".defaultrule"})
       if (key == std::string(provider) + option) return true;
   return std::ranges::any_of(kPatterns, [&key](const char* pattern) { return glob_match(pattern, key); });
 }
 
 TraefikOptions stored_traefik_options(const TraefikOptions& options) {
-  constexpr std::string_view kPlugin = ".plugin.";
   TraefikOptions stored;
   for (const auto& [key, value] : options) {
     if (!is_stored_traefik_option(key)) continue;
-    if (const size_t plugin = key.find(kPlugin); plugin != std::string::npos && !key.starts_with("file:"))
-      stored[key.substr(0, key.find('.', plugin + kPlugin.size()))] = "true";
+    if (const auto section = secret_section(key))
+      stored[*section] = "true";
+    else if (glob_match("*http.services.*.url", key))
+      stored[key] = without_user_info(to_utf8(trim(value)));
     else
       stored[key] = to_utf8(trim(value));
   }

@@ -3,6 +3,7 @@
 // such as "domains[0].main". This code does no I/O.
 #pragma once
 #include <functional>
+#include <set>
 #include <span>
 
 #include "model/certificate_import.h"
@@ -13,6 +14,13 @@ namespace panal::cli {
 constexpr size_t kMaxTraefikFileBytes = 1 << 20;
 // This option of Panal's own is set if Traefik's files or its static configuration could not be read.
 constexpr const char* kIncompleteImportOption = "incomplete";
+// The value of a provider's "defaultrule" if Traefik is known to use its built-in one.
+constexpr const char* kBuiltInDefaultRule = "default";
+
+// Returns the names that follow `prefix`, such as those of the entry points.
+std::set<std::string> traefik_section_names(const TraefikOptions& options, const std::string& prefix);
+// Returns an empty string if the variable is not set.
+std::string environment_value(std::span<const std::string> environment, const std::string& name);
 
 TraefikOptions parse_traefik_flags(std::span<const std::string> arguments);
 // `environment` has entries of the form NAME=VALUE.
@@ -33,7 +41,8 @@ std::vector<Result<ImportedCertificate>> read_named_certificates(const TraefikOp
 
 // Returns true for the options that the ingress applies. No other is stored, because it may hold a secret.
 bool is_stored_traefik_option(const std::string& key);
-// Returns those options. A plugin keeps only its name.
+// Returns those options. A plugin, a health check and a client certificate keep only their name, and a
+// server's URL loses its password.
 TraefikOptions stored_traefik_options(const TraefikOptions& options);
 
 }  // namespace panal::cli

@@ -67,6 +67,12 @@ TEST_CASE("traefik configuration: no secret is stored") {
                               {"http.middlewares.n.compress", "true"}});
   CHECK(stored == TraefikOptions{{"http.middlewares.m.plugin.bouncer", "true"},
                                  {"http.middlewares.n.compress", "true"}});
+  CHECK(stored_traefik_options({{"http.services.s.loadbalancer.healthcheck.headers.token", "secret"},
+                                {"http.services.s.loadbalancer.servers[0].url", "http://me:secret@nas/@a"},
+                                {"http.serverstransports.t.certificates[0].keyfile", "secret"}}) ==
+        TraefikOptions{{"http.services.s.loadbalancer.healthcheck", "true"},
+                       {"http.services.s.loadbalancer.servers[0].url", "http://nas/@a"},
+                       {"http.serverstransports.t.certificates", "true"}});
 }
 
 TEST_CASE("traefik configuration: acme.json has the certificates of all resolvers") {

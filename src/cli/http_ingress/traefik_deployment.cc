@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/files/tar.h"
 #include "client/containers.h"
+#include "client/networks.h"
 #include "client/swarm.h"
 #include "model/ingress_status.h"
 #include "model/loopback_ports.h"
@@ -30,43 +31,105 @@ std::optional<std::string> TraefikDeployment::private_address(const std::string&
   return first->second;
 }
 
+static TraefikWorkload service_workload(const client::ServiceInfo& service) {
+  const ContainerSpec& container = service.typed_spec.task.container;
+  TraefikWorkload workload{
+      .name = service.name,
+      .image = service.image(),
+      .labels = service.labels,
+      .is_service = true,
+      .has_web_port = std::ranges::any_of(service.ports, is_web_port, &client::PublishedPort::published),
+      .command = join(container.command, " ") + " " + join(container.args, " "),
+      .source = service.name,
+      .task_labels = container.labels,
+      .environment = container.env,
+      .aliases = {lower(service.name)}};
+  for (const NetworkAttachment& attachment : service.typed_spec.task.networks) {
+    workload.networks.insert(attachment.target);
+    for (const std::string& alias : attachment.aliases) workload.aliases.insert(lower(alias));
+  }
+  return workload;
+}
+
+static std::string inspected_name(const Json& container) {
+  const std::string name = string_at(container, {"Name"});
+  return name.substr(name.rfind('/') + 1);
+}
+
+// Returns a container's DNS names on one network, except its ID.
+static std::set<std::string> endpoint_names(const Json& container, const Json& endpoint) {
+  std::vector<std::string> all = strings_at(endpoint, {"Aliases"});
+  all.insert(all.end(), {inspected_name(container), string_at(container, {"Config", "Hostname"})});
+  std::set<std::string> names;
+  for (const std::string& name : all)
+    if (!name.empty() && name != string_at(container, {"Id"}).substr(0, 12)) names.insert(lower(name));
+  return names;
+}
+
+// Returns null unless the container shares the network stack of one that exists.
+static Result<Json> inspect_network_owner(const client::Client& client, const Json& container) {
+  constexpr std::string_view kSharedNetwork = "container:";
+  const std::string mode = string_at(container, {"HostConfig", "NetworkMode"});
+  if (!mode.starts_with(kSharedNetwork)) return Json();
+  auto owner = client.containers().inspect_raw(mode.substr(kSharedNetwork.size()));
+  if (!owner && owner.error().code == Code::kNotFound) return Json();
+  return owner;
+}
+
+Result<> TraefikFinder::add_container(const client::ContainerSummary& summary) {
+  const auto container = client_.containers().inspect_raw(summary.id);
+  if (!container) return container.error().code == Code::kNotFound ? Result<>{} : fail(container.error());
+  TRY(const Json owner, inspect_network_owner(client_, *container));
+  const TraefikOptions compose = traefik_options_below(summary.labels, "com.docker.compose.");
+  const bool is_from_compose =
+      compose.contains("oneoff") && compose.contains("project") && compose.contains("service");
+  TraefikWorkload workload{
+      .name = inspected_name(*container),
+      .image = summary.image,
+      .labels = summary.labels,
+      .has_web_port = std::ranges::any_of(summary.ports, is_web_port, &client::ContainerPort::host_port),
+      .command = summary.command,
+      .source =
+          is_from_compose ? compose.at("project") + "/" + compose.at("service") : inspected_name(*container),
+      .environment = strings_at(*container, {"Config", "Env"}),
+      .network_owner = inspected_name(owner)};
+  for (const auto& network :
+       object_at(owner.is_null() ? *container : owner, {"NetworkSettings", "Networks"})) {
+    workload.networks.emplace(network.key());
+    workload.aliases.merge(endpoint_names(*container, network.value()));
+  }
+  workloads_.push_back(std::move(workload));
+  return {};
+}
+
 Result<> TraefikFinder::load() {
   TRY(const client::LocalNodeInfo node, client_.swarm().local_node());
   if (node.is_manager) {
     TRY(const auto services, client_.services().list());
-    for (const client::ServiceInfo& service : services) {
-      const ContainerSpec& container = service.typed_spec.task.container;
-      workloads_.push_back(
-          {service.name, service.image(), service.labels, true,
-           std::ranges::any_of(service.ports, is_web_port, &client::PublishedPort::published),
-           join(container.command, " ") + " " + join(container.args, " ")});
-    }
+    std::ranges::transform(services, std::back_inserter(workloads_), service_workload);
   }
   TRY(const auto containers, client_.containers().list({.all = true}));
   for (const client::ContainerSummary& container : containers) {
     if (container.names.empty() || container.names.front() == kIngressProxyName) continue;
     if (!container.labels.contains("com.docker.swarm.task.id")) {
-      workloads_.push_back(
-          {container.names.front(), container.image, container.labels, false,
-           std::ranges::any_of(container.ports, is_web_port, &client::ContainerPort::host_port),
-           container.command});
+      TRYV(add_container(container));
       continue;
     }
     // Only a task shows the command of a service's image.
     const std::string name = traefik_option(container.labels, "com.docker.swarm.service.name");
-    if (const auto service = std::ranges::find(workloads_, name, &Workload::name);
+    if (const auto service = std::ranges::find(workloads_, name, &TraefikWorkload::name);
         service != workloads_.end())
       service->command += " " + container.command;
   }
   // A container's image shows as an ID once its tag has moved on.
-  for (Workload& workload : workloads_)
+  for (TraefikWorkload& workload : workloads_)
     workload.is_traefik = is_traefik_image(workload.image) ||
                           traefik_option(workload.labels, "org.opencontainers.image.title") == "Traefik";
   return {};
 }
 
 void TraefikFinder::identify_custom_images(const std::function<bool(const std::string& name)>& runs_traefik) {
-  for (Workload& workload : workloads_) {
+  for (TraefikWorkload& workload : workloads_) {
     const std::string command = lower(workload.command);
     const bool has_hint = command.contains("traefik") || command.contains("--providers.");
     if (!workload.is_traefik && (has_hint || workload.has_web_port))
@@ -76,7 +139,7 @@ void TraefikFinder::identify_custom_images(const std::function<bool(const std::s
 
 std::vector<std::string> TraefikFinder::candidates() const {
   std::vector<std::string> all, on_web_ports;
-  for (const Workload& workload : workloads_) {
+  for (const TraefikWorkload& workload : workloads_) {
     if (!workload.is_traefik) continue;
     all.push_back(workload.name);
     if (workload.has_web_port) on_web_ports.push_back(workload.name);
@@ -86,27 +149,13 @@ std::vector<std::string> TraefikFinder::candidates() const {
 
 std::vector<std::string> TraefikFinder::other_web_servers() const {
   std::vector<std::string> names;
-  for (const Workload& workload : workloads_)
+  for (const TraefikWorkload& workload : workloads_)
     if (workload.has_web_port && !workload.is_traefik) names.push_back(workload.name);
   return names;
 }
 
-TraefikUsers TraefikFinder::users() const {
-  TraefikUsers users;
-  for (const Workload& workload : workloads_)
-    for (const auto& [label, value] : workload.labels) {
-      const std::string key = lower(label);
-      if (glob_match("traefik.http.middlewares.*.basicauth.usersfile", key))
-        users.password_files.emplace_back(trim(value));
-      if (glob_match("traefik.??p.routers.*", key) &&
-          std::ranges::count(users.with_tcp_or_udp, workload.name) == 0)
-        users.with_tcp_or_udp.push_back(workload.name);
-    }
-  return users;
-}
-
 Result<TraefikDeployment> TraefikFinder::describe(const std::string& name) const {
-  const auto workload = std::ranges::find(workloads_, name, &Workload::name);
+  const auto workload = std::ranges::find(workloads_, name, &TraefikWorkload::name);
   if (workload == workloads_.end())
     return fail(Code::kNotFound, "no service or container has the name " + name);
   TraefikDeployment traefik{.name = name,
@@ -116,6 +165,22 @@ Result<TraefikDeployment> TraefikFinder::describe(const std::string& name) const
   if (workload->is_service) TRYV(describe_service(traefik));
   if (!traefik.container_id.empty()) TRYV(describe_container(traefik));
   return traefik;
+}
+
+Result<> TraefikFinder::add_endpoint(TraefikEndpoint endpoint, TraefikDeployment& traefik) const {
+  const auto network = client_.networks().inspect_raw(endpoint.network);
+  // The network of a stopped container may have been removed.
+  if (!network) return network.error().code == Code::kNotFound ? Result<>{} : fail(network.error());
+  const std::string driver = string_at(*network, {"Driver"});
+  endpoint.network = string_at(*network, {"Name"});
+  if (driver == "host" || driver == "null") return {};
+  endpoint.network_id = string_at(*network, {"Id"});
+  endpoint.is_on_lan = driver == "macvlan" || driver == "ipvlan";
+  for (const Json& range : array_at(*network, {"IPAM", "Config"}))
+    endpoint.subnets.push_back(string_at(range, {"Subnet"}));
+  if (endpoint.network == "bridge") endpoint.names.clear();  // The default network has no DNS.
+  traefik.endpoints.push_back(std::move(endpoint));
+  return {};
 }
 
 Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
@@ -129,6 +194,11 @@ Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
       for (const std::string& address : host_ip_prefixes(port.name, ":"))
         traefik.published.emplace(std::to_string(port.target),
                                   port.published ? address + std::to_string(port.published) : address);
+  for (const NetworkAttachment& attachment : service.typed_spec.task.networks) {
+    TraefikEndpoint endpoint{.network = attachment.target, .names = {lower(traefik.name)}};
+    for (const std::string& alias : attachment.aliases) endpoint.names.insert(lower(alias));
+    TRYV(add_endpoint(std::move(endpoint), traefik));
+  }
   TRY(const auto tasks, client_.tasks().list({{"service", {service.id}}}));
   for (const client::TaskInfo& task : tasks)
     if (task.state == client::TaskInfo::State::kRunning && task.desired_state == task.state)
@@ -153,6 +223,26 @@ static void add_published_ports(const Json& container, TraefikDeployment& traefi
     }
 }
 
+// `container` is Traefik's, or the one whose network stack it shares.
+Result<> TraefikFinder::describe_networks(const Json& container, TraefikDeployment& traefik) const {
+  add_published_ports(container, traefik);
+  for (const std::string& entry : strings_at(container, {"HostConfig", "ExtraHosts"})) {
+    const size_t end = entry.find_first_of(":=");
+    traefik.extra_hosts.emplace(lower(entry.substr(0, end)), entry.substr(end + 1));
+  }
+  // A task's names and addresses change with each update, and describe_service() has added the others.
+  if (find_at(container, {"Config", "Labels", "com.docker.swarm.task.id"})) return {};
+  for (const auto& network : object_at(container, {"NetworkSettings", "Networks"})) {
+    TraefikEndpoint endpoint{.network = std::string(network.key()),
+                             .names = endpoint_names(container, network.value())};
+    for (const char* family : {"IPv4Address", "IPv6Address"})
+      if (std::string address = string_at(network.value(), {"IPAMConfig", family}); !address.empty())
+        endpoint.fixed_addresses.push_back(std::move(address));
+    TRYV(add_endpoint(std::move(endpoint), traefik));
+  }
+  return {};
+}
+
 Result<> TraefikFinder::describe_container(TraefikDeployment& traefik) const {
   TRY(const Json container, client_.containers().inspect_raw(traefik.container_id));
   traefik.command = strings_at(container, {"Args"});
@@ -163,16 +253,9 @@ Result<> TraefikFinder::describe_container(TraefikDeployment& traefik) const {
   traefik.labels.merge(std::map<std::string, std::string>{
       {"org.opencontainers.image.version",
        string_at(container, {"Config", "Labels", "org.opencontainers.image.version"})}});
-  constexpr std::string_view kSharedNetwork = "container:";
-  const std::string network = string_at(container, {"HostConfig", "NetworkMode"});
-  if (!network.starts_with(kSharedNetwork)) {
-    add_published_ports(container, traefik);
-    return {};
-  }
-  const auto owner = client_.containers().inspect_raw(network.substr(kSharedNetwork.size()));
-  if (!owner && owner.error().code != Code::kNotFound) return fail(owner.error());
-  if (owner) add_published_ports(*owner, traefik);
-  return {};
+  TRY(const Json owner, inspect_network_owner(client_, container));
+  traefik.network_owner = inspected_name(owner);
+  return describe_networks(owner.is_null() ? container : owner, traefik);
 }
 
 Result<std::map<std::string, std::string>> TraefikFinder::download(const TraefikDeployment& traefik,

@@ -1,29 +1,10 @@
 // Finds the service or the container that runs Traefik, and reads its files through the API.
 #pragma once
+#include "cli/http_ingress/traefik_workloads.h"
 #include "client/client.h"
 #include "client/container_types.h"
 
 namespace panal::cli {
-
-struct TraefikDeployment {
-  std::string name = {}, image = {};
-  std::string container_id = {};  // empty for a service without a container
-  std::vector<std::string> command = {}, environment = {};
-  std::string working_dir = {};
-  std::map<std::string, std::string> labels = {};
-  // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
-  std::multimap<std::string, std::string> published = {};
-  bool is_on_host_network = false;
-
-  // Returns the host's "ADDRESS:PORT" if the container's port is published, but not on all addresses.
-  std::optional<std::string> private_address(const std::string& port) const;
-};
-
-// What the labels of all services and containers say.
-struct TraefikUsers {
-  std::vector<std::string> password_files;
-  std::vector<std::string> with_tcp_or_udp;  // by name
-};
 
 class TraefikFinder {
  public:
@@ -39,7 +20,8 @@ class TraefikFinder {
   // Returns the names of the others that publish port 80 or 443, except the ingress.
   std::vector<std::string> other_web_servers() const;
   Result<TraefikDeployment> describe(const std::string& name) const;
-  TraefikUsers users() const;
+  const std::vector<TraefikWorkload>& workloads() const { return workloads_; }
+  const client::Client& client() const { return client_; }
 
   // Returns nullopt if the path does not exist. A relative path starts at the working directory.
   Result<std::optional<std::string>> read_file(const TraefikDeployment& traefik,
@@ -49,13 +31,10 @@ class TraefikFinder {
                                               const std::string& directory) const;
 
  private:
-  struct Workload {
-    std::string name, image;
-    std::map<std::string, std::string> labels;
-    bool is_service = false, has_web_port = false;
-    std::string command = {};
-    bool is_traefik = false;
-  };
+  Result<> add_container(const client::ContainerSummary& summary);
+  // Skips the networks "host" and "none".
+  Result<> add_endpoint(TraefikEndpoint endpoint, TraefikDeployment& traefik) const;
+  Result<> describe_networks(const Json& container, TraefikDeployment& traefik) const;
   Result<> describe_service(TraefikDeployment& traefik) const;
   Result<> describe_container(TraefikDeployment& traefik) const;
   // Follows a symlink at `path`, and replaces `path` with its target.
@@ -63,7 +42,7 @@ class TraefikFinder {
                                                       std::string& path) const;
 
   const client::Client& client_;
-  std::vector<Workload> workloads_;
+  std::vector<TraefikWorkload> workloads_;
 };
 
 }  // namespace panal::cli

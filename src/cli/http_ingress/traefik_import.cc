@@ -11,18 +11,8 @@ namespace panal::cli {
 
 namespace {
 
-constexpr const char* kTraefikDefaultCa = "https://acme-v02.api.letsencrypt.org/directory";
-
 bool has_section(TraefikOptions options, const std::string& name) {
   return take_traefik_section(options, name);
-}
-
-// Returns the names that follow `prefix`, such as those of the entry points.
-std::set<std::string> section_names(const TraefikOptions& options, const std::string& prefix) {
-  std::set<std::string> names;
-  for (const auto& [key, value] : traefik_options_below(options, prefix))
-    names.insert(key.substr(0, key.find('.')));
-  return names;
 }
 
 class TraefikReader {
@@ -36,7 +26,10 @@ class TraefikReader {
                            " has no running task, so its files and certificates were not read.");
     TRYV(read_static_options());
     if (is_static_known_) {
-      normalize_providers(options(), image_version(), out_.notes);
+      normalize_providers(options(), image_version());
+      for (const std::string provider : {"providers.docker", "providers.swarm"})
+        if (traefik_option(options(), provider) == "true")
+          options().emplace(provider + ".defaultrule", kBuiltInDefaultRule);
       publish_entry_points();
     }
     if (traefik_.container_id.empty() || !is_static_known_) options()[kIncompleteImportOption] = "true";
@@ -46,6 +39,7 @@ class TraefikReader {
     if (parse_bool(traefik_option(traefik_.labels, "traefik.enable")).value_or(is_exposed))
       for (const auto& [label, value] : traefik_.labels)
         if (lower(label).starts_with("traefik.http.")) options().emplace(lower(label), value);
+    add_hosts();
     TRYV(read_password_files());
     TRYV(read_certificates());
     return std::move(out_);
@@ -106,17 +100,18 @@ class TraefikReader {
 
   void publish_entry_points() {
     if (!has_section(options(), "entrypoints")) options()["entrypoints.http.address"] = ":80";
-    for (const std::string& name : section_names(options(), "entrypoints.")) {
+    for (const std::string& name : traefik_section_names(options(), "entrypoints.")) {
       std::string& address = options()["entrypoints." + name + ".address"];
       if (!traefik_.is_on_host_network && !address.ends_with("/udp"))
         address = published_address(name, address.substr(0, address.find('/')));
-      if (name != "traefik" && !address.ends_with(":80") && !address.ends_with(":443") &&
-          !address.starts_with("unpublished"))
-        out_.notes.push_back(
-            fmt::format("The ingress does not replace the entry point {} on {}.", name, address));
-      if (has_section(options(), "entrypoints." + name + ".http.encodedcharacters"))
-        out_.notes.push_back("The option encodedCharacters of the entry point " + name + " is ignored.");
     }
+  }
+
+  // Records how Traefik resolves the hosts in the URLs of servers.
+  void add_hosts() {
+    for (const auto& [name, address] : traefik_.extra_hosts) options()["host:" + name] = address;
+    if (traefik_.is_on_host_network)
+      for (const char* key : {"host:127.0.0.1", "host:localhost"}) options()[key] = "host-gateway";
   }
 
   std::string published_address(const std::string& name, const std::string& address) {
@@ -156,8 +151,7 @@ class TraefikReader {
     for (const std::string& path : paths) {
       TRY(const auto read, read_options(path, {"http.", "tls."}));
       const TraefikOptions file = read.value_or(TraefikOptions{});
-      if (has_section(file, "tcp") || has_section(file, "udp"))
-        out_.notes.push_back("The TCP and UDP routers in " + path + " are not imported.");
+      if (!read) out_.notes.push_back("WARNING: " + traefik_.name + " lacks its file " + path + ".");
       add_definitions(file);
       for (const auto& certificate : read_named_certificates(file, file_reader())) {
         if (!certificate) return fail(certificate.error());
@@ -182,8 +176,9 @@ class TraefikReader {
         for (const auto& [key, value] : traefik_options_below(file, prefix))
           options().emplace(prefix + key, value);
     for (const std::string kind :
-         {"http.routers.", "http.middlewares.", "http.serverstransports.", "tls.options."})
-      for (const std::string& name : section_names(file, kind)) {
+         {"http.routers.", "http.middlewares.", "http.services.", "http.serverstransports.", "tls.options.",
+          "tls.stores.", "tcp.routers.", "udp.routers."})
+      for (const std::string& name : traefik_section_names(file, kind)) {
         if (!traefik_options_below(options(), kind + name + ".").empty()) continue;
         if (kind == "tls.options.") options()[kind + name] = "true";  // Its section may be empty.
         for (const auto& [key, value] : traefik_options_below(file, kind + name + "."))
@@ -192,11 +187,11 @@ class TraefikReader {
   }
 
   Result<> read_password_files() {
-    const TraefikUsers users = finder_.users();
-    if (!users.with_tcp_or_udp.empty())
-      out_.notes.push_back("The TCP and UDP routers of " + join(users.with_tcp_or_udp, ", ") +
-                           " are ignored: publish their ports instead.");
-    std::vector<std::string> paths = users.password_files;
+    std::vector<std::string> paths;
+    for (const TraefikWorkload& workload : finder_.workloads())
+      for (const auto& [label, value] : workload.labels)
+        if (glob_match("traefik.http.middlewares.*.basicauth.usersfile", lower(label)))
+          paths.emplace_back(trim(value));
     for (const auto& [key, value] : options())
       if (glob_match("http.middlewares.*.basicauth.usersfile", key)) paths.push_back(value);
     for (const std::string& path : paths) {
@@ -224,10 +219,8 @@ class TraefikReader {
 
   Result<> read_certificates() {
     std::set<std::string> paths;
-    std::string ca_file;
-    for (const std::string& entry : traefik_.environment)
-      if (entry.starts_with("LEGO_CA_CERTIFICATES=")) ca_file = entry.substr(entry.find('=') + 1);
-    for (const std::string& name : section_names(options(), "certificatesresolvers.")) {
+    std::string ca_file = environment_value(traefik_.environment, "LEGO_CA_CERTIFICATES");
+    for (const std::string& name : traefik_section_names(options(), "certificatesresolvers.")) {
       TraefikOptions acme = traefik_options_below(options(), "certificatesresolvers." + name + ".acme.");
       paths.insert(acme.emplace("storage", "acme.json").first->second);
       if (acme.contains("cacertificates")) ca_file = split(acme.at("cacertificates"), ',').front();
@@ -249,43 +242,20 @@ class TraefikReader {
   bool is_static_known_ = true;
 };
 
-// Traefik has accepted the CA's terms on the user's behalf. A CA for tests is the last choice.
-std::optional<AcmeSettingsUpdate> acme_like_traefik(TraefikImport& imported, const AcmeSettings& current) {
-  TraefikOptions chosen;
-  for (const std::string& name : section_names(imported.options, "certificatesresolvers.")) {
-    TraefikOptions acme = traefik_options_below(imported.options, "certificatesresolvers." + name + ".acme.");
-    if (has_section(acme, "dnschallenge") && current.dns_job.empty())
-      imported.notes.push_back("The resolver " + name +
-                               " uses DNS-01. Until you run `panal ingress acme --dns-job`, renewals need "
-                               "port 80, and wildcards are not renewed.");
-    if (chosen.empty() || traefik_option(chosen, "caserver").contains("staging")) chosen = std::move(acme);
-  }
-  if (chosen.empty() || current.is_enabled()) return std::nullopt;
-  AcmeSettingsUpdate update{.directory = chosen.emplace("caserver", kTraefikDefaultCa).first->second,
-                            .email = traefik_option(chosen, "email"),
-                            .ca_bundle = to_utf8(imported.acme_ca_bundle),
-                            .accepts_terms = true};
-  if (chosen.contains("eab.kid")) {
-    update.eab_key_id = chosen.at("eab.kid");
-    update.eab_hmac_key = traefik_option(chosen, "eab.hmacencoded");
-  }
-  imported.notes.push_back("The switch turns on ACME with Traefik's CA, " + chosen.at("caserver") + ".");
-  return update;
-}
-
 // Returns nullopt if Traefik trusts no further range for the section "forwardedheaders" or "proxyprotocol".
-std::optional<std::vector<std::string>> ranges_like_traefik(TraefikImport& imported,
+std::optional<std::vector<std::string>> ranges_like_traefik(const TraefikImport& imported,
+                                                            const IngressSettings& current,
                                                             const std::string& section,
                                                             std::vector<std::string> ranges) {
   const size_t known_count = ranges.size();
-  for (const std::string& name : section_names(imported.options, "entrypoints.")) {
+  for (const std::string& name : traefik_section_names(imported.options, "entrypoints.")) {
     const TraefikOptions entry = traefik_options_below(imported.options, "entrypoints." + name + ".");
     if (traefik_option(entry, "address") != ":80" && traefik_option(entry, "address") != ":443") continue;
-    if (parse_bool(traefik_option(entry, section + ".insecure")).value_or(false))
-      imported.notes.push_back(
-          fmt::format("The option {}.insecure of the entry point {} is ignored: name your proxies with "
-                      "`panal ingress trust`.",
-                      section, name));
+    // The user may have withdrawn the trust since the option was stored.
+    const std::string key = fmt::format("entrypoints.{}.{}.trustedips", name, section);
+    if (imported.is_stored &&
+        traefik_option(current.traefik_options, key) == traefik_option(imported.options, key))
+      continue;
     for (const std::string& range : split(traefik_option(entry, section + ".trustedips"), ','))
       if (!trim(range).empty() && std::ranges::count(ranges, trim(range)) == 0)
         ranges.emplace_back(trim(range));
@@ -295,7 +265,18 @@ std::optional<std::vector<std::string>> ranges_like_traefik(TraefikImport& impor
 
 }  // namespace
 
-void normalize_providers(TraefikOptions& options, std::string version, std::vector<std::string>& notes) {
+TraefikOptions TraefikImport::all_options() const {
+  TraefikOptions all = options;
+  all.insert(unfiltered_running_options.begin(), unfiltered_running_options.end());
+  return all;
+}
+
+void TraefikImport::set_running_error(std::string message) {
+  running_error = std::move(message);
+  notes.push_back("WARNING: " + running_error);
+}
+
+void normalize_providers(TraefikOptions& options, std::string version) {
   if (parse_bool(take_traefik_option(options, "providers.docker.swarmmode")).value_or(false)) {
     for (const auto& [key, value] : traefik_options_below(options, "providers.docker."))
       options["providers.swarm." + key] = value;
@@ -309,15 +290,10 @@ void normalize_providers(TraefikOptions& options, std::string version, std::vect
     options.emplace("core.defaultrulesyntax", "v" + version.substr(0, 1));
 
   if (!has_section(options, "providers")) return;
-  for (const std::string& name : section_names(options, "providers."))
-    if (name != "docker" && name != "swarm" && name != "file" && name != "providersthrottleduration")
-      notes.push_back("The routes of Traefik's provider " + name + " are not imported.");
   for (const std::string section : {"providers.docker", "providers.swarm"}) {
     const bool is_on = has_section(options, section);
     options[section] = is_on ? "true" : "false";
     options.emplace(section + ".exposedbydefault", is_on ? "true" : "false");
-    if (options.contains(section + ".defaultrule"))
-      notes.emplace_back("Traefik's defaultRule is not supported: give each service a router with a rule.");
   }
 }
 
@@ -327,9 +303,9 @@ Result<TraefikImport> import_traefik(const TraefikFinder& finder, const TraefikD
 
 IngressSettingsUpdate settings_like_traefik(TraefikImport& imported, const IngressSettings& current) {
   IngressSettingsUpdate update{
-      .acme = acme_like_traefik(imported, current.acme),
-      .trusted_ranges = ranges_like_traefik(imported, "forwardedheaders", current.trusted_ranges),
-      .proxy_protocol_ranges = ranges_like_traefik(imported, "proxyprotocol", current.proxy_protocol_ranges)};
+      .trusted_ranges = ranges_like_traefik(imported, current, "forwardedheaders", current.trusted_ranges),
+      .proxy_protocol_ranges =
+          ranges_like_traefik(imported, current, "proxyprotocol", current.proxy_protocol_ranges)};
   if (update.proxy_protocol_ranges)
     imported.notes.push_back("The PROXY protocol is turned on for " +
                              join(*update.proxy_protocol_ranges, ", ") +

@@ -136,6 +136,7 @@ IngressReport preview_routes(std::span<const HttpRoute> routes) {
     add_guards(route, std::span(report.routes).subspan(first));
     for (RouteReport& entry : std::span(report.routes).subspan(first)) {
       entry.tasks = 0;
+      entry.network_id = route.network_id;
       entry.restrictions =
           route.error.empty()
               ? static_cast<uint64_t>(std::ranges::count_if(route.middlewares, restricts_access))

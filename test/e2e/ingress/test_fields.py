@@ -69,6 +69,15 @@ class FieldsTest(EngineCase):
                                       "https://secure.test/", netns="client").check()
             self.assertEqual((result.lines[0].strip(), large in result.out), ("HTTP/2 200", True))
 
+        with self.subTest("a proxy that shuts down reports no internal error"), self.client.connect("wiki.test") as connection:
+            connection.sendall(b"GET / HTTP/1.1\r\n")
+            self.client.wait("wiki.test", 302)  # The proxy accepts connections in order.
+            self.host.run_in("kill", "-USR1", str(self.host.inspect(PROXY)["State"]["Pid"])).check()
+            self.client.wait("wiki.test", 0)
+            connection.sendall(b"Host: wiki.test\r\n\r\n")
+            self.assertEqual(connection.recv(12), b"HTTP/1.1 503")
+        self.client.wait("wiki.test", 302)
+
         with self.subTest("the site stays closed without its authentication service"):
             self.docker("kill", "sso").check()
             self.assertIn(self.client.get("wiki.test", headers=SESSION).status, (500, 503))

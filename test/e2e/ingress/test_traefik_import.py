@@ -138,6 +138,56 @@ class ImportTest(OwnHostCase):
                 self.assertIn("unchecked", preview.out)
         self.assertEqual(self.run_traefik_command("on").check().out, "on\n")
 
+    def dry_run(self):
+        """Returns the results by site, and the notes."""
+        result = self.run_traefik_command("on", "--dry-run", "--format", "json").check()
+        return {row["Site"]: row["Result"] for row in map(json.loads, result.lines)}, result.err
+
+    def create_traefik(self, *options, flags=()):
+        self.docker("rm", "-f", "proxy")
+        self.docker("create", "--name", "proxy", *options, "--entrypoint", "traefik", "traefik:v3.1", *FLAGS[:2], *flags).check()
+
+    def test_the_dry_run_names_what_is_lost(self):
+        def assert_reports(results, *texts):
+            actual, notes = self.dry_run()
+            self.assertEqual(actual, results, notes)
+            for text in texts:
+                self.assertIn(text, notes)
+
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        with self.subTest("routers only in files"):
+            routers = {"nas": {"rule": "Host(`nas.test`)", "service": "nas"}, "vpn": {"rule": "Host(`vpn.test`)", "service": "nas", "entryPoints": ["vpn"]}}
+            services = {"nas": {"loadBalancer": {"servers": [{"url": "http://storage:8188"}]}}}
+            dynamic = self.write("dynamic.yml", json.dumps({"http": {"routers": routers, "services": services}, "tcp": {"routers": {"ssh": {"service": "ssh"}}}}))
+            self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81",
+                                flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81"))
+            assert_reports({"nas.test": "same", "traefik.http.routers.file-vpn": "closed"}, "Lost: the entry point vpn on :81", "Lost: tcp.routers.ssh")
+
+        self.docker("network", "create", "--subnet", "172.29.0.0/24", "front").check()
+        self.docker("run", "-d", "--name", "shop", "--network", "front", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
+        with self.subTest("a container that Traefik cannot reach"):
+            self.create_traefik()
+            assert_reports({"shop.test": "differs"})
+        with self.subTest("a fixed address"):
+            self.create_traefik("--network", "front", "--ip", "172.29.0.250")
+            assert_reports({"shop.test": "differs"}, "Lost: the address 172.29.0.250", "must trust 172.29.0.0/24")
+        with self.subTest("an option"):
+            self.create_traefik("--network", "front", flags=("--entrypoints.web.http.maxHeaderBytes=100",))
+            assert_reports({"shop.test": "differs"}, "Lost: entrypoints.web.http.maxheaderbytes")
+        with self.subTest("a tunnel"):
+            self.create_traefik("--network", "front", "--network-alias", "edge", flags=("--entrypoints.web.forwardedHeaders.trustedIPs=" + ELSEWHERE,))
+            assert_reports({"shop.test": "same"}, "Lost: the names edge, proxy on the network front")
+            self.host.load("alpine")
+            self.docker("run", "-d", "--name", "tunnel", "--network", "front", "alpine", "sleep", "600").check()
+            assert_reports({"shop.test": "unchecked"}, f"must use the name {PROXY}; check tunnel")
+            self.assertIn("check tunnel", self.run_traefik_command("on").check().err)
+            Client(self.host).wait("shop.test")
+            self.docker("exec", "tunnel", "wget", "-qO-", "--header", "Host: shop.test", f"http://{PROXY}/").check()
+        with self.subTest("a stored option does not restore trust that the user has withdrawn"):
+            self.host.api("POST", "/panal/ingress/settings", {"TrustedRanges": []}).expect()
+            self.run_traefik_command("on").check()
+            self.assertNotIn(ELSEWHERE, panal(self.host, "ingress", "trust"))
+
     def test_a_local_file_imports_its_certificates(self):
         pem = make_certificate(self.host.scratch, "shop.test")[0]
         self.run_traefik_command("on").check()
