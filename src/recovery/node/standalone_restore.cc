@@ -23,12 +23,15 @@ constexpr Duration kDependencyHealthTimeout = 2min;
 
 // Keeps the settings, the issuer and the certificates that the node has already.
 Task<Result<>> restore_ingress(LocalCertificateStore& store, const StandaloneState& state) {
-  if (state.ingress.is_configured && !store.settings().is_configured)
-    CO_TRYV(co_await store.set_settings(state.ingress));
+  const bool takes_settings = state.ingress.is_configured && !store.settings().is_configured;
   CertificateChanges changes;
   if (state.issuer && !store.issuer()) {
     changes.issuer = state.issuer;
     changes.issuer->meta.version = 0;
+  } else if (state.issuer && takes_settings) {
+    changes.issuer = *store.issuer();
+    changes.issuer->account.dns_credentials = state.issuer->account.dns_credentials;
+    changes.issuer->account.binding = state.issuer->account.binding;
   }
   for (HostCertificate host : state.certificates) {
     if (store.find_host(host.meta.id)) continue;
@@ -38,8 +41,9 @@ Task<Result<>> restore_ingress(LocalCertificateStore& store, const StandaloneSta
     host.acme.order.reset();
     changes.hosts.push_back(std::move(host));
   }
-  if (changes.empty()) co_return Result<>{};
-  co_return co_await store.commit(std::move(changes));
+  if (!changes.empty()) CO_TRYV(co_await store.commit(std::move(changes)));
+  if (!takes_settings) co_return Result<>{};
+  co_return co_await store.set_settings(state.ingress);
 }
 
 // Returns the image's ID, which is another one on a machine of another platform.
