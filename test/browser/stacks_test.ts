@@ -168,6 +168,7 @@ step('a backup is taken, and a volume is restored from it', async (page) => {
 
   shell('echo dos > /v/nota');
   await click('Restore a volume');
+  await section.locator('select').nth(1).selectOption({ index: 1 }, { timeout: timeoutMs });
   await click('Restore notas');
   await section.getByText(/notas on node1 has the data of/).waitFor({ timeout: timeoutMs });
   assert.equal(shell('cat /v/nota'), 'uno');
