@@ -57,7 +57,11 @@ class NodeAddTest(_NodeAddCase):
         self.laptop.load("hostname")
         self.laptop.sh("panal service create -q --name web --mode global -p 8080:3000 hostname").check()
         self.systems.get_when_up(3, 8080)
-        result = self.add("--role manager 10.77.0.2 10.77.0.3").check()
+        # Under the name doas, sudo accepts the same arguments.
+        self.systems.host(3).sh("mv /usr/bin/sudo /usr/bin/doas").check()
+        self.assertFails(self.add("me@10.77.0.3"), "nothing was changed", "permit nopass")
+        self.systems.host(3).sh("echo 'me ALL=NOPASSWD: ALL' > /etc/sudoers.d/me").check()
+        result = self.add("--role manager 10.77.0.2 me@10.77.0.3").check()
         self.assertNotIn("installing", result.out)
         self.assertEqual(self.nodes().count("Reachable"), 2)
 
