@@ -190,6 +190,7 @@ void check_settings(const HostFacts& facts, Problems& out) {
                      "Merge its settings into " + facts.config_file + ", remove it, and restart the daemon.",
                      {edit_command(facts, facts.config_file) + " /etc/docker/daemon.json",
                       "rm /etc/docker/daemon.json", facts.tools.restart_daemon}}));
+  out.insert(out.end(), daemon.docker_leftovers.begin(), daemon.docker_leftovers.end());
   for (const auto& host : daemon.unauthenticated_hosts)
     out.push_back(with_remedy(
         host, Remedy::kManual,

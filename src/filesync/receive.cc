@@ -151,7 +151,9 @@ Result<> write_chunk(const std::string& root, const FileChunk& chunk) {
   TRYV(write_all(file.get(), chunk.data));
   if (!chunk.last) return {};
   for (const auto& [name, value] : chunk.stat->attributes())
-    if (::fsetxattr(file.get(), name.c_str(), value.data(), value.size(), 0) != 0)
+    // The client's SELinux label may be invalid in this host's policy.
+    if (name != "security.selinux" &&
+        ::fsetxattr(file.get(), name.c_str(), value.data(), value.size(), 0) != 0)
       return fail(sys_error(errno, "setxattr", path));
   if (::fchmod(file.get(), unix_mode(chunk.stat->mode()) & 07777) != 0)
     return fail(sys_error(errno, "chmod", path));

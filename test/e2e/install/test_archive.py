@@ -5,6 +5,7 @@ import hashlib
 import os
 import socket
 import ssl
+import subprocess
 import tempfile
 import unittest
 
@@ -80,7 +81,7 @@ class _Lifecycle:
     def test_install_upgrade_reboot_and_uninstall(self):
         self.assertRegex(self.system.install().check().out, f"^Panal {self.sh('cat /root/panal-*/VERSION').line} is installed and running")
         self.assertEqual(self.system.problems(), set())
-        self.assertEqual(self.sh("panal info -f '{{.CgroupVersion}}' && readlink /run/docker.sock").lines, ["2", "/run/panal.sock"])
+        self.assertEqual(self.sh("panal info -f '{{.CgroupVersion}}' && readlink -f /run/docker.sock").lines, ["2", "/run/panal.sock"])
         self.deploy()
         self.assertServes()
 
@@ -181,14 +182,47 @@ class HostVariantTest(_SystemCase):
         install = "/root/panal-*/bin/setup/install"
         self.fake("uname", 'case $1 in -r) echo 5.10.0-8;; -m) echo armv7l;; *) echo Linux;; esac')
         self.fake("nft", "echo nftables v0.9.8")
+        symbols = "".join(f"0 T __arm64_sys_{call}\n" for call in ("openat", "openat2", "pidfd_getfd", "close_range"))
+        self.sh("cat > /tmp/symbols && mount --bind /tmp/symbols /proc/kallsyms", input=symbols).check()
         # BusyBox's shell may prefer its own uname to the one in PATH.
         result = self.sh("sed 's|uname|/usr/bin/uname|' /root/panal-*/bin/setup/check-host | sh").check()
-        self.assertRegex(result.out, "armv7l is not supported.*\nLinux 5.10 is too old.*\nnftables 0.9.8 is too old")
+        self.assertRegex(result.out, "armv7l is not supported.*\nLinux 5.10.0-8 lacks the system call mount_setattr.*\nnftables 0.9.8 is too old")
         self.assertRefused(self.sh(install), "nftables 0.9.8 is too old")
-        self.sh("rm /usr/bin/uname /usr/bin/nft && mount -t tmpfs -o ro tmpfs /usr/lib").check()
+        self.sh(": > /tmp/symbols && rm /usr/bin/uname /usr/bin/nft").check()
+        self.sh(install + " --dry-run=true").check()
+        # As on NixOS, the directory of the units is a link to a read-only file system.
+        self.sh("mkdir -p /run/systemd/system /etc/systemd /store && mount -t tmpfs -o ro tmpfs /store && ln -s /store /etc/systemd/system").check()
+        self.assertRefused(self.sh(install + " --dry-run=true"), "/etc/systemd/system is on a read-only file system")
+        self.sh("rm -r /run/systemd && mount -t tmpfs -o ro tmpfs /usr/lib").check()
         self.assertRefused(self.sh(install), "/usr/lib is on a read-only file system")
         self.sh("umount /usr/lib && echo >> $(ls /root/panal-*/lib/libz.so.1)").check()
         self.assertRefused(self.sh(install), "do not match their checksums")
+
+    def test_a_vendors_kernel_with_an_selinux_policy_and_no_packages(self):
+        rules = "/etc/selinux/targeted/contexts/files/file_contexts.subs"
+        self.sh(f"mkdir -p /etc/panal {os.path.dirname(rules)} && touch {rules.removesuffix('.subs')} && printf '/web /var/www' > {rules}").check()
+        self.sh("echo me:x:9:9::/: >> /etc/passwd && echo me:x:9: >> /etc/group && echo me:100000:65536 | tee /etc/subuid > /etc/subgid").check()
+        self.sh("cat > /etc/panal/daemon.json", input='{"userns-remap": "me"}').check()
+        install = self.system.command(systems.UNPACK + " && ./panal install && panal install")
+        done = subprocess.run(["setarch", "--uname-2.6", *install], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(self.sh("panal info -f '{{.KernelVersion}} {{.SecurityOptions}}'").line, r"^2\.6\..*userns")
+        self.assertEqual(self.system.problems(), set())
+        self.assertEqual(self.sh("cat " + rules).lines, ["/web /var/www", "/usr/lib/panal /usr/libexec/panal"])
+        self.sh("cd /usr/lib/panal/bin/acme.sh && ls acme.sh dnsapi/dns_cf.sh").check()
+        self.system.load("hostname")
+        self.sh("panal create --mount type=bind,src=/tmp,dst=/x,ro,bind-recursive=readonly,bind-propagation=rprivate hostname").check()
+        self.sh("panal swarm init && mkdir /backups").check()
+        self.assertFails(self.sh("panal backup target --time-zone UTC /backups"), "restic is not installed: install it in")
+        self.sh("panal uninstall --force").check()
+        self.assertEqual(self.sh("cat " + rules).lines, ["/web /var/www"])
+
+    def test_the_hosts_own_bridge_outlasts_the_installation(self):
+        self.system.install().check()
+        self.sh("ip link add br0 type bridge && panal network create -o com.docker.network.bridge.name=br0 lan && panal network create app").check()
+        self.assertEqual(self.sh("panal uninstall --force").check().err, "")
+        self.assertEqual(self.sh("ls /sys/class/net").lines, ["br0", "eth0", "lo"])
+        self.assertEqual(self.sh("cat /sys/class/net/br0/netdev_group /proc/sys/net/ipv4/conf/br0/route_localnet").lines, ["0", "0"])
 
     def test_a_purge_spares_the_data_of_another_installation(self):
         self.sh("mkdir /var/lib/panal && touch /var/lib/panal/file /run/panal.sock").check()
