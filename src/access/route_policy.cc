@@ -73,7 +73,7 @@ bool is_traefik_key(const std::string& key) { return lower(key).starts_with("tra
 
 std::string host_of_url(const std::string& url) {
   const size_t begin = url.contains("://") ? url.find("://") + 3 : 0;
-  const std::string authority = lower(url.substr(begin, url.find('/', begin) - begin));
+  const std::string authority = lower(url.substr(begin, url.find_first_of("/?", begin) - begin));
   const std::string host = authority.substr(0, authority.rfind(':'));
   return host.starts_with("tasks.") ? host.substr(host.find('.') + 1) : host;
 }
@@ -133,9 +133,12 @@ class RoutePolicy {
     Denials denials;
     for (const HttpRoute& route : parse_panal_routes({.labels = labels_}, rights_.store().cluster.ingress)) {
       for (const RouteMatch& match : route.matches) denials.add(check_host(route.label, match.host));
-      for (const Middleware& step : route.middlewares)
-        if (const auto* auth = std::get_if<middleware::ForwardAuth>(&step))
-          denials.add(check_auth_service(route.label, auth->authority));
+      // These are read from the text, because a route keeps no field that follows an error.
+      const Labels label = {{route.label, labels_.at(route.label)}};
+      for (const std::string& url : route_field_values(label, "forward-auth="))
+        denials.add(check_auth_service(route.label, url));
+      if (!route_field_values(label, "server=").empty())
+        denials.add(rights_.deny_without_admin("server= in the label " + route.label));
     }
     for (const auto& names : {password_secrets(labels_), certificate_secrets(labels_)})
       for (const std::string& name : names) denials.add(check_secret_name(name));
@@ -154,7 +157,7 @@ class RoutePolicy {
                                const std::string& value) const {
     if (!has_label("routers", key.name, "rule"))
       return rights_.deny_without_admin("the router " + key.name + " has no rule that names its hosts");
-    if (key.option == "service" && !has_label("services", lower(value), ""))
+    if (key.option == "service" && (value.contains('@') || !has_label("services", lower(value), "")))
       return rights_.deny_without_admin("the label " + label +
                                         " names a service that these labels do not define");
     Denials denials;
@@ -201,6 +204,8 @@ Result<> check_alias(const Rights& rights, const std::string& alias) {
       is_foreign |= lower(key).ends_with(".forwardauth.address")
                         ? host_of_url(value) == name
                         : is_http_route_label(key) && lower(value).contains("//" + name + ":");
+  for (const auto& [key, value] : rights.store().cluster.ingress.traefik_options)
+    is_foreign |= owner.empty() && key.ends_with(".forwardauth.address") && host_of_url(value) == name;
   return is_foreign ? rights.deny_without_admin("the alias " + alias + " names a service of another stack")
                     : Result<>{};
 }

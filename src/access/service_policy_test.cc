@@ -82,6 +82,32 @@ TEST_CASE("access: the config of a coming or an earlier spec with host access is
   CHECK(check_content_control(swarm.rights(), Kind::kConfig, "shop_other"));
 }
 
+TEST_CASE("access: only an admin routes to the host or the LAN") {
+  const auto router_with = [](Labels more) {
+    more.merge(router_labels("r", "Host(`a.example.test`)"));
+    return more;
+  };
+  const Labels cases[] = {ingress_label("a.example.test server=192.0.2.5"),
+                          ingress_label("a.example.test tls=invalid\tserver=nas"),
+                          ingress_label("a.example.test forward-auth=http://bank_api:80"),
+                          router_with({{"traefik.http.services.r.loadBalancer.server.URL", "http://nas"}}),
+                          router_with({{"traefik.http.routers.r.service", "nas@file"},
+                                       {"traefik.http.services.nas@file.loadbalancer.server.port", "80"}})};
+  for (const Labels& labels : cases) {
+    ShopSwarm swarm;
+    CHECK(swarm.route_denial(labels).contains("admin"));
+    // The user may deploy what an admin has written, but only unchanged.
+    Labels more = swarm.add(stack_service("shop_web", labels)).spec.labels;
+    CHECK(swarm.route_denial(more) == "");
+    more["panal.ingress.more"] = "more.example.test port=80";
+    CHECK(swarm.route_denial(more).contains("admin"));
+  }
+  ShopSwarm swarm;
+  CHECK(swarm.denial(attached_service("shop_web", "host", {})).contains("the network host"));
+  swarm.store.cluster.ingress.traefik_options["http.middlewares.m.forwardauth.address"] = "http://sso:9091";
+  CHECK(swarm.denial(attached_service("shop_web", "shop_default", {"sso"})).contains("the alias sso"));
+}
+
 TEST_CASE("access: no request moves from another owner to the user") {
   const Labels pattern = router_labels("a", R"(HostRegexp(`^[\w\-]+\d\.example\.test$`))");
   const std::pair<Labels, Labels> takeovers[] = {

@@ -80,10 +80,11 @@ struct ClusterVolumes {
 struct HttpIngressServices {
   // `secrets_dir` is on a memory-backed file system.
   HttpIngressServices(AsioLoop& loop, Database& db, ContainerRules& rules, Containers& containers,
-                      Networks& networks, Executor& executor, const std::string& secrets_dir)
+                      const Images& images, Networks& networks, Executor& executor,
+                      const std::string& secrets_dir)
       : host(loop, rules),
         certificates(db),
-        node({loop, containers, networks, host, certificates, secrets_dir + "/" + kProxyDirectory}) {
+        node({loop, containers, images, networks, host, certificates, secrets_dir + "/" + kProxyDirectory}) {
     executor.ingress = &node;
   }
 

@@ -408,7 +408,7 @@ Result<> run(DaemonOptions options) {
                          devices, storage.plugins, describe_node(info), secrets_dir, ids});
   ClusterVolumes cluster_volumes(loop, entropy, transport, events, containers, storage, options,
                                  program_dir + "/panal-unpack", ids);
-  HttpIngressServices ingress(loop, *db, kernel.container_rules(), containers, networks, executor,
+  HttpIngressServices ingress(loop, *db, kernel.container_rules(), containers, images, networks, executor,
                               secrets_dir);
   FactServices facts(loop, containers, ingress.node, executor);
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));

@@ -128,7 +128,7 @@ static bool has_mesh_ports_or_routes(const Store& store) {
   for (const auto& [id, service] : store.services)
     for (const PortConfig& port : service.ports)
       if (port.mode == PublishMode::kIngress && !is_loopback_port(port)) return true;
-  return !routed_services(store).empty();
+  return has_swarm_routes(store);
 }
 
 // A node with a battery is probably a laptop. The tunnel carries the swarm's ports to wherever it is.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "base/task.h"
@@ -29,6 +30,10 @@ class ProxyHost {
   virtual Task<Result<>> install_filter(std::string ns_path) = 0;
   // Atomically replaces the exceptions to that filter. Established connections are not affected.
   virtual Task<Result<>> allow_targets(std::string ns_path, std::set<ProxyTarget> targets) = 0;
+  // Opens a TCP connection from the namespace, and closes it.
+  virtual Task<Result<>> probe(std::string ns_path, ProxyTarget target, Duration timeout) = 0;
+  // Returns the IP addresses that the host's resolver has for a name.
+  virtual Task<Result<std::vector<std::string>>> resolve(std::string name) = 0;
 };
 
 }  // namespace panal

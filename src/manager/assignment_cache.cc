@@ -196,6 +196,19 @@ void AssignmentCache::update_dependent_routes(const Store& store, const Touched&
       update_rows(store, Kind::kService, id);
 }
 
+// A task on the host's network has a row only while its service has routes, which also depends on the
+// settings.
+static void add_affected_host_tasks(const Store& store, const AssignmentCache::Touched& touched,
+                                    std::set<std::string>& tasks) {
+  std::set<std::string> services;
+  if (touched.contains(Kind::kCluster)) services = services_with_traefik_labels(store);
+  if (const auto changed = touched.find(Kind::kService); changed != touched.end())
+    services.insert(changed->second.begin(), changed->second.end());
+  for (const std::string& service_id : services)
+    for (const std::string& id : store.indexes.tasks_by_service(service_id))
+      if (is_on_host_network(store.task(id)->spec)) tasks.insert(id);
+}
+
 void AssignmentCache::update(const Store& store, const Touched& touched) {
   std::set<std::string> tasks;
   for (const auto& [kind, ids] : touched) {
@@ -209,6 +222,7 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
       for (const auto& id : ids) update_rows(store, kind, id);
   }
   update_dependent_routes(store, touched);
+  add_affected_host_tasks(store, touched, tasks);
   // The end of an update or of an atomic deployment changes the effective options of its volumes.
   if (touched.contains(Kind::kService) || touched.contains(Kind::kStack))
     for (const auto& [id, volume] : store.volumes)

@@ -182,6 +182,11 @@ static void add_http_row(const Store& store, Kind kind, const std::string& id, R
     add(http_ingress_row(store.cluster.ingress));
   if (const Service* service = kind == Kind::kService ? store.service(id) : nullptr)
     if (auto source = route_source(store, *service)) add(http_ingress_row(std::move(*source)));
+  if (const ClusterTask* task = kind == Kind::kTask ? store.task(id) : nullptr;
+      task && is_routed_host_task(store, *task))
+    if (const Node* node = store.node(task->node_id); is_serving(*task, node))
+      add(http_ingress_row(
+          HostTask{id, task->service_id, task->node_id, data_address(*node), task->status.exposed_port}));
   if (kind == Kind::kCertificate && store.certificates.contains(id))
     if (const auto served = as_served(store.certificates.at(id), store.issuer()))
       add(http_ingress_row(*served));

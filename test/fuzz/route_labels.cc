@@ -1,5 +1,6 @@
 // Fuzzes the routing labels of the HTTP ingress and their rendering. Each line of the input is KEY=VALUE, and
-// an empty line starts another source. The byte 1 stands for a line break inside a label.
+// an empty line starts another source. The byte 1 stands for a line break inside a label. The keys "http.*"
+// and "host:*" of the first source are stored options of Traefik.
 #include <algorithm>
 #include <set>
 
@@ -24,7 +25,7 @@ static std::vector<RouteSource> read_sources(std::string_view text) {
 }
 
 // Label text reaches only the rules with conditions and the backends of routes, where nothing but the
-// renderer's own two templates has a quote. The backends follow that for unrouted requests, which is the same
+// renderer's own template has a quote. The backends follow that for unrouted requests, which is the same
 // for every input.
 static void check_backends(const std::string& config) {
   const std::set<std::string> keywords = {"",
@@ -37,6 +38,7 @@ static void check_backends(const std::string& config) {
                                           "http-response",
                                           "http-after-response",
                                           "compression",
+                                          "filter",
                                           "server",
                                           "use-server"};
   const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '#' && c != '"' && c != '$'; };
@@ -46,13 +48,15 @@ static void check_backends(const std::string& config) {
   for (const std::string& line : split(config.substr(unrouted_end), '\n')) {
     MUST(keywords.contains(split(trim(line), ' ').front()));
     MUST(std::ranges::all_of(line, is_plain));
-    MUST(!line.contains('\'') || line.contains(" '\\1' ") || line.ends_with(" '/\\2'"));
+    MUST(!line.contains('\'') || line.contains(" '\\1' "));
   }
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const IngressSettings settings{.traefik_labels = true};
+  IngressSettings settings{.traefik_labels = true};
   const std::vector<RouteSource> sources = read_sources(as_text(data, size));
+  for (const auto& [key, value] : sources.front().labels)
+    if (key.starts_with("http.") || key.starts_with("host:")) settings.traefik_options[key] = value;
   const auto checked = check_routes(sources.front(), sources, settings);
   MUST(checked || !checked.error().message.empty());
 

@@ -13,7 +13,8 @@ import ssl
 
 import lab
 import net
-from generator import ODD_PATHS, Scenario, text_of
+from generator import ODD_PATHS, Scenario, as_toml, text_of
+from ingress import servers
 from lab import until
 from programs import IMAGE, TRAEFIK, load_traefik
 from proxy_client import HTTP1, Reply, panal
@@ -155,6 +156,25 @@ class Comparison:
             raise Difference(f"{error}\n{self.host.engine_log(5)}\n{panal(self.host, 'ingress', 'ls')}") from None
         finally:
             self.host.docker("rm", "-f", "traefik", "sentinel", *scenario.apps)
+
+    def compare_servers(self) -> None:
+        """Holds both proxies to the same responses from servers on the host and the LAN."""
+        config = os.path.join(self.host.scratch, "servers")
+        options = {key: value for key, value in servers.DYNAMIC.items() if not key.endswith(".url")}
+        urls = "".join(f'http.services.{name}.loadbalancer.servers = [{{url = "{url}"}}]\n' for name, url in servers.URLS.items())
+        write_files(config, {"dynamic.toml": as_toml(options) + urls})
+        static = {**servers.STATIC, "providers.docker.exposedbydefault": "false", "providers.file.directory": "/config", "global.checknewversion": "false"}
+        try:
+            servers.run_containers(self.host)
+            self.run_container("traefik", {}, *(f"-p{outer}:{inner}" for outer, inner in zip(TRAEFIK_PORTS, PANAL_PORTS)),
+                               "--add-host=host.docker.internal:host-gateway", f"-v{TRAEFIK}:/traefik:ro", f"-v{config}:/config",
+                               "-v/run/docker.sock:/var/run/docker.sock", IMAGE, *(f"--{key}={value}" for key, value in static.items()))
+            with servers.serve_nas(self.host):
+                servers.check_responses(self.host, TRAEFIK_PORTS)
+                panal(self.host, "ingress", "traefik", "on", "--from", "traefik")
+                servers.check_responses(self.host, PANAL_PORTS)
+        finally:
+            self.host.docker("rm", "-f", "traefik", "backend", "home")
 
     def explain(self, scenario, sites, request, traefik, ours):
         changed = [name for name in {**traefik, **ours} if traefik.get(name) != ours.get(name) or name == "status"]

@@ -40,7 +40,7 @@ MIDDLEWARES = {
              {"replacePathRegex.regex": "^/api/(.*)", "replacePathRegex.replacement": "/v2/$1"}, {"replacePathRegex.regex": "^/old(/|$)(.*)", "replacePathRegex.replacement": "/$2"}],
     "tuning": [{"compress": True}, {"retry.attempts": 3}, {"rateLimit.average": 1000, "rateLimit.burst": 1000}, {"buffering.maxRequestBodyBytes": 10}],
 }
-UNSUPPORTED = ({"digestAuth.users": "ana:traefik:a2688e031edb4be6a3797f3882655c05"}, {"ipAllowList.sourceRange": "0.0.0.0/0", "ipAllowList.ipStrategy.depth": 1})
+UNSUPPORTED = ({"digestAuth.users": "ana:traefik:a2688e031edb4be6a3797f3882655c05"}, {"ipAllowList.sourceRange": "0.0.0.0/0", "ipAllowList.ipStrategy.excludedIPs": "203.0.113.1"})
 LISTS = ("users", "sourcerange", "authresponseheaders", "authrequestheaders", "prefixes", "middlewares", "accesscontrolalloworiginlist",
          "accesscontrolallowmethods", "accesscontrolallowheaders", "accesscontrolexposeheaders", "accesscontrolalloworiginlistregex")
 HOST_PATTERNS = (r"HostRegexp(`^.+\.example\.org$`)", r"HostRegexp(`^(www\.)?a\.example\.org$`)", "HostRegexp(`.+`)", r"HostRegexp(`^[a-c]\.`)",

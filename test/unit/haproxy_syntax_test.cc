@@ -25,6 +25,7 @@ std::map<std::string, std::string> valid_labels() {
   return {
       {"panal.ingress", "NAME.org,*.NAME.org port=80 allow=10.0.0.0/8,fd00::/8 auth=users tls=acme"},
       {"panal.ingress.api", "NAME.org/a+p$i/v1.0 strip=yes protocol=h2c"},
+      {"panal.ingress.nas", "nas.NAME.net server=NAME.lan port=5001 protocol=https"},
       {"panal.ingress.www", "www.NAME.net redirect=NAME.org"},
       {"panal.ingress.sso",
        "sso.NAME.net forward-auth=http://NAME:9091/a?b=%20 auth-headers=Remote-User sticky=yes rate=5/m "
@@ -32,7 +33,10 @@ std::map<std::string, std::string> valid_labels() {
       {"traefik.enable", "true"},
       {"traefik.http.routers.c.rule",
        R"(HostRegexp(`^[a-z]+\.NAME\.io$`) && !(PathPrefix(`/x`) || ClientIP(`10.0.0.0/8`)) && Method(`GET`) && Header(`X-A`, `b c`))"},
-      {"traefik.http.routers.c.middlewares", "h,i,j,k,f"},
+      {"traefik.http.routers.c.middlewares", "h,i,j,k,l,m,f"},
+      {middleware + "l.stripPrefixRegex.regex", "/v[0-9]+,/(a|b)/"},
+      {middleware + "m.ipAllowList.sourceRange", "10.0.0.0/8"},
+      {middleware + "m.ipAllowList.ipStrategy.depth", "1"},
       {middleware + "h.headers.accessControlAllowOriginList", "https://a.org,*"},
       {middleware + "h.headers.contentSecurityPolicy", "default-src 'self'"},
       {middleware + "i.replacePathRegex.regex", "^/a/(.*)"},

@@ -1,6 +1,9 @@
 #include "agent/http_ingress/container_routes.h"
 
+#include "base/text.h"
 #include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/upstreams.h"
+#include "swarm/http_ingress/values.h"
 
 namespace panal {
 
@@ -78,6 +81,23 @@ static std::optional<std::string> read_mounted_secret(HostFiles& files, const Co
   return std::nullopt;
 }
 
+static bool shares_host_network(const Containers& containers, const Container& container) {
+  return network_mode(containers.records().network_owner(container)) == "host";
+}
+
+// Returns a routing label that the container may have inherited, preferably one of Panal's.
+static std::string find_image_label(const Images& images, const Container& container,
+                                    const RouteSource& source) {
+  const Image* image = images.find_content(container.image_id).value_or(nullptr);
+  std::string found;
+  for (const auto& [key, value] : source.labels) {
+    if (image && (!image->config.labels.contains(key) || image->config.labels.at(key) != value)) continue;
+    if (image && is_http_route_label(key)) return key;
+    if (is_traefik_label(key)) found = key;
+  }
+  return found;
+}
+
 RouteSource container_route_source(Containers& containers, const Networks& networks,
                                    const Container& container, const IngressSettings& settings) {
   RouteSource source{.id = source_id_of(container),
@@ -86,7 +106,8 @@ RouteSource container_route_source(Containers& containers, const Networks& netwo
                      .labels = routing_labels(container.config.labels, settings, TraefikProvider::kDocker),
                      .networks = joinable_networks(containers.records().network_owner(container), networks),
                      .aliases = aliases_of(container),
-                     .lowest_port = lowest_exposed_port(container.config)};
+                     .lowest_port = lowest_exposed_port(container.config),
+                     .uses_host_network = shares_host_network(containers, container)};
   for (const std::string& name : password_secrets(source.labels))
     if (auto secret = read_mounted_secret(containers.host_files(), container, name))
       source.secrets[name] = std::move(*secret);
@@ -111,8 +132,8 @@ Container preview_container(const std::string& name, const ContainerConfig& conf
   return container;
 }
 
-ContainerRoutes collect_container_routes(Containers& containers, const Networks& networks,
-                                         const IngressSettings& settings) {
+ContainerRoutes collect_container_routes(Containers& containers, const Images& images,
+                                         const Networks& networks, const IngressSettings& settings) {
   ContainerRoutes routes;
   std::map<std::string, const Container*> newest;  // By source.
   for (const auto& [id, live] : containers.all()) {
@@ -127,6 +148,9 @@ ContainerRoutes collect_container_routes(Containers& containers, const Networks&
     if (container.desired_state != DesiredState::kStopped && container.state.phase != Phase::kPaused)
       routes.wanted_sources.insert(source_id);
     if (!accepts_requests(container)) continue;
+    if (shares_host_network(containers, container))
+      routes.endpoints.by_source[source_id][kHostRouteNetwork].push_back(
+          {id.substr(0, 12), kHostGatewayName, only_exposed_port(container.config)});
     // With the network mode "container:NAME", the addresses belong to that other container.
     for (const auto& [name, endpoint] : containers.records().network_owner(container).networks)
       if (!endpoint.ip_address.empty()) {
@@ -137,12 +161,79 @@ ContainerRoutes collect_container_routes(Containers& containers, const Networks&
   }
 
   for (const auto& [source_id, container] : newest) {
-    routes.sources.push_back(container_route_source(containers, networks, *container, settings));
+    RouteSource& source =
+        routes.sources.emplace_back(container_route_source(containers, networks, *container, settings));
+    source.image_label = find_image_label(images, *container, source);
+    source.is_stopped = !routes.running_sources.contains(source_id);
     // The lower rank wins a conflict, so a stopped source yields to every running one.
-    if (!routes.running_sources.contains(source_id)) routes.sources.back().rank += kStoppedRank;
+    if (source.is_stopped) source.rank += kStoppedRank;
   }
   return routes;
 }
+
+// ---- Containers as upstreams
+
+// Returns the container with this name, or else those with this alias. Tasks do not count, because a user who
+// is no admin can choose their aliases.
+static std::vector<const Container*> containers_named(const Containers& containers, const Networks& networks,
+                                                      const std::string& name) {
+  const auto has_alias = [&name](const auto& entry) {
+    return std::ranges::any_of(entry.second.aliases,
+                               [&name](const std::string& alias) { return lower(alias) == name; });
+  };
+  std::vector<const Container*> found;
+  for (const auto& [id, live] : containers.all()) {
+    const Container& container = live->record;
+    const bool has_name = lower(container.name) == name;
+    if (!has_name && std::ranges::none_of(container.networks, has_alias)) continue;
+    if (!can_have_routes(container) || joinable_networks(container, networks).empty()) continue;
+    if (has_name) return {&container};
+    found.push_back(&container);
+  }
+  return found;
+}
+
+// Adds the networks of the addresses to `names`.
+static Result<std::vector<std::string>> container_addresses(const std::string& name,
+                                                            std::span<const Container* const> found,
+                                                            const Networks& networks, UpstreamNames& names) {
+  if (std::ranges::any_of(found, [&found](const Container* other) {
+        return source_id_of(*other) != source_id_of(*found.front());
+      }))
+    return fail(Code::kConflict, "several containers have the alias " + name + ": use the name of one");
+  std::vector<std::string> addresses;
+  for (const Container* container : found) {
+    const RouteNetwork network = joinable_networks(*container, networks).front();
+    const auto endpoint = container->networks.find(network.name);
+    if (!is_running(container->state.phase) || endpoint == container->networks.end() ||
+        endpoint->second.ip_address.empty())
+      continue;
+    addresses.push_back(endpoint->second.ip_address);
+    names.networks[network.id] = network.name;
+  }
+  if (addresses.empty()) return fail(Code::kUnavailable, "the container " + name + " is not running");
+  return addresses;
+}
+
+UpstreamNames find_upstream_names(const Containers& containers, const Networks& networks,
+                                  std::span<const HttpRoute> routes) {
+  std::set<std::string> hosts;
+  for (const HttpRoute& route : routes)
+    for (const RouteUpstream& upstream : route.upstreams)
+      if (route.error.empty() && !route.is_suspended && !is_address_host(upstream.host) &&
+          upstream.host != kHostGatewayName)
+        hosts.insert(upstream.host);
+  UpstreamNames names;
+  for (const std::string& host : hosts) {
+    if (const auto found = containers_named(containers, networks, host); found.empty())
+      names.others.insert(host);
+    else
+      names.containers.emplace(host, container_addresses(host, found, networks, names));
+  }
+  return names;
+}
+
+// ---- Secrets
 
 std::optional<std::string> read_container_secret(Containers& containers, const std::string& source_id,
                                                  const std::string& name) {

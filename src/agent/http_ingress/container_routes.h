@@ -4,6 +4,7 @@
 #pragma once
 #include "agent/http_ingress/route_endpoints.h"
 #include "engine/containers/containers.h"
+#include "engine/images/images.h"
 #include "model/ingress_settings.h"
 
 namespace panal {
@@ -22,8 +23,8 @@ struct ContainerRoutes {
 std::string source_name_of(const Container& container);
 // Returns whether the container is a standalone one with routing labels.
 bool has_container_routes(const Container& container, const IngressSettings& settings);
-ContainerRoutes collect_container_routes(Containers& containers, const Networks& networks,
-                                         const IngressSettings& settings);
+ContainerRoutes collect_container_routes(Containers& containers, const Images& images,
+                                         const Networks& networks, const IngressSettings& settings);
 // Returns the source of the container alone, which need not exist yet.
 RouteSource container_route_source(Containers& containers, const Networks& networks,
                                    const Container& container, const IngressSettings& settings);
@@ -31,6 +32,16 @@ RouteSource container_route_source(Containers& containers, const Networks& netwo
 // NodeRoutes::check() validates the labels with it before the container exists.
 Container preview_container(const std::string& name, const ContainerConfig& config, const HostConfig& host,
                             const std::map<std::string, Endpoint>& endpoints);
+
+// What the names of upstreams stand for on this node. As in a container, containers come before the host's
+// DNS.
+struct UpstreamNames {
+  UpstreamAddresses containers;
+  std::map<std::string, std::string> networks;  // The names of the running ones' networks, by ID.
+  std::set<std::string> others;
+};
+UpstreamNames find_upstream_names(const Containers& containers, const Networks& networks,
+                                  std::span<const HttpRoute> routes);
 
 // Reads the TLS certificate that a route takes from a secret. A standalone container has no swarm secrets, so
 // this is the file that it mounts at /run/secrets/NAME, as Compose does. Returns nullopt if no container of

@@ -6,6 +6,8 @@
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
+#include "swarm/http_ingress/traefik_instance.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/verdict/container_verdict.h"
 
 namespace panal {
@@ -23,10 +25,12 @@ static constexpr Duration kDrainHoldMargin = 1s;
 
 NodeIngress::NodeIngress(Deps deps)
     : deps_(std::move(deps)),
-      routes_(deps_.containers, deps_.networks, deps_.certificates),
+      routes_(deps_.containers, deps_.images, deps_.networks, deps_.certificates),
       saved_routes_(deps_.containers.host_files(), deps_.dir),
       proxy_(deps_.loop, {deps_.containers, deps_.networks, deps_.host, deps_.dir}, proxy_callbacks()),
-      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), stop_, [this] { wake(); }) {
+      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), stop_, [this] { wake(); }),
+      resolver_(deps_.loop, deps_.host, stop_, [this] { wake(); }),
+      prober_(deps_.loop, deps_.host, stop_, [this] { wake(); }) {
   deps_.certificates.on_served_changed = [this] {
     routes_.mark_stale();
     wake();
@@ -139,6 +143,8 @@ Task<Result<>> NodeIngress::reconcile() {
   // A node without routes runs no proxy.
   if (routes_.routes().empty()) {
     targets_ = {};
+    prober_.probe("", {});
+    co_await resolver_.resolve({});
     networks_.reconcile({}, {});
     co_return co_await proxy_.container().remove();
   }
@@ -148,8 +154,13 @@ Task<Result<>> NodeIngress::reconcile() {
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
     log::debug("failed to save the ingress routes", {{"error", saved.error().message}});
   const IngressSettings& settings = deps_.certificates.settings();
-  proxy_.config().set_desired({routes_.backends(), routes_.certificates(), settings.trusted_ranges,
-                               settings.proxy_protocol_ranges, settings.access_log});
+  proxy_.config().set_desired({routes_.backends(),
+                               routes_.certificates(),
+                               settings.trusted_ranges,
+                               settings.proxy_protocol_ranges,
+                               settings.access_log,
+                               {{"http", trusted_ranges_on(TraefikEntryPoint::Port::kHttp, settings)},
+                                {"https", trusted_ranges_on(TraefikEntryPoint::Port::kHttps, settings)}}});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -165,26 +176,46 @@ Task<Result<>> NodeIngress::reconcile() {
   co_return updated;
 }
 
+// Returns the address of "host-gateway", on which servers expect containers, or else that of the proxy's
+// bridge.
+static Result<std::vector<std::string>> find_host_address(const Networks& networks) {
+  std::vector<std::string> gateways = networks.host_gateways();
+  if (const auto bridge = networks.find(kProxyBridge))
+    for (const auto& pool : (*bridge)->pools) gateways.push_back(pool.gateway);
+  const auto found = std::ranges::find_if(gateways, is_upstream_address);
+  if (found == gateways.end()) return fail(Code::kNotFound, "the host has no IPv4 address on a bridge");
+  return std::vector{*found};
+}
+
 // Gives the proxy and the packet filter the servers of the current routes. `index` is that of the tables
 // from which the routes are derived.
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
+  UpstreamAddresses addresses = routes_.upstream_names().containers;
+  addresses.merge(co_await resolver_.resolve(routes_.upstream_names().others));
+  addresses[kHostGatewayName] = find_host_address(deps_.networks);
   // Read the proxy's current servers first. The targets are updated even if that fails, because the
   // configuration and the status use them.
   auto refreshed = co_await proxy_.refresh_servers();
   targets_ = find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(),
-                                proxy_.servers_in_use());
+                                proxy_.servers_in_use(), addresses);
   if (!refreshed) co_return refreshed;
 
   // While a removed task still serves, the index stays behind, so the node does not acknowledge its removal.
   if (!targets_.keeps_removed_task) served_index_ = index;
-  co_return co_await proxy_.update_servers(targets_.servers, served_index_);
+  CO_TRYV(co_await proxy_.update_servers(targets_.servers, served_index_));
+
+  ServersByBackend external;
+  for (const HttpRoute& route : routes_.backends())
+    if (is_external(route)) external[route.id] = targets_.servers.at(route.id);
+  prober_.probe(proxy_.container().namespace_path(), external);
+  co_return Result<>{};
 }
 
 // Passes to ProxyNetworks the networks that the proxy must join or must not leave yet. Leaving a network
 // cuts the connections on it, including those of a route that has just been removed.
 void NodeIngress::update_networks() {
   std::set<std::string> kept = occupied_networks(routes_.endpoints());
-  if (tracker().is_draining()) {
+  if (proxy_.servers().tracker().is_draining()) {
     const std::vector<std::string>& up_to_date = routes_.endpoints().up_to_date_networks;
     kept.insert(up_to_date.begin(), up_to_date.end());
   }
@@ -224,7 +255,7 @@ Task<Result<>> NodeIngress::configure_proxy() {
 // Returns the delay after a successful pass, or nullopt if no pass is needed until wake() is called.
 std::optional<Duration> NodeIngress::time_to_next_pass() const {
   if (!proxy_.container().live() || keeps_configuration()) return std::nullopt;
-  if (tracker().is_draining() || proxy_.config().needs_reload()) return kDrainPollInterval;
+  if (proxy_.servers().tracker().is_draining() || proxy_.config().needs_reload()) return kDrainPollInterval;
   return networks_.has_errors() ? kIngressRetryInterval : kProxyFileCheckInterval;
 }
 
@@ -237,12 +268,20 @@ void NodeIngress::update_status(const Result<>& result) {
   if (status.is_serving) status.applied_routes = applied_routes_;
   if (!result) status.error = result.error().message;
   if (proxy_.container().is_running()) status.problems = proxy_.config().problems();
+  const auto server_error = [this](const std::string& id) {
+    return targets_.errors.contains(id) ? targets_.errors.at(id) : prober_.error(id);
+  };
   for (const HttpRoute& route : routes_.routes()) {
     std::string error = networks_.error(route.network_id);
+    if (error.empty()) error = server_error(route.id);
+    for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
+      if (const std::string cause = server_error(auth.id); !cause.empty()) error = "forwardauth: " + cause;
     if (targets_.routes_without_port.contains(route.id))
       error = "the container does not expose exactly one TCP port: set the port in the label";
     // The managers find the errors in the labels of services themselves.
-    if (routes_.has_running_standalone_container(route) && !route.error.empty()) error = route.error;
+    const bool is_stored_site = route.source_id == kTraefikSource && !route.upstreams.empty();
+    if ((is_stored_site || routes_.has_running_standalone_container(route)) && !route.error.empty())
+      error = route.error;
     if (!error.empty()) status.problems.push_back({route.id, describe_route(route), std::move(error)});
   }
   status.container_routes =
@@ -265,7 +304,7 @@ void NodeIngress::notify_agent() {
 
 // Without a running proxy, there is no limit.
 uint64_t NodeIngress::ack_limit() const {
-  return proxy_.container().is_running() ? tracker().drained_index() : UINT64_MAX;
+  return proxy_.container().is_running() ? proxy_.servers().tracker().drained_index() : UINT64_MAX;
 }
 
 bool NodeIngress::may_forward_to(const std::string& task_id) const {
@@ -277,7 +316,7 @@ bool NodeIngress::may_forward_to(const std::string& task_id) const {
 
 Duration NodeIngress::drain_hold() const {
   if (!proxy_.container().is_running()) return {};
-  const Duration left = tracker().old_worker_time_left(deps_.loop.now());
+  const Duration left = proxy_.servers().tracker().old_worker_time_left(deps_.loop.now());
   return left > 0s ? left + kDrainHoldMargin : Duration{};
 }
 

@@ -11,6 +11,8 @@
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
+#include "agent/http_ingress/server_prober.h"
+#include "agent/http_ingress/upstream_resolver.h"
 #include "model/ingress_report.h"
 
 namespace panal {
@@ -28,6 +30,7 @@ class NodeIngress {
   struct Deps {
     Loop& loop;
     Containers& containers;
+    const Images& images;
     Networks& networks;
     ProxyHost& host;
     LocalCertificateStore& certificates;
@@ -65,6 +68,7 @@ class NodeIngress {
   const NodeRoutes& routes() const { return routes_; }
   size_t server_count(const std::string& route_id) const;
   LocalCertificateStore& local_certificates() { return deps_.certificates; }
+  ProxyHost& host() { return deps_.host; }
   // Returns nothing if the proxy does not run.
   Task<std::vector<RouteMetrics>> metrics();
 
@@ -72,7 +76,6 @@ class NodeIngress {
   Task<void> run();
   void wake();
   ProxyInstance::Callbacks proxy_callbacks();
-  const ServerTracker& tracker() const { return proxy_.servers().tracker(); }
   void restore_routes();
   // Returns true while an adopted proxy must stay unchanged, because its routes could not be restored.
   bool keeps_configuration() const;
@@ -92,6 +95,8 @@ class NodeIngress {
   SavedRoutes saved_routes_;
   ProxyInstance proxy_;
   ProxyNetworks networks_;
+  UpstreamResolver resolver_;
+  ServerProber prober_;
 
   uint64_t tables_index_ = 0;  // 0 until a manager has sent tables.
   uint64_t served_index_ = 0;  // Of the newest tables that the proxy's servers follow completely.

@@ -7,6 +7,7 @@
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/traefik_instance.h"
 
 namespace panal {
 
@@ -26,8 +27,10 @@ void NodeRoutes::restore(SwarmRoutes swarm) {
 }
 
 bool NodeRoutes::on_container_changed(const Container& container) {
-  const bool matters =
-      routed_containers_.contains(container.id) || has_container_routes(container, local_store_.settings());
+  const bool may_be_upstream =
+      !container.managed_by_swarm && (!upstream_names_.containers.empty() || !upstream_names_.others.empty());
+  const bool matters = may_be_upstream || routed_containers_.contains(container.id) ||
+                       has_container_routes(container, local_store_.settings());
   is_stale_ |= matters;
   return matters;
 }
@@ -43,21 +46,30 @@ IngressSettings NodeRoutes::label_settings() const {
 
 void NodeRoutes::update() {
   if (!std::exchange(is_stale_, false)) return;
-  ContainerRoutes local = collect_container_routes(containers_, networks_, local_store_.settings());
+  ContainerRoutes local = collect_container_routes(containers_, images_, networks_, local_store_.settings());
   routed_containers_ = std::move(local.container_sources);
   running_source_ids_ = local.running_sources;
   wanted_source_ids_ = local.wanted_sources;
   local_source_ids_.clear();
   for (const RouteSource& source : local.sources) local_source_ids_.insert(source.id);
-  if (!swarm_.table || swarm_.table->sources.empty()) local_source_ids_.insert(kTraefikSource);
+  if (!swarm_.table || (swarm_.table->sources.empty() && !has_stored_sites(swarm_.table->settings)))
+    local_source_ids_.insert(kTraefikSource);
   reads_secret_files_ = std::ranges::any_of(local.sources, [](const RouteSource& source) {
     return !password_secrets(source.labels).empty() || !certificate_secrets(source.labels).empty();
   });
 
   std::vector<RouteSource> sources = swarm_.table ? swarm_.table->sources : std::vector<RouteSource>{};
   sources.insert(sources.end(), local.sources.begin(), local.sources.end());
+  IngressSettings settings = label_settings();
+  has_own_settings_ = !swarm_.table && (has_own_settings_ || !networks_.is_in_swarm());
+  // A node whose proxy is turned off gets no table, but still has a copy of the swarm's stored routers.
+  if (!swarm_.table && !has_own_settings_ &&
+      std::ranges::none_of(sources, [&settings](const RouteSource& source) {
+        return is_traefik_enabled(source.labels, settings, TraefikProvider::kDocker);
+      }))
+    settings.traefik_labels = false;
   // Most updates only change tasks, and parsing the labels again would be the largest cost.
-  if (IngressSettings settings = label_settings(); sources != sources_ || settings != settings_) {
+  if (sources != sources_ || settings != settings_) {
     sources_ = std::move(sources);
     settings_ = std::move(settings);
     backends_ = resolve_routes(sources_, settings_);
@@ -69,6 +81,7 @@ void NodeRoutes::update() {
   endpoints_ = swarm_.endpoints;
   endpoints_.by_source.merge(local.endpoints.by_source);
   std::ranges::move(local.endpoints.up_to_date_networks, std::back_inserter(endpoints_.up_to_date_networks));
+  upstream_names_ = find_upstream_names(containers_, networks_, backends_);
   update_networks();
   update_certificates();
   ports_.update(backends_, routed_containers_);
@@ -88,7 +101,7 @@ void NodeRoutes::update_networks() {
   for (const HttpRoute& route : backends_)
     if (route.error.empty() && (!is_local(route) || has_running_standalone_container(route)))
       needed.insert(route.network_id);
-  route_networks_.clear();
+  route_networks_ = upstream_names_.networks;
   for (const RouteSource& source : sources_)
     for (const RouteNetwork& network : source.networks)
       if (needed.contains(network.id)) route_networks_[network.id] = network.name;
@@ -138,7 +151,7 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
   source.rank = UINT64_MAX;  // The new container loses every conflict.
 
   std::vector<RouteSource> others = swarm_.table ? swarm_.table->sources : std::vector<RouteSource>{};
-  ContainerRoutes local = collect_container_routes(containers_, networks_, settings);
+  ContainerRoutes local = collect_container_routes(containers_, images_, networks_, settings);
   for (RouteSource& other : local.sources)
     if (other.id != source.id && local.running_sources.contains(other.id)) others.push_back(std::move(other));
   return check_routes(source, others, label_settings());

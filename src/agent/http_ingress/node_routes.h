@@ -11,8 +11,9 @@ namespace panal {
 
 class NodeRoutes {
  public:
-  NodeRoutes(Containers& containers, const Networks& networks, LocalCertificateStore& certificates)
-      : containers_(containers), networks_(networks), local_store_(certificates) {}
+  NodeRoutes(Containers& containers, const Images& images, const Networks& networks,
+             LocalCertificateStore& certificates)
+      : containers_(containers), images_(images), networks_(networks), local_store_(certificates) {}
 
   // These two return whether the routes or their endpoints may have changed. set_tables() also passes the
   // swarm's ingress settings to the local certificate store, which saves them.
@@ -36,6 +37,7 @@ class NodeRoutes {
   // The route_digests() of the services' routes, sorted.
   const std::vector<uint32_t>& digests() const { return digests_; }
   const RouteEndpoints& endpoints() const { return endpoints_; }
+  const UpstreamNames& upstream_names() const { return upstream_names_; }
   RoutedPorts& ports() { return ports_; }
   const std::vector<ServedCertificate>& certificates() const { return certificates_; }
   // The names of the networks that the proxy must be on, by ID.
@@ -48,7 +50,8 @@ class NodeRoutes {
   }
   // Returns whether a person has stopped or paused all standalone containers of the route.
   bool is_stopped(const HttpRoute& route) const {
-    return route.has_servers && route.source_id.starts_with(kContainerSourcePrefix) &&
+    return route.has_servers && (route.upstreams.empty() || route.is_suspended) &&
+           route.source_id.starts_with(kContainerSourcePrefix) &&
            !wanted_source_ids_.contains(route.source_id);
   }
 
@@ -64,6 +67,7 @@ class NodeRoutes {
   void update_certificates();
 
   Containers& containers_;
+  const Images& images_;
   const Networks& networks_;
   LocalCertificateStore& local_store_;
   bool is_stale_ = true;
@@ -71,6 +75,7 @@ class NodeRoutes {
   SwarmRoutes swarm_;
   std::map<std::string, std::string> routed_containers_;  // See ContainerRoutes; as of the last update().
   bool reads_secret_files_ = false;
+  bool has_own_settings_ = false;  // They date from a time without a swarm, and no swarm has replaced them.
 
   // `backends_` is derived from these two.
   std::vector<RouteSource> sources_;
@@ -81,6 +86,7 @@ class NodeRoutes {
   std::set<std::string> local_source_ids_, running_source_ids_,
       wanted_source_ids_;  // Of standalone containers.
   RouteEndpoints endpoints_;
+  UpstreamNames upstream_names_;
   RoutedPorts ports_;
   std::vector<ServedCertificate> certificates_;
   std::map<std::string, std::string> route_networks_;

@@ -3,8 +3,30 @@
 #include <algorithm>
 
 #include "swarm/assignments.h"
+#include "swarm/http_ingress/table.h"
+#include "swarm/http_ingress/upstreams.h"
 
 namespace panal {
+
+// The WireGuard tunnel does not lead to a node's host network, and requests must not bypass it.
+static void add_host_tasks(const RouteTables& tables, RouteEndpoints& endpoints) {
+  const Assignments& assignments = tables.assignments;
+  if (!assignments.http || assignments.http->host_tasks.empty()) return;
+  std::set<std::string_view> own_tasks, reachable_services;
+  for (const ClusterTask& task : assignments.tasks) own_tasks.insert(task.meta.id);
+  for (const HostTask& task : assignments.http->host_tasks)
+    if (!tables.unreachable_nodes.contains(task.node_id)) reachable_services.insert(task.service_id);
+  for (const HostTask& task : assignments.http->host_tasks) {
+    if (tables.unreachable_nodes.contains(task.node_id) && reachable_services.contains(task.service_id))
+      continue;
+    RouteEndpoint endpoint{task.id, "", task.exposed_port};
+    if (own_tasks.contains(task.id))
+      endpoint.address = kHostGatewayName;
+    else if (!assignments.transport.uses_tunnel() && is_upstream_address(task.node_address))
+      endpoint.address = task.node_address;
+    endpoints.by_source[task.service_id][kHostRouteNetwork].push_back(std::move(endpoint));
+  }
+}
 
 RouteEndpoints collect_task_endpoints(const RouteTables& tables, std::span<const RouteSource> sources) {
   std::set<std::string_view> services;
@@ -26,6 +48,7 @@ RouteEndpoints collect_task_endpoints(const RouteTables& tables, std::span<const
         endpoints.by_source[row.service_id][network_id].push_back(
             {row.task_id, row.address, row.exposed_port, row.serving});
   }
+  add_host_tasks(tables, endpoints);
   return endpoints;
 }
 
@@ -34,8 +57,8 @@ namespace {
 class TargetFinder {
  public:
   TargetFinder(const RouteEndpoints& endpoints, const std::set<std::string>& networks,
-               const std::set<ProxyServer>& in_use)
-      : endpoints_(endpoints), connected_(networks) {
+               const std::set<ProxyServer>& in_use, const UpstreamAddresses& addresses)
+      : endpoints_(endpoints), addresses_(addresses), connected_(networks) {
     for (const std::string& id : endpoints.up_to_date_networks)
       if (networks.contains(id)) usable_.insert(id);
     for (const ProxyServer& server : in_use) in_use_.emplace(server.task_id, server.target.address);
@@ -46,8 +69,13 @@ class TargetFinder {
   void add_route(const HttpRoute& route) {
     // This creates the route's entry even if it stays empty. add_server() adds to the same set.
     const std::set<ProxyServer>& servers = targets_.servers[route.id];
+    if (route.error.empty() && !route.is_suspended)
+      for (const RouteUpstream& upstream : route.upstreams)
+        for (const std::string& address : addresses_of(route, upstream.host))
+          targets_.servers[route.id].insert({"upstream", {address, upstream.port}, route.protocol});
     const auto source = endpoints_.by_source.find(route.source_id);
     if (!route.error.empty() || route.network_id.empty() || source == endpoints_.by_source.end()) return;
+    if (route.network_id == kHostRouteNetwork) return add_host_servers(route, source->second);
 
     std::vector<const RouteEndpoint*> candidates;
     if (const auto own = source->second.find(route.network_id);
@@ -72,6 +100,28 @@ class TargetFinder {
   RouteTargets finish() && { return std::move(targets_); }
 
  private:
+  std::vector<std::string> addresses_of(const HttpRoute& route, const std::string& host) {
+    if (is_upstream_address(host)) return {host};
+    const auto found = addresses_.find(host);
+    if (found != addresses_.end() && found->second) return *found->second;
+    targets_.errors[route.id] = found == addresses_.end() ? "the name " + host + " is not resolved yet"
+                                                          : found->second.error().message;
+    return {};
+  }
+
+  void add_host_servers(const HttpRoute& route, const RouteEndpoints::ByNetwork& by_network) {
+    const auto tasks = by_network.find(kHostRouteNetwork);
+    if (tasks == by_network.end()) return;
+    if (std::ranges::all_of(tasks->second, [](const RouteEndpoint& task) { return task.address.empty(); }))
+      targets_.errors[route.id] =
+          "the proxy reaches the host network of another node only over IPv4 and without WireGuard: "
+          "name the node's address with server=, or make the service global";
+    for (const RouteEndpoint& task : tasks->second)
+      if (!task.address.empty())
+        for (const std::string& address : addresses_of(route, task.address))
+          add_server(route, {task.task_id, address, task.exposed_port});
+  }
+
   bool is_in_use(const RouteEndpoint& endpoint) const {
     return in_use_.contains({endpoint.task_id, endpoint.address});
   }
@@ -97,6 +147,7 @@ class TargetFinder {
   }
 
   const RouteEndpoints& endpoints_;
+  const UpstreamAddresses& addresses_;
   const std::set<std::string>& connected_;
   std::set<std::string_view> usable_;  // The connected networks whose endpoints are up to date.
   std::set<std::pair<std::string_view, std::string_view>> in_use_;  // Task IDs with addresses.
@@ -106,8 +157,9 @@ class TargetFinder {
 }  // namespace
 
 RouteTargets find_route_targets(std::span<const HttpRoute> routes, const RouteEndpoints& endpoints,
-                                const std::set<std::string>& networks, const std::set<ProxyServer>& in_use) {
-  TargetFinder finder(endpoints, networks, in_use);
+                                const std::set<std::string>& networks, const std::set<ProxyServer>& in_use,
+                                const UpstreamAddresses& addresses) {
+  TargetFinder finder(endpoints, networks, in_use, addresses);
   for (const HttpRoute& route : routes) finder.add_route(route);
   RouteTargets targets = std::move(finder).finish();
   for (const HttpRoute& route : routes)

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "agent/http_ingress/server_tracker.h"
+#include "base/result.h"
 #include "swarm/http_ingress/route.h"
 
 namespace panal {
@@ -20,6 +21,8 @@ struct RouteTables {
 
 // A task or a container on one network.
 struct RouteEndpoint {
+  // On the host's network, the address is kHostGatewayName for this node, and empty for one that is out of
+  // reach.
   std::string task_id, address;
   uint16_t exposed_port = 0;  // 0 unless the container exposes exactly one port
   bool is_serving = true;     // false while a task starts or drains
@@ -39,10 +42,14 @@ struct RouteEndpoints {
 // unless a service has no other serving task.
 RouteEndpoints collect_task_endpoints(const RouteTables& tables, std::span<const RouteSource> sources);
 
+// The IPv4 addresses of the names of upstreams, and of kHostGatewayName.
+using UpstreamAddresses = std::map<std::string, Result<std::vector<std::string>>>;
+
 struct RouteTargets {
   ServersByBackend servers;  // Has an entry for each route, by its ID.
   // The IDs of the routes that need a port in their label, because a container does not expose exactly one.
   std::set<std::string> routes_without_port;
+  std::map<std::string, std::string> errors;  // Why an external route lacks a server, by its ID.
   // `servers` has a task that the tables have removed, so the node must not acknowledge them.
   bool keeps_removed_task = false;
 };
@@ -51,7 +58,8 @@ struct RouteTargets {
 // route has moved to another network, the tasks that the proxy cannot reach there keep serving on the
 // previous one.
 RouteTargets find_route_targets(std::span<const HttpRoute> routes, const RouteEndpoints& endpoints,
-                                const std::set<std::string>& networks, const std::set<ProxyServer>& in_use);
+                                const std::set<std::string>& networks, const std::set<ProxyServer>& in_use,
+                                const UpstreamAddresses& addresses = {});
 
 // Returns the IDs of the networks on which a source of routes has a task or a container. The proxy stays on
 // such a network after the routes have moved, because leaving it would cut their WebSockets.

@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "swarm/assignments.h"
+#include "swarm/http_ingress/table.h"
+#include "swarm/http_ingress/upstreams.h"
 
 namespace panal {
 namespace {
@@ -123,6 +125,26 @@ TEST_CASE("route endpoints: a route that moves to another network is served thro
     shop.in_use.clear();
     CHECK(shop.update().empty());
   }
+}
+
+TEST_CASE("route targets: requests for the host network of another node never bypass WireGuard") {
+  HttpIngressTable table;
+  table.host_tasks = {{"task", "service", "node", "192.0.2.2", 3000}};
+  Assignments assignments;
+  assignments.http = std::make_shared<const HttpIngressTable>(table);
+  const auto destination = [&assignments] {
+    const HttpRoute route{.id = "route", .source_id = "service", .network_id = kHostRouteNetwork};
+    RouteTargets targets =
+        find_route_targets(std::span(&route, 1), collect_task_endpoints({assignments, {}, {}}, {}), {}, {},
+                           {{kHostGatewayName, std::vector<std::string>{"172.17.0.1"}}});
+    return targets.servers["route"].empty() ? targets.errors["route"]
+                                            : targets.servers["route"].begin()->target.address;
+  };
+  CHECK(destination() == "192.0.2.2");
+  assignments.transport.phase = TransportPhase::kEnteringTunnel;
+  CHECK(destination().contains("WireGuard"));
+  assignments.tasks.emplace_back().meta.id = "task";
+  CHECK(destination() == "172.17.0.1");
 }
 
 }  // namespace panal

@@ -5,7 +5,8 @@ namespace panal {
 // The backend of an authentication service has no matches.
 static bool forwards_to_servers(const HttpRoute& route) {
   const bool is_taken = !route.matches.empty() && std::ranges::all_of(route.matches, &RouteMatch::is_taken);
-  return route.error.empty() && !route.network_id.empty() && (!is_taken || !route.balanced_by.empty());
+  return route.error.empty() && !route.network_id.empty() && route.network_id != kHostRouteNetwork &&
+         (!is_taken || !route.balanced_by.empty());
 }
 
 void RoutedPorts::update(std::span<const HttpRoute> backends,

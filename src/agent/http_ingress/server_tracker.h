@@ -16,7 +16,7 @@ namespace panal {
 
 // One port of a task or of a standalone container.
 struct ProxyServer {
-  std::string task_id;  // For a standalone container, its short ID.
+  std::string task_id;  // For a standalone container, its short ID, and for an upstream "upstream".
   ProxyTarget target;
   RouteProtocol protocol = RouteProtocol::kHttp1;
   auto operator<=>(const ProxyServer&) const = default;

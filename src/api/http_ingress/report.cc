@@ -8,6 +8,7 @@
 #include "api/body.h"
 #include "model/ingress_settings_json.h"
 #include "node/swarm_node.h"
+#include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
@@ -16,6 +17,7 @@
 namespace panal {
 
 static constexpr size_t kMaxRemoteRoutes = 500;
+static constexpr Duration kPreviewLookupTime = 10s;
 
 // Returns the failing routes of standalone containers on the ready nodes other than `own_node_id`.
 static std::vector<RouteReport> report_remote_routes(const Store& store, const IngressStatusMap& statuses,
@@ -47,7 +49,7 @@ static std::vector<RouteReport> report_remote_routes(const Store& store, const I
 // Reports the routes of all services with the state of the nodes' proxies, or with a note if that is unknown.
 static Task<IngressReport> report_swarm_routes(ApiDeps& deps, ManagerPtr manager) {
   using enum IngressStatuses::Select;
-  const bool has_service_routes = !routed_services(manager->store()).empty();
+  const bool has_service_routes = has_swarm_routes(manager->store());
   const IngressStatuses::Select select = has_service_routes ? kAll : kWithProblems;
   const auto statuses = co_await manager->ingress_statuses().list(select);
   IngressReport report;
@@ -119,7 +121,9 @@ static std::map<std::pair<std::string, std::string>, LocalRoutePorts> judge_loca
     if (!fault || container.routed_ports.empty()) continue;
     const std::string source = route_source_name(container);
     for (const HttpRoute& route : ingress->routes().routes()) {
-      if (!ingress->routes().is_local(route) || route.source_name != source || !route.has_servers) continue;
+      if (!ingress->routes().is_local(route) || route.source_name != source || !route.has_servers ||
+          !route.upstreams.empty())
+        continue;
       // The facts do not say which of several routed ports is the image's own.
       const bool uses_only_port = route.port == 0 && container.routed_ports.size() == 1;
       const uint16_t port = uses_only_port ? container.routed_ports.front() : route.port;
@@ -172,6 +176,28 @@ static Task<Result<>> handle_ingress_report(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200, encode_json(report));
 }
 
+// Sets the error of each route that names a server for which this node finds no address.
+static Task<void> check_upstream_names(ApiDeps& deps, ProxyHost& host, std::span<HttpRoute> routes) {
+  const MonoTime deadline = deps.loop.now() + kPreviewLookupTime;
+  UpstreamAddresses resolved;
+  for (HttpRoute& route : routes) {
+    std::vector<HttpRoute> backends = auth_backends(std::span(&route, 1));
+    backends.push_back(route);
+    const UpstreamNames names = find_upstream_names(deps.containers, deps.networks, backends);
+    for (const auto& [name, addresses] : names.containers)
+      // A stopped container fails behind Traefik, too.
+      if (!addresses && addresses.error().code != Code::kUnavailable) route.error = addresses.error().message;
+    for (const std::string& name : names.others) {
+      if (!resolved.contains(name) && deps.loop.now() < deadline)
+        resolved.emplace(name, co_await resolve_upstream(host, name));
+      if (!resolved.contains(name))
+        route.warnings.push_back("the name " + name + " was not checked, because the name server is slow");
+      else if (!resolved.at(name))
+        route.error = resolved.at(name).error().message;
+    }
+  }
+}
+
 // Reports the routes that other settings would yield, and changes nothing.
 static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   CO_TRY(const IngressSettings settings, co_await read_body_as<IngressSettings>(call));
@@ -181,9 +207,12 @@ static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
     CO_TRYV(check_traefik_routes_fit(manager->store(), settings));
     sources = route_sources(manager->store(), settings);
   }
-  ContainerRoutes local = collect_container_routes(deps.containers, deps.networks, settings);
+  ContainerRoutes local = collect_container_routes(deps.containers, deps.images, deps.networks, settings);
   std::ranges::move(local.sources, std::back_inserter(sources));
-  co_return co_await call.reply(200, encode_json(preview_routes(resolve_routes(sources, settings))));
+  std::vector<HttpRoute> routes = resolve_routes(sources, settings);
+  if (NodeIngress* ingress = deps.swarm.executor().ingress)
+    co_await check_upstream_names(deps, ingress->host(), routes);
+  co_return co_await call.reply(200, encode_json(preview_routes(routes)));
 }
 
 void add_ingress_report_routes(Api& api) {

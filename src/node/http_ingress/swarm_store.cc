@@ -54,7 +54,7 @@ void SwarmCertificateStore::on_applied(const Store& store) {
   const ManagerPtr manager = swarm_.manager();
   // Start one watch() for each manager instance, once the swarm has any use for certificates.
   if (stop_.is_cancelled() || !manager || watched_ == manager.get()) return;
-  if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(watch(manager));
+  if (store.issuer() || can_inherit() || has_swarm_routes(store)) scope_.spawn(watch(manager));
 }
 
 // Runs until this node stops being a manager. On the leader, it copies this node's standalone ingress state

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -29,7 +30,13 @@ class AuthServiceFinder {
   Result<> link(const HttpRoute& route, middleware::ForwardAuth& auth) const {
     std::string name = auth.authority.substr(0, auth.authority.find(':'));
     if (name.starts_with("tasks.")) name.erase(0, name.find('.') + 1);
-    TRY(const RouteSource* source, find(name, route));
+    // No alias can stand for an address, or for one of Traefik's extra hosts.
+    const bool is_fixed = is_address_host(auth.upstream_host) || auth.upstream_host == kHostGatewayName;
+    const auto found = find(name, route);
+    if (is_fixed || (!found && found.error().code == Code::kNotFound && !auth.upstream_host.empty()))
+      return {};
+    if (!found) return fail(found.error());
+    const RouteSource* source = *found;
     auth.source_id = source->id;
     // The proxy joins only the networks to which a route leads.
     for (const RouteNetwork& network : source->networks)
@@ -49,7 +56,7 @@ class AuthServiceFinder {
     if (!route.source_id.starts_with(kContainerSourcePrefix) && route.source_id != kTraefikSource)
       std::erase_if(found, [](const RouteSource* source) { return source->is_container(); });
     if (found.empty())
-      return fail(Code::kInvalid, "no service with routing labels has the name " + quote_label_text(name));
+      return fail(Code::kNotFound, "no service with routing labels has the name " + quote_label_text(name));
     if (found.size() > 1)
       std::erase_if(found,
                     [&route](const RouteSource* source) { return !is_attached(*source, route.network_id); });
@@ -79,9 +86,25 @@ void link_auth_services(std::span<const RouteSource* const> sources, std::span<H
 }
 
 std::string auth_backend_id(const middleware::ForwardAuth& auth) {
+  if (auth.source_id.empty())
+    return new_route({.id = kTraefikSource},
+                     fmt::format("auth.{}.{}", auth.authority, static_cast<int>(auth.protocol)))
+        .id;
   return new_route({.id = auth.source_id},
                    fmt::format("auth.{}.{}.{}", auth.network_id, auth.port, static_cast<int>(auth.protocol)))
       .id;
+}
+
+static HttpRoute auth_backend(const middleware::ForwardAuth& auth) {
+  HttpRoute backend{.id = auth_backend_id(auth),
+                    .source_id = auth.source_id,
+                    .network_id = auth.network_id,
+                    .port = auth.port,
+                    .protocol = auth.protocol};
+  backend.tls_server_name =
+      tls_server_name_of(auth.authority.substr(0, auth.authority.find(':')), auth.protocol);
+  if (auth.source_id.empty()) backend.upstreams = {{auth.upstream_host, auth.port}};
+  return backend;
 }
 
 std::vector<HttpRoute> auth_backends(std::span<const HttpRoute> routes) {
@@ -91,11 +114,7 @@ std::vector<HttpRoute> auth_backends(std::span<const HttpRoute> routes) {
     for (const Middleware& step : route.middlewares)
       if (const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
           auth && route.error.empty() && ids.insert(auth_backend_id(*auth)).second)
-        backends.push_back({.id = auth_backend_id(*auth),
-                            .source_id = auth->source_id,
-                            .network_id = auth->network_id,
-                            .port = auth->port,
-                            .protocol = auth->protocol});
+        backends.push_back(auth_backend(*auth));
   return backends;
 }
 

@@ -1,5 +1,5 @@
-// Finds the services that routes ask for forward authentication. The proxy resolves no names and connects
-// only to tasks, so such a service must have routing labels itself. This code does no I/O.
+// Finds the services that routes ask for forward authentication. Such a service must have routing labels
+// itself, unless one of Traefik's files names it. This code does no I/O.
 #pragma once
 #include <span>
 

@@ -3,12 +3,14 @@
 #include <fmt/core.h>
 
 #include <ranges>
+#include <set>
 
 #include "base/text.h"
 #include "network/subnet.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/haproxy_text.h"
 #include "swarm/http_ingress/route_regex.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -17,6 +19,7 @@ namespace panal {
 static constexpr int64_t kFailureMsPerAddress = 1000, kMinFailuresPerAddress = 4;
 // All addresses together may spend this time at once, and then a tenth of the time, on each userlist.
 static constexpr int64_t kFailureBurstMs = 3000, kFailureTimeDivisor = 10;
+static constexpr int kMaxProxyHops = 4;
 
 // Behind a trusted proxy, the frontend stores the client's address in txn.client.
 static std::string client_address_sample(const HaproxyOptions& options) {
@@ -124,10 +127,6 @@ backend password-failures
   return out;
 }
 
-constexpr std::string_view kCompressedTypes =
-    "text/html text/plain text/css text/javascript text/xml text/csv application/javascript application/json "
-    "application/xml application/wasm image/svg+xml";
-
 // Writes the rules of one route.
 class RuleWriter {
  public:
@@ -141,10 +140,15 @@ class RuleWriter {
       response_rules_.emplace_back();
       std::visit([this](const auto& options) { add_step(options); }, step);
     }
-    if (has_step<middleware::Compress>(route)) {
-      line("compression algo gzip");
-      line(fmt::format("compression type {}", kCompressedTypes));
+    if (!compressed_types_.empty()) add_compression();
+    if (is_external(route)) {
+      // The server's address may be that of a proxy of this swarm.
+      line(fmt::format("http-request deny deny_status 503 if {{ req.hdr_cnt(x-panal-hop) ge {} }}",
+                       kMaxProxyHops));
+      line("http-request add-header x-panal-hop 1");
     }
+    if (!route.tls_server_name.empty())
+      line("http-request set-var-fmt(txn.server_name) " + haproxy_format_word(route.tls_server_name));
     // A response passes the steps in reverse order.
     std::string text = rules_.text();
     for (const HaproxyLines& lines : std::views::reverse(response_rules_)) text += lines.text();
@@ -178,9 +182,16 @@ class RuleWriter {
   }
 
   void add_step(const middleware::AllowList& allow) {
+    std::string sample = allow.checks_peer ? "src" : client_;
+    if (allow.depth > 0) {
+      sample = "var(txn." + step_ + ")";
+      // The last entry is the peer. req.hdr() would let a client hide the later entries behind a quote.
+      line("http-request set-" + sample + " " +
+           haproxy_word(fmt::format(R"(req.fhdr(x-forwarded-for),field(-{},","),ltrim(" "),rtrim(" "),{})",
+                                    allow.depth + 1, kAddressOfEntry)));
+    }
     for (const std::string& subnet : allow.subnets)
-      line(fmt::format("acl {} {} -m ip {}", step_, allow.checks_peer ? "src" : client_,
-                       haproxy_word(subnet)));
+      line(fmt::format("acl {} {} -m ip {}", step_, sample, haproxy_word(subnet)));
     line("http-request deny unless " + step_);
   }
 
@@ -195,6 +206,8 @@ class RuleWriter {
                      haproxy_word(auth.authority), haproxy_word(auth.target),
                      optional(join(auth.request_headers, ",")), optional(join(auth.response_headers, ",")),
                      optional(auth.sign_in_url)));
+    // A worker that stops has closed the frontend through which it reaches the service.
+    line("http-request deny deny_status 503 if { stopping } !{ var(txn.authorized) -m found }");
     line("http-request deny deny_status 500 unless { var(txn.authorized) -m found }");
   }
 
@@ -245,12 +258,16 @@ class RuleWriter {
     std::vector<std::string> alternatives;
     for (const std::string& prefix : strip.prefixes)
       if (prefix != "/") alternatives.push_back(regex_literal(prefix));
-    if (alternatives.empty()) return;
-    const std::string pattern = haproxy_word("^(" + join(alternatives, "|") + ")(?:/(.*))?$");
+    if (alternatives.empty() && strip.regex.empty()) return;
+    const auto rewrite = strip.regex.empty()
+                             ? RegexRewrite{"^(" + join(alternatives, "|") + ")(?:/(.*))?$", "/\\2"}
+                             : translate_prefix(strip.regex);
+    if (!rewrite) return line("http-request deny deny_status 503");
+    const std::string pattern = haproxy_word(rewrite->pattern);
     line(fmt::format("acl {} path -m reg {}", step_, pattern));
     line("http-request set-header x-forwarded-prefix %[path] if " + step_);
     line(fmt::format("http-request replace-header x-forwarded-prefix {} '\\1' if {}", pattern, step_));
-    line(fmt::format("http-request replace-path {} '/\\2'", pattern));
+    line(fmt::format("http-request replace-path {} {}", pattern, haproxy_word(rewrite->replacement)));
   }
 
   void add_step(const middleware::AddPrefix& add) {
@@ -333,10 +350,23 @@ class RuleWriter {
         haproxy_format_word(cookie.name), haproxy_format_word(cookie.attributes)));
   }
 
-  void add_step(const middleware::Compress&) {}  // A backend has one setting for all such steps.
+  // A backend has one setting for all such steps.
+  void add_step(const middleware::Compress& compress) {
+    compressed_types_.insert(compress.content_types.begin(), compress.content_types.end());
+  }
+
+  // HAProxy weakens the ETag after all rules have run, so only a later filter can restore it.
+  void add_compression() {
+    line("filter compression");
+    line("filter lua.keep_etag");
+    line("compression algo gzip");
+    for (const std::string& type : compressed_types_) line("compression type " + haproxy_word(type));
+    response_rules_.front().add("http-after-response set-var(res.etag) res.fhdr(etag)");
+  }
 
   const std::string& client_;  // the expression for the client's address
   PasswordWriter& passwords_;
+  std::set<std::string> compressed_types_;
   HaproxyLines rules_;
   std::vector<HaproxyLines> response_rules_;  // by step
   std::string step_;                          // a name for the current step's ACL and variable
@@ -344,12 +374,25 @@ class RuleWriter {
 
 }  // namespace
 
+// Few servers accept a WebSocket over HTTP/2. Without txn.server_name, the handshake has no name.
+static std::string_view protocol_arguments(RouteProtocol protocol) {
+  switch (protocol) {
+    case RouteProtocol::kH2c:
+      return " proto h2 ws h1";
+    case RouteProtocol::kHttps:
+      return " ssl verify none sni var(txn.server_name) alpn h2,http/1.1 ws h1";
+    case RouteProtocol::kHttpsHttp1:
+      return " ssl verify none sni var(txn.server_name)";
+    case RouteProtocol::kHttp1:
+      break;
+  }
+  return "";
+}
+
 std::string server_arguments(const RouteServer& server) {
   const std::string family = is_ipv6_address(server.address) ? "ipv6@" : "";
-  return family + haproxy_word(server.address) + ":" + std::to_string(server.port) +
-         (server.protocol == RouteProtocol::kH2c     ? " proto h2"
-          : server.protocol == RouteProtocol::kHttps ? " ssl verify none"
-                                                     : "");
+  return fmt::format("{}{}:{}{}", family, haproxy_word(server.address), server.port,
+                     protocol_arguments(server.protocol));
 }
 
 std::string render_haproxy_backends(std::span<const HttpRoute> routes, const RouteServers& servers,

@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "base/text.h"
 #include "swarm/http_ingress/haproxy_backends.h"
 #include "swarm/http_ingress/haproxy_lua.h"
 #include "swarm/http_ingress/haproxy_routing.h"
@@ -28,6 +29,18 @@ namespace panal {
 // The client's address is found behind this many trusted proxies.
 static constexpr int kMaxTrustedProxies = 4;
 
+// HAProxy sends header names in lowercase, but some small servers know them only in these forms.
+static constexpr std::string_view kCapitalizedHeaders =
+    "Accept Accept-Encoding Accept-Language Authorization Cache-Control Connection Content-Disposition "
+    "Content-Encoding Content-Length Content-Range Content-Type Cookie Depth Destination Expect Host "
+    "If-Match "
+    "If-Modified-Since If-None-Match If-Range If-Unmodified-Since Origin Overwrite Range Referer "
+    "Remote-Email "
+    "Remote-Groups Remote-Name Remote-User Sec-WebSocket-Extensions Sec-WebSocket-Key Sec-WebSocket-Protocol "
+    "Sec-WebSocket-Version Transfer-Encoding Upgrade User-Agent X-Api-Key X-Forwarded-For X-Forwarded-Host "
+    "X-Forwarded-Method X-Forwarded-Port X-Forwarded-Prefix X-Forwarded-Proto X-Forwarded-Uri X-Real-Ip "
+    "X-Requested-With";
+
 // Renders the `global` and `defaults` sections. The keep-alive timeout also bounds how long an old worker
 // forwards requests after a reload. The other timeouts are long, because gRPC streams, server-sent events and
 // WebSockets may be idle. TCP keepalives end the requests to a node that has died, and those of a client
@@ -43,6 +56,8 @@ static std::string render_haproxy_globals(const HaproxyOptions& options, bool us
     out += fmt::format("  lua-load-per-thread {}/{}\n", haproxy_word(options.directory), kHaproxyLuaFile);
   out += fmt::format("  hard-stop-after 24h\n  tune.bufsize {}\n  tune.maxrewrite {}\n", kProxyBufferBytes,
                      kProxyRewriteBytes);
+  for (const std::string& name : split(kCapitalizedHeaders, ' '))
+    out += fmt::format("  h1-case-adjust {} {}\n", lower(name), name);
   return out + R"(  tune.http.maxhdr 200
   tune.h2.initial-window-size 4194304
   ssl-default-bind-options ssl-min-ver TLSv1.2
@@ -54,6 +69,7 @@ defaults
   mode http
   balance roundrobin
   option abortonclose
+  option h1-case-adjust-bogus-server
   option idle-close-on-response
   option redispatch 1
   option clitcpka
@@ -151,12 +167,6 @@ static std::string render_forwarding_headers() {
                      kDeleteForwardingHeaders);
 }
 
-// A converter that reduces an entry of X-Forwarded-For to its address, without brackets and port, and any
-// other text to an empty string. HAProxy's own conversion would ignore whatever follows an IPv4 address.
-static constexpr std::string_view kAddressOfEntry =
-    R"re(regsub("^(?:((?:(?:0|[1-9][0-9]*)[.]){3}(?:0|[1-9][0-9]*))(?::[0-9]+)?)re"
-    R"re(|\[([0-9a-f]*:[0-9a-f:.]+)\](?::[0-9]+)?|([0-9a-f]*:[0-9a-f:.]+)|.*)$","\1\2\3",i))re";
-
 // Sets txn.client by walking X-Forwarded-For from its end, for as long as the current address is in the
 // trusted `ranges`. A rule for an entry that does not exist changes nothing. If the request was forwarded but
 // its client is unknown, the variable holds no address, so that no allowlist takes the proxy for the client.
@@ -190,7 +200,7 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
         "if {{ req.fhdr_cnt(x-forwarded-for) ge {0} }}\n",
         line);
   return out +
-         R"(  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https }
+         R"(  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https wss }
   http-request set-header x-forwarded-for %[var(txn.chain)]
   http-request set-var(txn.has_real_ip) req.fhdr(x-real-ip)
   http-request add-header x-real-ip %[var(txn.client)] if !{ var(txn.has_real_ip) -m found } { var(txn.client) -m ip 0.0.0.0/0 ::/0 }
@@ -200,6 +210,19 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
   http-request add-header x-forwarded-port 80 unless { var(txn.has_port) -m found }
   http-request set-header x-forwarded-port 443 if { var(txn.scheme) -m str https } !{ var(txn.has_port) -m found }
 )";
+}
+
+// Removes the forwarding headers of a peer that is trusted only on the other port.
+static std::string render_port_trust(const HaproxyOptions& options) {
+  HaproxyLines lines;
+  for (const auto& [scheme, ranges] : options.trusted_ranges_by_scheme) {
+    if (ranges == options.trusted_ranges) continue;
+    for (const std::string& range : ranges)
+      lines.add(fmt::format("acl trusted_for_{} src -m ip {}", scheme, haproxy_word(range)));
+    lines.add(fmt::format("{} if {{ var(txn.scheme) -m str {} }}{}", kDeleteForwardingHeaders, scheme,
+                          ranges.empty() ? "" : " !trusted_for_" + scheme));
+  }
+  return lines.text();
 }
 
 // The line starts like the Common Log Format. HAProxy escapes the text of the request.
@@ -217,8 +240,9 @@ static std::string render_entry(const HaproxyOptions& options, const std::string
   return render_binds(options, directory) + render_access_log(options) +
          "  tcp-request session set-var-fmt(sess.peer) %[src]\n"
          "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
-         (options.trusted_ranges.empty() ? render_forwarding_headers()
-                                         : render_trusted_forwarding_headers(options.trusted_ranges));
+         (options.trusted_ranges.empty()
+              ? render_forwarding_headers()
+              : render_port_trust(options) + render_trusted_forwarding_headers(options.trusted_ranges));
 }
 
 // Responds to an ACME challenge with "TOKEN.THUMBPRINT", where the token is the last segment of the path.
@@ -241,6 +265,7 @@ static bool needs_lua(const HttpRoute& route) {
   return route.error.empty() && std::ranges::any_of(route.middlewares, [](const Middleware& step) {
            const auto* auth = std::get_if<middleware::BasicAuth>(&step);
            return std::holds_alternative<middleware::ForwardAuth>(step) ||
+                  std::holds_alternative<middleware::Compress>(step) ||
                   (auth && std::ranges::any_of(auth->users,
                                                [](const auto& user) { return is_apache_hash(user.second); }));
          });

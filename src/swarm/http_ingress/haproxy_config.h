@@ -30,6 +30,9 @@ struct HaproxyOptions {
   std::vector<std::string> proxy_protocol_ranges = {};
   bool writes_access_log = false;
   int max_worker_reloads = 0;  // Old workers that have outlived more reloads are stopped. 0: no limit
+  // The subsets of `trusted_ranges` that apply to the peers of "http" and "https". The default is all of
+  // them.
+  std::map<std::string, std::vector<std::string>> trusted_ranges_by_scheme = {};
 };
 
 struct RouteServer {

@@ -128,6 +128,16 @@ core.register_action("forward_auth", {"http-req"}, function(txn, backend, method
   end
   txn:set_var("txn.authorized", 1)
 end, 7)
+
+-- A weak tag never satisfies If-Match, so a WebDAV client could not save a file that it has received compressed.
+local KeepEtag = {id = "keep_etag", flags = filter.FLT_CFG_FL_HTX}
+KeepEtag.__index = KeepEtag
+function KeepEtag:new() return setmetatable({}, KeepEtag) end
+function KeepEtag:http_headers(txn, message)
+  local tag = message:is_resp() and txn:get_var("res.etag")
+  if tag then message:set_header("etag", tag) end
+end
+core.register_filter("keep_etag", KeepEtag, function(class) return class end)
 )lua";
 
 }  // namespace panal

@@ -13,6 +13,8 @@ extern const std::string_view kAuthFrontend;
 // forward_auth BACKEND METHOD AUTHORITY TARGET SENT COPIED SIGN_IN asks a service about the request, and
 // either sets txn.authorized or responds. SENT and COPIED are lists of headers. A "-" stands for an empty
 // argument.
+//
+// The filter keep_etag sets the response's ETag to res.etag.
 extern const std::string_view kIngressLua;
 
 }  // namespace panal

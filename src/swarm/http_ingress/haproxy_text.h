@@ -13,6 +13,12 @@ std::string haproxy_format_word(std::string_view text);
 // The frontend sets the variable that this condition reads.
 constexpr std::string_view kIsHttps = "{ var(txn.scheme) -m str https }";
 
+// A converter that reduces an entry of X-Forwarded-For to its address, without brackets and port, and any
+// other text to an empty string. HAProxy's own conversion would ignore whatever follows an IPv4 address.
+constexpr std::string_view kAddressOfEntry =
+    R"re(regsub("^(?:((?:(?:0|[1-9][0-9]*)[.]){3}(?:0|[1-9][0-9]*))(?::[0-9]+)?)re"
+    R"re(|\[([0-9a-f]*:[0-9a-f:.]+)\](?::[0-9]+)?|([0-9a-f]*:[0-9a-f:.]+)|.*)$","\1\2\3",i))re";
+
 // Collects the indented lines of a section.
 class HaproxyLines {
  public:

@@ -7,6 +7,7 @@
 
 #include "base/suggest.h"
 #include "base/text.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -239,9 +240,9 @@ static Result<std::vector<RouteMatch>> parse_route_targets(const std::vector<std
 
 static const std::vector<std::string>& route_field_names() {
   static const std::vector<std::string> kNames = {
-      "port", "network",      "protocol",           "tls",    "strip",  "redirect", "allow",
-      "auth", "forward-auth", "auth-headers",       "prefix", "sticky", "rate",     "hsts",
-      "cors", "header.NAME",  "request-header.NAME"};
+      "port",  "network", "protocol",     "tls",          "strip",       "redirect",
+      "allow", "auth",    "forward-auth", "auth-headers", "prefix",      "sticky",
+      "rate",  "hsts",    "cors",         "server",       "header.NAME", "request-header.NAME"};
   return kNames;
 }
 
@@ -293,6 +294,16 @@ static Result<> apply_tls_field(const std::string& value, const IngressSettings&
   return {};
 }
 
+static Result<> apply_upstream_field(const RouteFields& fields, HttpRoute& route) {
+  if (fields.contains("network") || fields.contains("redirect"))
+    return fail(Code::kInvalid, "server= cannot be combined with network= or redirect=");
+  TRY(const std::string host, parse_upstream_host(fields.at("server")));
+  if (route.port == 0) return fail(Code::kInvalid, "server= needs port=");
+  route.upstreams = {{host, route.port}};
+  route.tls_server_name = tls_server_name_of(host, route.protocol);
+  return {};
+}
+
 // Sets how the proxy reaches the route's containers: the port, the protocol and the network. A route with
 // redirect= has no servers, and needs no network.
 static Result<> apply_server_fields(const RouteFields& fields, const RouteSource& source, HttpRoute& route) {
@@ -306,10 +317,11 @@ static Result<> apply_server_fields(const RouteFields& fields, const RouteSource
   if (protocol == "h2c") route.protocol = RouteProtocol::kH2c;
   if (protocol == "https") route.protocol = RouteProtocol::kHttps;
 
+  if (fields.contains("server")) return apply_upstream_field(fields, route);
   route.has_servers = !fields.contains("redirect");
   if (!route.has_servers) return {};
   const std::string name = route_field(fields, "network");
-  if (name.empty()) {
+  if (name.empty() || (source.uses_host_network && name == kHostRouteNetwork)) {
     TRY(route.network_id, default_route_network(source));
     return {};
   }
@@ -380,9 +392,8 @@ std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const Ingre
   return routes;
 }
 
-// Returns the rest of each field that starts with `prefix`.
-static std::vector<std::string> route_field_values(const std::map<std::string, std::string>& labels,
-                                                   std::string_view prefix) {
+std::vector<std::string> route_field_values(const std::map<std::string, std::string>& labels,
+                                            std::string_view prefix) {
   std::vector<std::string> values;
   for (const auto& [key, value] : labels)
     if (is_http_route_label(key) && value.contains(prefix))

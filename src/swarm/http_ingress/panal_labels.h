@@ -22,6 +22,9 @@ std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const Ingre
 // Returns the number of hosts and paths in the value of such a label, without validating it.
 size_t count_route_targets(const std::string& value);
 
+// Returns the rest of each field that starts with `prefix`, such as "server=", also in an invalid label.
+std::vector<std::string> route_field_values(const std::map<std::string, std::string>& labels,
+                                            std::string_view prefix);
 // Returns the secrets that the labels name, without validating the labels.
 std::vector<std::string> password_secrets(const std::map<std::string, std::string>& labels);
 std::vector<std::string> certificate_secrets(const std::map<std::string, std::string>& labels);

@@ -12,6 +12,7 @@
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
@@ -98,7 +99,7 @@ static std::string describe_restriction(const Middleware& step) {
   if (const auto* list = std::get_if<middleware::AllowList>(&step)) {
     std::vector<std::string> subnets = list->subnets;
     std::ranges::sort(subnets);
-    return fmt::format("allow {} {}", list->checks_peer, join(subnets, ","));
+    return fmt::format("allow {} {} {}", list->checks_peer, list->depth, join(subnets, ","));
   }
   if (const auto* auth = std::get_if<middleware::ForwardAuth>(&step))
     return fmt::format("forward {} {} {} {} {}", auth->authority, auth->target, auth->keeps_method,
@@ -145,7 +146,8 @@ IngressReport preview_routes(std::span<const HttpRoute> routes) {
         entry.certificate = route.tls == RouteTls::kAcme     ? "acme"
                             : route.tls == RouteTls::kSecret ? "secret"
                                                              : "internal";
-      if (route.error.empty() && route.has_servers && route.port == 0 && !is_http_route_label(route.label))
+      if (route.error.empty() && route.has_servers && route.upstreams.empty() && route.port == 0 &&
+          !is_http_route_label(route.label))
         entry.warnings.emplace_back("it names no port, so its image must expose exactly one");
     }
   }
@@ -156,6 +158,10 @@ IngressReport preview_routes(std::span<const HttpRoute> routes) {
 static void count_route_tasks(const Store& store, const HttpRoute& route, RouteReport& entry) {
   // A route that only redirects has no tasks.
   if (!route.has_servers) return;
+  if (!route.upstreams.empty()) {
+    entry.tasks = route.is_suspended ? 0 : route.upstreams.size();
+    return;
+  }
   for (const std::string& id : store.indexes.tasks_by_service(route.source_id)) {
     const ClusterTask& task = *store.task(id);
     const Node* node = store.node(task.node_id);
@@ -197,6 +203,7 @@ struct ProxySummary {
   // The number of serving nodes that have applied each route, and of those that do not report their routes.
   std::unordered_map<uint32_t, uint64_t> nodes_by_digest;
   uint64_t unreporting_nodes = 0;
+  std::string node_before_release15;  // the name of one that runs the proxy
   std::map<std::string, Failures> by_route;
   ProblemCauses down_nodes;  // that would run the proxy
 };
@@ -213,6 +220,8 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
     if (node.state != NodeState::kReady) continue;
     summary.older_nodes += is_older(node, kRelease8);
     summary.expected_nodes += runs_http_ingress(node);
+    if (runs_http_ingress(node) && is_older(node, kRelease15))
+      summary.node_before_release15 = node.description.hostname;
     const auto found = statuses.find(id);
     if (found == statuses.end()) continue;
     const IngressStatus& status = found->second;
@@ -252,12 +261,18 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
   IngressReport report;
   ProxySummary proxies = summarize_proxies(store, statuses, report);
   const std::vector<RouteSource> sources = route_sources(store);
-  const std::vector<HttpRoute> routes = resolve_routes(sources, store.cluster.ingress);
+  std::vector<HttpRoute> routes = resolve_routes(sources, store.cluster.ingress);
   const std::vector<uint32_t> digests = route_digests(sources, routes, store.cluster.ingress);
   for (size_t i = 0; i < routes.size(); ++i) {
-    const HttpRoute& route = routes[i];
+    HttpRoute& route = routes[i];
     const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]] + proxies.unreporting_nodes;
     const auto& failures = proxies.by_route[route.id];
+    // A stored router may use the middleware of a standalone container, which only its node knows.
+    if (route.source_id == kTraefikSource && !route.upstreams.empty() &&
+        applied_nodes > failures.node_count && proxies.node_before_release15.empty()) {
+      route.error.clear();
+      route.has_servers = true;
+    }
     RouteReport common{.service_id = store.service(route.source_id) ? route.source_id : "",
                        .serving_nodes = applied_nodes - std::min(applied_nodes, failures.node_count),
                        .expected_nodes = proxies.expected_nodes,
@@ -266,8 +281,12 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
       common.error = "no node runs the proxy: check the node labels panal.ingress and panal.publish";
       common.caused_by = proxies.down_nodes;
     }
+    if (!proxies.node_before_release15.empty() && needs_release15(route))
+      common.error = "it needs Panal 0.15.0 or later on each node with a proxy: upgrade " +
+                     proxies.node_before_release15;
     count_route_tasks(store, route, common);
-    if (const Service* service = store.service(route.source_id); service && route.has_servers)
+    if (const Service* service = store.service(route.source_id);
+        service && route.has_servers && (route.upstreams.empty() || route.is_suspended))
       common.is_stopped = service->spec.mode == ServiceMode::kReplicated && desired_replicas(*service) == 0;
     if (route.has_servers && common.tasks == 0 && common.error.empty())
       common.caused_by = find_route_task_causes(store, route.source_id);

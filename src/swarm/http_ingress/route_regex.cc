@@ -213,4 +213,10 @@ Result<RegexRewrite> translate_rewrite(const std::string& regex, const std::stri
                       "\\1" + *translated + "\\" + std::to_string(groups + 2)};
 }
 
+Result<RegexRewrite> translate_prefix(const std::string& regex) {
+  TRY(const int groups, count_regex_groups(regex, RegexSubject::kAnyText));
+  // The atomic group keeps the match that Go finds, which must not be empty.
+  return RegexRewrite{"^((?>" + regex + "))(?!^)(?:/|(?<=/)|$)(.*)$", "/\\" + std::to_string(groups + 2)};
+}
+
 }  // namespace panal

@@ -20,5 +20,8 @@ struct RegexRewrite {
   std::string pattern, replacement;
 };
 Result<RegexRewrite> translate_rewrite(const std::string& regex, const std::string& replacement);
+// Returns the rewrite that removes the match at the start of a path, if that ends with a whole segment. The
+// first group is the match.
+Result<RegexRewrite> translate_prefix(const std::string& regex);
 
 }  // namespace panal

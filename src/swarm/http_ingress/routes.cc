@@ -9,6 +9,7 @@
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/traefik_routers.h"
 #include "swarm/http_ingress/traefik_services.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -36,12 +37,12 @@ class RouteParser {
     if (const TraefikLabels* labels = traefik_labels(source))
       std::ranges::move(parse_traefik_routes(source, *labels, {settings_, instance_, middlewares_}),
                         std::back_inserter(routes));
-    return complete_routes(std::move(routes));
+    return complete_routes(source, std::move(routes));
   }
-  // Returns the routes of Traefik's own configuration, if any source uses its labels. While Traefik's service
-  // exists, its routers take the place of their stored copies.
+  // Returns the routes of Traefik's own configuration, if it has sites or a source uses its labels. While
+  // Traefik's service exists, its routers take the place of their stored copies.
   std::vector<HttpRoute> parse_own() const {
-    if (traefik_labels_.empty()) return {};
+    if (traefik_labels_.empty() && !has_stored_sites(settings_)) return {};
     const RouteSource source = instance_.own_source();
     TraefikLabels own = group_traefik_labels(source.labels);
     std::erase_if(own.routers, [this](const auto& copy) {
@@ -56,13 +57,14 @@ class RouteParser {
       if (!route.error.empty())
         route.error += "; it is stored as " + stored_router_key(route.label) +
                        ", and removing it lets other routers have its requests";
-    return complete_routes(std::move(routes));
+    return complete_routes(source, std::move(routes));
   }
 
  private:
-  static std::vector<HttpRoute> complete_routes(std::vector<HttpRoute> routes) {
+  static std::vector<HttpRoute> complete_routes(const RouteSource& source, std::vector<HttpRoute> routes) {
     for (HttpRoute& route : routes) {
       check_added_headers(route);
+      check_external_route(source, route);
       // A route with an error only responds with 503, so it needs no servers.
       route.has_servers &= route.error.empty();
     }
@@ -80,7 +82,7 @@ class RouteParser {
 bool is_same_router(const HttpRoute& a, const HttpRoute& b) {
   const auto definition = [](const HttpRoute& r) {
     return std::tie(r.label, r.traefik_service, r.matches, r.middlewares, r.plain_http, r.serves_https, r.tls,
-                    r.error);
+                    r.tls_server_name, r.error);
   };
   return !a.traefik_service.empty() && a.error.empty() && definition(a) == definition(b);
 }
@@ -265,7 +267,7 @@ static std::string route_warning(const HttpRoute& route, const IngressSettings& 
     return describe_route(route) + " uses the internal CA until you set up ACME with `panal ingress acme`";
   if (!settings.acme.uses_dns() && std::ranges::any_of(route.matches, is_wildcard))
     return describe_route(route) +
-           " uses the internal CA, because a wildcard needs `panal ingress acme --dns-job`";
+           " uses the internal CA, because a wildcard needs `panal ingress acme --dns-provider`";
   return {};
 }
 

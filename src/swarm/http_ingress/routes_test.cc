@@ -262,7 +262,7 @@ TEST_CASE("traefik labels: whatever is not understood returns 503 and warns") {
       {{"routers.admin.middlewares", "m"}, {"middlewares.m.ipallowlist.sourcerange", ""}},
       {{"routers.admin.middlewares", "m"},
        {"middlewares.m.ipallowlist.sourcerange", "::1"},
-       {"middlewares.m.ipallowlist.ipstrategy.depth", "2"}},
+       {"middlewares.m.ipallowlist.ipstrategy.excludedips", "::2"}},
       {{"routers.admin.middlewares", "m"},
        {"middlewares.m.addprefix.prefix", "/a"},
        {"middlewares.m.basicauth.users", kBcryptEntry}},

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "model/cluster_state.h"
 #include "store/rules.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/spec/closed_ports.h"
 #include "swarm/spec/feature_gates.h"
 
@@ -36,6 +38,20 @@ static std::set<std::string> routed_services(const Store& store, const IngressSe
 
 std::set<std::string> routed_services(const Store& store) {
   return routed_services(store, store.cluster.ingress);
+}
+
+bool has_swarm_routes(const Store& store) {
+  return has_stored_sites(store.cluster.ingress) || !routed_services(store).empty();
+}
+
+bool is_on_host_network(const TaskSpec& task) {
+  return std::ranges::count(task.networks, "host", &NetworkAttachment::target) > 0;
+}
+
+bool is_routed_host_task(const Store& store, const ClusterTask& task) {
+  const Service* service = is_on_host_network(task.spec) ? store.service(task.service_id) : nullptr;
+  return service && is_on_host_network(service->spec.task) &&
+         !routing_labels(service->spec.labels, store.cluster.ingress).empty();
 }
 
 static std::vector<RouteNetwork> overlay_networks_of(const Store& store, const TaskSpec& task) {
@@ -71,6 +87,8 @@ static std::optional<RouteSource> route_source(const Store& store, const Service
   // If two services claim the same route, the lower rank wins, which is the older service.
   source.rank = service.meta.create_index;
   source.networks = overlay_networks_of(store, service.spec.task);
+  source.uses_host_network = is_on_host_network(service.spec.task);
+  source.is_stopped = service.spec.mode == ServiceMode::kReplicated && desired_replicas(service) == 0;
   for (const NetworkAttachment& attachment : service.spec.task.networks)
     source.aliases.insert(source.aliases.end(), attachment.aliases.begin(), attachment.aliases.end());
   for (const std::string& name : password_secrets(source.labels))

@@ -9,6 +9,12 @@ namespace panal {
 std::set<std::string> routed_services(const Store& store);
 // Returns the IDs of the services with any of Traefik's labels, whether or not those apply.
 std::set<std::string> services_with_traefik_labels(const Store& store);
+// Returns true if a service or Traefik's stored configuration has routes.
+bool has_swarm_routes(const Store& store);
+bool is_on_host_network(const TaskSpec& task);
+// Returns true if the task and its service's current spec are on the host's network, and the service has
+// routes.
+bool is_routed_host_task(const Store& store, const ClusterTask& task);
 // Returns nullopt if the service has no routing labels.
 std::optional<RouteSource> route_source(const Store& store, const Service& service);
 std::vector<RouteSource> route_sources(const Store& store);

@@ -22,11 +22,22 @@ void fields(A& a, RouteSource& source) {
   a.opt("Networks", source.networks);
   a.opt("Secrets", source.secrets);
   a.opt("Aliases", source.aliases);
+  a.opt("HostNetwork", source.uses_host_network);
+  a.opt("Stopped", source.is_stopped);
+}
+template <class A>
+void fields(A& a, HostTask& task) {
+  a("ID", task.id);
+  a("ServiceID", task.service_id);
+  a("NodeID", task.node_id);
+  a("NodeAddress", task.node_address);
+  a.opt("ExposedPort", task.exposed_port);
 }
 
 static constexpr std::string_view kSettingsRow = "settings";
 static constexpr std::string_view kServiceRowPrefix = "service/";
 static constexpr std::string_view kCertificateRowPrefix = "certificate/";
+static constexpr std::string_view kHostTaskRowPrefix = "host-task/";
 
 // A release before 0.9.0 would serve Traefik's routers without the middlewares and constraints in its
 // options. The row therefore has either the options or the switch, which is all that such a release reads.
@@ -44,6 +55,10 @@ HttpIngressRow http_ingress_row(RouteSource source) {
 
 HttpIngressRow http_ingress_row(const ServedCertificate& certificate) {
   return {std::string(kCertificateRowPrefix) + certificate.host, encode_json(certificate)};
+}
+
+HttpIngressRow http_ingress_row(const HostTask& task) {
+  return {std::string(kHostTaskRowPrefix) + task.id, encode_json(task)};
 }
 
 // Inserts or replaces the element with this ID, or removes it if `json` is empty. `list` is sorted by
@@ -72,6 +87,9 @@ Result<> apply_http_ingress_row(HttpIngressTable& table, const HttpIngressRow& r
   if (row.key.starts_with(kCertificateRowPrefix))
     return apply_sorted_row(table.certificates, &ServedCertificate::host,
                             row.key.substr(kCertificateRowPrefix.size()), row.json);
+  if (row.key.starts_with(kHostTaskRowPrefix))
+    return apply_sorted_row(table.host_tasks, &HostTask::id, row.key.substr(kHostTaskRowPrefix.size()),
+                            row.json);
   if (row.key == kSettingsRow) {
     TRY(table.settings, decode_json<IngressSettings>(row.json.empty() ? "{}" : row.json));
     table.settings.traefik_labels |= !table.settings.traefik_options.empty();

@@ -2,7 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <set>
+
 #include "base/text.h"
+#include "swarm/http_ingress/traefik_middlewares.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -55,6 +59,42 @@ TraefikInstance::TraefikInstance(const TraefikOptions& options)
   files_ = group_traefik_labels(file_definitions_as_labels(options));
 }
 
+Result<std::string> TraefikInstance::upstream_host(const std::string& name) const {
+  const std::string address = traefik_option(options_, "host:" + name);
+  if (address.empty()) return parse_upstream_host(name);
+  TRYV(parse_route_host(name));
+  return parse_upstream_host(address == "host-gateway" ? kHostGatewayName : address);
+}
+
+bool has_stored_sites(const IngressSettings& settings) {
+  return settings.traefik_labels && std::ranges::any_of(settings.traefik_options, [](const auto& option) {
+           const auto& [key, value] = option;
+           return key.starts_with("http.routers.") || glob_match("traefik.http.services.*.url", key) ||
+                  (glob_match("traefik.http.routers.*.service", key) && lower(value).ends_with("@file"));
+         });
+}
+
+std::vector<std::string> trusted_ranges_on(TraefikEntryPoint::Port port, const IngressSettings& settings) {
+  std::vector<std::string> ranges = settings.trusted_ranges;
+  if (ranges.empty() || !settings.traefik_labels) return ranges;
+  const auto canonical = [](const std::string& list) {
+    return parse_allow_list(list).value_or(middleware::AllowList{}).subnets;
+  };
+  std::set<std::vector<std::string>> here, elsewhere;
+  for (const auto& [key, address] : traefik_options_below(settings.traefik_options, "entrypoints.")) {
+    const std::string name = key.substr(0, key.find('.'));
+    if (key != name + ".address" || entry_port_of(address) == TraefikEntryPoint::Port::kOther) continue;
+    const std::string list =
+        traefik_option(settings.traefik_options, "entrypoints." + name + ".forwardedheaders.trustedips");
+    for (const std::string& range : split_label_list(list))
+      (entry_port_of(address) == port ? here : elsewhere).insert(canonical(range));
+  }
+  std::erase_if(ranges, [&](const std::string& range) {
+    return elsewhere.contains(canonical(range)) && !here.contains(canonical(range));
+  });
+  return ranges;
+}
+
 std::string qualify_file_references(const std::string& list) {
   std::vector<std::string> names = split_label_list(list);
   for (std::string& name : names)
@@ -76,13 +116,20 @@ RouteSource TraefikInstance::own_source() const {
     for (const auto& [key, value] : options)
       source.labels[fmt::format("traefik.http.{}.{}", name, key)] = value;
   };
-  // Traefik's container is gone, so no router of its own labels has servers.
+  // Traefik's container is gone, so only the services with a URL remain of its own labels.
   for (auto [name, router] : own_labels_.routers) {
-    if (!traefik_option(router, "service").contains('@')) router["service"] = "noop@internal";
+    std::string& service = router["service"];
+    if (service.empty() && own_labels_.services.size() == 1) service = own_labels_.services.begin()->first;
+    const auto own = own_labels_.services.find(referenced_name(service));
+    if (own != own_labels_.services.end() && own->second.contains("loadbalancer.server.url"))
+      add("services." + own->first, own->second);
+    else if (!service.contains('@'))
+      service = "noop@internal";
     add("routers." + name, router);
   }
   for (auto [name, router] : files_.routers) {
     for (const char* key : {"middlewares", "service"}) router[key] = qualify_file_references(router[key]);
+    if (router["service"].empty()) router["service"] = "@file";  // Only a label has a default service.
     add(fmt::format("routers.{}{}", kFileRouterPrefix, name), router);
   }
 

@@ -2,8 +2,9 @@
 // does no I/O.
 //
 // The options hold Traefik's static configuration, the "http." and "tls.options." keys of its dynamic files,
-// the "traefik.http." labels of its own service, and a "file:PATH" entry for each file of passwords. The
-// address of an entry point is that on which the host publishes it.
+// the "traefik.http." labels of its own service, a "host:NAME" entry for each of its extra hosts, and a
+// "file:PATH" entry for each file of passwords. The address of an entry point is that on which the host
+// publishes it.
 #pragma once
 #include "swarm/http_ingress/route.h"
 #include "swarm/http_ingress/traefik_labels.h"
@@ -31,6 +32,9 @@ class TraefikInstance {
   // Returns "v2", "v3" or an empty string.
   std::string rule_syntax() const { return traefik_option(options_, "core.defaultrulesyntax"); }
 
+  // Returns the upstream's host for the host of a URL, which may be among Traefik's extra hosts.
+  Result<std::string> upstream_host(const std::string& name) const;
+
   const TraefikLabels& files() const { return files_; }
   const TraefikLabels& own_labels() const { return own_labels_; }
   // Returns the source kTraefikSource, with the redirects of the entry points and the routers of the files
@@ -43,6 +47,11 @@ class TraefikInstance {
   std::vector<std::string> default_entry_points_;
   TraefikLabels files_, own_labels_;
 };
+
+// Returns true if the options have routers that are served even if nothing has Traefik's labels.
+bool has_stored_sites(const IngressSettings& settings);
+// Returns the trusted ranges without those that only the entry point of the other port lists.
+std::vector<std::string> trusted_ranges_on(TraefikEntryPoint::Port port, const IngressSettings& settings);
 
 // Returns the key in the options of the router that own_source() has under this label.
 std::string stored_router_key(const std::string& label);

@@ -14,6 +14,8 @@ static constexpr size_t kMaxRealmBytes = 64;
 static constexpr size_t kMaxStrippedPrefixes = 32;
 static constexpr int kMaxRouterMiddlewares = 32;
 static constexpr size_t kMaxCorsOrigins = 64;
+static constexpr int kMaxForwardedDepth = 4;
+static constexpr size_t kMaxCompressedTypes = 48;
 
 // ---- The middleware "headers": custom headers, security headers and CORS
 
@@ -172,6 +174,14 @@ static Result<Middleware> take_strip_prefix(TraefikOptions& options) {
   return strip;
 }
 
+static Result<Middleware> take_strip_prefix_regex(TraefikOptions& options) {
+  const std::vector<std::string> regexes = take_list(options, "stripprefixregex.regex");
+  for (const std::string& regex : regexes) TRYV(check_route_regex(regex));
+  middleware::StripPrefix strip{{}, join(regexes, "|")};
+  TRYV(translate_prefix(strip.regex));
+  return strip;
+}
+
 static Result<Middleware> take_add_prefix(TraefikOptions& options) {
   TRY(std::string path, parse_route_path(take_traefik_option(options, "addprefix.prefix")));
   path = without_trailing_slash(std::move(path));
@@ -190,6 +200,18 @@ static Result<Middleware> take_replace_path(const std::string& type, TraefikOpti
 }
 
 // ---- Restrictions
+
+static Result<Middleware> take_allow_list(const std::string& type, TraefikOptions& options,
+                                          const TraefikInstance& instance) {
+  TRY(auto list, parse_allow_list(take_traefik_option(options, type + ".sourcerange")));
+  list.checks_peer = instance.is_known();
+  TRY(const int64_t depth, take_traefik_number(options, type + ".ipstrategy.depth"));
+  if (depth < 0 || depth > kMaxForwardedDepth)
+    return fail(Code::kInvalid, "ipstrategy.depth must be from 0 to " + std::to_string(kMaxForwardedDepth));
+  list.depth = static_cast<int>(depth);
+  if (depth > 0) options.erase(type + ".ipstrategy.excludedips");  // Traefik ignores them, too.
+  return list;
+}
 
 static Result<Middleware> take_basic_auth(TraefikOptions& options, const TraefikInstance& instance) {
   std::vector<std::string> entries = split(take_traefik_option(options, "basicauth.users"), ',');
@@ -262,8 +284,44 @@ static Result<> take_rate_limit(TraefikOptions& options, HttpRoute& route) {
 static Result<> take_buffering(TraefikOptions& options, HttpRoute& route) {
   TRY(const int64_t size_bytes, take_traefik_number(options, "buffering.maxrequestbodybytes"));
   take_traefik_section(options, "buffering");
-  if (size_bytes > 0) route.middlewares.emplace_back(middleware::BodyLimit{size_bytes});
+  if (size_bytes <= 0) return {};
+  route.middlewares.emplace_back(middleware::BodyLimit{size_bytes});
+  route.warnings.emplace_back("buffering.maxrequestbodybytes does not limit a body without a Content-Length");
   return {};
+}
+
+// ---- Compression
+
+static std::vector<std::string> take_content_types(TraefikOptions& options, const std::string& key) {
+  std::vector<std::string> types = take_list(options, key);
+  for (std::string& type : types) type = lower(trim(type.substr(0, type.find(';'))));
+  std::erase_if(types, [](const std::string& type) {
+    return !type.contains('/') || !is_alphanumeric_or(type, "/+.-_");
+  });
+  return types;
+}
+
+static Result<Middleware> take_compress(TraefikOptions& options) {
+  TraefikOptions own = options;
+  if (!take_traefik_section(options, "compress")) return fail(Code::kInvalid, "compress must be true");
+  std::vector<std::string> types = take_content_types(own, "compress.includedcontenttypes");
+  if (types.empty())
+    types = {"text/html",
+             "text/plain",
+             "text/css",
+             "text/javascript",
+             "text/xml",
+             "text/csv",
+             "application/javascript",
+             "application/json",
+             "application/xml",
+             "application/wasm",
+             "image/svg+xml"};
+  // HAProxy compares only the start of a type.
+  for (const std::string& excluded : take_content_types(own, "compress.excludedcontenttypes"))
+    std::erase_if(types, [&excluded](const std::string& type) { return excluded.starts_with(type); });
+  types.resize(std::min(types.size(), kMaxCompressedTypes));
+  return middleware::Compress{std::move(types)};
 }
 
 // ---- Selecting the type
@@ -273,19 +331,15 @@ static Result<Middleware> take_single_step(const std::string& type, TraefikOptio
   if (type == "redirectscheme") return take_redirect_scheme(options);
   if (type == "redirectregex") return take_redirect_regex(options);
   if (type == "stripprefix") return take_strip_prefix(options);
+  if (type == "stripprefixregex") return take_strip_prefix_regex(options);
   if (type == "addprefix") return take_add_prefix(options);
   if (type == "replacepath" || type == "replacepathregex") return take_replace_path(type, options);
   if (type == "basicauth") return take_basic_auth(options, instance);
   if (type == "forwardauth") return take_forward_auth(options, route.warnings);
-  if (type == "ipallowlist" || type == "ipwhitelist") {  // The second name is that of Traefik 2.
-    TRY(auto list, parse_allow_list(take_traefik_option(options, type + ".sourcerange")));
-    list.checks_peer = instance.is_known();
-    return list;
-  }
-  if (type != "compress")
-    return fail(Code::kInvalid, "the type " + quote_label_text(type) + " is not supported");
-  if (!take_traefik_section(options, type)) return fail(Code::kInvalid, "compress must be true");
-  return middleware::Compress{};
+  // The second name is that of Traefik 2.
+  if (type == "ipallowlist" || type == "ipwhitelist") return take_allow_list(type, options, instance);
+  if (type == "compress") return take_compress(options);
+  return fail(Code::kInvalid, "the type " + quote_label_text(type) + " is not supported");
 }
 
 static Result<> take_middleware(TraefikOptions& options, const TraefikInstance& instance, HttpRoute& route) {
@@ -308,6 +362,12 @@ static Result<> take_middleware(TraefikOptions& options, const TraefikInstance& 
   TRY(Middleware step, take_single_step(type, options, instance, route));
   route.middlewares.push_back(std::move(step));
   return {};
+}
+
+static void allow_auth_upstream(const TraefikInstance& instance, Middleware& step) {
+  auto& auth = std::get<middleware::ForwardAuth>(step);
+  auth.upstream_host =
+      instance.upstream_host(auth.authority.substr(0, auth.authority.find(':'))).value_or("");
 }
 
 // ---- References
@@ -351,9 +411,13 @@ Result<> TraefikMiddlewares::apply_list(const std::string& references, const Tra
                                         HttpRoute& route) const {
   const auto apply_one = [&](const std::string& reference) -> Result<> {
     TRY(TraefikOptions options, find(reference, own));
+    const bool is_stored_auth =
+        options.contains("forwardauth.address") && referenced_name(reference).ends_with("@file");
     TRYV(options.contains("chain.middlewares")
              ? apply_list(take_traefik_option(options, "chain.middlewares"), own, budget, route)
              : take_middleware(options, instance_, route));
+    // Only an admin writes the files, so only their address may be that of any server.
+    if (is_stored_auth && options.empty()) allow_auth_upstream(instance_, route.middlewares.back());
     return check_no_traefik_options(options);
   };
   for (const std::string& reference : split_label_list(references)) {

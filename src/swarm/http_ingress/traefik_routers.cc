@@ -124,7 +124,7 @@ static void choose_certificates(std::vector<std::string> domains, const IngressS
         route.warnings.push_back(
             "each host gets a certificate of its own instead of " + wildcard +
             ", so its name becomes public" +
-            (can_order_wildcards ? "" : ": a wildcard needs `panal ingress acme --dns-job`"));
+            (can_order_wildcards ? "" : ": a wildcard needs `panal ingress acme --dns-provider`"));
     }
     if (!match.host.empty()) continue;
     std::vector<std::string> names = domains;
@@ -218,7 +218,12 @@ static std::vector<ParsedRouter> parse_router(const std::string& name, const Rou
   take_traefik_section(router, "observability");  // It cannot restrict access.
 
   // All steps run, because even a failed route needs its matches and its schemes.
+  const bool has_default_rule =
+      !router.contains("rule") &&
+      traefik_option(instance.options(), provider_section(provider_of(source)) + ".defaultrule") == "default";
   const Result<> rule = take_router_rule(router, instance, common);
+  // Traefik's built-in rule matches only the container's name, so the router guards no site.
+  if (has_default_rule) common.route.matches.clear();
   auto entries = take_router_entries(router, instance, common.route.warnings);
   if (const auto provider = check_provider(source, instance); !provider) entries = fail(provider.error());
   const std::string middlewares = take_traefik_option(router, "middlewares");

@@ -6,6 +6,7 @@
 #include "swarm/http_ingress/route_rules.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/table.h"
+#include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/http_ingress/traefik_rule.h"
 
 namespace panal {
@@ -243,6 +244,76 @@ TEST_CASE("traefik options: headers that cannot fit in the proxy's buffer are an
   CHECK(with_headers(2).warnings.size() + 1 == with_headers(3).warnings.size());
   CHECK(with_headers(3).error.empty());
   CHECK(with_headers(13).error.contains("48 KiB"));
+}
+
+static HttpRoute file_route(const std::string& url, TraefikOptions options = {}) {
+  options.insert({{"http.routers.r.rule", "Host(`a.org`)"},
+                  {"http.routers.r.service", "s"},
+                  {"http.services.s.loadbalancer.servers[0].url", url}});
+  return resolve_routes({}, known_traefik(options)).at(0);
+}
+
+TEST_CASE("traefik options: a file's router leads to its servers without any label") {
+  using Upstreams = std::vector<RouteUpstream>;
+  CHECK(file_route("http://192.0.2.5:5000/ui").upstreams == Upstreams{{"192.0.2.5", 5000}});
+  CHECK(file_route("HTTP://Nas.lan").upstreams == Upstreams{{"nas.lan", 80}});
+  const HttpRoute secure =
+      file_route("https://nas", {{"host:nas", "192.0.2.5"}, {"serverstransport.insecureskipverify", "true"}});
+  CHECK(secure.upstreams == Upstreams{{"192.0.2.5", 443}});
+  CHECK(secure.tls_server_name == "nas");
+  const HttpRoute local = file_route("http://localhost:81", {{"host:localhost", "host-gateway"}});
+  CHECK(local.upstreams == Upstreams{{"host.docker.internal", 81}});
+  CHECK(local.warnings.size() == 1);
+
+  for (const std::string url :
+       {"", "nas:80", "ftp://nas", "https://nas", "http://", "http://nas:0", "http://*.lan",
+        "http://ana:secret@nas", "http://localhost", "http://127.0.0.2", "http://0.0.0.0",
+        "http://169.254.0.1", "http://224.0.0.1", "http://10.1", "http://[fd00::1]:80"}) {
+    const std::string error = file_route(url).error;
+    CHECK_MESSAGE((!error.empty() && !error.contains("secret")), url);
+  }
+  for (const std::string key : {"weighted.services[0].name", "middlewares", "loadbalancer.servers[1].url",
+                                "loadbalancer.servers[2].url"})
+    CHECK_MESSAGE(!file_route("http://nas", {{"http.services.s." + key, "h2c://other"}}).error.empty(), key);
+}
+
+TEST_CASE("traefik options: only a file may ask any server for forward authentication") {
+  const std::string address = "http://192.0.2.5:9091";
+  const HttpRoute stored = first_route({{"routers.r.middlewares", "m@file"}},
+                                       known_traefik({{"http.middlewares.m.forwardauth.address", address}}));
+  CHECK(auth_backends(std::span(&stored, 1)).at(0).upstreams.at(0) == RouteUpstream{"192.0.2.5", 9091});
+  CHECK(first_route({{"routers.r.middlewares", "m"}, {"middlewares.m.forwardauth.address", address}},
+                    known_traefik())
+            .error.contains("no service"));
+}
+
+TEST_CASE("traefik labels: a service that is named like a file's does not lead to that one") {
+  const HttpRoute route =
+      first_route({{"routers.r.service", "s@file"}, {"services.s@file.loadbalancer.server.port", "80"}},
+                  known_traefik({{"http.services.s.loadbalancer.servers[0].url", "http://nas"}}));
+  CHECK(route.error.contains("is not supported"));
+}
+
+TEST_CASE("traefik options: a router with the built-in default rule closes no site") {
+  const TraefikOptions labels = {{"routers.other.tls", "true"}};
+  CHECK(!first_route(labels, known_traefik()).matches.empty());
+  CHECK(first_route(labels, known_traefik({{"providers.swarm.defaultrule", "default"}})).matches.empty());
+}
+
+TEST_CASE("traefik options: the trusted addresses of an entry point apply only to its port") {
+  IngressSettings settings =
+      known_traefik({{"entrypoints.web.forwardedheaders.trustedips", "10.0.0.1, 10.1.0.0/16"},
+                     {"entrypoints.tls.forwardedheaders.trustedips", "10.1.0.0/16"}});
+  settings.trusted_ranges = {"10.0.0.1/32", "10.1.0.0/16", "10.2.0.0/16"};
+  CHECK(trusted_ranges_on(TraefikEntryPoint::Port::kHttp, settings) == settings.trusted_ranges);
+  CHECK(join(trusted_ranges_on(TraefikEntryPoint::Port::kHttps, settings), " ") == "10.1.0.0/16 10.2.0.0/16");
+}
+
+TEST_CASE("traefik labels: a limit for bodies warns that it needs their length") {
+  const HttpRoute route =
+      first_route({{"routers.r.middlewares", "m"}, {"middlewares.m.buffering.maxrequestbodybytes", "9"}},
+                  known_traefik());
+  CHECK(join(route.warnings, "").contains("Content-Length"));
 }
 
 }  // namespace panal

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "swarm/http_ingress/traefik_middlewares.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -32,46 +33,139 @@ static Result<> take_sticky_cookie(TraefikOptions& balancer, HttpRoute& route) {
   return check_no_traefik_options(cookie);
 }
 
-// The proxy verifies no certificate of a task. Traefik does, unless its configuration turns that off.
-static Result<> check_skips_verification(const std::string& transport, const TraefikInstance& instance) {
-  const std::string section =
-      transport.empty() ? "serverstransport"
-                        : "http.serverstransports." + lower(transport.substr(0, transport.find('@')));
-  if (!instance.is_known() ||
-      parse_bool(traefik_option(instance.options(), section + ".insecureskipverify")).value_or(false))
-    return {};
+// ---- Servers
+
+static Result<RouteProtocol> parse_server_scheme(const std::string& scheme) {
+  if (scheme.empty() || scheme == "http") return RouteProtocol::kHttp1;
+  if (scheme == "h2c") return RouteProtocol::kH2c;
+  if (scheme == "https") return RouteProtocol::kHttps;
   return fail(Code::kInvalid,
-              "the proxy does not verify a task's certificate, as Traefik does: to accept that, run `panal "
-              "ingress traefik on --set " +
-                  (is_alphanumeric_or(section, "._-") ? section : "serverstransport") +
-                  ".insecureskipverify=true`");
+              "the scheme " + quote_label_text(scheme) + " is not supported: use http, https or h2c");
 }
 
-static Result<> apply_load_balancer(TraefikOptions service, const TraefikInstance& instance,
-                                    HttpRoute& route) {
-  TraefikOptions balancer = take_traefik_options_below(service, "loadbalancer.");
+// Adds the server with this URL to the route, and returns its "HOST[:PORT]". Traefik ignores the path, too.
+static Result<std::string> add_server_url(const std::string& url, const TraefikInstance& instance,
+                                          HttpRoute& route) {
+  const size_t scheme_end = url.find("://");
+  // The message omits the URL, which may have a password.
+  if (scheme_end == 0 || scheme_end == std::string::npos || url.contains('@'))
+    return fail(Code::kInvalid, "a server needs a URL without a user, such as http://192.168.1.5:5000");
+  TRY(const RouteProtocol protocol, parse_server_scheme(lower(url.substr(0, scheme_end))));
+  const std::string rest = lower(url.substr(scheme_end + 3));
+  std::string authority = rest.substr(0, rest.find_first_of("/?#"));
+  const std::string name =
+      authority.substr(0, authority.starts_with('[') ? authority.size() : authority.find(':'));
+  TRY(const std::string host, instance.upstream_host(name));
+  const std::string default_port = protocol == RouteProtocol::kHttps ? "443" : "80";
+  TRY(const uint16_t port,
+      parse_route_port(name == authority ? default_port : authority.substr(name.size() + 1)));
+
+  const std::string server_name = tls_server_name_of(name, protocol);
+  if (!route.upstreams.empty() && (protocol != route.protocol || server_name != route.tls_server_name))
+    return fail(Code::kInvalid,
+                "its servers must have the same scheme, and with https the same name or only addresses");
+  if (route.upstreams.size() == kMaxUpstreams)
+    return fail(Code::kInvalid, fmt::format("it has more than {} servers", kMaxUpstreams));
+  if (is_loopback_host(name))
+    route.warnings.push_back("the proxy cannot reach a server that listens only on " + name);
+  route.protocol = protocol;
+  route.tls_server_name = server_name;
+  route.upstreams.push_back({host, port});
+  return authority;
+}
+
+// A label has the section "server", and a file the list "servers". Returns the "HOST[:PORT]" of each URL.
+static Result<std::vector<std::string>> take_servers(TraefikOptions& balancer, bool is_in_file,
+                                                     const TraefikInstance& instance, HttpRoute& route) {
+  std::vector<std::string> authorities;
+  for (size_t i = 0; is_in_file || i == 0; ++i) {
+    const std::string section = is_in_file ? fmt::format("servers[{}].", i) : "server.";
+    if (!balancer.contains(section + "url")) break;
+    const std::string url = take_traefik_option(balancer, section + "url");
+    TRY(const bool keeps_path, take_traefik_flag(balancer, section + "preservepath"));
+    if (keeps_path)
+      return fail(Code::kInvalid, "preservepath is not supported: use the middleware addprefix");
+    const std::string weight = take_traefik_option(balancer, section + "weight");
+    if (weight == "0") return fail(Code::kInvalid, "the weight 0 is not supported: remove that server");
+    if (!weight.empty()) route.warnings.push_back("loadbalancer." + section + "weight is ignored");
+    TRY(authorities.emplace_back(), add_server_url(url, instance, route));
+  }
+  if (!authorities.empty()) return authorities;
+  if (is_in_file) return fail(Code::kInvalid, "it has no server with a URL");
+
   if (const std::string port = take_traefik_option(balancer, "server.port"); !port.empty()) {
     TRY(route.port, parse_route_port(port));
   }
-  const std::string scheme = take_traefik_option(balancer, "server.scheme");
-  if (!scheme.empty() && scheme != "http" && scheme != "h2c" && scheme != "https")
-    return fail(Code::kInvalid,
-                "the scheme " + quote_label_text(scheme) + " is not supported: use http, https or h2c");
-  route.protocol = scheme == "h2c"     ? RouteProtocol::kH2c
-                   : scheme == "https" ? RouteProtocol::kHttps
-                                       : RouteProtocol::kHttp1;
-  const std::string transport = take_traefik_option(balancer, "serverstransport");
-  if (scheme == "https") TRYV(check_skips_verification(transport, instance));
-  if (!parse_bool(take_traefik_option(balancer, "passhostheader")).value_or(true))
-    return fail(Code::kInvalid, "loadbalancer.passhostheader must be true");
+  TRY(route.protocol, parse_server_scheme(take_traefik_option(balancer, "server.scheme")));
+  return authorities;
+}
+
+// The proxy verifies no certificate of a server. Traefik does, unless its configuration turns that off.
+static Result<> apply_transport(const std::string& reference, const TraefikInstance& instance,
+                                HttpRoute& route) {
+  const std::string section =
+      reference.empty() || reference == "default@internal"
+          ? "serverstransport"
+          : "http.serverstransports." + lower(reference.substr(0, reference.find('@')));
+  TraefikOptions transport = traefik_options_below(instance.options(), section + ".");
+  if (take_traefik_section(transport, "forwardingtimeouts"))
+    route.warnings.emplace_back("the forwardingtimeouts of its transport are ignored");
+  if (route.protocol != RouteProtocol::kHttps) return {};
+
+  TRY(const bool skips_verification, take_traefik_flag(transport, "insecureskipverify"));
+  if (!skips_verification && (instance.is_known() || !route.upstreams.empty()))
+    return fail(
+        Code::kInvalid,
+        "the proxy does not verify a server's certificate, as Traefik does: to accept that, run `panal "
+        "ingress traefik on --set " +
+            (is_alphanumeric_or(section, "._-") ? section : "serverstransport") +
+            ".insecureskipverify=true`");
+  TRY(const bool disables_http2, take_traefik_flag(transport, "disablehttp2"));
+  if (disables_http2) route.protocol = RouteProtocol::kHttpsHttp1;
+  if (const std::string name = take_traefik_option(transport, "servername"); !name.empty()) {
+    TRY(const std::string host, parse_route_host(name));
+    route.tls_server_name = tls_server_name_of(host, route.protocol);
+  }
+  for (const char* hint : {"rootcas", "maxidleconnsperhost"}) transport.erase(hint);
+  const auto rest = check_no_traefik_options(transport);
+  return rest ? rest : fail(wrap("serverstransport", rest.error()));
+}
+
+// ---- Services
+
+static Result<> apply_load_balancer(TraefikOptions service, bool is_in_file, const TraefikInstance& instance,
+                                    HttpRoute& route) {
+  TraefikOptions balancer = take_traefik_options_below(service, "loadbalancer.");
+  TRYV(check_no_traefik_options(service));
+  TRY(const auto authorities, take_servers(balancer, is_in_file, instance, route));
+  TRYV(apply_transport(take_traefik_option(balancer, "serverstransport"), instance, route));
+  if (!parse_bool(take_traefik_option(balancer, "passhostheader")).value_or(true)) {
+    if (authorities.size() != 1)
+      return fail(Code::kInvalid,
+                  "loadbalancer.passhostheader must be true, unless it has one server with a URL");
+    route.middlewares.emplace_back(middleware::Headers{.request = {{"host", authorities.front()}}});
+  }
   TRYV(take_sticky_cookie(balancer, route));
 
   take_traefik_section(balancer, "responseforwarding");  // The proxy never holds a response back.
   for (const char* section : {"healthcheck", "passivehealthcheck", "strategy", "server.weight"})
     if (take_traefik_section(balancer, section))
       route.warnings.push_back(fmt::format("loadbalancer.{} is ignored", section));
-  TRYV(check_no_traefik_options(balancer));
-  return check_no_traefik_options(service);
+  return check_no_traefik_options(balancer);
+}
+
+static Result<> apply_named_service(const std::string& name, const RouteSource& source,
+                                    const TraefikLabels& labels, const TraefikInstance& instance,
+                                    HttpRoute& route) {
+  const bool is_in_file = name.ends_with("@file");
+  const auto& services = is_in_file ? instance.files().services : labels.services;
+  const auto service = services.find(is_in_file ? name.substr(0, name.rfind('@')) : name);
+  if (service == services.end())
+    return fail(Code::kInvalid,
+                is_in_file ? "no imported file defines it: run `panal ingress traefik on --file FILE`"
+                           : "no label of " + source.name + " defines it");
+  route.traefik_service = service->first;
+  return apply_load_balancer(service->second, is_in_file, instance, route);
 }
 
 Result<> apply_traefik_service(const std::string& reference, const RouteSource& source,
@@ -90,20 +184,19 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
     route.warnings.push_back(problem);
     return {};
   }
-  if (name.ends_with("@file"))
-    return fail(Code::kInvalid, "the service " + quote_label_text(name) +
-                                    " is defined in a file, and the proxy reaches only containers");
   if (name.empty() && labels.services.size() > 1)
     return fail(Code::kInvalid, "the labels define several services, so it must name one");
   if (name.empty() && labels.services.size() == 1) name = labels.services.begin()->first;
   route.port = source.lowest_port;
-  if (!name.empty()) {
-    const std::string context = "service " + quote_label_text(name);
-    if (!labels.services.contains(name))
-      return fail(Code::kInvalid, context + ": no label of " + source.name + " defines it");
-    route.traefik_service = name;
-    if (const auto applied = apply_load_balancer(labels.services.at(name), instance, route); !applied)
-      return fail(wrap(context, applied.error()));
+  if (!name.empty())
+    if (const auto applied = apply_named_service(name, source, labels, instance, route); !applied)
+      return fail(wrap("service " + quote_label_text(name), applied.error()));
+  if (!route.upstreams.empty()) {
+    // Traefik drops the routers of a stopped container, but those of its own outlive it.
+    const std::string rule = traefik_option(instance.options(), route.label + ".rule");
+    const TraefikOptions& router = labels.routers.at(route.label.substr(route.label.rfind('.') + 1));
+    route.is_suspended = source.is_stopped && rule != traefik_option(router, "rule");
+    return {};
   }
   // Like Traefik, this falls back to another network if the source lacks the named one.
   const std::string named =

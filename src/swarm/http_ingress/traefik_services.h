@@ -1,11 +1,12 @@
-// Applies the Traefik service of a router, which the labels traefik.http.services.NAME.* define, to its
-// route. This code does no I/O.
+// Applies the Traefik service of a router, which labels or a file define, to its route. This code does no
+// I/O.
 #pragma once
 #include "swarm/http_ingress/traefik_instance.h"
 
 namespace panal {
 
-// Sets the route's port, protocol and network, and appends its sticky cookie. `reference` may be empty.
+// Sets the route's protocol, and its port and network or its upstreams, and appends its sticky cookie.
+// `reference` may be empty.
 Result<> apply_traefik_service(const std::string& reference, const RouteSource& source,
                                const TraefikLabels& labels, const TraefikInstance& instance,
                                HttpRoute& route);

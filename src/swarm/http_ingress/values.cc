@@ -284,10 +284,11 @@ const RouteNetwork* find_route_network(const RouteSource& source, const std::str
 }
 
 Result<std::string> default_route_network(const RouteSource& source) {
+  if (source.uses_host_network) return kHostRouteNetwork;
   if (source.networks.empty())
     return fail(Code::kInvalid, source.name +
-                                    " has no network that the proxy can join: the networks host and none "
-                                    "have no routes, and any other service joins one with its next update");
+                                    " has no network that the proxy can join: the network none "
+                                    "has no routes, and any other service joins one with its next update");
   return source.networks.front().id;
 }
 

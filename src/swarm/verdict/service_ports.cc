@@ -78,7 +78,8 @@ static std::vector<HttpRoute> forwarding_routes(const Store& store, const Servic
   std::erase_if(routes, [&service](const HttpRoute& route) {
     // Without the other sources, a route finds no service for forward authentication.
     const bool is_valid = route.error.empty() || has_step<middleware::ForwardAuth>(route);
-    return !is_valid || route.source_id != service.meta.id || route.network_id.empty();
+    return !is_valid || route.source_id != service.meta.id || route.network_id.empty() ||
+           route.network_id == kHostRouteNetwork;
   });
   return routes;
 }

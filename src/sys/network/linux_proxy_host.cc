@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "sys/loop/async_fd.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/network/ruleset_watch.h"
 #include "sys/nft/elements.h"
@@ -99,6 +100,22 @@ Task<Result<>> LinuxProxyHost::allow_targets(std::string ns_path, std::set<Proxy
     return transaction.commit();
   };
   co_return co_await rules_.change(ns_path, blocking(loop_, replace));
+}
+
+Task<Result<>> LinuxProxyHost::probe(std::string ns_path, ProxyTarget target, Duration timeout) {
+  const auto open_socket = [&ns_path]() -> Result<Fd> {
+    TRY(const auto ns, NamespaceGuard::enter(ns_path));
+    Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (!socket) return fail(sys_error(errno, "socket"));
+    return socket;
+  };
+  CO_TRY(Fd socket, co_await blocking(loop_, open_socket));
+  CO_TRYV(co_await connect_tcp(loop_, target.address, target.port, timeout, std::move(socket)));
+  co_return Result<>{};
+}
+
+Task<Result<std::vector<std::string>>> LinuxProxyHost::resolve(std::string name) {
+  return blocking(loop_, [name = std::move(name)] { return resolve_host(name); }, Lane::kRemote);
 }
 
 }  // namespace panal

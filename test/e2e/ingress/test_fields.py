@@ -6,10 +6,11 @@ import os
 import lab
 import net
 from case import EngineCase, SwarmCase
+from ingress import servers
 from ingress.test_proxy import run_routed
 from ingress.test_routes import login, traefik
 from lab import until
-from proxy_client import HTTP1, PROXY, Client, panal
+from proxy_client import HTTP1, PROXY, Client, WebSocket, panal
 from sso import LOGIN, SESSION, sso_mount
 
 APR1_HASH = "$apr1$abcdefgh$h9FWgUz3n9YxylKLlR5SQ/"  # of "secret"
@@ -86,6 +87,51 @@ class FieldsTest(EngineCase):
             until(lambda: 'no service with routing labels has the name "sso"' in panal(self.host, "ingress", "ls"), "the route has an error")
             self.assertIn(self.client.get("wiki.test", headers=SESSION).status, (500, 503))
 
+    def test_traefiks_routes_to_the_host_and_the_lan(self):
+        self.enterContext(servers.serve_nas(self.host))
+        settings = {"TraefikLabels": True, "TraefikOptions": {**servers.STATIC, **servers.DYNAMIC}, "TrustedRanges": [lab.CLIENT_ADDRESS]}
+        self.addCleanup(self.host.api, "POST", "/panal/ingress/settings", {"TraefikLabels": False, "TraefikOptions": {}, "TrustedRanges": []})
+        errors = {route["Host"]: route["Error"] for route in self.host.api("POST", "/panal/ingress/preview", settings).expect().json["Routes"]}
+        self.assertEqual({host for host, error in errors.items() if error}, {"h1.test", "h2.test", "login.test"})
+        self.assertIn("lookup backend", errors["h1.test"])
+        self.host.api("POST", "/panal/ingress/settings", settings).expect()
+        self.client.wait("nas.test")
+        self.docker("network", "create", "front").check()
+        servers.run_containers(self.host)
+        servers.check_responses(self.host, (80, 443))
+
+        with self.subTest("a stopped container routes nowhere"):
+            self.docker("kill", "home").check()
+            self.client.wait("url.test", 503)
+
+        with self.subTest("neither do the labels of an image"):
+            self.docker("commit", "home", "labeled").check()
+            self.docker("rm", "home").check()
+            self.docker("run", "-d", "--network", "host", "--label", "panal.ingress=chosen.test port=3000", "labeled").check()
+            self.client.wait("chosen.test")
+            self.assertEqual([self.client.get(name).status for name in ("home.test", "url.test")], [503, 503])
+            self.assertIn("may come from the image", panal(self.host, "ingress", "ls"))
+
+    def test_a_label_names_a_server(self):
+        self.enterContext(servers.serve_nas(self.host))
+        self.enterContext(net.name_server(self.host, {"nas.lan": lab.CLIENT_ADDRESS}))
+        routes = {"nas": f"server=nas.lan port={servers.NAS_PORT}", "down": f"server={lab.CLIENT_ADDRESS} port=5001",
+                  "loop": "server=host.docker.internal port=80", "socket": "port=3000 protocol=h2c"}
+        run_routed(self.host, "routes", "shop.test", *(f"--label=panal.ingress.{name}={name}.test {fields}" for name, fields in routes.items()))
+        self.client.wait("shop.test", tls=HTTP1)
+        until(lambda: self.try_handshake("socket.test"), "the proxy has the route")
+        websocket = WebSocket(self.client, "socket.test")
+        with websocket.sock:
+            self.assertTrue(websocket.is_open())
+        self.docker("kill", "routes").check()
+        self.host.restart()
+        self.assertEqual(self.client.wait("nas.test").container, "nas")
+        self.assertEqual([self.client.get(name).status for name in ("loop.test", "down.test")], [503, 503])
+        until(lambda: "cannot connect to the server" in panal(self.host, "ingress", "ls"), "the route names the cause", 40)
+        self.assertEqual(self.client.get("nas.test").container, "nas")
+        for fields, message in (("server=nas", "needs port="), ("server=localhost port=81", "use host.docker.internal")):
+            self.assertIn(message, self.docker("create", "--label", "panal.ingress=bad.test " + fields, "echo").err)
+
     def test_wrong_passwords_are_limited_before_they_are_hashed(self):
         path = os.path.join(self.host.scratch, "users")
         with open(path, "w") as file:
@@ -157,6 +203,28 @@ class BalancingTest(SwarmCase):
     long = True
     managers, workers = 1, 1
     images = ("echo",)
+
+    def test_every_node_reaches_a_service_on_the_host_network(self):
+        manager, clients = self.cluster.host(1), [Client.of_node(self.cluster, number) for number in self.cluster.numbers]
+        self.create("home", "--hostname", "home", "--network", "host", "--constraint", "node.role==worker", image="echo")
+        with self.subTest("a router in a file, while no service has routes"):
+            self.addCleanup(manager.api, "POST", "/panal/ingress/settings", {"TraefikLabels": False, "TraefikOptions": {}})
+            options = {**servers.STATIC, "http.routers.r.rule": "Host(`file.test`)", "http.routers.r.service": "s",
+                       "http.services.s.loadbalancer.servers[0].url": f"http://{self.cluster.address(2)}:3000"}
+            manager.api("POST", "/panal/ingress/settings", {"TraefikLabels": True, "TraefikOptions": options}).expect()
+            self.assertEqual([client.wait("file.test", tls=HTTP1).container for client in clients], ["home", "home"])
+            self.assertEqual(*(client.certificate("file.test") for client in clients))
+
+        self.docker("service", "update", "-d", "--label-add", "panal.ingress=home.test port=3000", "home").check()
+        self.assertEqual([client.wait("home.test").container for client in clients], ["home", "home"])
+        until(lambda: [(route["Tasks"], route["ServingNodes"], route["Error"]) for route in manager.api("GET", "/panal/ingress").json["Routes"]]
+              == [(1, 2, "")] * 2, "both routes are healthy")
+
+        worker = self.docker("node", "ls", "-q", "--filter", "role=worker").check().lines[0]
+        self.addCleanup(self.docker, "node", "update", "--label-rm", "panal.ingress", worker)
+        self.docker("node", "update", "--label-add", "panal.ingress=no", worker).check()
+        until(lambda: self.cluster.host(2).api("GET", f"/containers/{PROXY}/json").status == 404, "the worker has no proxy")
+        self.assertEqual(clients[0].get("home.test").container, "home")
 
     def test_a_session_stays_on_its_task_on_every_node_and_two_services_share_a_router(self):
         manager, clients = self.cluster.host(1), [Client.of_node(self.cluster, number) for number in self.cluster.numbers]
