@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/floating_address/address_keeper.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "agent/task_confinement.h"
 #include "agent/task_readiness.h"
@@ -85,6 +86,7 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   interrupted_ = false;
   cluster_networks_.set_interrupted(false);
   reachability_.start();
+  if (floating_address) floating_address->resume();
   deps_.plugins.watch([this] { description_changed.emit(); });
   scope_.spawn(create_egress_bridge(deps_.networks));
 }
@@ -112,6 +114,11 @@ SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
   return summarize_paths(nodes, tables_.assignments.transport, reports, query);
 }
 
+Task<void> TaskExecutor::withdraw() {
+  if (floating_address) co_await floating_address->withdraw();
+  co_await reachability_.withdraw();
+}
+
 Task<void> TaskExecutor::leave() {
   deps_.plugins.unwatch();
   co_await stops_.join();
@@ -123,6 +130,7 @@ Task<void> TaskExecutor::leave() {
 }
 
 Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
+  if (floating_address) floating_address->assign(assignments);
   if (!assignments.transport.uses_tunnel())
     co_return co_await apply_routed_tables(assignments, outer_data_address_);
 

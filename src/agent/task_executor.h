@@ -33,7 +33,7 @@ class TaskExecutor final : public Executor {
   void set_node(std::string node_id, std::string address, uint16_t port) override;
   void set_data_address(std::string address) override { outer_data_address_ = std::move(address); }
   void interrupt() override;
-  Task<void> withdraw() override { return reachability_.withdraw(); }
+  Task<void> withdraw() override;
   Task<void> leave() override;
 
   Task<Result<std::string>> prepare(ClusterTask task) override;

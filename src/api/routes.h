@@ -33,6 +33,7 @@ void add_swarm_routes(Api&);
 void add_backup_routes(Api&);
 void add_node_routes(Api&);
 void add_path_routes(Api&);
+void add_floating_address_routes(Api&);
 void add_ingress_report_routes(Api&);
 void add_service_routes(Api&);
 void add_service_log_routes(Api&);

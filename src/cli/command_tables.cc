@@ -25,6 +25,7 @@ std::span<const CommandTable> all_commands() {
       secret_commands(),
       config_commands(),
       swarm_maintenance_commands(),
+      floating_address_commands(),
       swarm_upgrade_commands(),
       migrate_commands(),
       backup_commands(),

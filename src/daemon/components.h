@@ -3,9 +3,11 @@
 #include "agent/engine_volumes.h"
 #include "agent/executor.h"
 #include "agent/facts/fact_observer.h"
+#include "agent/floating_address/address_keeper.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "agent/task_secrets.h"
 #include "agent/volumes/node_volumes.h"
+#include "base/json.h"
 #include "daemon/config/options.h"
 #include "engine/networks/listening_ports.h"
 #include "engine/volumes/plugins.h"
@@ -16,6 +18,7 @@
 #include "sys/disk/posix_files.h"
 #include "sys/http/plugin_socket.h"
 #include "sys/netlink/socket_diag.h"
+#include "sys/network/linux_address_host.h"
 #include "sys/network/linux_proxy_host.h"
 #include "sys/volumes/confined_streams.h"
 #include "sys/volumes/linux_volume_pool.h"
@@ -107,6 +110,27 @@ struct FactServices {
   }
 
   FactObserver observer;
+};
+
+// The node's part in the floating address. It starts nothing unless the node is a candidate.
+struct AddressServices {
+  AddressServices(AsioLoop& loop, firewall::HostFirewall& firewall, Transport& transport,
+                  Containers& containers, FactServices& facts, Executor& executor,
+                  const DaemonOptions& options)
+      : host(loop, firewall),
+        keeper({loop, containers, host, *executor.ingress, options.exec_root + "/address",
+                std::bind_front(&FactObserver::set_floating_address, &facts.observer)}) {
+    executor.floating_address = &keeper;
+    transport.serve(kAddressSurveyMethod, {"manager"}, std::bind_front(&AddressServices::on_survey, this));
+  }
+
+  Task<Result<std::string>> on_survey(Peer, std::string address) {
+    CO_TRY(const AddressSurvey survey, co_await host.survey(std::move(address)));
+    co_return encode_json(survey);
+  }
+
+  LinuxAddressHost host;
+  AddressKeeper keeper;
 };
 
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "agent/facts/fact_observer.h"
+#include "agent/floating_address/address_keeper.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -94,6 +95,9 @@ Task<Result<>> Daemon::start_services() {
   CO_TRYV(deps_.swarm.driver().resume());
   CO_TRYV(deps_.swarm.executor().ingress->start());
   deps_.facts.start();
+  AddressKeeper& floating_address = *deps_.swarm.executor().floating_address;
+  if (!deps_.swarm.is_member()) floating_address.assign({});
+  floating_address.start([this] { return deps_.swarm.is_connected(); });
   monitoring_.start();
   CO_TRYV(deps_.recovery.start());
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
@@ -146,12 +150,14 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   monitoring_.stop();
   deps_.recovery.stop();
   certificates_.stop();
+  const bool stops_containers = !deps_.options.live_restore || signal == SIGPWR;
+  if (stops_containers) co_await deps_.swarm.executor().floating_address->withdraw();
+  deps_.swarm.executor().floating_address->stop();
   deps_.swarm.executor().ingress->stop();
   // A build cannot outlive the daemon, so its containers are killed even with live-restore.
   co_await deps_.containers.lifecycle().kill_build_containers();
   // If the containers keep running, prepare_restart() extends the leases of their cluster volumes, so that no
   // task is paused while the daemon is away.
-  const bool stops_containers = !deps_.options.live_restore || signal == SIGPWR;
   if (stops_containers)
     co_await deps_.containers.lifecycle().stop_for_shutdown(deps_.options.shutdown_timeout_seconds);
   else

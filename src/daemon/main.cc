@@ -232,6 +232,7 @@ Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
   if (exists(options.exec_root)) {
     TRY(lock, lock_exec_root(options.exec_root));
   }
+  TRYV(remove_floating_addresses());
   return remove_firewall_rules(options.exec_root);
 }
 
@@ -330,7 +331,7 @@ ServeHttp make_http_handler(Loop& loop) {
 // Makes the firewall open the ports on which the transport listens, and makes the transport use the tunnel's
 // network namespace while there is one.
 void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
-  transport.on_listening = std::bind_front(&LinuxNetwork::set_swarm_ports, &kernel);
+  transport.on_listening = std::bind_front(&firewall::HostFirewall::set_tcp_ports, &kernel.host_firewall());
   kernel.tunnel_sandbox().on_change = std::bind_front(&GrpcTransport::set_tunnel_namespace, &transport);
 }
 
@@ -411,7 +412,9 @@ Result<> run(DaemonOptions options) {
   HttpIngressServices ingress(loop, *db, kernel.container_rules(), containers, images, networks, executor,
                               secrets_dir);
   FactServices facts(loop, containers, ingress.node, executor);
-  LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
+  AddressServices address(loop, kernel.host_firewall(), transport, containers, facts, executor, options);
+  LinuxHostNetwork host_network(
+      loop, std::bind_front(&firewall::HostFirewall::set_discovery_ports, &kernel.host_firewall()));
   SwarmNode swarm(
       {loop,
        entropy,

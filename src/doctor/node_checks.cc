@@ -17,12 +17,6 @@ bool has_left_swarm(const Node& node) {
   return node.state == NodeState::kDown && node.down_cause == DownCause::kLeftSwarm;
 }
 
-bool has_roaming_label(const Node& node) {
-  const auto label = node.spec.labels.find(kRoamingLabel);
-  return label != node.spec.labels.end() &&
-         (lower(label->second) == "yes" || parse_bool(label->second) == true);
-}
-
 static Problem problem_of_node(const Node& node, ProblemKind kind) {
   return {.kind = kind,
           .node = display_name(node),

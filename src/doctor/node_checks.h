@@ -3,16 +3,13 @@
 #pragma once
 #include "model/doctor_report.h"
 #include "store/store.h"
+#include "swarm/spec/roaming_label.h"
 
 namespace panal {
 
 void check_nodes(const Store& store, DoctorReport& report);
 
 bool has_left_swarm(const Node& node);
-
-// On a node, with the value "yes". Its absence raises no alert.
-inline constexpr const char* kRoamingLabel = "panal.roaming";
-bool has_roaming_label(const Node& node);
 
 // Both return the first few names in order, and the number of the others.
 std::string list_first_names(std::vector<std::string> names);

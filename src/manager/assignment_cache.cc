@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "base/json.h"
 #include "manager/assignment_rows.h"
 #include "store/rules.h"
 #include "swarm/http_ingress/panal_labels.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/table.h"
+#include "swarm/spec/address_candidates.h"
 #include "wire.pb.h"
 
 namespace panal {
@@ -17,7 +19,14 @@ static constexpr size_t kLargeUpdateBytes = 64 << 10;
 
 // Derives the rows and subscriptions of one object again, and deletes those that it no longer has.
 void AssignmentCache::update_rows(const Store& store, Kind kind, const std::string& id) {
-  const RowsByKey rows = derive_assignment_rows(store, kind, id);
+  RowsByKey rows = derive_assignment_rows(store, kind, id);
+  if (const Node* node = kind == Kind::kNode ? store.node(id) : nullptr;
+      node && floating_address_ && may_hold_address(*node, *floating_address_)) {
+    const auto place = std::ranges::find(address_candidates_, id);
+    const auto rank = place == address_candidates_.end() ? 0 : place - address_candidates_.begin() + 1;
+    rows[{"node/" + id, "floating-address"}] = encode_json(
+        AddressAssignment{*floating_address_, static_cast<uint32_t>(rank), runs_http_ingress(*node)});
+  }
   Source next;
   if (const auto* t = kind == Kind::kTask ? store.task(id) : nullptr) {
     next.node_scope = "node/" + t->node_id;
@@ -145,6 +154,8 @@ void AssignmentCache::rebuild(const Store& store) {
   subscriptions_.clear();
   subscribers_.clear();
   nodes_without_http_.clear();
+  floating_address_.reset();
+  address_candidates_.clear();
   ingress_settings_ = store.cluster.ingress;
   global_rows_.clear();
   global_changes_.reset();
@@ -164,6 +175,7 @@ void AssignmentCache::rebuild(const Store& store) {
   add_table(Kind::kConfig, store.configs);
   add_table(Kind::kVolume, store.volumes);
   add_table(Kind::kCertificate, store.certificates);
+  update_address_candidates(store, {});
   compact();
 }
 
@@ -209,6 +221,30 @@ static void add_affected_host_tasks(const Store& store, const AssignmentCache::T
       if (is_on_host_network(store.task(id)->spec)) tasks.insert(id);
 }
 
+// Choosing the candidates visits all nodes, so it happens only after a write that can change them.
+void AssignmentCache::update_address_candidates(const Store& store, const Touched& touched) {
+  const auto floating = active_floating_address(store);
+  if (std::exchange(floating_address_, floating) != floating) {
+    address_candidates_.clear();
+    if (floating) address_candidates_ = choose_address_candidates(store, *floating);
+    for (const auto& [id, node] : store.nodes) update_rows(store, Kind::kNode, id);
+    return;
+  }
+  if (!floating || !touched.contains(Kind::kNode)) return;
+
+  const Node* last =
+      address_candidates_.size() < kMaxAddressCandidates ? nullptr : store.node(address_candidates_.back());
+  const auto is_relevant = [&](const std::string& id) {
+    const Node* node = store.node(id);
+    return std::ranges::count(address_candidates_, id) > 0 ||
+           (node && may_hold_address(*node, *floating) && (!last || is_better_candidate(*node, *last)));
+  };
+  if (std::ranges::none_of(touched.at(Kind::kNode), is_relevant)) return;
+  const auto previous = std::exchange(address_candidates_, choose_address_candidates(store, *floating));
+  for (const auto& id : previous) update_rows(store, Kind::kNode, id);
+  for (const auto& id : address_candidates_) update_rows(store, Kind::kNode, id);
+}
+
 void AssignmentCache::update(const Store& store, const Touched& touched) {
   std::set<std::string> tasks;
   for (const auto& [kind, ids] : touched) {
@@ -223,6 +259,7 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
   }
   update_dependent_routes(store, touched);
   add_affected_host_tasks(store, touched, tasks);
+  update_address_candidates(store, touched);
   // The end of an update or of an atomic deployment changes the effective options of its volumes.
   if (touched.contains(Kind::kService) || touched.contains(Kind::kStack))
     for (const auto& [id, volume] : store.volumes)

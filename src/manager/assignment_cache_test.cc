@@ -38,6 +38,44 @@ static Cluster make_web_cluster(uint64_t replicas = 2) {
   return c;
 }
 
+TEST_CASE("the floating address has eight candidates, which follow the nodes") {
+  Cluster c;
+  const auto change = [&c](const std::string& id, const std::function<void(Node&)>& edit) {
+    Node node = c.store.nodes.at(id);
+    edit(node);
+    c.put(Kind::kNode, node);
+  };
+  for (char id = 'a'; id <= 'k'; ++id) {
+    c.add_node({id});
+    if (id != 'k') change({id}, [](Node& node) { node.description.routes = {"192.168.7.0/24"}; });
+  }
+  c.store.cluster.floating_address = FloatingAddress{"192.168.7.240", "192.168.7.0/24", 240};
+  AssignmentCache cache;
+  cache.rebuild(c.store);
+  const auto ranks_after = [&](Kind kind, const std::string& written) {
+    cache.update(c.store, {{kind, {written}}});
+    std::string ranks;
+    for (const auto& [id, node] : c.store.nodes) {
+      AssignmentCache::Cursor cursor{id};
+      AssignmentView view(id);
+      REQUIRE(view.apply(*cache.next_update(cursor, c.store.index)).has_value());
+      const auto& assigned = view.current().floating_address;
+      CHECK(assigned == assignments_for(c.store, id).floating_address);
+      ranks += assigned ? std::to_string(assigned->rank) : "-";
+    }
+    return ranks;
+  };
+  CHECK(ranks_after(Kind::kNode, "a") == "1234567800-");
+  change("a", [](Node& node) { node.state = NodeState::kDown; });
+  CHECK(ranks_after(Kind::kNode, "a") == "0123456780-");
+  change("a", [](Node& node) { node.state = NodeState::kReady; });
+  CHECK(ranks_after(Kind::kNode, "a") == "1234567800-");
+  change("b", [](Node& node) { node.spec.availability = Availability::kDrain; });
+  CHECK(ranks_after(Kind::kNode, "b") == "1-23456780-");
+  c.store.cluster.restore_holds[kRehearsalHold];
+  CHECK(ranks_after(Kind::kCluster, "") == "-----------");
+}
+
 TEST_CASE("a demoted node is listed as a manager until it leaves the Raft group") {
   Cluster c = make_web_cluster();
   Node last = c.store.nodes.at("a");

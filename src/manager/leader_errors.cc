@@ -36,4 +36,8 @@ std::unexpected<Error> tunnel_required() {
 
 bool is_tunnel_required_error(const Error& error) { return error.message == kTunnelRequiredText; }
 
+bool is_removed_node_error(const Error& error) {
+  return error.code == Code::kForbidden && error.message.ends_with(" is not part of this swarm");
+}
+
 }  // namespace panal

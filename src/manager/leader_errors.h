@@ -27,4 +27,7 @@ std::optional<std::string> parse_leader_redirect(const Error& error);
 std::unexpected<Error> tunnel_required();
 bool is_tunnel_required_error(const Error& error);
 
+// Returns true if a manager has refused the node because the swarm does not list it.
+bool is_removed_node_error(const Error& error);
+
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "swarm/assignments.h"
 #include "swarm/orchestrator/spec_change.h"
+#include "swarm/spec/address_candidates.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -29,6 +30,11 @@ void NodeMonitor::end_term() {
 }
 
 void NodeMonitor::on_connected(const std::string& node_id, AgentMessage hello, MonoTime now) {
+  for (std::string* address : {&hello.address, &hello.data_address})
+    if (const auto checked = check_is_not_floating(active_floating_address(store_), *address); !checked) {
+      hello.address_error = checked.error().message;
+      address->clear();
+    }
   connections_[node_id] = {.last_heartbeat = now,
                            .address_error = to_utf8(hello.address_error.substr(0, kMaxAddressErrorBytes))};
   pending_.dirty_nodes.insert(node_id);

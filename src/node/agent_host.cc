@@ -1,7 +1,9 @@
 #include "node/agent_host.h"
 
+#include "agent/floating_address/address_keeper.h"
 #include "agent/volumes/node_volumes.h"
 #include "engine/images/peers.h"
+#include "manager/leader_errors.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -26,21 +28,25 @@ void AgentHost::create(std::optional<Assignments> saved, VolumeSwarm volume_swar
     tables_.save(assignments);
     tables_applied.emit(assignments);
   };
-  agent_ = std::make_unique<Agent>(Agent::Deps{
-      .loop = deps_.loop,
-      .transport = deps_.transport,
-      .executor = deps_.executor,
-      .node_id = deps_.membership().node_id,
-      .address = deps_.membership().address,
-      .managers = managers,
-      .on_assignments = std::bind_front(&AgentHost::on_assignments, this),
-      .manager_identity = manager_identity,
-      .on_tables_applied = on_tables_applied,
-      .saved_assignments = std::move(saved),
-      .data_address = deps_.membership().data_address,
-      .describe = [this] { return describe(); },
-      .on_session_failed = [this](const Error& error, MonoTime start) { session_failed.emit(error, start); },
-      .volumes = deps_.volumes});
+  const auto on_session_failed = [this](const Error& error, MonoTime start) {
+    on_manager_error(error);
+    session_failed.emit(error, start);
+  };
+  agent_ =
+      std::make_unique<Agent>(Agent::Deps{.loop = deps_.loop,
+                                          .transport = deps_.transport,
+                                          .executor = deps_.executor,
+                                          .node_id = deps_.membership().node_id,
+                                          .address = deps_.membership().address,
+                                          .managers = managers,
+                                          .on_assignments = std::bind_front(&AgentHost::on_assignments, this),
+                                          .manager_identity = manager_identity,
+                                          .on_tables_applied = on_tables_applied,
+                                          .saved_assignments = std::move(saved),
+                                          .data_address = deps_.membership().data_address,
+                                          .describe = [this] { return describe(); },
+                                          .on_session_failed = on_session_failed,
+                                          .volumes = deps_.volumes});
 }
 
 void AgentHost::shutdown() {
@@ -54,6 +60,11 @@ Task<void> AgentHost::stop() {
   agent_.reset();
   if (deps_.volumes) co_await deps_.volumes->disconnect();
   co_await tables_.cancel();
+}
+
+void AgentHost::on_manager_error(const Error& error) const {
+  if (AddressKeeper* keeper = deps_.executor.floating_address; keeper && is_removed_node_error(error))
+    keeper->assign({});
 }
 
 void AgentHost::retry_now() {

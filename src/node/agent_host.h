@@ -36,6 +36,8 @@ class AgentHost {
   bool is_connected() const { return agent_ && agent_->is_connected(); }
   void retry_now();
   void restart_session();
+  // A removed node gets no more assignments, so the refusal makes it give up the floating address.
+  void on_manager_error(const Error& error) const;
   NodeDescription describe() const;
 
   // For the saved tables, and for each update from the leader before assignments_received.

@@ -24,6 +24,7 @@ Roaming::Roaming(Deps deps)
 
   transport_.changed.subscribe_permanently([this] { on_transport_changed(); });
   transport_.resynced.subscribe_permanently([this] { deps_.agent.retry_now(); });
+  transport_.resync_failed.subscribe_permanently(std::bind_front(&AgentHost::on_manager_error, &agent));
   addresses_.changed.subscribe_permanently([this] { on_addresses_changed(); });
   addresses_.host_changed.subscribe_permanently(
       [this] { transport_.on_host_addresses(addresses_.host_addresses()); });

@@ -64,6 +64,14 @@ Result<> apply_json(std::vector<T>& list, const std::string& id, const std::stri
   return apply_value<T>(list, id, json);
 }
 
+template <class T>
+Result<> apply_optional(std::optional<T>& value, const std::string& json) {
+  value.reset();
+  if (json.empty()) return {};
+  TRY(value, decode_json<T>(json));
+  return {};
+}
+
 // Splits "KIND/ID". The ID is empty if there is no slash.
 std::pair<std::string, std::string> split_key(const std::string& text) {
   const size_t slash = text.find('/');
@@ -83,6 +91,7 @@ void AssignmentView::drop_scope(const std::string& scope) {
   if (scope_kind == "node") {
     current_.tasks.clear();
     current_.volumes.clear();
+    current_.floating_address.reset();
     current_.role = NodeRole::kWorker;
   }
 }
@@ -131,6 +140,7 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
   if (kind == "mesh-task") return apply_json(current_.mesh_rows, id, json);
   if (kind == "mesh-service") return apply_json(current_.mesh_services, id, json);
   if (kind == "manager") return apply_value<std::string>(current_.managers, id, json);
+  if (kind == "floating-address") return apply_optional(current_.floating_address, json);
   // The remaining rows are single values. A tombstone resets the mesh and the transport, but the node keeps
   // its last CA bundle and role.
   if (kind == "mesh") {

@@ -49,6 +49,11 @@ void FactObserver::stop() {
 
 // ---- Inputs
 
+void FactObserver::set_floating_address(const std::optional<AddressFacts>& facts) {
+  floating_address_ = facts;
+  wake();
+}
+
 // A run can end, and the next one begin, between two passes, so the history is updated at once.
 void FactObserver::track(const Container& container) {
   wake();
@@ -235,6 +240,7 @@ NodeFacts FactObserver::collect_facts() {
     }
     ++it;
   }
+  facts.floating_address = floating_address_;
   facts.volumes.assign(volumes_.with_data().begin(), volumes_.with_data().end());
   return facts;
 }

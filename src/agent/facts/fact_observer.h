@@ -31,6 +31,7 @@ class FactObserver final : public FactSource {
 
   void assign(const Assignments& assignments) override;
   Task<void> refresh() override;
+  void set_floating_address(const std::optional<AddressFacts>& facts);
 
  private:
   // Exists for each container that is up or reported, and for one that has changed since the last pass.
@@ -65,6 +66,7 @@ class FactObserver final : public FactSource {
   std::map<std::string, Entry> entries_;                  // By container ID.
   std::map<std::string, std::set<uint16_t>> task_ports_;  // See collect_task_ports().
   VolumeContents volumes_;
+  std::optional<AddressFacts> floating_address_;
 
   bool needs_pass_ = false;
   uint64_t requested_refreshes_ = 0, finished_refreshes_ = 0;

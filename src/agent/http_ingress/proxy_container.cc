@@ -4,6 +4,7 @@
 
 #include "agent/http_ingress/haproxy_output.h"
 #include "base/text.h"
+#include "engine/containers/system_container.h"
 #include "model/ingress_status.h"
 #include "swarm/http_ingress/haproxy_config.h"
 
@@ -24,7 +25,8 @@ static constexpr const char* kInitialProxyConfig = R"(global
 
 void ProxyContainer::adopt() {
   for (const auto& [id, live] : deps_.containers.all())
-    if (live->record.is_system) (joins_network(live->record) ? secondary_ : live_) = live;
+    if (live->record.is_system && !is_keepalived(live->record))
+      (joins_network(live->record) ? secondary_ : live_) = live;
   if (live_) pid_ = live_->record.state.pid;
 }
 
@@ -115,16 +117,6 @@ Task<Result<>> ProxyContainer::ensure_bridge() {
   co_return Result<>{};
 }
 
-static Mount proxy_mount(std::string source, std::string target) {
-  Mount mount;
-  mount.type = "bind";
-  mount.source = std::move(source);
-  mount.target = std::move(target);
-  mount.read_only = true;
-  mount.non_recursive = true;
-  return mount;
-}
-
 static void configure_proxy_network(HostConfig& host) {
   host.network_mode = kProxyBridge;
   for (const uint16_t port : kProxyPorts)
@@ -135,24 +127,15 @@ static void configure_proxy_network(HostConfig& host) {
 }
 
 HostConfig ProxyContainer::host_config(const std::string& program_dir) {
-  HostConfig host;
+  HostConfig host = system_host_config(files());
   configure_proxy_network(host);
-  host.readonly_rootfs = true;
-  host.cap_drop = {"ALL"};
-  host.security_opt = {"no-new-privileges"};
-  // The daemon's defaults are meant for the user's containers.
-  host.userns_mode = "host";
-  host.runtime = "crun";
-  host.init = false;
-  host.log_config = {"json-file", {{"max-size", "10m"}, {"max-file", "2"}}};
 
   // A reload executes the program again. Because directories are mounted instead of files, it then finds the
   // versions that a package upgrade has installed.
-  host.mounts = {proxy_mount(program_dir, kProxyProgramMount), proxy_mount(config_dir(), kProxyConfigMount),
-                 proxy_mount(deps_.dir + "/run", kProxyRunMount)};
+  host.mounts.insert(host.mounts.end(), {system_mount(program_dir, kProxyProgramMount),
+                                         system_mount(config_dir(), kProxyConfigMount),
+                                         system_mount(deps_.dir + "/run", kProxyRunMount)});
   host.mounts.back().read_only = false;
-  for (const char* dir : {"/lib", "/lib64", "/usr/lib", "/usr/lib64"})
-    if (const auto source = files().real_path(dir)) host.mounts.push_back(proxy_mount(*source, dir));
   return host;
 }
 

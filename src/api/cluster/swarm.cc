@@ -1,6 +1,7 @@
 // Handles /swarm: creating, joining, leaving, inspecting, updating and unlocking a swarm.
 #include <fmt/format.h>
 
+#include "agent/floating_address/address_keeper.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
@@ -13,6 +14,7 @@
 #include "recovery/backups.h"
 #include "recovery/dormant_objects.h"
 #include "swarm/control/swarm_settings.h"
+#include "swarm/spec/address_candidates.h"
 #include "swarm/transport_switch.h"
 
 namespace panal {
@@ -271,6 +273,9 @@ void fields(A& a, SwarmAddressesRequest& request) {
 static Task<Result<>> handle_update_addresses(ApiDeps& deps, Call& call) {
   CO_TRY(const auto request, co_await read_body_as<SwarmAddressesRequest>(call));
   const AddressOptions& own = request.own;
+  const auto floating = deps.swarm.executor().floating_address->assigned();
+  for (const std::string& address : {own.listen, own.advertise, own.data_path})
+    CO_TRYV(check_is_not_floating(floating, address.substr(0, address.find(':'))));
   if (!own.listen.empty() || !own.advertise.empty() || !own.data_path.empty()) {
     CO_TRYV(co_await deps.swarm.driver().update_addresses(own));
     co_await deps.networks.kernel().sync_firewall();  // The management port may have changed.

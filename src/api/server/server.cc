@@ -38,6 +38,7 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_backup_routes(*this);
   add_node_routes(*this);
   add_path_routes(*this);
+  add_floating_address_routes(*this);
   add_ingress_report_routes(*this);
   add_service_routes(*this);
   add_service_log_routes(*this);

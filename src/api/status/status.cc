@@ -4,6 +4,7 @@
 #include "api/doctor/problem_monitor.h"
 #include "api/http_ingress/report.h"
 #include "api/status/host_monitor.h"
+#include "doctor/address_checks.h"
 #include "doctor/status_rows.h"
 #include "node/swarm_node.h"
 #include "recovery/backups.h"
@@ -113,6 +114,10 @@ Task<StatusReport> collect_status_report(ApiDeps& deps, HostMonitor& hosts, Stat
 
   status.protection.push_back(collect_status_backups(deps, status.report));
   if (!reports.volumes.empty()) status.protection.push_back(volume_protection(reports.volumes));
+  if (const ManagerPtr manager = deps.swarm.manager())
+    if (const auto floating = judge_floating_address(manager->store(), reports.findings);
+        !floating.address.empty())
+      status.protection.push_back({"Floating address", floating.state, floating.message});
   status.protection.push_back(std::move(alerts));
   co_return status;
 }

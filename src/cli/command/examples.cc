@@ -62,6 +62,7 @@ constexpr Example kExamples[] = {
     {"swarm init", "Create a swarm that other nodes reach at this address", "--advertise-addr 192.168.1.10"},
     {"swarm join-token", "Print the command that adds a worker", "worker"},
     {"swarm join", "Join the swarm of the manager at this address", "--token TOKEN 192.168.1.10:2377"},
+    {"swarm floating-address", "Serve all sites and published ports at a free LAN address", "192.168.1.240"},
     {"swarm upgrade", "Upgrade a swarm of PCs and Raspberry Pis", "panal-1.0.0-linux-*.tar.gz"},
     {"node add", "Add two machines as workers", "pi@raspberrypi.local me@server"},
     {"node add", "Add a machine of another architecture", "--release ~/Downloads pi@raspberrypi.local"},

@@ -69,6 +69,7 @@ CommandTable stack_commands();
 CommandTable secret_commands();
 CommandTable config_commands();
 CommandTable swarm_maintenance_commands();
+CommandTable floating_address_commands();
 CommandTable swarm_upgrade_commands();
 CommandTable migrate_commands();
 CommandTable backup_commands();

@@ -263,7 +263,8 @@ std::vector<std::string> list_status_doubts(const StatusReport& status,
   if (silent > 0) doubts.push_back(count_with_noun(silent, "node") + " could not be checked fully");
   for (const ProtectionStatus& protection : status.protection)
     if (needs_attention(protection.state) && !status.is_this_node_only)
-      doubts.push_back(fmt::format("{} are {}", lower(protection.name), name_of(protection.state)));
+      doubts.push_back(fmt::format("{} {} {}", lower(protection.name),
+                                   protection.name.ends_with('s') ? "are" : "is", name_of(protection.state)));
   return doubts;
 }
 

@@ -64,7 +64,11 @@ TransportReconciler::TransportReconciler(Deps deps)
                .outer_manager_addresses = [this] { return outer_manager_addresses(); },
                .has_session = deps_.has_session,
                .on_response = std::bind_front(&TransportReconciler::on_resync_response, this),
-               .on_failure = std::bind_front(&TransportReconciler::on_call_failed, this)}),
+               .on_failure =
+                   [this](const Error& error) {
+                     on_call_failed(error);
+                     resync_failed.emit(error);
+                   }}),
       server_({.loop = deps_.loop,
                .transport = deps_.transport,
                .directory = deps_.directory,

@@ -78,6 +78,7 @@ class TransportReconciler {
 
   Signal<> changed;   // holds_port(), paths() or settings().
   Signal<> resynced;  // The node has learned something outside the tunnel that may restore its session.
+  Signal<const Error&> resync_failed;
 
  private:
   Task<Result<>> enter_tunnel(std::string remote);

@@ -4,6 +4,7 @@
 #include "swarm/http_ingress/sources.h"
 #include "swarm/policy/manager_count.h"
 #include "swarm/scheduler/local_volume_records.h"
+#include "swarm/spec/address_candidates.h"
 #include "swarm/spec/closed_ports.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
@@ -29,6 +30,7 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   if (spec.labels != current->spec.labels) TRYV(parse_manager_candidate(spec.labels));
   if (spec.labels != current->spec.labels) TRYV(check_http_ingress_node_label(spec.labels));
   TRYV(check_publish_label(context.store, *current, spec.labels));
+  TRYV(check_floating_address_label(*current, spec.labels));
   TRYV(check_volume_replicas_label(*current, spec.labels));
   Node node = *current;
   node.spec = spec;

@@ -200,6 +200,10 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
     return unsupported_error(hostname, version, "the current format of users, backups and alerts");
   if (parse_release(version) < kRelease14 && !store.indexes.deploying_stacks.members().empty())
     return unsupported_error(hostname, version, "the deployment that is in progress");
+  if (parse_release(version) < kRelease15 && store.cluster.floating_address)
+    return unsupported_error(hostname, version, kFloatingAddressFeature);
+  if (parse_release(version) < kRelease15 && !store.cluster.ingress.acme.dns_provider.empty())
+    return unsupported_error(hostname, version, "DNS providers");
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "model/workload_verdict.h"
+#include "swarm/spec/address_candidates.h"
 #include "swarm/spec/closed_ports.h"
 #include "swarm/spec/policies.h"
 #include "swarm/volumes/mounts.h"
@@ -33,7 +34,8 @@ static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
   static const std::map<LabelScope, ScopeLabels> kScopes = {
       {LabelScope::kService, {"services", with_container_labels(service_labels())}},
       {LabelScope::kNode,
-       {"nodes", {kManagerCandidateLabel, kRouteLabel, kPublishLabel, kVolumeReplicasLabel}}},
+       {"nodes",
+        {kManagerCandidateLabel, kRouteLabel, kPublishLabel, kVolumeReplicasLabel, kFloatingAddressLabel}}},
       {LabelScope::kSecret, {"secrets and configs", {kVersionsLabel, kVersionOfLabel}}},
       {LabelScope::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},
   };

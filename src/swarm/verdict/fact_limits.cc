@@ -81,6 +81,10 @@ static int omission_rank(const ContainerFacts& container) {
 
 NodeFacts limit_facts(NodeFacts facts) {
   limit_task_facts(facts.tasks);
+  if (std::optional<AddressFacts>& floating = facts.floating_address) {
+    printable_fact(floating->address, kMaxFactNameBytes).swap(floating->address);
+    printable_fact(floating->error, kMaxFactErrorBytes).swap(floating->error);
+  }
 
   std::vector<ContainerFacts>& containers = facts.containers;
   for (ContainerFacts& container : containers) limit_container_facts(container);

@@ -65,6 +65,18 @@ static void collect_container_findings(const Store& store, const ReportedFacts& 
         {node->meta.id, display_name(*node), node->state == NodeState::kDown, *container});
 }
 
+static void collect_address_findings(const Store& store, const ReportedFacts& facts,
+                                     WorkloadFindings& findings) {
+  // Former candidates report for a moment, too.
+  constexpr size_t kMaxReports = size_t{8} * kMaxAddressCandidates;
+  for (const auto& [id, node] : store.nodes) {
+    const NodeFacts* reported = facts.of(id);
+    if (reported && reported->floating_address && facts.is_current(id) && node.state != NodeState::kDown &&
+        findings.floating_address.size() < kMaxReports)
+      findings.floating_address[id] = *reported->floating_address;
+  }
+}
+
 WorkloadFindings collect_findings(const Store& store, const LeaderFacts& facts, const FindingQuery& query,
                                   WallTime now) {
   WorkloadFindings findings;
@@ -72,6 +84,7 @@ WorkloadFindings collect_findings(const Store& store, const LeaderFacts& facts, 
   if (query.service_id.empty()) {
     collect_port_findings(store, facts, now, findings);
     collect_container_findings(store, facts.reported, query, findings);
+    collect_address_findings(store, facts.reported, findings);
   } else if (const Service* service = store.service(query.service_id)) {
     if (ServicePorts ports = judge_service_ports(store, facts, *service, now); !ports.empty())
       findings.ports[query.service_id] = std::move(ports);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <span>
 
+#include "network/lan_probe.h"
+
 namespace panal::firewall {
 namespace {
 
@@ -129,7 +131,7 @@ std::set<std::pair<uint8_t, uint16_t>> accepted_ports(const FilterTable& table) 
   return out;
 }
 
-// Returns the rules of PANAL-INPUT, which accept the ports in `spec` and, if requested, ESP.
+// Returns the rules of PANAL-INPUT, which accept the ports in `spec` and, if requested, ESP and VRRP.
 Rules input_rules(const FilterTable& table, const FilterSpec& spec) {
   Rules out;
   const auto accepted = accepted_ports(table);
@@ -141,6 +143,7 @@ Rules input_rules(const FilterTable& table, const FilterSpec& spec) {
   for (const uint16_t port : spec.tcp_ports) open(IPPROTO_TCP, port);
   for (const uint16_t port : spec.udp_ports) open(IPPROTO_UDP, port);
   if (spec.esp) out.push_back({.protocol = IPPROTO_ESP, .target = "ACCEPT"});
+  if (spec.vrrp) out.push_back({.protocol = kVrrpProtocol, .target = "ACCEPT"});
   return out;
 }
 

@@ -19,6 +19,7 @@ struct FilterSpec {
   std::set<std::string> interfaces = {};
   std::set<uint16_t> tcp_ports = {}, udp_ports = {};
   bool esp = false;                          // Accept IPsec packets, for encrypted overlay networks.
+  bool vrrp = false;                         // Accept the election for the floating address.
   bool drop_others = false;                  // Drop forwarded packets that no other program accepts.
   std::set<std::string> other_bridges = {};  // drop_others exempts the traffic within each of these.
   // Docker sets the FORWARD policy to DROP only if it enables forwarding itself. If this is set, Panal does

@@ -89,6 +89,10 @@ void HostFirewall::remove_encrypted_port(uint16_t port) {
   if (std::erase(state_.encrypted_ports, port) > 0) declare();
 }
 
+void HostFirewall::set_vrrp(bool is_accepted) {
+  if (std::exchange(state_.vrrp, is_accepted) != is_accepted) declare();
+}
+
 void HostFirewall::require_forwarding(IpVersion version) {
   if (forwarding_required_.insert(version).second) declare();
 }
@@ -172,6 +176,7 @@ bool HostFirewall::manages(IpVersion version) const {
 FilterSpec HostFirewall::filter_spec(IpVersion version) const {
   FilterSpec spec{
       .enabled = manages(version), .tcp_ports = tcp_ports_, .esp = !state_.encrypted_ports.empty()};
+  spec.vrrp = state_.vrrp && version == IpVersion::k4;
   spec.interfaces.insert(state_.interfaces.begin(), state_.interfaces.end());
   spec.interfaces.insert(state_.shared_bridges.begin(), state_.shared_bridges.end());
   for (const int port : {state_.vxlan_port, state_.tunnel_port})
@@ -237,6 +242,7 @@ Task<Result<>> HostFirewall::reconcile_firewalld(FirewallStatus& status) {
   for (const uint16_t port : filter.tcp_ports) spec.ports.insert(std::to_string(port) + "/tcp");
   for (const uint16_t port : filter.udp_ports) spec.ports.insert(std::to_string(port) + "/udp");
   if (filter.esp) spec.protocols.insert("esp");
+  if (filter.vrrp) spec.protocols.insert("112");
   CO_TRY(const bool is_running, co_await firewalld_.reconcile(std::move(spec)));
   if (is_running) status.managed.emplace_back("firewalld");
   co_return Result<>{};

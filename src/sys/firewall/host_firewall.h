@@ -35,6 +35,7 @@ class HostFirewall {
   // Opens the VXLAN port of an encrypted overlay network. ESP is accepted while there is any such port.
   void add_encrypted_port(uint16_t port);
   void remove_encrypted_port(uint16_t port);
+  void set_vrrp(bool is_accepted);
   void require_forwarding(IpVersion version);
   // Waits until everything declared so far has been applied or has failed, but for at most 30 seconds.
   Task<void> sync();

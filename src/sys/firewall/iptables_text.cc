@@ -5,6 +5,8 @@
 
 #include "base/text.h"
 
+#include "network/lan_probe.h"
+
 namespace panal::firewall {
 namespace {
 
@@ -29,6 +31,7 @@ std::vector<std::string> split_arguments(std::string_view line) {
 uint8_t protocol_number(std::string_view name) {
   if (name == "tcp") return IPPROTO_TCP;
   if (name == "udp") return IPPROTO_UDP;
+  if (name == "vrrp" || name == "112") return kVrrpProtocol;
   return name == "esp" || name == "50" ? IPPROTO_ESP : 0;
 }
 

@@ -19,6 +19,7 @@ void fields(A& a, StateFile& file) {
   a("VXLANPort", file.state.vxlan_port);
   a("TunnelPort", file.state.tunnel_port);
   a("EncryptedPorts", file.state.encrypted_ports);
+  a.opt("VRRP", file.state.vrrp);
   a("EnabledIPv4Forwarding", file.state.enabled_ipv4_forwarding);
   a("EnabledIPv6Forwarding", file.state.enabled_ipv6_forwarding);
 }

@@ -15,6 +15,7 @@ struct FirewallState {
   int vxlan_port = 0;                       // 0: none
   int tunnel_port = 0;                      // 0: none
   std::vector<int> encrypted_ports;
+  bool vrrp = false;
   // Whether Panal turned forwarding on, and no other program has asked for it since. Only then may Panal drop
   // other forwarded traffic, and turn forwarding off when its rules are removed.
   bool enabled_ipv4_forwarding = false;

@@ -1,8 +1,8 @@
 #include "sys/network/address_announcer.h"
 
+#include <linux/if_packet.h>
 #include <net/ethernet.h>
 #include <net/if.h>
-#include <netpacket/packet.h>
 #include <sys/ioctl.h>
 
 #include <algorithm>

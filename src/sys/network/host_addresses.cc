@@ -5,6 +5,7 @@
 #include <sys/ioctl.h>
 
 #include "base/fd.h"
+#include "io/address_host.h"
 #include "network/subnet.h"
 #include "network/tunnel_address.h"
 #include "sys/netlink/attributes.h"
@@ -13,8 +14,11 @@
 
 namespace panal {
 
-// Returns nullopt if the address is of no use to other hosts. `socket` is any socket.
-static std::optional<InterfaceAddress> parse_interface_address(const nlmsghdr* message, int socket) {
+enum class ListedAddresses { kOwn, kFloating };
+
+// Returns nullopt if the address is of the other kind, or of no use to other hosts. `socket` is any socket.
+static std::optional<InterfaceAddress> parse_interface_address(const nlmsghdr* message, int socket,
+                                                               ListedAddresses kind) {
   const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(message));
   const bool is_ipv6 = body->ifa_family == AF_INET6;
   if (!is_ipv6 && body->ifa_family != AF_INET) return std::nullopt;
@@ -25,7 +29,6 @@ static std::optional<InterfaceAddress> parse_interface_address(const nlmsghdr* m
   link.ifr_ifindex = static_cast<int>(body->ifa_index);
   if (::ioctl(socket, SIOCGIFNAME, &link) != 0 || ::ioctl(socket, SIOCGIFFLAGS, &link) != 0)
     return std::nullopt;
-  if ((link.ifr_flags & IFF_LOOPBACK) || !(link.ifr_flags & IFF_UP)) return std::nullopt;
 
   // For IPv4, the bit of IFA_F_TEMPORARY marks a secondary address.
   InterfaceAddress out{.interface = link.ifr_name,
@@ -40,10 +43,16 @@ static std::optional<InterfaceAddress> parse_interface_address(const nlmsghdr* m
       out.address = address_text(attribute, body->ifa_family);
     if (type == IFA_LABEL) out.interface = mnl_attr_get_str(attribute);  // An alias such as "eth0:1".
   });
+  const bool is_floating = out.interface.ends_with(kFloatingLabelSuffix);
+  if (is_floating != (kind == ListedAddresses::kFloating)) return std::nullopt;
+  if (is_floating)
+    out.interface = link.ifr_name;
+  else if ((link.ifr_flags & IFF_LOOPBACK) || !(link.ifr_flags & IFF_UP))
+    return std::nullopt;
   return out;
 }
 
-Result<std::vector<InterfaceAddress>> list_interface_addresses() {
+static Result<std::vector<InterfaceAddress>> list_addresses_of_kind(ListedAddresses kind) {
   TRY(auto rtnl, Rtnl::open());
   const Fd socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket) return fail(sys_error(errno, "socket"));
@@ -52,9 +61,18 @@ Result<std::vector<InterfaceAddress>> list_interface_addresses() {
   request.body<ifaddrmsg>();
   std::vector<InterfaceAddress> out;
   TRYV(rtnl.dump(request.header, [&](const nlmsghdr* message) {
-    if (auto address = parse_interface_address(message, socket.get())) out.push_back(std::move(*address));
+    if (auto address = parse_interface_address(message, socket.get(), kind))
+      out.push_back(std::move(*address));
   }));
   return out;
+}
+
+Result<std::vector<InterfaceAddress>> list_interface_addresses() {
+  return list_addresses_of_kind(ListedAddresses::kOwn);
+}
+
+Result<std::vector<InterfaceAddress>> list_floating_addresses() {
+  return list_addresses_of_kind(ListedAddresses::kFloating);
 }
 
 Result<std::string> find_interface(const std::string& address) {

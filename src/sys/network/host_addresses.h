@@ -6,8 +6,9 @@
 
 namespace panal {
 
-// See HostNetwork::addresses().
+// See HostNetwork::addresses(). It omits the floating address, so that a node never takes it for its own.
 Result<std::vector<InterfaceAddress>> list_interface_addresses();
+Result<std::vector<InterfaceAddress>> list_floating_addresses();
 
 // Returns an empty string if no interface that is up has the address. The loopback interface is ignored.
 Result<std::string> find_interface(const std::string& address);

@@ -43,10 +43,7 @@ class LinuxNetwork final : public KernelNetwork {
   std::vector<std::string> warnings() override;
   FirewallStatus firewall_status() override { return firewall_.status(); }
   Task<void> sync_firewall() override { return firewall_.sync(); }
-  // Opens the TCP ports on which this node serves the swarm, and closes the previous ones.
-  void set_swarm_ports(std::set<uint16_t> ports) { firewall_.set_tcp_ports(std::move(ports)); }
-  // The same for the UDP ports on which nodes find each other on the LAN.
-  void set_discovery_ports(std::set<uint16_t> ports) { firewall_.set_discovery_ports(std::move(ports)); }
+  firewall::HostFirewall& host_firewall() { return firewall_; }
 
   // ---- Bridges and published ports
   Task<Result<>> ensure_bridge(BridgePlan plan) override { return bridges_.ensure(std::move(plan)); }

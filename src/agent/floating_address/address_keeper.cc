@@ -1,0 +1,148 @@
+#include "agent/floating_address/address_keeper.h"
+
+#include <algorithm>
+
+#include "agent/floating_address/keepalived_config.h"
+#include "agent/http_ingress/node_ingress.h"
+#include "base/host_tools.h"
+#include "base/log.h"
+#include "engine/containers/system_container.h"
+#include "swarm/assignments.h"
+
+namespace panal {
+
+static constexpr Duration kAddressPollInterval = 1s;
+static constexpr Duration kKeepalivedStartInterval = 10s;
+// A new keepalived has either heard the holder or taken the address after this time.
+static constexpr Duration kVrrpElectionTime = 2500ms;
+static constexpr Duration kAddressWithdrawTimeout = 10s;
+
+void AddressKeeper::start(std::function<bool()> is_connected) {
+  is_connected_ = std::move(is_connected);
+  keepalived_.adopt();
+  knows_routes_ |= keepalived_.priority() > kMaxLastResortPriority;
+  container_changes_ = deps_.containers.changed.subscribe([this](const Container& container) {
+    if (is_keepalived(container)) wake_.notify(deps_.loop);
+  });
+  scope_.spawn(run());
+}
+
+void AddressKeeper::wake() {
+  needs_pass_ = true;
+  wake_.notify(deps_.loop);
+}
+
+void AddressKeeper::assign(const Assignments& assignments) {
+  if (is_withdrawn_) return;
+  knows_routes_ |= assignments.is_from_leader();
+  if (std::exchange(is_assignment_known_, true) && assignment_ == assignments.floating_address) return;
+  assignment_ = assignments.floating_address;
+  next_start_at_ = {};
+  wake();
+}
+
+Task<void> AddressKeeper::withdraw() {
+  assign({});
+  is_withdrawn_ = true;
+  // After a timeout, the other nodes take over as they do after a failure.
+  (void)co_await pass_finished_.wait_until(
+      deps_.loop, [this] { return !keepalived_.exists(); }, kAddressWithdrawTimeout, &stop_);
+}
+
+Task<void> AddressKeeper::run() {
+  while (!stop_.is_cancelled()) {
+    needs_pass_ = false;
+    if (const auto result = co_await reconcile(); !result)
+      report(AddressFacts{assignment_ ? assignment_->floating.address : "", AddressRole::kFailed,
+                          result.error().message});
+    pass_finished_.notify(deps_.loop);
+    if (needs_pass_) continue;
+    (void)co_await wake_.wait(deps_.loop, facts_ ? std::optional(kAddressPollInterval) : std::nullopt,
+                              &stop_);
+  }
+}
+
+Task<Result<>> AddressKeeper::reconcile() {
+  if (!is_assignment_known_ && keepalived_.is_running()) co_return Result<>{};
+  CO_TRY(const std::string held,
+         keepalived_.is_running() ? deps_.host.held_address() : Result<std::string>());
+  const bool is_holder = assignment_ && held == assignment_->floating.address;
+  if (!assignment_ || (assignment_->rank == 0 && !is_holder)) {
+    started_at_.reset();
+    CO_TRYV(co_await keepalived_.remove(deps_.loop));
+    report(std::nullopt);
+    co_return Result<>{};
+  }
+
+  const AddressAssignment assignment = *assignment_;
+  const std::string& address = assignment.floating.address;
+  CO_TRY(const auto lan, deps_.host.find_lan(address));
+  if (!lan) {
+    started_at_.reset();
+    report(AddressFacts{address, AddressRole::kOffSubnet});
+    co_return co_await keepalived_.remove(deps_.loop);
+  }
+  CO_TRY(std::string config, keepalived_config(assignment.floating, *lan));
+  if (!keepalived_.is_running() || keepalived_.config() != config)
+    co_return co_await start_keepalived(assignment, std::move(config));
+
+  CO_TRYV(keepalived_.set_priority(vrrp_priority({assignment.rank, is_holder, can_serve(assignment)})));
+  if (is_connected_()) CO_TRYV(keepalived_.send_heartbeat());
+  if (is_holder || !started_at_ || deps_.loop.now() - *started_at_ >= kVrrpElectionTime) {
+    next_start_at_ = {};
+    report(AddressFacts{address, is_holder ? AddressRole::kHolder : AddressRole::kStandby});
+  }
+  co_return Result<>{};
+}
+
+// An error stays in the facts until keepalived works, so that repeated attempts are one problem.
+Task<Result<>> AddressKeeper::start_keepalived(AddressAssignment assignment, std::string config) {
+  const FloatingAddress& floating = assignment.floating;
+  if (!facts_ || facts_->error.empty() || facts_->address != floating.address)
+    report(AddressFacts{floating.address});
+  if (std::exchange(started_at_, std::nullopt) && !keepalived_.is_running()) {
+    report(AddressFacts{floating.address, AddressRole::kFailed, keepalived_.describe_exit()});
+    // The container stays until the next attempt, for its log.
+    CO_TRYV(co_await deps_.host.release());
+  }
+  if (deps_.loop.now() < next_start_at_ && !keepalived_.is_running()) co_return Result<>{};
+  next_start_at_ = deps_.loop.now() + kKeepalivedStartInterval;
+  CO_TRYV(co_await keepalived_.remove(deps_.loop));
+
+  if (deps_.host.find_keepalived().empty()) {
+    const auto has_path = std::bind_front(&HostFiles::exists, &deps_.containers.host_files());
+    report(AddressFacts{floating.address, AddressRole::kNoKeepalived,
+                        missing_program_message("keepalived", "keepalived", has_path)});
+    co_return Result<>{};
+  }
+  // Another device may have been given the address while this node was off.
+  CO_TRY(const AddressSurvey survey, co_await deps_.host.survey(floating.address));
+  if (!survey.owner.empty() && std::ranges::count(survey.router_ids, floating.router_id) == 0) {
+    report(AddressFacts{floating.address, AddressRole::kInUse, "it is in use by " + survey.owner});
+    co_return Result<>{};
+  }
+  if (stop_.is_cancelled() || assignment_ != assignment) co_return Result<>{};
+  const int priority = vrrp_priority({.rank = assignment.rank, .can_serve = can_serve(assignment)});
+  CO_TRYV(co_await keepalived_.start(std::move(config), priority));
+  started_at_ = deps_.loop.now();
+  co_return Result<>{};
+}
+
+bool AddressKeeper::can_serve(const AddressAssignment& assignment) const {
+  return assignment.runs_proxy && knows_routes_ &&
+         (deps_.ingress.status().is_serving || deps_.ingress.routes().routes().empty());
+}
+
+void AddressKeeper::report(std::optional<AddressFacts> facts) {
+  if (facts == facts_) return;
+  if (facts && !facts->error.empty())
+    log::warn("this node cannot hold the floating address",
+              {{"address", facts->address}, {"error", facts->error}});
+  else if (facts)
+    log::info("floating address role changed",
+              {{"address", facts->address}, {"role", std::string(name_of(facts->role))}});
+  facts_ = std::move(facts);
+  deps_.on_facts_changed(facts_);
+}
+
+}  // namespace panal

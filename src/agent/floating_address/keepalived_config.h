@@ -1,0 +1,24 @@
+// Generates keepalived's configuration and the node's VRRP priority. docs/internals/addresses.md explains
+// the election. This code does no I/O.
+#pragma once
+#include "io/address_host.h"
+
+namespace panal {
+
+// Fails if a value could break out of its place in the file.
+Result<std::string> keepalived_config(const FloatingAddress& floating, const InterfaceAddress& lan);
+
+// keepalived runs it periodically. It succeeds if the daemon has written a heartbeat since the last run.
+constexpr const char* kKeepalivedHeartbeatScript = "[ -s /run/heartbeat ] && : > /run/heartbeat\n";
+
+// Only a node that can serve has a higher priority.
+constexpr int kMaxLastResortPriority = 120;
+
+struct CandidateState {
+  uint32_t rank = 0;
+  bool is_holder = false, can_serve = false;
+};
+// keepalived adds this to its base priority of 1.
+int vrrp_priority(const CandidateState& state);
+
+}  // namespace panal

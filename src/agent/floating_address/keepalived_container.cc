@@ -1,0 +1,109 @@
+#include "agent/floating_address/keepalived_container.h"
+
+#include <charconv>
+
+#include "agent/floating_address/keepalived_config.h"
+#include "base/log.h"
+#include "engine/containers/system_container.h"
+
+namespace panal {
+
+static constexpr const char* kKeepalivedName = "panal-address";
+static constexpr int kKeepalivedStopSeconds = 3;
+// The next holder resets the connections that are still open. So new ones are deferred for this long, while
+// short requests finish. Clients repeat their first packet after a second, and then reach the next holder.
+static constexpr Duration kHandoverDrainTime = 700ms;
+
+void KeepalivedContainer::adopt() {
+  for (const auto& [id, live] : containers_.all())
+    if (is_keepalived(live->record)) live_ = live;
+  has_files_ = files().exists(dir_);
+  if (!is_running()) return;
+  config_ = files().read_file(dir_ + "/config/keepalived.conf").value_or("");
+  const std::string priority = files().read_file(dir_ + "/config/priority").value_or("");
+  (void)std::from_chars(priority.data(), priority.data() + priority.size(), priority_);  // Otherwise it is 0.
+}
+
+Result<> KeepalivedContainer::set_priority(int priority) {
+  if (priority == priority_) return {};
+  // keepalived must never read a partial file.
+  TRYV(files().write_file(dir_ + "/config/next", std::to_string(priority) + "\n"));
+  TRYV(files().rename(dir_ + "/config/next", dir_ + "/config/priority"));
+  priority_ = priority;
+  return {};
+}
+
+// The file is mounted by itself, so the container cannot replace it with a symlink.
+Result<> KeepalivedContainer::send_heartbeat() { return files().write_file(dir_ + "/heartbeat", "\n"); }
+
+Result<> KeepalivedContainer::write_files(const std::string& config, int priority) {
+  has_files_ = true;
+  TRYV(files().make_dirs(dir_ + "/config"));
+  TRYV(files().write_file(dir_ + "/config/keepalived.conf", config));
+  TRYV(files().write_file(dir_ + "/config/heartbeat.sh", kKeepalivedHeartbeatScript));
+  TRYV(files().write_file(dir_ + "/passwd", "root:x:0:0::/:/bin/sh\n"));
+  TRYV(send_heartbeat());
+  config_ = config;
+  priority_ = 0;
+  return set_priority(priority);
+}
+
+HostConfig KeepalivedContainer::host_config(const std::string& program) {
+  HostConfig host = system_host_config(files());
+  host.network_mode = "host";
+  host.cap_add = {"NET_ADMIN", "NET_RAW", "SETGID"};  // It clears its groups before it runs a script.
+  host.tmpfs = {{"/run", "size=1m"}, {"/tmp", "size=1m"}};
+  host.mounts.insert(
+      host.mounts.end(),
+      {system_mount(program, "/bin/keepalived"),
+       system_mount(files().real_path("/bin/sh").value_or("/bin/sh"), "/bin/sh"),
+       system_mount(dir_ + "/passwd", "/etc/passwd"), system_mount(dir_ + "/config", "/address"),
+       system_mount(dir_ + "/heartbeat", "/run/heartbeat")});
+  host.mounts.back().read_only = false;
+  return host;
+}
+
+Task<Result<>> KeepalivedContainer::start(std::string config, int priority) {
+  CO_TRYV(write_files(config, priority));
+  // A node that does not hear the holder would take the address, too.
+  co_await host_.open_firewall();
+
+  ContainerConfig container;
+  container.cmd = {"/bin/keepalived", "--vrrp",      "--dont-fork",
+                   "--log-console",   "--no-syslog", "--use-file=/address/keepalived.conf"};
+  const HostConfig host = host_config(host_.find_keepalived());
+  // If a user's container has the name, the engine picks a random one.
+  const std::string name = containers_.records().check_name_free(kKeepalivedName) ? kKeepalivedName : "";
+  CO_TRY(const auto created,
+         co_await containers_.create(name, container, host, {}, ContainerOrigin::kSystem));
+  CO_TRY(live_, containers_.find(created.id));
+  co_return co_await containers_.lifecycle().start(live_);
+}
+
+Task<Result<>> KeepalivedContainer::remove(Loop& loop) {
+  if (!exists()) co_return Result<>{};
+  if (const std::string held = host_.held_address().value_or(""); is_running() && !held.empty()) {
+    log::info("handing over the floating address", {{"address", held}});
+    if (const auto deferred = co_await host_.defer_connections(held))
+      co_await loop.sleep(kHandoverDrainTime);
+    else
+      log::warn("failed to defer new connections", {{"error", deferred.error().message}});
+  }
+  // On SIGTERM, keepalived tells the others to take over at once. The forced removal covers a failure.
+  if (is_running()) (void)co_await containers_.lifecycle().stop(live_, kKeepalivedStopSeconds, "SIGTERM");
+  Result<> removed;
+  if (live_) removed = co_await containers_.lifecycle().remove(live_, /*force=*/true, /*volumes=*/true);
+  CO_TRYV(co_await host_.release());
+  if (!removed && !live_->removed) co_return removed;
+  live_.reset();
+  if (files().exists(dir_)) CO_TRYV(files().remove_tree(dir_));
+  has_files_ = false;
+  co_return Result<>{};
+}
+
+std::string KeepalivedContainer::describe_exit() const {
+  return fmt::format("keepalived has exited with code {} (see \"panal logs {}\")",
+                     live_ ? live_->record.state.exit_code : 0, kKeepalivedName);
+}
+
+}  // namespace panal

@@ -1,0 +1,51 @@
+// The messages of /panal/floating-address, and of the survey with which a manager checks a new address.
+#pragma once
+#include <vector>
+
+#include "model/floating_address.h"
+#include "model/workload_verdict.h"
+
+namespace panal {
+
+// The request is the address, and the response an AddressSurvey.
+constexpr const char* kAddressSurveyMethod = "/panal.Node/SurveyAddress";
+
+struct AddressSurvey {
+  std::string subnet;                // empty if the node is not on the address's subnet
+  std::string owner;                 // describes the device that has the address; empty if it is free
+  std::vector<uint32_t> router_ids;  // of the VRRP routers on the subnet
+  bool has_keepalived = false;
+};
+
+struct AddressRequest {
+  std::string address;
+};
+
+struct AddressReport {
+  std::string address;  // empty if the swarm has none
+  WorkloadState state = WorkloadState::kStopped;
+  std::string message;
+  std::vector<std::string> holders, standby;  // node names
+};
+
+template <class A>
+void fields(A& a, AddressSurvey& survey) {
+  a("Subnet", survey.subnet);
+  a("Owner", survey.owner);
+  a("RouterIDs", survey.router_ids);
+  a("Keepalived", survey.has_keepalived);
+}
+template <class A>
+void fields(A& a, AddressRequest& request) {
+  a("Address", request.address);
+}
+template <class A>
+void fields(A& a, AddressReport& report) {
+  a("Address", report.address);
+  a("State", report.state);
+  a("Message", report.message);
+  a("Holders", report.holders);
+  a("Standby", report.standby);
+}
+
+}  // namespace panal

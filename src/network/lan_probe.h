@@ -1,0 +1,24 @@
+// Finds out whether an IPv4 address is free on a LAN (RFC 5227), and which VRRP routers are active there.
+// The packets have no Ethernet header. This code does no I/O.
+#pragma once
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace panal {
+
+constexpr uint8_t kVrrpProtocol = 112;
+
+struct LanProbe {
+  uint32_t address = 0;        // In host byte order.
+  std::string owner_mac = {};  // Of a device that has the address, as text.
+  std::set<uint32_t> router_ids = {};
+
+  // Returns an ARP request without a sender address, which changes no cache. `mac` is in binary form.
+  std::string request(const std::string& mac) const;
+  void on_arp_packet(std::string_view packet);
+  void on_ip_packet(std::string_view packet);
+};
+
+}  // namespace panal
