@@ -105,12 +105,13 @@ class FieldsTest(EngineCase):
             self.client.wait("url.test", 503)
 
         with self.subTest("neither do the labels of an image"):
-            self.docker("commit", "home", "labeled").check()
+            self.docker("commit", *(f"--change=LABEL {key}={value}" for key, value in servers.HOME_LABELS.items()), "backend", "labeled").check()
             self.docker("rm", "home").check()
-            self.docker("run", "-d", "--network", "host", "--label", "panal.ingress=chosen.test port=3000", "labeled").check()
-            self.client.wait("chosen.test")
+            self.docker("run", "-d", "--network", "host", "--label", "panal.ingress=chosen.test port=9091", "--volumes-from", "backend", "labeled").check()
+            self.client.wait("chosen.test", 302)
             self.assertEqual([self.client.get(name).status for name in ("home.test", "url.test")], [503, 503])
-            self.assertIn("may come from the image", panal(self.host, "ingress", "ls"))
+            until(lambda: {route["Host"] for route in self.host.api("GET", "/panal/ingress").json["Routes"] if "from the image" in route["Error"]}
+                  == {"home.test", "url.test"}, "both routes name the cause")
 
     def test_a_label_names_a_server(self):
         self.enterContext(servers.serve_nas(self.host))
