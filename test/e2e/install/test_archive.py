@@ -134,6 +134,13 @@ class Debian13Test(_Lifecycle, _SystemCase):
         until(lambda: self.sh("systemctl is-active panal").line == "inactive", "Panal stops")
         self.assertEqual(self.sh("systemctl daemon-reload && systemctl show -P Id docker").check().line, "panal.service")
 
+    def test_the_hosts_own_bridge_outlasts_the_installation(self):
+        self.system.install().check()
+        self.sh("ip link add br0 type bridge && panal network create -o com.docker.network.bridge.name=br0 lan && panal network create app").check()
+        self.assertEqual(self.sh("panal uninstall --force").check().err, "")
+        self.assertEqual(self.sh("ls /sys/class/net").lines, ["br0", "eth0", "lo"])
+        self.assertEqual(self.sh("cat /sys/class/net/br0/netdev_group /proc/sys/net/ipv4/conf/br0/route_localnet").lines, ["0", "0"])
+
     def test_dns_queries_wait_for_a_crashed_daemon(self):
         self.system.install().check()
         self.system.load("hostname")
@@ -216,13 +223,6 @@ class HostVariantTest(_SystemCase):
         self.assertFails(self.sh("panal backup target --time-zone UTC /backups"), "restic is not installed: install it in")
         self.sh("panal uninstall --force").check()
         self.assertEqual(self.sh("cat " + rules).lines, ["/web /var/www"])
-
-    def test_the_hosts_own_bridge_outlasts_the_installation(self):
-        self.system.install().check()
-        self.sh("ip link add br0 type bridge && panal network create -o com.docker.network.bridge.name=br0 lan && panal network create app").check()
-        self.assertEqual(self.sh("panal uninstall --force").check().err, "")
-        self.assertEqual(self.sh("ls /sys/class/net").lines, ["br0", "eth0", "lo"])
-        self.assertEqual(self.sh("cat /sys/class/net/br0/netdev_group /proc/sys/net/ipv4/conf/br0/route_localnet").lines, ["0", "0"])
 
     def test_a_purge_spares_the_data_of_another_installation(self):
         self.sh("mkdir /var/lib/panal && touch /var/lib/panal/file /run/panal.sock").check()
