@@ -62,7 +62,7 @@ function(panal_batches target sources)
   if(NOT PANAL_BATCHES)
     return()
   endif()
-  list(FILTER sources EXCLUDE REGEX "/unpack/(sandbox|restic)\\.cc$")  # Fuzz targets replace the first, and must not need it for the second.
+  list(FILTER sources EXCLUDE REGEX "/unpack/(sandbox|restic|dns_script)\\.cc$")  # Fuzz targets replace the first, and must not need it for the others.
   execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/batches.py 9000 ${sources} OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
   string(REGEX MATCHALL "[^\n]+" batches "${batches}")
   foreach(line ${batches})

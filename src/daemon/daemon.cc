@@ -7,6 +7,7 @@
 #include "agent/facts/fact_observer.h"
 #include "agent/floating_address/address_keeper.h"
 #include "agent/http_ingress/node_ingress.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
@@ -14,6 +15,7 @@
 #include "daemon/recovery_services.h"
 #include "daemon/system_info.h"
 #include "sys/network/dns_servers.h"
+#include "sys/process/unpack_process.h"
 #include "sys/tls/openssl_web_crypto.h"
 
 namespace panal {
@@ -49,10 +51,15 @@ static acme::NameServers::Deps host_dns(ApiDeps& deps) {
   return {deps.entropy, exchange, [] { return host_resolver().direct.servers; }};
 }
 
-static IngressCertificates::Deps certificate_deps(ApiDeps& deps, WebCrypto& crypto) {
+static IngressCertificates::Deps certificate_deps(const DaemonDeps& daemon, WebCrypto& crypto) {
+  const auto run_dns_script = [&daemon](const DnsScriptJob& job, Sink output) {
+    return run_unpack(daemon.loop, {daemon.unpack_path, "dns-script"}, single_chunk_source(encode_json(job)),
+                      std::move(output));
+  };
+  ApiDeps& deps = daemon.api.deps();
   LocalCertificateStore& local = deps.swarm.executor().ingress->local_certificates();
-  return {deps.loop,       deps.entropy, crypto, deps.http,     deps.events,
-          deps.containers, deps.swarm,   local,  host_dns(deps)};
+  return {deps.loop,       deps.entropy, crypto, deps.http,      deps.events,
+          deps.containers, deps.swarm,   local,  host_dns(deps), run_dns_script};
 }
 
 Daemon::Daemon(DaemonDeps deps)
@@ -60,7 +67,7 @@ Daemon::Daemon(DaemonDeps deps)
       signals_(deps_.loop, open_signal_fd()),
       monitoring_(deps_.loop, deps_.options, deps_.api.deps()),
       web_crypto_(make_openssl_web_crypto()),
-      certificates_(certificate_deps(deps_.api.deps(), *web_crypto_)),
+      certificates_(certificate_deps(deps_, *web_crypto_)),
       access_(deps_.loop, deps_.options, deps_.recovery.objects(), deps_.api) {
   add_ingress_settings_routes(deps_.api, certificates_);
 }

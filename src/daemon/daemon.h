@@ -29,6 +29,7 @@ struct DaemonDeps {
   Api& api;
   HttpServer& server;
   RecoveryServices& recovery;
+  std::string unpack_path;
   // Passes reloaded settings to the device policy, the registry client and the cluster volumes.
   std::function<void(const DaemonOptions&)> on_reload;
 };

@@ -471,7 +471,8 @@ Result<> run(DaemonOptions options) {
     cluster_volumes.set_options(new_options);
   };
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
-                 facts.observer, build_services.builder, swarm, api, server, recovery, on_reload});
+                 facts.observer, build_services.builder, swarm, api, server, recovery,
+                 program_dir + "/panal-unpack", on_reload});
   run_and_exit(daemon, kernel);
 }
 

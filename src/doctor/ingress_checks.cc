@@ -45,8 +45,8 @@ static const char* certificate_fix(CertificateFailure cause) {
     case CertificateFailure::kHostName:
       return "Give the host name an A or AAAA record in public DNS, and then order the certificate again.";
     case CertificateFailure::kDnsChallenge:
-      return "Check the logs and the credentials of the DNS job, and that it writes to the host's public "
-             "zone. Then order the certificate again.";
+      return "Check the credentials of the DNS provider or the logs of the DNS job, and that it writes to "
+             "the host's public zone. Then order the certificate again.";
     case CertificateFailure::kRateLimit:
       return "Wait. Panal orders the certificate as soon as the rate limit allows it.";
     case CertificateFailure::kCaUnavailable:

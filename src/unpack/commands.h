@@ -36,6 +36,9 @@ Result<> run_volume_command(const std::string& command, const std::string& job_j
 // HTTP.
 Result<> fetch();
 
+// DNS-01 challenges.
+Result<> run_dns_script();
+
 // Off-site backups. The job is the first `job_size` bytes of the input. `ssh` may be empty.
 Result<> run_restic(const std::string& job_size, const std::string& restic, const std::string& ssh);
 // `job_json` is a LocalCopyJob.

@@ -37,6 +37,9 @@
 // HTTP, with a FetchJob (image/fetch_job.h) on stdin:
 //   fetch                   Prints progress lines, then the response.
 //
+// DNS-01 challenges, with a DnsScriptJob (io/dns_script.h) on stdin:
+//   dns-script              Creates or removes a TXT record with acme.sh; prints the script's errors.
+//
 // Off-site backups, with a ResticJob (io/backup_host.h) of SIZE bytes at the start of stdin:
 //   restic SIZE RESTIC SSH  Runs the program RESTIC, which gets the rest of stdin. SSH may be empty.
 //   local-copy JOB          Creates or updates the copy that the LocalCopyJob JOB describes.
@@ -73,6 +76,7 @@ Result<> run(const std::vector<std::string>& args) {
   if (command == "pack" && arg_count == 2) return write_image_archive(args[1]);
   if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
   if (command == "fetch" && arg_count == 1) return fetch();
+  if (command == "dns-script" && arg_count == 1) return run_dns_script();
   if (command == "restic" && arg_count == 4) return run_restic(args[1], args[2], args[3]);
   if (command == "local-copy" && arg_count == 2) return update_local_copy(args[1]);
   if (command == "volume" && arg_count == 3) return run_volume_command(args[1], args[2]);
@@ -89,7 +93,7 @@ Result<> run(const std::vector<std::string>& args) {
       "usage: panal-unpack archive DIR | blob FILE | layer|hashed-layer BLOB DIGEST DIR | store BLOB DIR | "
       "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
       "export|upper|changes|digest|copy TREE | volume COMMAND JOB | fetch | restic SIZE RESTIC SSH | "
-      "local-copy JOB");
+      "local-copy JOB | dns-script");
 }
 
 int exit_status(Code code) {

@@ -1,19 +1,11 @@
-// Runs restic for an off-site backup. restic is the first process of a new PID namespace, so its ssh ends
-// with it. This process stays outside, and ends restic once the daemon stops reading its output.
+// Runs restic for an off-site backup.
 #include <fcntl.h>
 #include <fmt/core.h>
 #include <linux/openat2.h>
-#include <poll.h>
-#include <sched.h>
-#include <signal.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 
-#include <array>
-#include <cstdio>
+#include <cstdlib>
 
 #include "base/fd.h"
 #include "base/in_root.h"
@@ -22,6 +14,7 @@
 #include "io/restic_extensions.h"
 #include "unpack/attribute_broker.h"
 #include "unpack/backup_target.h"
+#include "unpack/child_program.h"
 #include "unpack/commands.h"
 #include "unpack/sandbox.h"
 #include "unpack/system_cas.h"
@@ -94,18 +87,8 @@ std::vector<std::string> restic_environment(const ResticJob& job) {
   std::vector<std::string> env = {"PATH=/bin", "HOME=/", "GOMEMLIMIT=256MiB",
                                   fmt::format("TMPDIR={}", kResticCacheDir),
                                   fmt::format("RESTIC_CACHE_DIR={}", kResticCacheDir)};
-  for (const char* name : {"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"})
-    if (const char* value = std::getenv(name)) env.push_back(fmt::format("{}={}", name, value));
   for (const auto& [name, value] : job.env) env.push_back(fmt::format("{}={}", name, value));
   return env;
-}
-
-std::vector<char*> c_strings(std::vector<std::string>& strings) {
-  std::vector<char*> pointers;
-  pointers.reserve(strings.size() + 1);
-  for (std::string& text : strings) pointers.push_back(text.data());
-  pointers.push_back(nullptr);
-  return pointers;
 }
 
 // A container may replace a part of the source's path with a link at any moment.
@@ -120,20 +103,14 @@ Result<> enter_sandbox_with_unlinked_source(const ProgramSandbox& sandbox, const
   return {};
 }
 
-// It returns only after a failure.
-Result<> become_restic(ResticJob job, const ProgramSandbox& sandbox) {
-  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) return fail(sys_error(errno, "prctl"));
+Result<> confine_restic(const ResticJob& job, const ProgramSandbox& sandbox) {
   // restic also works with the daemon's priorities. The I/O priority follows the niceness.
   (void)::setpriority(PRIO_PROCESS, 0, kResticNiceness);
   (void)write_file("/proc/self/oom_score_adj", "500");
   TRYV(job.refuses_linked_source ? enter_sandbox_with_unlinked_source(sandbox, job.source_dir)
                                  : enter_program_sandbox(sandbox));
   if (job.sends_errors_to_output && ::dup2(1, 2) < 0) return fail(sys_error(errno, "dup2"));
-
-  std::vector<std::string> env = restic_environment(job);
-  job.args.insert(job.args.begin(), kResticProgram);
-  ::execve(kResticProgram, c_strings(job.args).data(), c_strings(env).data());
-  return fail(sys_error(errno, "exec", "restic"));
+  return {};
 }
 
 // The broker slows down each file, so a backup uses it only if it must. It cannot start in a system container
@@ -156,35 +133,19 @@ Result<> start_attribute_broker(const ResticJob& job, AttributeBroker& broker) {
 }
 
 // Returns whether restic has succeeded. Otherwise, it has printed its own error.
-Result<bool> wait_for_restic(pid_t pid, AttributeBroker& broker) {
-  const Fd process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
-  if (!process) return fail(sys_error(errno, "pidfd_open"));
-  // A pipe without a reader reports an error, whichever events are requested.
-  std::array<pollfd, 3> watched = {{{process.get(), POLLIN, 0}, {1, 0, 0}, {broker.fd(), POLLIN, 0}}};
-  while (watched[0].revents == 0 && watched[1].revents == 0) {
-    const int count = ::poll(watched.data(), watched.size(), -1);
-    if (count < 0 && errno != EINTR) break;
-    if (count > 0 && (watched[2].revents & POLLIN) != 0) broker.serve_call(pid);
-  }
-  if (watched[0].revents == 0) ::kill(pid, SIGKILL);
-
-  int status = 0;
-  if (::waitpid(pid, &status, 0) != pid) return fail(sys_error(errno, "waitpid"));
-  if (WIFSIGNALED(status))
-    return fail(Code::kInternal, fmt::format("restic was killed by signal {}", WTERMSIG(status)));
-  return WEXITSTATUS(status) == 0;
-}
-
 Result<bool> run_in_sandbox(ResticJob job, const std::string& program, const std::string& ssh) {
   TRY(const ProgramSandbox sandbox, describe_sandbox(job, program, ssh));
   AttributeBroker broker;
   TRYV(start_attribute_broker(job, broker));
-  // Unlike unshare() and fork(), this can be repeated.
-  const auto pid = static_cast<pid_t>(::syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, 0L, 0L, 0L, 0L));
-  if (pid < 0) return fail(sys_error(errno, "clone"));
-  if (pid > 0) return wait_for_restic(pid, broker);
-  std::fprintf(stderr, "%s\n", become_restic(std::move(job), sandbox).error().message.c_str());
-  std::_Exit(1);
+  job.args.insert(job.args.begin(), kResticProgram);
+  ChildProgram restic{.name = "restic",
+                      .argv = job.args,
+                      .env = restic_environment(job),
+                      .confine = [&] { return confine_restic(job, sandbox); },
+                      .serve_request = [&broker](int pid) { broker.serve_call(pid); },
+                      .request_fd = broker.fd()};
+  TRY(const int status, run_child_program(std::move(restic)));
+  return status == 0;
 }
 
 // sftp comes with ssh, and takes restic's place in the sandbox.

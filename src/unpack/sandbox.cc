@@ -315,7 +315,7 @@ Result<> enter_program_sandbox(const ProgramSandbox& sandbox) {
   TRYV(write_sandbox_files(sandbox.files));
   TRYV(set_limits());
   // The filter sets no_new_privs, so a program does not regain root's other capabilities.
-  TRYV(keep_capabilities(capabilities_for(XattrAccess::kUser)));
+  TRYV(keep_capabilities(sandbox.has_file_capabilities ? capabilities_for(XattrAccess::kUser) : 0));
   return install_seccomp_filter(NetworkAccess::kHost, Processes::kAllowed);
 }
 

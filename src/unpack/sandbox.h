@@ -28,8 +28,9 @@ struct ProgramSandbox {
   std::string hostname;
   std::vector<TreeBind> programs, binds;
   std::map<std::string, std::string> files;  // by path; they stay in memory, and replace the host's
+  bool has_file_capabilities = true;         // to read and create files with any owner and mode
 };
-// Like enter_network_sandbox(), but the process keeps the capabilities for files, and can start `programs`.
+// Like enter_network_sandbox(), but the process can start `programs`.
 // It can also send signals, so it must be in a PID namespace of its own.
 Result<> enter_program_sandbox(const ProgramSandbox& sandbox);
 

@@ -58,9 +58,10 @@ class Pebble:
     def curl(self, url, *options):
         return self.switch.run_in("curl", "-fsS", "--noproxy", "*", "--max-time", "10", "--cacert", self.server_root, *options, url)
 
-    def start(self, rejected_nonces_percent=20):
-        self.spawn("dns.log", "/usr/bin/pebble-challtestsrv", "-dns01", f"{ADDRESS}:53", "-management", f"{ADDRESS}:{DNS_MANAGEMENT_PORT}",
-                   "-http01", "", "-https01", "", "-tlsalpn01", "", "-defaultIPv4", "", "-defaultIPv6", "")
+    def start(self, rejected_nonces_percent=20, name_server=True):
+        if name_server:
+            self.spawn("dns.log", "/usr/bin/pebble-challtestsrv", "-dns01", f"{ADDRESS}:53", "-management", f"{ADDRESS}:{DNS_MANAGEMENT_PORT}",
+                       "-http01", "", "-https01", "", "-tlsalpn01", "", "-defaultIPv4", "", "-defaultIPv6", "")
         self.spawn("pebble.log", "/usr/bin/pebble", "-strict", "-config", self.path("config.json"), "-dnsserver", f"{ADDRESS}:53",
                    PEBBLE_VA_NOSLEEP="1", PEBBLE_AUTHZREUSE="0", PEBBLE_WFE_NONCEREJECT=str(rejected_nonces_percent))
         self.spawn("front.log", sys.executable, "-B", os.path.realpath(__file__), self.folder)

@@ -1,9 +1,11 @@
-// Fuzzes the responses that the ACME client reads: those of the CA, and those of name servers. Whatever is
-// accepted must be safe to request or to print.
+// Fuzzes the responses that the ACME client reads: those of the CA, and those of name servers. It also fuzzes
+// the file of DNS credentials. Whatever is accepted must be safe to request or to print.
 #include <algorithm>
 
 #include "ca/acme/schedule.h"
 #include "fuzz.h"
+#include "model/dns_credentials.h"
+#include "model/traefik_dns_providers.h"
 #include "network/dns_client.h"
 #include "sys/tls/pem_bundle.h"
 
@@ -46,5 +48,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(parse_pem_bundle(bundle->chain + bundle->key, "shop.example.org") == *bundle);
   if (const auto answers = parse_dns_answers(body))
     for (const DnsAnswer& answer : *answers) MUST(answer.name.size() <= 255 && answers->size() <= size);
+  if (const auto variables = parse_dns_credentials(body))
+    if (const DnsCredentials credentials{"rfc2136", *variables}; check_dns_credentials(credentials)) {
+      for (const auto& [name, value] : translate_for_acme_sh(credentials).variables)
+        MUST(!name.contains('=') && !value.contains('\n'));
+      for (const char c : redact_dns_output(std::string(body), credentials))
+        MUST(c == '\n' || (c >= ' ' && c <= '~'));
+    }
   return 0;
 }

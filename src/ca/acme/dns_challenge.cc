@@ -10,6 +10,10 @@ namespace panal::acme {
 static constexpr int kMaxAliases = 4;
 static constexpr size_t kMaxNameServers = 8;
 
+std::string challenge_record_name(const std::string& host) {
+  return "_acme-challenge." + (host.starts_with("*.") ? host.substr(2) : host);
+}
+
 std::vector<std::string> dns_job_environment(std::vector<std::string> own, DnsStep step,
                                              const DnsRecord& record) {
   for (std::string variable :
@@ -44,6 +48,16 @@ Task<std::string> NameServers::follow_aliases(std::string name) {
   co_return name;
 }
 
+Task<std::string> NameServers::delegated_name(std::string name) {
+  const std::string target = co_await follow_aliases(name);
+  if (target == name) co_return name;
+  // A wildcard also answers for a sibling that nobody has created.
+  const std::string sibling = "_unused" + name;
+  if (!co_await query(sibling, kDnsCname, deps_.resolvers())) co_return name;
+  const std::string wildcard_target = co_await follow_aliases(sibling);
+  co_return wildcard_target == target ? name : target;
+}
+
 // Returns the addresses of each name server of the closest zone that contains `name`. A private network may
 // list none, and then its resolvers stand in.
 Task<std::vector<NameServers::Addresses>> NameServers::find_servers(std::string name) {
@@ -66,13 +80,20 @@ Task<std::vector<NameServers::Addresses>> NameServers::find_servers(std::string 
 }
 
 Task<bool> NameServers::have_record(DnsRecord record) {
-  const std::string name = co_await follow_aliases(record.name);
+  const std::string target = co_await follow_aliases(record.name);
+  if (co_await have_value(target, record.value)) co_return true;
+  if (target == record.name) co_return false;
+  // The resolver may have cached the alias of a wildcard before the record existed.
+  co_return co_await have_value(record.name, record.value);
+}
+
+Task<bool> NameServers::have_value(std::string name, std::string value) {
   const std::vector<Addresses> servers = co_await find_servers(name);
   bool is_found = false;
   for (const Addresses& server : servers) {
     const auto values = co_await query(name, kDnsTxt, server);
     if (!values) continue;
-    if (std::ranges::find(*values, record.value) == values->end()) co_return false;
+    if (std::ranges::find(*values, value) == values->end()) co_return false;
     is_found = true;
   }
   co_return is_found;

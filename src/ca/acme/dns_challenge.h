@@ -15,6 +15,9 @@ struct DnsRecord {
   std::string value;
 };
 
+// A wildcard has the same record as its domain.
+std::string challenge_record_name(const std::string& host);
+
 enum class DnsStep { kPresent, kCleanup };
 // Returns ACME_STEP, ACME_NAME and ACME_VALUE appended to the job's own environment, which they override.
 std::vector<std::string> dns_job_environment(std::vector<std::string> own, DnsStep step,
@@ -51,12 +54,16 @@ class NameServers {
   // Returns true if every name server of the record's zone that responds has the record, and at least one
   // does. It follows aliases, with which users delegate the challenge to another zone.
   Task<bool> have_record(DnsRecord record);
+  // Returns where to create the record `name`: at the end of its aliases, unless the first one comes from a
+  // wildcard, which the new record overrides.
+  Task<std::string> delegated_name(std::string name);
 
  private:
   using Addresses = std::vector<std::string>;
   Task<Result<std::vector<std::string>>> query(std::string name, uint16_t type, Addresses servers);
   Task<std::string> follow_aliases(std::string name);
   Task<std::vector<Addresses>> find_servers(std::string name);
+  Task<bool> have_value(std::string name, std::string value);
 
   Deps deps_;
 };

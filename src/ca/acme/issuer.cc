@@ -85,14 +85,13 @@ Client Issuer::make_client() const {
 
 // ---- Orders
 
-// Removes the DNS record of the host's order, if any, and then the order. A record that the job fails to
-// remove is harmless, so there is no second attempt.
+// Removes the DNS record of the host's order, if any, and then the order. A record that stays
+// behind is harmless, so there is no second attempt.
 Task<Result<>> Issuer::clean_up(std::string host) {
   const AcmeOrder order = deps_.store.find_host(host)->acme.order.value_or(AcmeOrder{});
-  const std::string job = deps_.store.settings().acme.dns_job;
-  if (!order.dns_value.empty() && !job.empty()) {
+  if (!order.dns_value.empty() && deps_.store.settings().acme.uses_dns()) {
     const DnsRecord record{order.dns_name, order.dns_value};
-    if (const auto removed = co_await deps_.dns_job.run(job, DnsStep::kCleanup, record); !removed)
+    if (const auto removed = co_await change_dns_record(deps_, DnsStep::kCleanup, record); !removed)
       log::warn("failed to remove a challenge's DNS record",
                 {{"name", record.name}, {"error", removed.error().message}});
   }

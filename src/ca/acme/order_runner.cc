@@ -40,6 +40,12 @@ Task<Result<>> edit_hosts(CertificateStore& store, std::vector<std::string> host
   co_return committed;
 }
 
+Task<Result<>> change_dns_record(const Deps& deps, DnsStep step, DnsRecord record) {
+  const std::string& job = deps.store.settings().acme.dns_job;
+  if (job.empty()) return deps.dns_provider.run(step, std::move(record));
+  return deps.dns_job.run(job, step, std::move(record));
+}
+
 // ---- The state
 
 Result<const HostCertificate*> OrderRunner::current_host() const {
@@ -81,6 +87,18 @@ Task<Result<>> OrderRunner::pause(Duration duration) {
 // ---- The steps
 
 Task<Result<>> OrderRunner::run() {
+  if (settings_.dns_provider.empty() || co_await deps_.dns_provider.has_credentials())
+    co_return co_await run_steps();
+  if (host_.starts_with("*.")) co_return fail(Code::kNotFound, kDnsChallengeFailed, kNoDnsCredentials);
+  // A worker's standalone containers keep using HTTP-01 when the swarm gets a DNS provider.
+  uses_dns_ = false;
+  auto result = co_await run_steps();
+  if (!result && (result.error().is(kHttpChallengeFailed) || result.error().is(kHostNotResolved)))
+    result.error().message += std::string("; ") + kNoDnsCredentials;
+  co_return result;
+}
+
+Task<Result<>> OrderRunner::run_steps() {
   Duration waited{}, interval = kMinPollInterval;
   for (int retries = 0, unknown_retries = 0;;) {
     const auto progress = co_await step();
@@ -169,7 +187,7 @@ Task<Result<OrderRunner::Progress>> OrderRunner::authorize(std::string url) {
       std::ranges::any_of(authorization.challenges, is_started))
     co_return Progress::kWaiting;
 
-  const std::string_view type = settings_.dns_job.empty() ? kHttpChallenge : kDnsChallenge;
+  const std::string_view type = uses_dns_ ? kDnsChallenge : kHttpChallenge;
   const auto challenge = std::ranges::find(authorization.challenges, type, &Challenge::type);
   if (challenge == authorization.challenges.end())
     co_return fail(Code::kUnsupported, "the CA does not offer the challenge " + std::string(type));
@@ -210,9 +228,9 @@ Task<Result<>> OrderRunner::prepare_http_challenge(std::string token) {
 Task<Result<>> OrderRunner::prepare_dns_challenge(std::string token) {
   CO_TRY(const AcmeOrder stored, current_order());
   const std::string key_authorization = token + "." + deps_.store.issuer()->account.thumbprint;
-  const DnsRecord record{.name = "_acme-challenge." + (host_.starts_with("*.") ? host_.substr(2) : host_),
+  const DnsRecord record{.name = challenge_record_name(host_),
                          .value = base64url(deps_.crypto.sha256(key_authorization))};
-  // A record is stored before the job runs, so a stored one may not exist yet.
+  // A record is stored before it is created, so a stored one may not exist yet.
   if (stored.dns_value != record.value || !co_await deps_.name_servers.have_record(record))
     CO_TRYV(co_await create_dns_record(record));
 
@@ -227,19 +245,20 @@ Task<Result<>> OrderRunner::prepare_dns_challenge(std::string token) {
   co_return Result<>{};
 }
 
-// Runs the user's DNS job to create the record. The record is stored first, so that it is removed even if the
-// order is abandoned while the job runs.
+// The record is stored first, so that it is removed even if the order is abandoned during its creation.
 Task<Result<>> OrderRunner::create_dns_record(DnsRecord record) {
   const StateEdit store_record = [&record](HostCertificate& host, AcmeAccount&) {
     host.acme.order->dns_name = record.name;
     host.acme.order->dns_value = record.value;
   };
   CO_TRYV(co_await edit(store_record));
-  const auto created = co_await deps_.dns_job.run(settings_.dns_job, DnsStep::kPresent, record);
+  const auto created = co_await change_dns_record(deps_, DnsStep::kPresent, record);
   if (created || created.error().is(kInterrupted)) co_return created;
   // A failed job gets no cleanup step, which would replace its logs.
-  record = {};
-  CO_TRYV(co_await edit(store_record));
+  if (!settings_.dns_job.empty()) {
+    record = {};
+    CO_TRYV(co_await edit(store_record));
+  }
   co_return fail(with_reason(kDnsChallengeFailed, created.error()));
 }
 

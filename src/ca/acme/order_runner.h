@@ -4,7 +4,7 @@
 // To charge is to count a request against the CA's rate limits, which the stored account tracks.
 #pragma once
 #include "ca/acme/client.h"
-#include "ca/acme/dns_challenge.h"
+#include "ca/acme/dns_provider.h"
 #include "ca/http_ingress/certificate_store.h"
 
 namespace panal::acme {
@@ -20,8 +20,12 @@ struct Deps {
   WebCrypto& crypto;
   HttpClient& http;
   DnsJob& dns_job;
+  DnsProvider& dns_provider;
   NameServers& name_servers;
 };
+
+// Runs the step with the provider or the job that the store's settings name.
+Task<Result<>> change_dns_record(const Deps& deps, DnsStep step, DnsRecord record);
 
 using StateEdit = std::function<void(HostCertificate& host, AcmeAccount& account)>;
 // Applies `edit` to each of the hosts that still exists, and commits their ACME state and the account
@@ -39,6 +43,7 @@ class OrderRunner {
 
  private:
   enum class Progress { kAdvanced, kWaiting, kDone };
+  Task<Result<>> run_steps();
   Task<Result<Progress>> step();
   Task<Result<>> create_order();
   Task<Result<Progress>> authorize(std::string url);
@@ -60,6 +65,7 @@ class OrderRunner {
   Client& client_;
   const AcmeSettings settings_;
   const std::string host_;
+  bool uses_dns_ = settings_.uses_dns();
   // A CA may report the old status for a while after these requests, which must not repeat them.
   bool has_accepted_ = false, has_finalized_ = false;
 };

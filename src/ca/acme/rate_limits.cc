@@ -36,17 +36,6 @@ struct Bucket {
   std::string subject;
 };
 
-// Approximates the registered domain without the Public Suffix List. It is exact for example.org and
-// example.co.uk, and too strict for a domain such as duckdns.org that its users share.
-std::string registered_domain(const std::string& host) {
-  const std::vector<std::string> labels = split(host, '.');
-  if (labels.size() <= 2) return host;
-  const std::string& second = labels[labels.size() - 2];
-  const bool is_country = labels.back().size() == 2;
-  const bool has_public_second_level = is_country && (second == "co" || second == "com" || second == "org");
-  return join(std::span(labels).last(has_public_second_level ? 3 : 2), ".");
-}
-
 Bucket host_order_bucket(const HostCertificate& host) {
   // The CA validates example.org for *.example.org, too.
   const std::string& name = host.meta.id;
@@ -122,6 +111,15 @@ std::optional<Delay> longest_delay(std::optional<Delay> longest, const AcmeAccou
 }
 
 }  // namespace
+
+std::string registered_domain(const std::string& host) {
+  const std::vector<std::string> labels = split(host, '.');
+  if (labels.size() <= 2) return host;
+  const std::string& second = labels[labels.size() - 2];
+  const bool is_country = labels.back().size() == 2;
+  const bool has_public_second_level = is_country && (second == "co" || second == "com" || second == "org");
+  return join(std::span(labels).last(has_public_second_level ? 3 : 2), ".");
+}
 
 bool is_renewal(const AcmeAccount& account, const HostCertificate& host) {
   return !host.acme.certificate.empty() && host.acme.directory == account.settings.directory;

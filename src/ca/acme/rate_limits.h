@@ -38,4 +38,8 @@ bool is_renewal(const AcmeAccount& account, const HostCertificate& host);
 // while the clock was wrong, and does not count.
 bool is_plausible_future_time(WallTime retry_at, WallTime now);
 
+// Approximates the registered domain without the Public Suffix List. It is exact for example.org and
+// example.co.uk, and too strict for a domain such as duckdns.org that its users share.
+std::string registered_domain(const std::string& host);
+
 }  // namespace panal::acme

@@ -18,8 +18,8 @@ static constexpr const char* kWaitingForProxy = "waiting for a proxy to serve po
 
 std::string settings_error(const AcmeSettings& settings, const std::string& host) {
   if (!settings.is_enabled()) return "ACME is not configured: run panal ingress acme";
-  if (host.starts_with("*.") && settings.dns_job.empty())
-    return "a wildcard certificate needs DNS-01: run panal ingress acme --dns-job";
+  if (host.starts_with("*.") && !settings.uses_dns())
+    return "a wildcard certificate needs DNS-01: run panal ingress acme with --dns-provider or --dns-job";
   return "";
 }
 
@@ -49,7 +49,7 @@ static WallTime needed_time(const AcmeAccount& account, const HostCertificate& h
 static bool is_backing_off(const AcmeSettings& settings, const AcmeState& state, size_t proxy_count,
                            WallTime now) {
   // The host may resolve to a node whose proxy has started since the failure.
-  if (settings.dns_job.empty() && proxy_count > state.proxy_count) return false;
+  if (!settings.uses_dns() && proxy_count > state.proxy_count) return false;
   return is_plausible_future_time(state.retry_at, now);
 }
 
@@ -85,7 +85,7 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
     if (!host.imported.empty() && time > now && !host.acme.error.empty()) agenda.explanations[name] = {};
     if (is_backing_off(account.settings, host.acme, proxy_count, now))
       time = std::max(time, host.acme.retry_at);
-    const bool lacks_proxy = time <= now && account.settings.dns_job.empty() && proxy_count == 0;
+    const bool lacks_proxy = time <= now && !account.settings.uses_dns() && proxy_count == 0;
     if (lacks_proxy != (host.acme.error == kWaitingForProxy))
       agenda.explanations[name] =
           lacks_proxy ? HostError{kWaitingForProxy, CertificateFailure::kNoProxy} : HostError{};

@@ -322,6 +322,32 @@ TEST_CASE("a full disk stops orders before they reach the CA") {
   CHECK(node.ca.certified.size() == 2);
 }
 
+TEST_CASE("a node without the DNS provider's credentials uses HTTP-01, and reports a wildcard") {
+  TestNode node;
+  node.settings.acme.dns_provider = "cloudflare";
+  node.route_acme({"*.example.org", "shop.example.net"});
+  node.loop.run_for(1min);
+  CHECK(node.served("shop.example.net") == kAcme);
+  CHECK(node.host("*.example.org").acme.error == acme::kNoDnsCredentials);
+  CHECK(node.dns_job.steps.empty());
+}
+
+TEST_CASE("a DNS provider cleans up after a failure, hides its output, and needs no view of the zone") {
+  TestNode node;
+  node.settings.acme.dns_provider = "cloudflare";
+  node.dns_credentials = {"cloudflare", {{"CF_Token", "token"}}};
+  node.dns_job.fails = true;
+  node.route_acme({"*.example.org"});
+  node.loop.run_for(1min);
+  CHECK(node.host("*.example.org").acme.error.ends_with("--dns-test example.org"));
+  CHECK(!node.host("*.example.org").acme.error.contains("output"));
+  CHECK(node.dns_job.steps.size() == 2);
+
+  node.dns_job = {};
+  node.loop.run_for(25min);
+  CHECK(node.served("*.example.org") == kAcme);
+}
+
 TEST_CASE("a wildcard needs the DNS job, whose record is removed after a success and after a failure") {
   TestNode node;
   node.route_acme({"*.example.org"});

@@ -90,6 +90,7 @@ class FakeCertificateNode {
   FakeWebCrypto crypto;
   MemoryDatabase database;
   RecordingDnsJob dns_job;
+  DnsCredentials dns_credentials;
   IngressSettings settings{.is_configured = true,
                            .acme = {.directory = std::string(FakeCa::kUrl) + "/directory"}};
 
@@ -157,7 +158,8 @@ class FakeCertificateNode {
     explicit Daemon(FakeCertificateNode& node)
         : store(node.database),
           reconciler(node.loop, store, node.crypto),
-          issuer({node.loop, store, node.crypto, node.ca, node.dns_job, node.name_servers_}) {
+          issuer({node.loop, store, node.crypto, node.ca, node.dns_job, node.dns_provider_,
+                  node.name_servers_}) {
       store.on_changed = [this, &node] {
         node.loop.post([this] {
           reconciler.wake();
@@ -179,8 +181,20 @@ class FakeCertificateNode {
   static Task<Result<std::string>> no_dns_response(std::string, std::vector<std::string>) {
     co_return fail(Code::kTimeout, "no DNS server responded");
   }
+  // The provider's steps go to `dns_job`, too.
+  Task<Result<>> run_dns_script(DnsScriptJob job, Sink output) {
+    CO_TRYV(co_await output("the script's output"));
+    const acme::DnsRecord record{job.name, job.value};
+    co_return co_await dns_job.run("", job.is_removal ? acme::DnsStep::kCleanup : acme::DnsStep::kPresent,
+                                   record);
+  }
+  Task<DnsCredentials> current_dns_credentials() const { co_return dns_credentials; }
+
   SeededEntropy entropy_{1};
   acme::NameServers name_servers_{{entropy_, no_dns_response, [] { return std::vector<std::string>{}; }}};
+  acme::DnsProvider dns_provider_{{loop, entropy_, name_servers_,
+                                   std::bind_front(&FakeCertificateNode::run_dns_script, this),
+                                   [this] { return current_dns_credentials(); }}};
   std::vector<CertificateRequest> requests_;
   std::list<Daemon> daemons_;  // Stopped ones stay until their coroutines have ended.
 };

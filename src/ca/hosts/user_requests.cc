@@ -1,13 +1,16 @@
 #include "ca/hosts/user_requests.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/text.h"
 #include "ca/acme/dns_challenge.h"
 #include "ca/acme/rate_limits.h"
 #include "ca/acme/schedule.h"
 #include "ca/hosts/host_reconciler.h"
+#include "model/dns_credentials.h"
 #include "network/subnet.h"
+#include "swarm/http_ingress/values.h"
 
 namespace panal {
 
@@ -54,6 +57,26 @@ static Result<> check_binding(const std::string& key_id, const std::string& hmac
   return {};
 }
 
+// A DNS provider and a DNS job replace each other.
+static Result<> update_challenge(AcmeSettings& settings, const AcmeSettingsUpdate& update) {
+  const bool names_job = !update.dns_job.value_or("").empty();
+  const bool names_provider = !update.dns_provider.value_or("").empty();
+  if (names_job && names_provider)
+    return fail(Code::kInvalid, "--dns-provider and --dns-job cannot be combined");
+  settings.dns_job = update.dns_job.value_or(settings.dns_job);
+  // The DNS job is the user's service or container that sets the records for DNS-01 challenges. Panal runs a
+  // copy of it under this reserved name.
+  if (settings.dns_job == acme::kDnsJobName)
+    return fail(Code::kInvalid, settings.dns_job + " is the name of the DNS job's copy: name the original");
+
+  settings.dns_provider = names_job ? "" : lower(update.dns_provider.value_or(settings.dns_provider));
+  if (names_provider) settings.dns_job.clear();
+  if (settings.dns_provider.empty() && (update.dns_credentials || !update.dns_test_domains.empty()))
+    return fail(Code::kInvalid, "--dns-credentials and --dns-test need --dns-provider");
+  if (update.dns_credentials) return check_dns_credentials({settings.dns_provider, *update.dns_credentials});
+  return names_provider ? check_dns_credentials({settings.dns_provider}) : Result<>{};
+}
+
 // Applies and validates a change of the ACME settings. The directory is the URL that identifies the CA.
 static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettingsUpdate& update,
                                          WebCrypto& crypto) {
@@ -76,11 +99,7 @@ static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettin
   settings.email = update.email.value_or(settings.email);
   if (!settings.email.empty() && !is_plain_email(settings.email))
     return fail(Code::kInvalid, "invalid email address: it must have the form me@example.org");
-  settings.dns_job = update.dns_job.value_or(settings.dns_job);
-  // The DNS job is the user's service or container that sets the records for DNS-01 challenges. Panal runs a
-  // copy of it under this reserved name.
-  if (settings.dns_job == acme::kDnsJobName)
-    return fail(Code::kInvalid, settings.dns_job + " is the name of the DNS job's copy: name the original");
+  TRYV(update_challenge(settings, update));
   if (update.ca_bundle) {
     TRY(settings.ca_bundle, normalized_ca_bundle(*update.ca_bundle, crypto));
   }
@@ -153,6 +172,51 @@ Result<CertificateChanges> binding_changes(const CertificateStore& store, const 
   issuer.account.binding = binding;
   // A corrected key under the same ID counts as a change of the settings, which ends the backoffs.
   if (issuer.account.settings.eab_key_id == binding.key_id) issuer.account.settings.eab_key_id.clear();
+  return CertificateChanges{.issuer = std::move(issuer)};
+}
+
+// ---- The DNS provider
+
+static constexpr size_t kMaxDnsTestHosts = 8;
+
+Result<std::vector<std::string>> dns_test_hosts(const std::vector<std::string>& named,
+                                                const std::vector<const CertificateStore*>& stores) {
+  if (named.size() > kMaxDnsTestHosts) return fail(Code::kInvalid, "at most 8 domains can be tested at once");
+  std::vector<std::string> hosts;
+  for (const std::string& name : named) {
+    TRY(std::string host, parse_route_host(name));
+    hosts.push_back(std::move(host));
+  }
+  // A provider of public zones has no private ones.
+  if (!std::ranges::all_of(hosts, is_private_host)) std::erase_if(hosts, is_private_host);
+  if (!hosts.empty()) return hosts;
+
+  std::set<std::string> domains;
+  for (const CertificateStore* store : stores)
+    for (const CertificateRequest& request : store->requests()) {
+      // Without DNS-01, the routes that are about to use ACME may still request the internal CA.
+      const AcmeSettings& acme = store->settings().acme;
+      const bool may_switch = request.source == CertificateSource::kInternal &&
+                              !is_private_host(request.host) &&
+                              (!acme.is_enabled() || (!acme.uses_dns() && request.host.starts_with("*.")));
+      if ((request.source == CertificateSource::kAcme || may_switch) && hosts.size() < kMaxDnsTestHosts &&
+          domains.insert(acme::registered_domain(request.host)).second)
+        hosts.push_back(request.host);
+    }
+  if (hosts.empty())
+    return fail(Code::kInvalid,
+                "no route has a domain in which to test the DNS credentials: add --dns-test DOMAIN");
+  return hosts;
+}
+
+Result<CertificateChanges> dns_credential_changes(const CertificateStore& store,
+                                                  const DnsCredentials& credentials, WebCrypto& crypto,
+                                                  WallTime now) {
+  if (credentials.empty() && !store.issuer()) return CertificateChanges{};
+  TRY(CertificateIssuer issuer, find_or_create_issuer(store, crypto, now));
+  issuer.account.dns_credentials = credentials;
+  issuer.account.settings.dns_provider.clear();  // This counts as a change of the settings.
+  if (store.issuer() && issuer.account == store.issuer()->account) return CertificateChanges{};
   return CertificateChanges{.issuer = std::move(issuer)};
 }
 

@@ -18,6 +18,15 @@ std::optional<AccountBinding> updated_binding(const AcmeSettings& updated, const
 Result<CertificateChanges> binding_changes(const CertificateStore& store, const AccountBinding& binding,
                                            WebCrypto& crypto, WallTime now);
 
+// Returns the hosts for which a DNS provider is tested: the `named` ones, or else one for each domain in
+// which the routes of the stores need ACME.
+Result<std::vector<std::string>> dns_test_hosts(const std::vector<std::string>& named,
+                                                const std::vector<const CertificateStore*>& stores);
+// Like binding_changes(), for the DNS provider's credentials. The changes also end the backoffs.
+Result<CertificateChanges> dns_credential_changes(const CertificateStore& store,
+                                                  const DnsCredentials& credentials, WebCrypto& crypto,
+                                                  WallTime now);
+
 // Returns the changes that renew a host's certificate now. An internal one is issued right away. An ACME
 // order becomes due, unless a rate limit forbids it.
 Result<CertificateChanges> renewal_changes(const CertificateStore& store, const HostCertificate& host,

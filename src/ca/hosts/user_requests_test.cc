@@ -12,6 +12,28 @@ static Result<IngressSettings> apply_update(const IngressSettings& settings,
   return updated_settings(settings, update, crypto);
 }
 
+TEST_CASE("a DNS provider needs credentials, and it and the DNS job replace each other") {
+  const IngressSettings with_job{.acme = {.directory = "https://ca.test/dir", .dns_job = "dns"}};
+  AcmeSettingsUpdate update{.dns_provider = "Cloudflare"};
+  CHECK(!apply_update(with_job, {.acme = update}));
+  update.dns_credentials.emplace().emplace("CF_Token", "token");
+  const IngressSettings with_provider = apply_update(with_job, {.acme = update}).value();
+  CHECK(with_provider.acme == AcmeSettings{.directory = "https://ca.test/dir", .dns_provider = "cloudflare"});
+  CHECK(apply_update(with_provider, {.acme = AcmeSettingsUpdate{.dns_job = "dns"}})->acme == with_job.acme);
+
+  update.dns_job = "dns";
+  CHECK(!apply_update(with_job, {.acme = update}));
+  update.dns_provider.reset();
+  CHECK(!apply_update(with_provider, {.acme = update}));
+}
+
+TEST_CASE("a DNS provider is tested in private domains only if there is no public one") {
+  CHECK((dns_test_hosts({"nas.lan", "Example.org."}, {}) == std::vector<std::string>{"example.org"}));
+  CHECK((dns_test_hosts({"nas.lan"}, {}) == std::vector<std::string>{"nas.lan"}));
+  CHECK(!dns_test_hosts({"a b.org"}, {}));
+  CHECK(!dns_test_hosts({}, {}));
+}
+
 TEST_CASE("each new ACME directory needs accepted terms, and other changes keep what they do not name") {
   AcmeSettingsUpdate acme{.directory = "https://ca.test/dir", .email = "me@example.org", .ca_bundle = "root"};
   CHECK(apply_update({}, {.acme = acme}).error().message.contains("--accept-terms"));

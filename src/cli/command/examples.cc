@@ -30,6 +30,8 @@ constexpr Example kExamples[] = {
     {"system prune", "Also remove all unused images, without a prompt", "--all --force"},
     {"completion", "Install completion for bash", "bash > /etc/bash_completion.d/panal"},
     {"network create", "Create a network that spans the swarm", "--driver overlay backend"},
+    {"ingress acme", "Get certificates, including wildcards, through Cloudflare's DNS",
+     "--accept-terms --dns-provider cloudflare --dns-credentials dns.env"},
     {"ingress ls", "Print each host with the expiry date of its certificate",
      "--format '{{.Host}} {{.Expires}}'"},
     {"volume create", "Create a named volume", "data"},

@@ -7,6 +7,7 @@
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "client/ingress.h"
+#include "model/dns_credentials.h"
 
 namespace panal::cli {
 
@@ -21,8 +22,14 @@ constexpr Flag kAcmeFlags[] = {
      "PEM file with the root of the ACME server's own certificate (default: the system's roots)"},
     {"directory", 0, FlagType::kString,
      "URL of the CA's ACME directory (default: the current one, or Let's Encrypt)"},
+    {"dns-credentials", 0, FlagType::kString,
+     "File with the DNS provider's variables as NAME=VALUE lines (- reads standard input)"},
     {"dns-job", 0, FlagType::kString,
-     "Service, or container outside a swarm, that sets DNS records for DNS-01 (\"\" returns to HTTP-01)"},
+     "Service, or container outside a swarm, that sets DNS records for DNS-01 (\"\" removes it)"},
+    {"dns-provider", 0, FlagType::kString,
+     "DNS provider for DNS-01 and wildcards, such as cloudflare or rfc2136 (\"\" removes it)"},
+    {"dns-test", 0, FlagType::kCommaList,
+     "Domain in which to test the DNS provider with a TXT record (default: the domains of the routes)"},
     {"eab-hmac-key-file", 0, FlagType::kString,
      "File with the HMAC key of the external account binding, in base64url (- reads standard input)"},
     {"eab-key-id", 0, FlagType::kString,
@@ -36,9 +43,17 @@ constexpr Flag kTrustFlags[] = {
      "Show or set the load balancers that must send a PROXY protocol header instead"},
 };
 
-// A daemon before release 0.9.0 ignores the fields of an update that it does not know.
-std::unexpected<Error> ignored_setting(const std::string& feature) {
-  return fail(Code::kUnsupported, "the daemon does not support " + feature + ": upgrade it to Panal 0.9.0");
+// An older daemon ignores the fields of an update that it does not know.
+std::unexpected<Error> ignored_setting(const std::string& feature, const char* release = "0.9.0") {
+  return fail(Code::kUnsupported,
+              "the daemon does not support " + feature + ": upgrade it to Panal " + release);
+}
+
+Result<std::map<std::string, std::string>> read_dns_credentials(const std::string& path) {
+  const auto text = path == "-" ? read_all(STDIN_FILENO, kMaxDnsCredentialsBytes)
+                                : read_file(path, kMaxDnsCredentialsBytes);
+  if (!text) return fail(wrap("--dns-credentials needs a file of at most 16 KiB", text.error()));
+  return parse_dns_credentials(*text);
 }
 
 // Converts the flags of `ingress acme` to an update of the settings. Returns nullopt if no flag is given.
@@ -60,7 +75,9 @@ Result<std::optional<AcmeSettingsUpdate>> read_acme_flags(const Args& args, cons
                             .ca_bundle = value("ca-file"),
                             .dns_job = value("dns-job"),
                             .accepts_terms = args.get_bool("accept-terms"),
-                            .eab_key_id = value("eab-key-id")};
+                            .eab_key_id = value("eab-key-id"),
+                            .dns_provider = value("dns-provider"),
+                            .dns_test_domains = args.get_list("dns-test")};
   // An unset shell variable must neither turn ACME off nor select the public CA.
   if (update.directory == "") return fail(Code::kInvalid, "--directory is empty: use --off to turn ACME off");
   if (!update.directory && !current.is_enabled()) update.directory = kLetsEncryptDirectory;
@@ -75,7 +92,15 @@ Result<std::optional<AcmeSettingsUpdate>> read_acme_flags(const Args& args, cons
     if (trim(text).empty()) return fail(Code::kInvalid, "invalid EAB HMAC key: it is empty");
     update.eab_hmac_key = to_utf8(trim(text));
   }
+  if (args.has("dns-credentials")) {
+    TRY(update.dns_credentials, read_dns_credentials(args.get("dns-credentials")));
+  }
   return update;
+}
+
+std::string describe_challenge(const AcmeSettings& acme) {
+  if (!acme.dns_provider.empty()) return "DNS-01 with the provider " + acme.dns_provider;
+  return acme.dns_job.empty() ? "HTTP-01" : "DNS-01 with the job " + acme.dns_job;
 }
 
 Result<int> configure_acme(Session& session) {
@@ -86,6 +111,10 @@ Result<int> configure_acme(Session& session) {
     TRY(settings, api.update({.acme = update}));
     if (update->eab_hmac_key && settings.acme.eab_key_id.empty())
       return ignored_setting("external account binding");
+    const bool is_test = update->dns_credentials || !update->dns_test_domains.empty();
+    if ((is_test || !update->dns_provider.value_or("").empty()) && settings.acme.dns_provider.empty())
+      return ignored_setting("DNS providers", "0.15.0");
+    if (is_test) print_escaped_line("The DNS provider has created and removed a test record.");
   }
 
   const AcmeSettings& acme = settings.acme;
@@ -95,8 +124,7 @@ Result<int> configure_acme(Session& session) {
   }
   print_escaped_line("Directory: " + acme.directory);
   print_escaped_line("Email:     " + (acme.email.empty() ? "none" : acme.email));
-  print_escaped_line("Challenge: " +
-                     (acme.dns_job.empty() ? "HTTP-01" : "DNS-01 with the job " + acme.dns_job));
+  print_escaped_line("Challenge: " + describe_challenge(acme));
   if (!acme.eab_key_id.empty()) print_escaped_line("EAB key:   " + acme.eab_key_id);
   return 0;
 }

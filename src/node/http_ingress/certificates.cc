@@ -51,12 +51,15 @@ IngressCertificates::IngressCertificates(Deps deps)
     : deps_(std::move(deps)),
       swarm_store_(deps_.loop, deps_.swarm, deps_.local),
       name_servers_(deps_.dns),
+      dns_credentials_({deps_.loop, deps_.crypto, deps_.swarm, swarm_store_, deps_.local}),
+      dns_provider_({deps_.loop, deps_.entropy, name_servers_, deps_.run_dns_script,
+                     [this] { return dns_credentials_.get(); }}),
       service_job_(deps_.loop, deps_.entropy, deps_.swarm),
       container_job_(deps_.loop, deps_.containers),
-      swarm_issuers_(
-          acme::Deps{deps_.loop, swarm_store_, deps_.crypto, deps_.http, service_job_, name_servers_}),
-      local_issuers_(
-          acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_, name_servers_}) {
+      swarm_issuers_(acme::Deps{deps_.loop, swarm_store_, deps_.crypto, deps_.http, service_job_,
+                                dns_provider_, name_servers_}),
+      local_issuers_(acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_,
+                                dns_provider_, name_servers_}) {
   swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
   swarm_store_.on_proxy_started = [this] { swarm_issuers_.ordering.wake(); };
   deps_.swarm.hooks().store_applied.subscribe_permanently([this](const Store& store) { on_applied(store); });
@@ -80,6 +83,7 @@ void IngressCertificates::stop() {
 // the swarm's other events, these depend only on the store, so every manager emits them.
 void IngressCertificates::on_applied(const Store& store) {
   swarm_store_.on_applied(store);
+  dns_credentials_.on_applied();
   for (const Replaced& change : store.replaced) {
     const HostCertificate* after = change.kind == Kind::kCertificate ? store.certificate(change.id) : nullptr;
     if (!after) continue;
@@ -137,8 +141,49 @@ Task<Result<>> IngressCertificates::store_binding(AcmeSettingsUpdate update) {
   co_return Result<>{};
 }
 
+// Tests the credentials in `acme`, which is a part of `update`, or else the stored ones, and returns them.
+Task<Result<DnsCredentials>> IngressCertificates::test_dns_provider(IngressSettingsUpdate update,
+                                                                    AcmeSettingsUpdate acme) {
+  CO_TRY(const CertificateStore* store, co_await synced_store());
+  CO_TRYV(check_owns_settings());
+  CO_TRY(const IngressSettings settings, updated_settings(store->settings(), update, deps_.crypto));
+  if (const ManagerPtr manager = deps_.swarm.manager())
+    CO_TRYV(check_managers_support(manager->store(), "DNS providers", kRelease15));
+  if (store->is_rehearsal())
+    co_return fail(Code::kConflict, "the rehearsal of a restore changes no DNS records");
+  CO_TRY(const auto hosts, dns_test_hosts(acme.dns_test_domains, {store, &deps_.local}));
+
+  DnsCredentials credentials = co_await dns_credentials_.get();
+  if (acme.dns_credentials) credentials = {settings.acme.dns_provider, *acme.dns_credentials};
+  if (credentials.empty()) co_return fail(Code::kConflict, acme::kNoDnsCredentials);
+  for (const std::string& host : hosts) {
+    auto tested = co_await dns_provider_.test(credentials, host);
+    if (tested) continue;
+    if (acme.dns_test_domains.empty() && hosts.size() > 1)
+      tested.error().message +=
+          "\nIf " + host + " does not use ACME, name the domains that do with --dns-test.";
+    co_return fail(tested.error());
+  }
+  co_return credentials;
+}
+
+// The secrets are stored before the settings that need them, and the DNS credentials are removed afterwards.
 Task<Result<>> IngressCertificates::update_settings(IngressSettingsUpdate update) {
-  if (update.acme) CO_TRYV(co_await store_binding(*update.acme));
+  if (!update.acme) co_return co_await store_settings(std::move(update));
+  const AcmeSettingsUpdate acme = *update.acme;
+  const bool turns_off = acme.directory == "";
+  if (!turns_off && (acme.dns_credentials || !acme.dns_test_domains.empty())) {
+    CO_TRY(DnsCredentials credentials, co_await test_dns_provider(update, acme));
+    if (acme.dns_credentials) CO_TRYV(co_await dns_credentials_.set(std::move(credentials)));
+  }
+  CO_TRYV(co_await store_binding(acme));
+  CO_TRYV(co_await store_settings(std::move(update)));
+  if (turns_off || acme.dns_provider == "" || !acme.dns_job.value_or("").empty())
+    CO_TRYV(co_await dns_credentials_.set({}));
+  co_return Result<>{};
+}
+
+Task<Result<>> IngressCertificates::store_settings(IngressSettingsUpdate update) {
   for (int attempt = 1;; ++attempt) {
     CO_TRY(const CertificateStore* store, co_await synced_store());
     CO_TRYV(check_owns_settings());

@@ -6,6 +6,7 @@
 #include "ca/hosts/host_reconciler.h"
 #include "model/certificate_import.h"
 #include "model/ingress_settings_update.h"
+#include "node/http_ingress/dns_credential_store.h"
 #include "node/http_ingress/dns_jobs.h"
 #include "node/http_ingress/swarm_store.h"
 
@@ -24,6 +25,7 @@ class IngressCertificates {
     SwarmNode& swarm;
     LocalCertificateStore& local;
     acme::NameServers::Deps dns;
+    DnsScriptRunner run_dns_script;
   };
   explicit IngressCertificates(Deps deps);
   // Starts no more work, and aborts requests to the CA. An order in progress resumes after the restart.
@@ -61,11 +63,15 @@ class IngressCertificates {
   Result<> check_owns_settings() const;
   // On a manager, fails if another one runs a release before 0.9.0. An empty `feature` passes.
   Result<> check_release9(const std::string& feature) const;
+  Task<Result<DnsCredentials>> test_dns_provider(IngressSettingsUpdate update, AcmeSettingsUpdate acme);
   Task<Result<>> store_binding(AcmeSettingsUpdate update);
+  Task<Result<>> store_settings(IngressSettingsUpdate update);
 
   Deps deps_;
   SwarmCertificateStore swarm_store_;
   acme::NameServers name_servers_;
+  DnsCredentialStore dns_credentials_;
+  acme::DnsProvider dns_provider_;
   ServiceDnsJob service_job_;
   ContainerDnsJob container_job_;
   Issuers swarm_issuers_, local_issuers_;

@@ -1,0 +1,61 @@
+#include "ca/acme/dns_provider.h"
+
+#include <fmt/core.h>
+
+#include "ca/acme/messages.h"
+#include "model/dns_credentials.h"
+#include "swarm/http_ingress/values.h"
+
+namespace panal::acme {
+
+static constexpr size_t kMaxScriptOutputBytes = 64 << 10, kMaxShownOutputBytes = 2000;
+static constexpr size_t kChallengeDigestBytes = 32;
+
+Task<bool> DnsProvider::has_credentials() { co_return !(co_await deps_.credentials()).empty(); }
+
+Task<Result<>> DnsProvider::change(DnsCredentials credentials, DnsStep step, DnsRecord record,
+                                   std::string& output) {
+  const std::string name = co_await deps_.name_servers.delegated_name(record.name);
+  // The name comes from the network, and the scripts put it into patterns, URLs and JSON.
+  if (name.empty() || name.starts_with('-') || !is_alphanumeric_or(name, "-_."))
+    co_return fail(Code::kInvalid, record.name + " is an alias of an invalid name");
+  const Sink collect = [&output](std::string_view text) -> Task<Result<>> {
+    output += text.substr(0, kMaxScriptOutputBytes - output.size());
+    co_return Result<>{};
+  };
+
+  const DnsScriptJob job{std::move(credentials), name, record.value, step == DnsStep::kCleanup};
+  const auto lock = co_await mutex_.lock(deps_.loop);
+  const auto changed = co_await deps_.run_script(job, collect);
+  if (changed) co_return changed;
+  co_return fail(wrap(fmt::format("cannot {} {} at the DNS provider {}", job.is_removal ? "remove" : "create",
+                                  name, job.credentials.provider),
+                      changed.error()));
+}
+
+Task<Result<>> DnsProvider::run(DnsStep step, DnsRecord record) {
+  DnsCredentials credentials = co_await deps_.credentials();
+  if (credentials.empty()) co_return fail(Code::kNotFound, kNoDnsCredentials);
+  std::string output;
+  auto changed = co_await change(std::move(credentials), step, record, output);
+  if (!changed && !output.empty())
+    changed.error().message +=
+        ": for details, run panal ingress acme --dns-test " + record.name.substr(record.name.find('.') + 1);
+  co_return changed;
+}
+
+Task<Result<>> DnsProvider::test(DnsCredentials credentials, std::string host) {
+  const DnsRecord record{challenge_record_name(host), base64url(deps_.entropy.bytes(kChallengeDigestBytes))};
+  for (const DnsStep step : {DnsStep::kPresent, DnsStep::kCleanup}) {
+    std::string output;
+    auto changed = co_await change(credentials, step, record, output);
+    if (changed) continue;
+    if (!output.empty())
+      changed.error().message +=
+          ":\n" + redact_dns_output(output, credentials).substr(0, kMaxShownOutputBytes);
+    co_return changed;
+  }
+  co_return Result<>{};
+}
+
+}  // namespace panal::acme

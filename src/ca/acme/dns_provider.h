@@ -1,0 +1,38 @@
+// Changes the TXT records of DNS-01 challenges through the API of the user's DNS provider.
+#pragma once
+#include "ca/acme/dns_challenge.h"
+#include "io/async_mutex.h"
+#include "io/dns_script.h"
+
+namespace panal::acme {
+
+constexpr const char* kNoDnsCredentials =
+    "this node lacks the DNS provider's credentials, which only managers have: use a service or a manager, "
+    "or "
+    "outside a swarm run panal ingress acme --dns-credentials";
+
+class DnsProvider {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    NameServers& name_servers;
+    DnsScriptRunner run_script;
+    std::function<Task<DnsCredentials>()> credentials;  // empty if this node has none
+  };
+  explicit DnsProvider(Deps deps) : deps_(std::move(deps)) {}
+
+  Task<bool> has_credentials();
+  // The error is logged and shown to all users, so it has none of the script's output.
+  Task<Result<>> run(DnsStep step, DnsRecord record);
+  // Creates and removes a record for the host. The error ends with the script's redacted output.
+  Task<Result<>> test(DnsCredentials credentials, std::string host);
+
+ private:
+  Task<Result<>> change(DnsCredentials credentials, DnsStep step, DnsRecord record, std::string& output);
+
+  Deps deps_;
+  AsyncMutex mutex_;  // Some scripts read a whole zone and write it back.
+};
+
+}  // namespace panal::acme

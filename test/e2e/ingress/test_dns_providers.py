@@ -1,0 +1,163 @@
+"""DNS-01 with the providers of acme.sh, against pebble, BIND and a mock of Cloudflare's API."""
+
+import contextlib
+import hmac
+import os
+import pathlib
+import shutil
+import sqlite3
+import time
+
+import cluster
+from case import OwnClusterCase, _Case
+from ingress.dns_servers import EMAIL, GLOBAL_KEY, READ_ONLY_TOKEN, RFC2136, TOKEN, TSIG_SECRET, DnsServers
+from ingress.test_certificates import PORT, CertificateSteps
+from pebble import Pebble
+from talk import until
+
+# A provider that reports what the helpers of acme.sh do for it, and what it can see.
+PROBE = r"""
+curl() { echo "$*" > /tmp/arguments; command curl "$@"; }
+dns_probe_add() {
+  _saveaccountconf_mutable PROBE_Token "$PROBE_Token"
+  [ "$(_readaccountconf_mutable PROBE_Token)" = "$PROBE_Token" ] && _err "saved as text"
+  [ "$(printf text | _hmac sha256 00ff36 hex)" = "$PROBE_Short" ] && _err "short key"
+  [ "$(printf text | _hmac sha1 "$(printf %0130d 7)" | _hex_dump | tr -d ' ')" = "$PROBE_Long" ] && _err "long key"
+  _H1="Authorization: Bearer hidden"
+  _post hidden "https://api.cloudflare.com/?hidden"
+  [ "$(grep -c hidden /tmp/arguments)" = 0 ] && _err "clean arguments"
+  [ ! -e /var ] && [ ! -e /run ] && [ ! -w /usr/bin ] && ! chown 1 /tmp/arguments 2> /dev/null && _err "confined"
+  _err "token $PROBE_Token"
+  return 0
+}
+"""
+
+
+class ProviderSteps(CertificateSteps):
+    def set_provider(self, name, credentials, domain="example.org", node=1):
+        flags = ("--dns-provider", name, "--dns-credentials", "-", *(("--dns-test", domain) if domain else ()))
+        return self.panal("ingress", "acme", *self.ca.flags, *flags, node=node, input=credentials.encode())
+
+    def run_site(self, host, node=1):
+        return self.cluster.docker("run", "-d", "--label", f"panal.ingress={host} port={PORT}", "hostname", node=node).check().line
+
+    def database_has(self, text, node=1):
+        host = self.cluster.host(node)
+        for name in ("node.db-wal", "node.db"):  # The daemon locks the originals.
+            copy = shutil.copy(os.path.join(host.data_root, name), host.scratch)
+        with contextlib.closing(sqlite3.connect(copy)) as database:
+            return bool(database.execute("select 1 from rows where instr(json, ?)", (text,)).fetchall())
+
+
+class DnsProvidersTest(ProviderSteps, _Case):
+    """One machine without a swarm."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cluster.Cluster(managers=1, workers=0, images=("hostname",))
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.__enter__()
+        cls.dns = DnsServers(cls.cluster.switch).start()
+        cls.ca = Pebble(cls.cluster.switch).start(rejected_nonces_percent=0, name_server=False)
+        cls.dns.trust_on(cls.cluster.host(1))
+
+    def tearDown(self):
+        self.panal("ingress", "acme", "--off").check()
+
+    def test_wrong_credentials_fail_in_the_command_and_leave_the_working_ones(self):
+        self.set_provider("cloudflare", f"CF_API_EMAIL={EMAIL}\nCF_API_KEY={GLOBAL_KEY}").check()
+        for provider, credentials, domain, error in (
+                ("cloudflare", "CF_DNS_API_TOKEN=wrong", "example.org", "has rejected the credentials"),
+                ("cf", f"CF_Token={READ_ONLY_TOKEN}", "example.org", "Authentication error"),
+                ("cloudflare", f"CF_DNS_API_TOKEN={TOKEN}", "example.net", "invalid domain"),
+                ("cloudflare", f"CF_DNS_TOKEN={TOKEN}", "example.org", "unknown variable CF_DNS_TOKEN"),
+                ("cloudflare", f"CF_Token={TOKEN}\nHTTPS_INSECURE=1", "example.org", "unknown variable HTTPS_INSECURE"),
+                ("cloudflare", TOKEN, "example.org", "line 1 of the DNS credentials"),
+                ("cloudfare", f"CF_Token={TOKEN}", "example.org", "no such provider"),
+                ("rfc2136", RFC2136.replace("c2Vj", "AAAA"), "example.org", "BADSIG")):
+            with self.subTest(error):
+                self.assertFails(self.set_provider(provider, credentials, domain), error)
+        self.assertIn("with the provider cloudflare", self.panal("ingress", "acme", "--dns-test", "example.org").check().out)
+        self.assertEqual(self.dns.records("_acme-challenge.example.org"), [])
+        self.assertTrue(self.database_has(GLOBAL_KEY))
+        self.assertIn("HTTP-01", self.panal("ingress", "acme", "--dns-provider", "").check().out)
+        self.assertFalse(self.database_has(GLOBAL_KEY))
+
+    def test_rfc2136_follows_a_delegation_and_leaves_other_records(self):
+        self.dns.add("_acme-challenge.apps.example.net", "CNAME", "challenges.example.net.")
+        self.dns.add("challenges.example.net", "TXT", "other")
+        self.assertFails(self.set_provider("rfc2136", RFC2136, domain=None), "add --dns-test DOMAIN")
+        self.addCleanup(self.cluster.docker, "rm", "-f", self.run_site("*.apps.example.net"))
+        self.wait_certificate(1, "any.apps.example.net", self.internal_root())
+        self.set_provider("rfc2136", RFC2136, domain=None).check()
+        self.wait_certificate(1, "any.apps.example.net", self.ca.root)
+        until(lambda: self.dns.records("challenges.example.net") == ['"other"'], "only the other record is left")
+        self.assertNotIn(TSIG_SECRET, pathlib.Path(self.cluster.host(1).log).read_text())
+
+    def test_a_script_is_confined_and_its_credentials_stay_text_and_secret(self):
+        host = self.cluster.host(1)
+        copy = pathlib.Path(host.scratch, "share", "acme.sh")
+        (copy / "dnsapi").mkdir(parents=True)
+        shutil.copy(shutil.which("acme.sh", path="/usr/local/share/acme.sh:/usr/share/acme.sh"), copy)
+        (copy / "dnsapi" / "dns_probe.sh").write_text(PROBE)
+        host.run_in("mount", "--bind", str(copy.parent), "/usr/local/share").check()
+        self.addCleanup(host.run_in, "umount", "/usr/local/share")
+        short, long = hmac.digest(b"\0\xff\x36", b"text", "sha256"), hmac.digest(bytes(64) + b"\7", b"text", "sha1")
+        done = self.set_provider("probe", f"PROBE_Token=it's $(echo a) `echo b` \\n *\nPROBE_Short={short.hex()}\nPROBE_Long={long.hex()}")
+        self.assertFails(done, "rejected the credentials:\nsaved as text\nshort key\nlong key\nclean arguments\nconfined\ntoken [redacted]\n")
+
+        (copy / "dnsapi" / "dns_loop.sh").write_text('curl() { echo " 200"; }; dns_loop_add() { while :; do _get "$LOOP_Token"; done; }')
+        self.assertFails(self.set_provider("loop", "LOOP_Token=token"), "stopped after 100 requests")
+
+
+class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
+    managers, workers, formed = 1, 1, False
+    images = ("hostname",)
+    engine_flags = ("--log-level", "debug")
+
+    def assert_secret(self, text, node):
+        host = self.cluster.host(node)
+        for path in ("/swarm", "/info", "/panal/ingress", "/panal/ingress/settings", f"/events?since=1&until={time.time():.3f}"):
+            self.assertNotIn(text.encode(), host.api("GET", path).expect().body, path)
+        self.assertNotIn(text, pathlib.Path(host.log).read_text())
+
+    def test_the_credentials_follow_the_managers_through_init_a_new_leader_and_a_restore(self):
+        dns = DnsServers(self.cluster.switch).start()
+        self.ca = Pebble(self.cluster.switch).start(rejected_nonces_percent=0, name_server=False)
+        for host in self.cluster.hosts:
+            dns.trust_on(host)
+        dns.add("*.example.org", "CNAME", "example.net.")  # as for dynamic DNS, which is no delegation
+        self.set_provider("cloudflare", f'\ufeffexport CF_DNS_API_TOKEN="{TOKEN}"\r\nCF_API_EMAIL={EMAIL}\r\n').check()
+
+        self.cluster.form_swarm()
+        until(lambda: not self.database_has(TOKEN), "only the swarm has the credentials")
+        self.run_site("*.example.org")
+        self.wait_certificate(1, "any.example.org", self.ca.root)
+        until(lambda: "cloudflare" in self.panal("ingress", "acme", node=2).check().out, "the worker has the settings")
+        self.assertEqual(self.cluster.host(2).run_in("grep", "-rlF", "-D", "skip", TOKEN, self.cluster.host(2).data_root).out, "")
+        self.assert_secret(TOKEN, node=1)
+
+        self.docker("node", "promote", "node2").check()
+        self.cluster.wait_manager(2)
+        until(lambda: self.docker("node", "demote", "node1", node=2).code == 0, "node1 is demoted")
+        until(lambda: not self.cluster.host(1).api("GET", "/info").json["Swarm"]["ControlAvailable"], "node1 is a worker", cluster.PATIENCE)
+        self.route("apps", "*.apps.example.org", node=self.cluster.leader([2]))
+        first = self.wait_certificate(2, "any.apps.example.org", self.ca.root)
+        self.panal("ingress", "renew", "*.example.org").check()
+        self.assertIn("only managers have", self.wait_failure("*.example.org"))
+
+        backup = os.path.join(self.cluster.host(2).scratch, "backup")
+        self.panal("swarm", "backup", backup, node=2).check()
+        self.docker("swarm", "leave", "--force", node=2).check()
+        self.panal("swarm", "restore", "--advertise-addr", self.cluster.address(2), backup, node=2).check()
+        self.panal("ingress", "acme", "--dns-test", "example.org", node=2).check()
+
+        rotated = "it's-$(echo new)-\\n"
+        dns.accept_token(rotated)
+        self.route("late", "*.late.example.org", node=2)
+        self.assertIn("rejected the credentials: for details, run panal ingress acme --dns-test late.example.org",
+                      self.wait_failure("*.late.example.org", node=2))
+        self.assert_secret(TOKEN, node=2)
+        self.panal("ingress", "acme", "--dns-credentials", "-", node=2, input=f"CF_DNS_API_TOKEN={rotated}".encode()).check()
+        self.wait_certificate(2, "any.late.example.org", self.ca.root)
+        self.assertEqual(self.wait_certificate(2, "any.apps.example.org", self.ca.root), first)
