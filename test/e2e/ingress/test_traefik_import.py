@@ -2,12 +2,16 @@
 
 import json
 import os
+import pathlib
 import time
 
 import lab
 from case import OwnClusterCase, OwnHostCase
+from ingress.dns_servers import TOKEN, DnsServers
+from ingress.test_certificates import CertificateSteps
 from ingress.test_routes import ELSEWHERE, traefik
 from lab import until
+from pebble import Pebble
 from proxy_client import PROXY, Client, make_certificate, panal
 
 FLAGS = ("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=:80", "--entrypoints.web.http.middlewares=lan@file",
@@ -207,6 +211,43 @@ class ImportTest(OwnHostCase):
         forwarded = {"X-Forwarded-For": "198.51.100.7"}
         self.assertEqual(client.get("shop.test", headers=forwarded).seen("X-Real-IP"), [lab.CLIENT_ADDRESS])
         self.assertEqual(client.get("shop.test", headers={**forwarded, "X-Real-IP": "198.51.100.8"}).seen("X-Real-IP"), ["198.51.100.8"])
+
+
+class DnsProviderImportTest(CertificateSteps, OwnClusterCase):
+    managers, workers = 1, 0
+    images = ("echo",)
+
+    def test_the_switch_takes_over_the_provider_and_its_secret(self):
+        host = self.cluster.host(1)
+        DnsServers(self.cluster.switch).start().trust_on(host)
+        ca = Pebble(self.cluster.switch).start(rejected_nonces_percent=0, name_server=False)
+        self.cluster.wait_manager(1)
+        resolver = {"caServer": ca.directory, "caCertificates": [pathlib.Path(ca.server_root).read_text()], "dnsChallenge": {"provider": "cloudflare"}}
+        static = pathlib.Path(host.scratch, "traefik.yml")
+        static.write_text(json.dumps({"entryPoints": {"websecure": {"address": ":443"}}, "providers": {"swarm": {}},
+                                      "certificatesResolvers": {"dns": {"acme": resolver}, "a-spare": {"acme": {**resolver, "dnsChallenge": {"provider": "exec"}}}}}))
+        mount = f"--mount=type=bind,src={static},dst=/traefik.yml"
+        router = {"rule": "Host(`shop.example.org`)", "tls.certresolver": "dns", "tls.domains[0].main": "*.example.org"}
+        self.create("shop", *traefik({"routers.shop." + key: value for key, value in router.items()}), image="echo")
+
+        def switch(name, *flags):
+            return self.panal("ingress", "traefik", "on", "--from", name, *flags)
+
+        self.docker("create", "--name", "missing", mount, "-e", "CF_DNS_API_TOKEN_FILE=/none", "echo").check()
+        self.assertRegex(switch("missing", "--dry-run").check().err, "(?s)Lost: the DNS provider cloudflare.*--dns-credentials.*/none of CF_DNS_API_TOKEN_FILE")
+        self.docker("create", "--name", "revoked", mount, "-e", "CF_DNS_API_TOKEN=revoked", "echo").check()
+        self.assertFails(switch("revoked"), "rejected the credentials", "--unset certificatesresolvers")
+        self.assertEqual(panal(host, "ingress", "traefik"), "off\n")
+        self.assertNotIn("DNS provider", switch("revoked", "--dry-run", "--unset", "certificatesresolvers").check().err)
+
+        self.docker("secret", "create", "token", "-", input=TOKEN + "\n").check()
+        self.create("proxy", mount, "--secret", "token", "-e", "CF_DNS_API_TOKEN_FILE=/run/secrets/token", image="echo")
+        self.cluster.wait_tasks("proxy", 1)
+        notes = switch("proxy").check().err
+        self.assertIn("takes over the DNS provider cloudflare with CF_DNS_API_TOKEN", notes)
+        self.assertNotIn("of the resolver", notes)
+        self.assertNotIn(TOKEN, notes + panal(host, "ingress", "traefik", "--show"))
+        until(lambda: " acme " in panal(host, "ingress", "ls"), "the CA has issued the wildcard", 60)
 
 
 class RestoredSwarmTest(OwnClusterCase):
