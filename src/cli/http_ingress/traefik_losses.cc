@@ -71,6 +71,15 @@ bool is_web_entry_point(const TraefikOptions& options, const std::string& name) 
                         traefik_option(options, "entrypoints." + name + ".address"));
 }
 
+TraefikLoss lost_entry_point(const TraefikOptions& options, const std::string& name) {
+  const std::string key = "entrypoints." + name + ".address", address = traefik_option(options, key);
+  std::string advice = "the ingress listens only on ports 80 and 443 of all addresses";
+  if (matches_option("*:80 *:443", address))
+    advice +=
+        fmt::format("; to open its sites there, add `--set {}={}`", key, address.substr(address.rfind(':')));
+  return {fmt::format("the entry point {} on {}", name, address), std::move(advice)};
+}
+
 // Returns null if nothing is lost, or if the option is lost with its entry point.
 const LostOptionKind* classify_option(const TraefikOptions& options, const std::string& key) {
   const std::vector<std::string> parts = split(key, '.');
@@ -229,10 +238,7 @@ const char* find_missing_site(const TraefikOptions& options, const TraefikWorklo
 std::vector<TraefikLoss> find_lost_options(const TraefikOptions& options) {
   std::vector<TraefikLoss> losses;
   for (const std::string& name : traefik_section_names(options, "entrypoints."))
-    if (!is_web_entry_point(options, name))
-      losses.push_back({fmt::format("the entry point {} on {}", name,
-                                    traefik_option(options, "entrypoints." + name + ".address")),
-                        "the ingress listens only on ports 80 and 443 of all addresses"});
+    if (!is_web_entry_point(options, name)) losses.push_back(lost_entry_point(options, name));
   std::map<std::pair<LossEffect, std::string>, std::set<std::string>> subjects;
   for (const auto& [key, value] : options)
     if (const LostOptionKind* kind = classify_option(options, key)) {

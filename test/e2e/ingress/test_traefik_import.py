@@ -105,6 +105,7 @@ class ImportTest(OwnHostCase):
                 create(*options)
                 self.assertEqual((result(), result("--file", static), result("--from", "none", "--file", static)), ("closed",) * 3)
         with self.subTest("the user opens the port"):
+            self.assertIn("--set entrypoints.web.address=:80", self.dry_run()[1])
             self.assertEqual(result("--set", "entrypoints.web.address=:80"), "unchecked")
         self.docker("rm", "-f", "owner").check()
         with self.subTest("the entry point has the address"):
