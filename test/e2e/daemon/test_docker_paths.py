@@ -110,4 +110,5 @@ class GeneratorTest(unittest.TestCase):
         self.assertEqual(self.generate({}), ["docker.service", "/usr/lib/systemd/system/panal.service"])
         for_migrations = ["docker.socket.d/panal.conf", "panal-migration.service", "multi-user.target.wants/panal-migration.service", "../panal-migration.service"]
         self.assertCountEqual(self.generate({"lib/systemd/system/docker.service": ""}), ["docker.service.d/panal.conf", *for_migrations])
-        self.assertEqual(self.generate({"etc/systemd/system/docker.service.d/override.conf": "[Service]\nExecStart=\nExecStart=/usr/bin/dockerd\n"}), [])
+        stand_in = ["docker.service", "docker.service.d/zzz-panal.conf", "panal.service.d/docker.conf"]
+        self.assertCountEqual(self.generate({"etc/systemd/system/docker.service.d/override.conf": "[Service]\nExecStart=\nExecStart=/usr/bin/dockerd\n"}), stand_in)
