@@ -14,6 +14,7 @@
 #include "base/json_path.h"
 #include "daemon/cgroup_view.h"
 #include "daemon/data_root_records.h"
+#include "daemon/docker_leftovers.h"
 #include "daemon/docker_paths.h"
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
@@ -212,6 +213,7 @@ DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
       facts.api_certificate = {certificate->issued, certificate->expires};
   }
   facts.docker_config_ignored = !docker_config_warnings(options).empty();
+  facts.docker_leftovers = find_docker_leftovers(options);
   facts.lacks_apparmor_parser = apparmor_enabled() && !apparmor_parser_exists();
   if (is_selinux_enforcing()) facts.selinux_context = read_trimmed("/proc/self/attr/current");
   // The kernel appends this suffix to /proc/self/exe once an upgrade has replaced the file.

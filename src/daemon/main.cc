@@ -19,6 +19,7 @@
 #include "daemon/config/setting_table.h"
 #include "daemon/daemon.h"
 #include "daemon/data_root_records.h"
+#include "daemon/docker_leftovers.h"
 #include "daemon/docker_paths.h"
 #include "daemon/host_facts.h"
 #include "daemon/idle_memory.h"
@@ -175,6 +176,8 @@ void export_proxy_variables(const DaemonOptions& options) {
 // and change `options.data_root` to a subdirectory.
 void apply_to_process(DaemonOptions& options) {
   for (auto& warning : docker_config_warnings(options)) options.warnings.push_back(std::move(warning));
+  if (auto warning = edited_docker_config_warning(options); !warning.empty())
+    options.warnings.push_back(std::move(warning));
   for (const auto& warning : options.warnings) log::warn("ignoring a setting", {{"setting", warning}});
   export_proxy_variables(options);
   release_docker_mounts_for(options.data_root);
