@@ -14,12 +14,12 @@
 #include "client/system.h"
 #include "migration/changes.h"
 #include "migration/cutover.h"
-#include "migration/docker_state.h"
 #include "migration/docker_swarm.h"
+#include "migration/expectations.h"
 #include "migration/finish.h"
-#include "migration/host_paths.h"
+#include "migration/obstacles.h"
+#include "migration/panal_return.h"
 #include "migration/rollback.h"
-#include "migration/volume_data.h"
 #include "model/docker_marker.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -51,6 +51,7 @@ Result<std::vector<std::string>> recover(const Host& host, bool may_use_old_copi
     TRYV(finish_migration(host, *journal));
     return no_notes;
   }
+  if (journal->phase == Phase::kResuming) return return_to_panal(host, *journal, kDefaultVerifyTimeout);
   host.report("Returning to Docker, because a migration or a rollback was interrupted");
   return Rollback(host, *journal, may_use_old_copies).run();
 }
@@ -64,7 +65,8 @@ class Agent {
     if (step == "status") return status();
     if (step == "lock") return lock(request);
     if (step == "examine") return examine(request);
-    if (step == "list-purge-risks") return list_purge_risks();
+    if (step == "list-purge-risks") return encode(find_purge_risks(host_));
+    if (step == "list-removal-effects") return encode(list_removal_effects(host_));
     if (cutover_)
       if (auto result = advance_cutover(step, request)) return std::move(*result);
     return handle_with_journal(step, request);
@@ -72,6 +74,13 @@ class Agent {
 
  private:
   static Result<Json> done(const Result<>& result) { return result ? Result<Json>{} : fail(result.error()); }
+
+  static Result<Json> encode(const Result<std::vector<std::string>>& lines) {
+    if (!lines) return fail(lines.error());
+    JsonArray array;
+    for (const std::string& line : *lines) array.emplace_back(to_utf8(line));
+    return array;
+  }
 
   Result<Json> lock(const Json& request) {
     may_use_old_copies_ = bool_at(request, {"UseOldCopies"});
@@ -90,6 +99,7 @@ class Agent {
                       {"FirstManager", journal->is_follower() ? journal->first_manager : ""},
                       {"Hostname", journal->hostname},
                       {"IsManager", journal->is_manager},
+                      {"CanVerifyRollback", true},
                       {"SSHHosts", to_json(journal->ssh_hosts)},
                       {"RollbackDeadline", journal->rollback_deadline}};
   }
@@ -150,13 +160,22 @@ class Agent {
     if (step == "finish") return done(finish());
     if (step == "follow") return done(follow());
     if (!rollback_) rollback_.emplace(host_, journal, may_use_old_copies_);
+    return advance_rollback(step, request);
+  }
+
+  Result<Json> advance_rollback(const std::string& step, const Json& request) {
+    const Duration timeout(int_at(request, {"Timeout"}));
     if (step == "decide-rollback") return decide_rollback();
     if (step == "leave-panal") return done(rollback_->leave_panal());
-    if (step == "start-docker") return done(rollback_->start_docker(string_at(request, {"UnlockKey"})));
+    if (step == "start-docker")
+      return done(rollback_->start_docker(string_at(request, {"UnlockKey"}), timeout));
     if (step == "resume-swarm") return done(rollback_->resume_swarm());
-    if (step != "complete-rollback") return fail(Code::kUnsupported, "this release has no step " + step);
-    TRY(const auto notes, rollback_->complete());
-    return to_json(notes);
+    if (step == "complete-rollback") return encode(rollback_->complete());
+    if (step == "verify-rollback") return encode(rollback_->verify(timeout));
+    if (step == "can-return-to-panal") return Json(can_return_to_panal(*journal_));
+    if (step == "decide-return-to-panal") return done(decide_return_to_panal(*journal_));
+    if (step == "return-to-panal") return encode(return_to_panal(host_, *journal_, timeout));
+    return fail(Code::kUnsupported, "this release has no step " + step);
   }
 
   Result<> follow() {
@@ -185,31 +204,16 @@ class Agent {
                                                                : "--unlock-key-file has another key"));
   }
 
-  Result<std::vector<std::string>> find_data_obstacles(const std::set<std::string>& used_paths) const {
-    if (const auto checked = check_docker_state(host_, *journal_); !checked)
-      return std::vector{checked.error().message};
-    if (const auto checked = check_data_root(*journal_); !checked)
-      return may_use_old_copies_ ? std::vector<std::string>{} : std::vector{checked.error().message};
-    return find_conflicts(*journal_, used_paths);
-  }
-
-  // Obstacles prevent a rollback even with --force.
   Result<Json> describe_changes(const Json& request) {
     const Scope scope = journal_->availability.empty() ? Scope::kHost : Scope::kSwarm;
     const auto panal = host_.is_panal_responding() ? read_inventory(host_.panal(), scope)
                                                    : fail(Code::kUnavailable, "its daemon does not respond");
-    TRY(auto obstacles, find_data_obstacles(panal ? find_used_paths(*panal) : std::set<std::string>{}));
-    if (const auto checked = host_.run({"check-docker"}); !checked)
-      obstacles.push_back(checked.error().message);
+    TRY(auto obstacles, find_obstacles(host_, *journal_, panal.value_or(Inventory{}), may_use_old_copies_));
     if (const auto found = find_unlock_key(string_at(request, {"UnlockKey"})); !found)
       obstacles.push_back(found.error().message);
     const auto listed = panal ? list_changes(*panal) : fail(panal.error());
     std::vector<std::string> changes = listed.value_or(std::vector<std::string>{});
     if (!listed) changes.push_back("Panal cannot list the changes: " + listed.error().message);
-    for (const Json& volume : panal ? panal->volumes : JsonArray{})
-      if (string_at(volume, {"Driver"}) == "panal")
-        obstacles.push_back("Docker cannot use the cluster volume " + display_name(volume) +
-                            ": copy its data to a local volume, and remove it");
     return JsonObject{
         {"Changes", to_json(changes)},
         {"Obstacles", to_json(obstacles)},
@@ -225,13 +229,9 @@ class Agent {
   }
 
   Result<> finish() {
-    TRYV(prepare_finish(host_, *journal_));
-    return finish_migration(host_, *journal_);
-  }
-
-  Result<Json> list_purge_risks() const {
-    TRY(const auto risks, find_purge_risks(host_));
-    return to_json(risks);
+    TRY(const HostSurvey before, prepare_finish(host_, *journal_));
+    TRYV(finish_migration(host_, *journal_));
+    return verify_finish(host_, *journal_, before);
   }
 
   const Host& host_;

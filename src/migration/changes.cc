@@ -1,5 +1,10 @@
 #include "migration/changes.h"
 
+#include <sys/stat.h>
+
+#include <filesystem>
+
+#include "base/text.h"
 #include "migration/journal.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -51,6 +56,30 @@ Result<> save_baseline(const Inventory& panal) {
   return write_file_atomic(kBaselineFile, encode_json(describe_objects(panal)));
 }
 
+// Returns a file in a writable layer that has changed since the baseline, or an empty string.
+static Result<std::string> find_written_file(const std::string& layer) {
+  static const std::set<std::string> kTransient = {
+      "/.dockerenv", "/dev", "/etc/hostname", "/etc/hosts", "/etc/mtab", "/etc/resolv.conf",
+      "/run",        "/tmp", "/var/cache",    "/var/log",   "/var/run",  "/var/tmp"};
+  const auto change_time = [](const std::string& path) {
+    struct stat status{};
+    const bool is_file = ::lstat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
+    return std::pair(is_file ? status.st_ctim.tv_sec : 0, status.st_ctim.tv_nsec);
+  };
+  const auto since = change_time(kBaselineFile);
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator it(layer, error), end; !error && it != end;
+       it.increment(error)) {
+    std::string path = it->path().string().substr(layer.size());
+    if (kTransient.contains(path))
+      it.disable_recursion_pending();
+    else if (change_time(it->path()) > since)
+      return path;
+  }
+  if (error && exists(layer)) return fail(sys_error(error.value(), "readdir", layer));
+  return "";
+}
+
 Result<std::vector<std::string>> list_changes(const Inventory& panal) {
   TRY(const std::string text, read_file(kBaselineFile, 256 << 20));
   TRY(const Descriptions before, decode_json<Descriptions>(text));
@@ -67,6 +96,13 @@ Result<std::vector<std::string>> list_changes(const Inventory& panal) {
   for (const auto& [object, description] : now)
     if (!before.contains(object) && !object.starts_with(kAnonymousVolume))
       changes.push_back(object + " was created");
+  const std::string containers = string_at(panal.info, {"DockerRootDir"}) + "/containers/";
+  for (const Json& container : panal.containers) {
+    TRY(const std::string file, find_written_file(containers + id_of(container) + "/rootfs/diff"));
+    if (!file.empty())
+      changes.push_back("container " + display_name(container) +
+                        " has written files outside its volumes, such as " + to_utf8(file));
+  }
   return changes;
 }
 

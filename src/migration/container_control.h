@@ -1,5 +1,5 @@
-// Stops and starts the containers of either engine in the order of their dependencies, and checks that they
-// work. A container is its inspect output.
+// Stops and starts the containers of either engine in the order of their dependencies. A container is its
+// inspect output.
 #pragma once
 #include <set>
 
@@ -16,19 +16,5 @@ Result<> for_each_container(const JsonArray& containers, const std::function<Res
 Result<> stop_containers(const client::Client& engine, const JsonArray& containers);
 // Starts the others even if one fails. `health_timeout` limits the wait for a dependency.
 Result<> start_containers(const client::Client& engine, const JsonArray& containers, Duration health_timeout);
-
-// What a container did before the migration, and must do again.
-struct Expectation {
-  std::string id, name;
-  bool is_healthy = false;
-  std::set<int64_t> ports;  // the published TCP ports on which it listened
-};
-// Returns nullopt unless the container works.
-std::optional<Expectation> expect_of(const Json& container);
-// Returns how long the container has run if it meets the expectation.
-Result<Duration> check_expectation(const client::Client& engine, const Expectation& expected);
-
-// A container or a task counts as working once it has run for this long.
-inline constexpr Duration kSettleTime = 3s;
 
 }  // namespace panal::migration

@@ -10,11 +10,13 @@
 #include "client/swarm.h"
 #include "migration/changes.h"
 #include "migration/docker_secrets.h"
+#include "migration/docker_state.h"
 #include "migration/docker_swarm.h"
+#include "migration/expectations.h"
 #include "migration/findings.h"
 #include "migration/image_transfer.h"
+#include "migration/survey_reader.h"
 #include "migration/swarm_slots.h"
-#include "model/docker_marker.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::migration {
@@ -43,9 +45,19 @@ Result<> Cutover::read_docker() {
   return {};
 }
 
+Result<> Cutover::survey_host() {
+  TRY(survey_, read_docker_survey(host_, layout_, inventory_, options_.skip));
+  plan_ = plan_migration(survey_, options_.skip);
+  matched_skips_.merge(plan_.matched_skips);
+  return {};
+}
+
 Result<Report> Cutover::examine() {
   TRYV(read_docker());
   TRY(Report report, migration::examine(host_, layout_, inventory_, options_));
+  TRYV(survey_host());
+  std::ranges::copy(plan_.blockers, std::back_inserter(report.blockers));
+  std::ranges::copy(plan_.notes, std::back_inserter(report.notes));
   report.matched_skips.assign(matched_skips_.begin(), matched_skips_.end());
   report.node_id = node_id();
   if (!node_id().empty()) report.certificate_issued = docker_certificate_time(journal_);
@@ -163,9 +175,13 @@ Result<> Cutover::pause_swarm() {
   swarm_.emplace(host_, *inventory_.swarm);
   if (!unlock_key_.empty()) journal_.unlock_key_digest = sha256_hex(unlock_key_);
   journal_.placements = find_placements(*inventory_.swarm);
-  for (const Json& node : inventory_.swarm->nodes)
-    if (const std::string availability = string_at(node, {"Spec", "Availability"}); availability != "drain")
-      journal_.availability[id_of(node)] = availability;
+  journal_.working_services = find_working_services(*inventory_.swarm);
+  for (const auto& [id, placement] : journal_.placements) {
+    const Json& service = *find_by_id(inventory_.swarm->services, id);
+    journal_.constraints[display_name(service)] = {describe_constraints(service, inventory_.swarm->nodes),
+                                                   placement};
+  }
+  journal_.availability = find_undrained_nodes(*inventory_.swarm);
   TRYV(journal_.save());
   for (const auto& [id, availability] : journal_.availability) TRYV(set_availability(docker_, id, "pause"));
   return {};
@@ -177,6 +193,8 @@ Result<> Cutover::arm() {
     if (is_active(container) && bool_at(container, {"HostConfig", "AutoRemove"}))
       return fail(Code::kConflict,
                   "container " + display_name(container) + " has just been started with --rm");
+  TRYV(survey_host());
+  if (!plan_.blockers.empty()) return fail(Code::kConflict, plan_.blockers[0].reason);
   if (!node_id().empty()) {
     TRY(membership_, read_membership(journal_, inventory_.info));
   }
@@ -188,13 +206,12 @@ Result<> Cutover::arm() {
       if (bool_at(container, {"State", "Paused"})) journal_.paused.insert(id_of(container));
     }
   std::ranges::copy_if(inventory_.containers, std::back_inserter(running_), is_active);
-  for (const Json& container : running_)
-    if (auto expected = expect_of(container)) expectations_.push_back(std::move(*expected));
+  journal_.working_containers = find_working_containers(running_);
+  journal_.units = plan_.units_to_start;
 
   host_.report("Disabling Docker's units");
   TRYV(journal_.advance(Phase::kSwitching));
-  TRYV(write_file_atomic(kDockerDisabledFile,
-                         "Docker does not start while this file exists. See 'panal migrate'.\n", 0644));
+  TRYV(disable_docker());
   return inventory_.swarm ? pause_swarm() : Result<>{};
 }
 
@@ -245,8 +262,7 @@ Result<> Cutover::stop_containers() {
   journal_.has_stopped = true;
   TRYV(journal_.save());
   host_.report("Stopping the containers");
-  JsonArray active = running_;
-  std::ranges::copy_if(inventory_.other_containers, std::back_inserter(active), is_active);
+  JsonArray active = active_containers(inventory_);
   // A task may have been about to start, and another program may start its container again.
   for (int round = 0; !active.empty(); ++round) {
     if (round == kMaxStopRounds)
@@ -335,13 +351,10 @@ Result<> Cutover::import_networks() const {
 
 Result<> Cutover::switch_engines() {
   host_.report("Stopping Docker");
-  std::vector<std::string> command = {"stop-docker", journal_.docker_exec_root};
-  for (const Json& network : inventory_.networks) {
-    const std::string name = string_at(network, {"Options", "com.docker.network.bridge.name"});
-    if (string_at(network, {"Driver"}) == "bridge")
-      command.push_back(name.empty() ? "br-" + id_of(network).substr(0, 12) : name);
-  }
-  auto docker_stopped = std::async(std::launch::async, [&] { return host_.run(command); });
+  std::vector<std::string> bridges;
+  std::ranges::transform(survey_.bridges, std::back_inserter(bridges), &HostBridge::name);
+  auto docker_stopped = std::async(
+      std::launch::async, [&] { return stop_docker(host_, journal_, bridges, plan_.bridges_to_delete); });
   TRYV(for_each_container(
       running_, [this](const Json& container) { return files_.at(id_of(container)).copy_layer(); }));
   TRYV(write_settings(*layout_.settings));
@@ -358,6 +371,7 @@ Result<> Cutover::switch_engines() {
   TRYV(import_networks());
   for (const Json& volume : inventory_.volumes)
     TRYV(about("volume", display_name(volume), host_.panal().post("/panal/import/volumes", volume)));
+  TRYV(volumes_.restore_empty_volumes());
   return for_each_container(inventory_.containers, [this](const Json& container) -> Result<> {
     TRYV(host_.panal().post("/panal/import/containers", to_import(container)));
     return files_.at(id_of(container)).install();
@@ -392,24 +406,16 @@ Result<> Cutover::verify(Duration timeout) {
   host_.report("Waiting until everything that worked before works again");
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   if (swarm_) TRYV(swarm_->await_services(timeout));
-  TRYV(retry_until(
-      std::max<Duration>(deadline - std::chrono::steady_clock::now(), 2 * kSettleTime), [this]() -> Result<> {
-        Result<> result;
-        for (const Expectation& expected : expectations_) {
-          const auto uptime = check_expectation(host_.panal(), expected);
-          if (!uptime && uptime.error().is(kPermanentFailure)) return fail(uptime.error());
-          if (!uptime)
-            result = fail(uptime.error());
-          else if (*uptime < kSettleTime && result)
-            result = fail(Code::kUnavailable, "container " + expected.name + " keeps restarting");
-        }
-        return result;
-      }));
+  TRYV(as_result(await_containers(host_.panal(), journal_.working_containers,
+                                  deadline - std::chrono::steady_clock::now())));
   for (const Json& container : running_)
     if (journal_.paused.contains(id_of(container))) TRYV(host_.panal().containers().pause(id_of(container)));
   if (swarm_) TRYV(swarm_->restore_paused_nodes());
 
   TRY(const Inventory panal, read_inventory(host_.panal(), options_.scope));
+  TRY(const HostSurvey after, read_survey(host_, journal_, panal));
+  TRYV(as_result(find_losses(survey_, after)));
+  TRYV(host_.start_units(journal_.units));
   TRYV(save_baseline(panal));
   TRYV(sync_file_system(journal_.data_root));
   return journal_.is_follower() ? journal_.advance(Phase::kFollowing) : Result<>{};

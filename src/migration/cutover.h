@@ -3,8 +3,9 @@
 #pragma once
 #include "migration/container_control.h"
 #include "migration/container_files.h"
+#include "migration/layout.h"
+#include "migration/plan.h"
 #include "migration/report.h"
-#include "migration/survey.h"
 #include "migration/swarm_import.h"
 #include "migration/volume_data.h"
 
@@ -42,6 +43,7 @@ class Cutover {
 
  private:
   Result<> read_docker();
+  Result<> survey_host();
   Result<> copy_data();
   Result<> copy_images();
   Result<> copy_secrets();
@@ -61,7 +63,8 @@ class Cutover {
   std::set<std::string> matched_skips_;
   JsonArray running_;                  // the containers to start, as they were before the stop
   std::map<std::string, Json> final_;  // their inspect output after the stop, by ID
-  std::vector<Expectation> expectations_;
+  HostSurvey survey_;
+  HostPlan plan_;
   std::map<std::string, std::string> image_ids_;  // Panal's, by Docker's
   std::set<std::string> copied_images_;           // their IDs with their names
   std::map<std::string, ContainerFiles> files_;   // by ID

@@ -62,6 +62,15 @@ bool has_panal_label(const Json& object) {
          std::ranges::any_of(object_at(object, {"Spec", "Labels"}), is_panal);
 }
 
+// Each engine defaults to rslave for a path in or above its own root.
+bool loses_propagation(const Journal& journal, const Json& container) {
+  return !string_at(container, {"HostConfig"}).contains("rslave") &&
+         has_mount(container, [&journal](const Json& mount) {
+           return string_at(mount, {"Propagation"}) == "rslave" &&
+                  !is_within(journal.data_root, string_at(mount, {"Source"}));
+         });
+}
+
 std::vector<Difference> container_differences(const Journal& journal) {
   std::vector<Difference> differences = {
       {has_dynamic_port, "Randomly published ports change, as at every restart"},
@@ -77,6 +86,8 @@ std::vector<Difference> container_differences(const Journal& journal) {
       {[](const Json& c) { return int_at(c, {"HostConfig", "BlkioWeight"}) != 0; },
        "Block I/O weights have no effect on cgroup v1 with BFQ"},
       {mounts_below("/run/containerd"), "Panal has no containerd, so its socket shows no containers"},
+      {[&journal](const Json& c) { return loses_propagation(journal, c); },
+       "A bind mount in or above Docker's root needs the option rslave to show the host's later mounts"},
       {mounts_below("/sys"), "Containers' cgroups are below /panal, which the setting cgroup-parent changes"},
       {has_panal_label, "Labels that start with 'panal.' take effect"},
   };

@@ -1,6 +1,6 @@
 // The documented differences between Docker and Panal that a host's objects would meet. It does no I/O.
 #pragma once
-#include "migration/survey.h"
+#include "migration/layout.h"
 
 namespace panal::migration {
 

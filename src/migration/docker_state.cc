@@ -1,8 +1,10 @@
 #include "migration/docker_state.h"
 
 #include "base/fd.h"
+#include "base/text.h"
 #include "migration/docker_root.h"
 #include "migration/files.h"
+#include "model/docker_marker.h"
 
 namespace panal::migration {
 
@@ -16,6 +18,17 @@ static Result<> move_container_directories(const std::string& from, const std::s
   return {};
 }
 
+Result<> disable_docker() {
+  return write_file_atomic(kDockerDisabledFile,
+                           "Docker does not start while this file exists. See 'panal migrate'.\n", 0644);
+}
+
+Result<> stop_docker(const Host& host, const Journal& journal, const std::vector<std::string>& bridges,
+                     const std::vector<std::string>& bridges_to_delete) {
+  TRYV(host.run({"stop-docker", journal.docker_exec_root, join(bridges, " "), join(bridges_to_delete, " ")}));
+  return {};
+}
+
 Result<> set_docker_state_aside(const Journal& journal) {
   if (!journal.has_views) {
     const std::string containers = journal.docker_root + "/containers";
@@ -24,7 +37,8 @@ Result<> set_docker_state_aside(const Journal& journal) {
   }
   TRYV(make_dirs(journal.set_aside_dir()));
   for (const std::string name : kViewDirectories)
-    TRYV(rename_path(journal.docker_root + "/" + name, journal.set_aside_dir() + "/" + name));
+    if (!may_exist(journal.set_aside_dir() + "/" + name))
+      TRYV(rename_path(journal.docker_root + "/" + name, journal.set_aside_dir() + "/" + name));
   return {};
 }
 

@@ -5,6 +5,11 @@
 
 namespace panal::migration {
 
+// Keeps Docker's units from starting.
+Result<> disable_docker();
+// Also removes Docker's firewall rules for `bridges`.
+Result<> stop_docker(const Host& host, const Journal& journal, const std::vector<std::string>& bridges,
+                     const std::vector<std::string>& bridges_to_delete);
 // With views, the directories of the containers and of the volumes move as a whole. Otherwise, only Docker's
 // containers move, and other files keep their paths.
 Result<> set_docker_state_aside(const Journal& journal);

@@ -47,7 +47,18 @@ namespace {
 class SwarmResumption {
  public:
   SwarmResumption(const Host& host, const Journal& journal)
-      : host_(host), journal_(journal), docker_(Host::connect(journal.docker_socket)) {}
+      : host_(host),
+        engine_(Host::connect(journal.docker_socket)),
+        engine_name_("Docker"),
+        availability_(journal.availability),
+        placements_(journal.placements),
+        last_placements_(journal.last_placements) {}
+  SwarmResumption(const Host& host, const PanalState& state)
+      : host_(host),
+        engine_(host.panal()),
+        engine_name_("Panal"),
+        availability_(state.availability),
+        placements_(state.placements) {}
 
   Result<> run() {
     TRYV(await_nodes());
@@ -71,27 +82,27 @@ class SwarmResumption {
     TRYV(Result<>(placed));
     if (waiting.empty()) return {};
     return fail(Code::kUnavailable, "the services with data on " + summarize_names(waiting) +
-                                        " stay at 0 replicas until Docker is ready there");
+                                        " stay at 0 replicas until " + engine_name_ + " is ready there");
   }
 
   Result<> restore_paused_nodes() const {
     const auto is_paused = [](const auto& node) { return node.second == "pause"; };
-    if (std::ranges::none_of(journal_.availability, is_paused)) return {};
+    if (std::ranges::none_of(availability_, is_paused)) return {};
     // Such a node first gets the tasks of its global services back.
     std::this_thread::sleep_for(kAgentReportTime);
     await_scheduling();
-    for (const auto& node : journal_.availability)
-      if (is_paused(node)) TRYV(set_availability(docker_, node.first, "pause"));
+    for (const auto& node : availability_)
+      if (is_paused(node)) TRYV(set_availability(engine_, node.first, "pause"));
     return {};
   }
 
  private:
   Result<> find_absent_nodes() {
-    TRY(const Json info, docker_.get("/info"));
+    TRY(const Json info, engine_.get("/info"));
     if (string_at(info, {"Swarm", "LocalNodeState"}) == "locked")
       return fail(Code::kUnavailable, kPermanentFailure,
                   "Docker's swarm is locked: run 'docker swarm unlock' on each manager");
-    TRY(const JsonArray nodes, read_list(docker_, "/nodes"));
+    TRY(const JsonArray nodes, read_list(engine_, "/nodes"));
     absent_.clear();
     for (const Json& node : nodes)
       if (string_at(node, {"Status", "State"}) != "ready") absent_[id_of(node)] = display_name(node);
@@ -106,28 +117,38 @@ class SwarmResumption {
         }))
       return {};
     for (const auto& [id, hostname] : absent_)
-      host_.report("Continuing without " + hostname + ", on which Docker is not ready");
+      host_.report("Continuing without " + hostname + ", on which " + engine_name_ + " is not ready");
     return {};
+  }
+
+  // A service that was deployed again under Panal had another ID there.
+  Placement follow_data(const Json& service, Placement placement) const {
+    const auto last = last_placements_.find(display_name(service));
+    if (last == last_placements_.end()) return placement;
+    for (size_t i = 0; i < std::min(placement.size(), last->second.size()); ++i)
+      if (!last->second[i].empty()) placement[i] = last->second[i];
+    return placement;
   }
 
   Result<std::map<std::string, Placement>> find_displaced_services() const {
     std::map<std::string, Placement> displaced;
     for (const Duration delay : {Duration(0s), kAgentReportTime}) {
-      if (displaced.size() == journal_.placements.size()) break;
+      if (displaced.size() == placements_.size()) break;
       std::this_thread::sleep_for(delay);
-      TRY(const JsonArray tasks, read_list(docker_, "/tasks"));
-      TRY(const JsonArray services, read_list(docker_, "/services"));
-      for (const auto& [id, placement] : journal_.placements) {
+      TRY(const JsonArray tasks, read_list(engine_, "/tasks"));
+      TRY(const JsonArray services, read_list(engine_, "/services"));
+      for (const auto& [id, placement] : placements_) {
         const Json* service = find_by_id(services, id);
         // A service whose tasks all run was never stopped, or an earlier attempt has placed it.
-        if (service && running_tasks(*service, tasks).size() < placement.size()) displaced[id] = placement;
+        if (service && running_tasks(*service, tasks).size() < placement.size())
+          displaced[id] = follow_data(*service, placement);
       }
     }
     return displaced;
   }
 
   Result<> scale(const std::string& id, size_t replicas) const {
-    return update_spec(docker_, "services", id, [replicas](JsonObject& spec) {
+    return update_spec(engine_, "services", id, [replicas](JsonObject& spec) {
       spec["Mode"] = JsonObject{{"Replicated", JsonObject{{"Replicas", replicas}}}};
       return true;
     });
@@ -135,17 +156,17 @@ class SwarmResumption {
 
   // An empty ID selects all nodes.
   Result<> activate_only(const std::string& node_id) const {
-    for (const auto& [id, availability] : journal_.availability)
-      if (!node_id.empty() && id != node_id) TRYV(set_availability(docker_, id, "pause"));
-    for (const auto& [id, availability] : journal_.availability)
-      if (node_id.empty() || id == node_id) TRYV(set_availability(docker_, id, "active"));
+    for (const auto& [id, availability] : availability_)
+      if (!node_id.empty() && id != node_id) TRYV(set_availability(engine_, id, "pause"));
+    for (const auto& [id, availability] : availability_)
+      if (node_id.empty() || id == node_id) TRYV(set_availability(engine_, id, "active"));
     return {};
   }
 
   // A task that stays pending would also do so without the migration.
   void await_scheduling() const {
     (void)retry_until(kScheduleTimeout, [this]() -> Result<> {
-      TRY(const JsonArray tasks, read_list(docker_, "/tasks"));
+      TRY(const JsonArray tasks, read_list(engine_, "/tasks"));
       const auto is_unassigned = [](const Json& task) {
         const std::string desired = string_at(task, {"DesiredState"});
         const std::string state = string_at(task, {"Status", "State"});
@@ -162,7 +183,7 @@ class SwarmResumption {
     const auto are_accepted = [&]() -> Result<> {
       const client::Filters filters{
           {"service", id}, {"desired-state", "running"}, {"desired-state", "ready"}};
-      TRY(const auto tasks, docker_.tasks().list(filters));
+      TRY(const auto tasks, engine_.tasks().list(filters));
       is_unanswered =
           std::ranges::count(tasks, client::TaskInfo::State::kAssigned, &client::TaskInfo::state) > 0;
       const auto assigned =
@@ -180,7 +201,7 @@ class SwarmResumption {
     for (const auto& [round, ids] : rounds) {
       const auto& [replicas, node_id] = round;
       // Docker does not know a node that has joined under Panal.
-      TRYV(activate_only(journal_.availability.contains(node_id) ? node_id : ""));
+      TRYV(activate_only(availability_.contains(node_id) ? node_id : ""));
       for (const std::string& id : ids) TRYV(scale(id, replicas));
       if (std::ranges::all_of(ids, [&](const std::string& id) { return await_acceptance(id, replicas); }))
         continue;
@@ -193,8 +214,10 @@ class SwarmResumption {
   }
 
   const Host& host_;
-  const Journal& journal_;
-  const client::Client docker_;
+  const client::Client engine_;
+  const std::string engine_name_;
+  const std::map<std::string, std::string> availability_;
+  const std::map<std::string, Placement> placements_, last_placements_;
   std::map<std::string, std::string> absent_;  // the hostnames of the nodes that are not ready, by ID
 };
 
@@ -202,6 +225,12 @@ class SwarmResumption {
 
 Result<> resume_docker_swarm(const Host& host, const Journal& journal) {
   return SwarmResumption(host, journal).run();
+}
+
+Result<> resume_panal_swarm(const Host& host, const PanalState& state) {
+  SwarmResumption resumption(host, state);
+  TRYV(resumption.run());
+  return resumption.restore_paused_nodes();
 }
 
 Result<> restore_paused_nodes(const Host& host, const Journal& journal) {

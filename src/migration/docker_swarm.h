@@ -13,6 +13,8 @@ Result<> set_availability(const client::Client& engine, const std::string& node_
 // Restores Journal::placements, and then activates the nodes. Docker's scheduler takes no hint, so each
 // such service is scaled up one slot at a time, while only that slot's node is active. It may be repeated.
 Result<> resume_docker_swarm(const Host& host, const Journal& journal);
+// Does the same for the nodes that a failed rollback has paused in Panal.
+Result<> resume_panal_swarm(const Host& host, const PanalState& state);
 // Pauses the nodes that were paused before the migration.
 Result<> restore_paused_nodes(const Host& host, const Journal& journal);
 

@@ -39,8 +39,10 @@ Result<bool> has_data(const std::string& path) {
     return fail(sys_error(errno, "lstat", path));
   }
   if (!S_ISDIR(status.st_mode)) return true;
-  TRY(const auto names, read_names(path));
-  return !names.empty();
+  std::error_code error;
+  const bool is_empty = std::filesystem::is_empty(path, error);
+  if (error) return fail(sys_error(error.value(), "readdir", path));
+  return !is_empty;
 }
 
 std::vector<std::string> trace_path(const std::string& path) {

@@ -2,15 +2,11 @@
 
 #include <fmt/core.h>
 
-#include <filesystem>
-
 #include "base/text.h"
 #include "client/containers.h"
 #include "client/images.h"
 #include "migration/differences.h"
-#include "migration/docker_root.h"
 #include "migration/files.h"
-#include "migration/host_paths.h"
 #include "migration/tree_copy.h"
 
 namespace panal::migration {
@@ -31,8 +27,6 @@ class Examination {
     count_objects();
     TRYV(check_host());
     TRYV(check_with_daemon());
-    TRYV(find_displaced_files());
-    for (const HostPath& used : list_host_paths(inventory_)) check_host_path(used);
     for (const Json& container : inventory_.containers) check_container(container);
     for (const Json& container : inventory_.other_containers)
       if (is_task_container(container) && is_active(container)) check_task(container);
@@ -41,9 +35,6 @@ class Examination {
     TRYV(estimate_costs());
     report_.notes = find_differences(inventory_, layout_);
     std::ranges::move(setting_warnings_, std::back_inserter(report_.notes));
-    if (!displaced_files_.empty())
-      report_.notes.push_back("These files are not Docker's, and move to " + journal_.set_aside_dir() + ": " +
-                              summarize_names(displaced_files_) + ".");
     return std::move(report_);
   }
 
@@ -61,9 +52,6 @@ class Examination {
   void count_objects();
   Result<> check_host();
   Result<> check_with_daemon();
-  Result<> find_displaced_files();
-  bool is_served_by_view(const HostPath& used, const std::string& path) const;
-  void check_host_path(const HostPath& used);
   void check_container(const Json& container);
   void check_task(const Json& container);
   void check_mounts(const std::string& kind, const std::string& name, const Json& container);
@@ -78,8 +66,6 @@ class Examination {
   const Options& options_;
   Report report_;
   std::vector<std::string> setting_warnings_;
-  std::set<std::string> moving_volumes_;
-  std::vector<std::string> displaced_files_;  // not Docker's, but in the directories that the views replace
 };
 
 void Examination::count_objects() {
@@ -105,6 +91,8 @@ Result<> Examination::check_host() {
   TRY(const std::string problems, host_.run({"check"}));
   for (const std::string& problem : split(problems, '\n'))
     if (!problem.empty()) block("host", problem, "");
+  if (may_exist(journal_.set_aside_dir()))
+    block("host", journal_.set_aside_dir() + " is left from an earlier migration", "move it elsewhere");
   if (string_at(inventory_.info, {"SecurityOptions"}).contains("name=userns"))
     block("host", "with userns-remap, Docker stores files with other owners than Panal",
           "move the data by hand, as the guide \"Coming from Docker\" describes");
@@ -169,52 +157,6 @@ Result<> Examination::check_with_daemon() {
   return {};
 }
 
-Result<> Examination::find_displaced_files() {
-  for (const Json& volume : inventory_.volumes)
-    if (has_local_data(volume)) moving_volumes_.insert(display_name(volume));
-  if (may_exist(journal_.set_aside_dir()))
-    block("host", journal_.set_aside_dir() + " is left from an earlier migration", "move it elsewhere");
-  if (!journal_.has_views) return {};
-  DockerRoot root{.path = journal_.docker_root};
-  TRY(const JsonArray volumes, read_volumes(Host::connect(journal_.docker_socket)));
-  for (const Json& volume : volumes) root.volumes.insert(display_name(volume));
-  TRY(const DockerFiles files, classify_docker_files(root));
-  for (const std::string& path : files.foreign)
-    if (is_within(path, root.path + "/volumes") || is_within(path, root.path + "/containers"))
-      displaced_files_.push_back(path);
-  return {};
-}
-
-// `path` is a real path in Docker's directory of volumes.
-bool Examination::is_served_by_view(const HostPath& used, const std::string& path) const {
-  const std::string view = journal_.docker_root + "/volumes";
-  if (!journal_.has_views || used.is_device) return false;
-  // The daemon makes only those mounts writable that name the view itself.
-  if (used.is_writable && !is_within(clean_absolute_path(used.path), view)) return false;
-  return path == view || std::ranges::any_of(moving_volumes_, [&](const std::string& volume) {
-           return path == view + "/" + volume || is_within(path, view + "/" + volume + "/_data");
-         });
-}
-
-void Examination::check_host_path(const HostPath& used) {
-  const std::string volumes = trace_path(journal_.docker_root + "/volumes").back();
-  const auto block_mount = [&](const std::string& reason, const std::string& remedy) {
-    block_object(used.kind, used.name, "it mounts " + used.path + ", " + reason, remedy);
-  };
-  for (const std::string& path : trace_path(used.path)) {
-    if (is_within(journal_.docker_root, path)) continue;
-    const auto displaced = std::ranges::find_if(displaced_files_, [&path](const std::string& file) {
-      return is_within(path, file) || is_within(file, path);
-    });
-    if (displaced != displaced_files_.end())
-      return block_mount("but " + *displaced + " belongs to no volume and would not move",
-                         "keep these files outside " + journal_.docker_root + " and mount them from there");
-    if (is_within(path, volumes) && !is_served_by_view(used, path))
-      return block_mount("which is among Docker's volumes, whose data moves away",
-                         "mount a volume by its name and keep other files outside " + volumes);
-  }
-}
-
 void Examination::check_mounts(const std::string& kind, const std::string& name, const Json& container) {
   for (const Json& mount : array_at(container, {"Mounts"}))
     if (const std::string volume = string_at(mount, {"Name"});
@@ -244,7 +186,6 @@ void Examination::check_task(const Json& container) {
       0)
     return;
   check_mounts("service", service, container);
-  for (const HostPath& used : bind_sources_of(container)) check_host_path(used);
 }
 
 Result<> Examination::check_volumes() {
@@ -257,13 +198,8 @@ Result<> Examination::check_volumes() {
     if (find_at(volume, {"ClusterVolume"}) || std::ranges::any_of(plugins, is_driver))
       block_object("volume", name, "Panal cannot run the managed plugin " + driver,
                    "copy its data to a local volume");
-    if (!has_local_data(volume)) continue;
-    const std::string directory = journal_.docker_root + "/volumes/" + name;
-    if (!std::filesystem::is_symlink(directory + "/_data") && !is_same_mount(directory, directory + "/_data"))
-      block_object("volume", name, directory + "/_data is a mount point",
-                   "recreate it with the options type, device and o");
-    else if (needs_copy(journal_, name))
-      report_.copied_bytes += tree_bytes(directory + "/_data");
+    if (has_local_data(volume) && needs_copy(journal_, name))
+      report_.copied_bytes += tree_bytes(journal_.docker_root + "/volumes/" + name + "/_data");
   }
   if (layout_.needs_data_root)
     block("host", fmt::format("Docker's volumes and {} are on different file systems", journal_.data_root),

@@ -1,7 +1,7 @@
-// Finds what would be lost or fail in a migration of this host, and how Panal differs for its objects.
+// Finds what would be lost or fail in a migration of Docker's objects, and how Panal differs for them.
 #pragma once
+#include "migration/layout.h"
 #include "migration/report.h"
-#include "migration/survey.h"
 
 namespace panal::migration {
 

@@ -3,7 +3,9 @@
 #include "migration/docker_root.h"
 #include "migration/files.h"
 #include "migration/host_paths.h"
+#include "migration/plan.h"
 #include "migration/report.h"
+#include "migration/survey_reader.h"
 #include "migration/volume_data.h"
 
 namespace panal::migration {
@@ -24,7 +26,7 @@ static Result<DockerFiles> classify_remaining_files(const Journal& journal) {
   return classify_docker_files(root);
 }
 
-Result<> prepare_finish(const Host& host, Journal& journal) {
+Result<HostSurvey> prepare_finish(const Host& host, Journal& journal) {
   TRYV(check_data_root(journal));
   TRYV(host.run({"check-finish"}));
   TRY(const Inventory panal, read_serving_panal(host));
@@ -33,8 +35,19 @@ Result<> prepare_finish(const Host& host, Journal& journal) {
     return fail(Code::kConflict, "Panal uses " + root + ", but the volumes have moved to " +
                                      journal.data_root + ": correct data-root in /etc/panal/daemon.json");
   journal.used_paths = find_used_paths(panal);
+  TRY(HostSurvey survey, read_survey(host, journal, panal));
+  // A file system that is mounted inside a volume is not Docker's.
+  const std::string volumes = trace_path(journal.docker_dir("volumes")).back();
+  for (const std::string& path : survey.mount_points)
+    if (is_within(path, volumes)) journal.used_paths.insert(path);
   TRYV(classify_remaining_files(journal));
-  return {};
+  return survey;
+}
+
+Result<> verify_finish(const Host& host, const Journal& journal, const HostSurvey& before) {
+  TRY(const Inventory panal, read_serving_panal(host));
+  TRY(const HostSurvey after, read_survey(host, journal, panal));
+  return as_result(find_losses(before, after));
 }
 
 Result<> finish_migration(const Host& host, Journal& journal) {
@@ -68,6 +81,14 @@ Result<std::vector<std::string>> find_purge_risks(const Host& host) {
   if (!files.foreign.empty())
     risks.push_back(summarize_names(files.foreign) + ". First move these files elsewhere.");
   return risks;
+}
+
+Result<std::vector<std::string>> list_removal_effects(const Host& host) {
+  HostSurvey survey;
+  if (host.run({"is-docker-installed"})) {
+    TRY(survey.units, read_units(host));
+  }
+  return find_removal_effects(survey);
 }
 
 }  // namespace panal::migration

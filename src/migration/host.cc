@@ -25,6 +25,13 @@ Result<std::string> Host::run(std::vector<std::string> arguments, std::string_vi
   return fail(Code::kInternal, output.empty() ? "the step " + action + " has failed" : output);
 }
 
+Result<> Host::start_units(std::vector<std::string> units) const {
+  if (units.empty()) return {};
+  units.insert(units.begin(), "start-units");
+  TRYV(run(std::move(units)));
+  return {};
+}
+
 client::Client Host::connect(const std::string& socket) {
   return {{.host = "unix://" + socket, .docker_wording = true}, {}, ""};
 }
@@ -37,6 +44,10 @@ Result<> retry_until(Duration timeout, const std::function<Result<>()>& attempt)
       return result;
     std::this_thread::sleep_for(delay);
   }
+}
+
+Result<> as_result(const std::vector<std::string>& faults) {
+  return faults.empty() ? Result<>{} : fail(Code::kUnavailable, join(faults, "; "));
 }
 
 Result<> rename_path(const std::string& from, const std::string& to) {

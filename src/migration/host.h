@@ -19,6 +19,8 @@ class Host {
   void report(const std::string& text) const { progress_(text); }
   // Runs an action of setup/migrate-host and returns its output, which is the message if it fails.
   Result<std::string> run(std::vector<std::string> arguments, std::string_view input = {}) const;
+  // Does not wait for them. It has no effect on a unit that is active.
+  Result<> start_units(std::vector<std::string> units) const;
   // Returns false instead of waiting for a daemon that cannot start.
   bool is_panal_responding() const { return run({"ping-panal"}).has_value(); }
   const client::Client& panal() const { return panal_; }
@@ -35,6 +37,9 @@ class Host {
 inline constexpr ErrorReason kPermanentFailure{"permanent failure"};
 // Repeats `attempt` until it succeeds. After the timeout, it returns the last error.
 Result<> retry_until(Duration timeout, const std::function<Result<>()>& attempt);
+
+// Fails if there are any faults.
+Result<> as_result(const std::vector<std::string>& faults);
 
 // Prepends the kind and the name of an object to an error.
 template <class T>

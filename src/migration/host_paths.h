@@ -1,15 +1,9 @@
 // Finds the paths on the host that containers, services and volumes use.
 #pragma once
 #include "migration/inventory.h"
+#include "migration/survey.h"
 
 namespace panal::migration {
-
-struct HostPath {
-  std::string kind, name;  // of the object that uses it
-  std::string path;
-  bool is_writable = true;
-  bool is_device = false;  // of a volume, rather than the source of a bind mount
-};
 
 // Returns the sources of a container's bind mounts. Those of a task belong to its service.
 std::vector<HostPath> bind_sources_of(const Json& container);

@@ -32,6 +32,13 @@ bool is_task_container(const Json& container) {
 
 bool is_active(const Json& container) { return bool_at(container, {"State", "Running"}); }
 
+JsonArray active_containers(const Inventory& inventory) {
+  JsonArray active;
+  for (const JsonArray* containers : {&inventory.containers, &inventory.other_containers})
+    std::ranges::copy_if(*containers, std::back_inserter(active), is_active);
+  return active;
+}
+
 bool has_local_data(const Json& volume) {
   return string_at(volume, {"Driver"}) == "local" && !find_at(volume, {"Options", "device"});
 }

@@ -11,8 +11,8 @@ static const std::string kJournalFile = kStateDir + std::string("/journal.json")
 static const std::string kReserveFile = kStateDir + std::string("/reserve");
 static constexpr size_t kReserveBytes = 4 << 20;
 
-static constexpr std::array<std::string_view, 7> kPhaseNames = {
-    "preparing", "switching", "following", "migrated", "leaving", "returning", "finishing"};
+static constexpr std::array<std::string_view, 8> kPhaseNames = {
+    "preparing", "switching", "following", "migrated", "leaving", "returning", "finishing", "resuming"};
 static std::string_view name_of(Phase phase) { return kPhaseNames.at(static_cast<size_t>(phase)); }
 static bool from_name(std::string_view name, Phase& phase) {
   const auto* found = std::ranges::find(kPhaseNames, name);
@@ -25,6 +25,29 @@ static void set_field(A& a, std::string_view key, std::set<std::string>& set) {
   std::vector<std::string> list(set.begin(), set.end());
   a.opt(key, list);
   if constexpr (A::kReading) set = {list.begin(), list.end()};
+}
+
+template <class A>
+void fields(A& a, Expectation& expected) {
+  a("ID", expected.id);
+  a("Name", expected.name);
+  a.opt("IsHealthy", expected.is_healthy);
+  a.opt("Ports", expected.ports);
+  a.opt("AnsweringPorts", expected.answering_ports);
+}
+
+template <class A>
+void fields(A& a, ServiceConstraints& constraints) {
+  set_field(a, "Rules", constraints.rules);
+  a("Nodes", constraints.nodes);
+}
+
+template <class A>
+void fields(A& a, PanalState& state) {
+  set_field(a, "Running", state.running);
+  set_field(a, "Paused", state.paused);
+  a.opt("Availability", state.availability);
+  a.opt("Placements", state.placements);
 }
 
 template <class A>
@@ -49,12 +72,18 @@ void fields(A& a, Journal& journal) {
   set_field(a, "Skipped", journal.skipped);
   set_field(a, "UsedPaths", journal.used_paths);
   a.opt("NewVolumes", journal.new_volumes);
+  a.opt("WorkingContainers", journal.working_containers);
+  set_field(a, "WorkingServices", journal.working_services);
+  a.opt("Units", journal.units);
+  a.opt("PanalState", journal.panal_state);
   a.opt("FirstManager", journal.first_manager);
   a.opt("FirstManagerAddr", journal.first_manager_address);
   a.opt("DockerCA", journal.docker_ca);
   a.opt("SSHHosts", journal.ssh_hosts);
   a.opt("Availability", journal.availability);
   a.opt("Placements", journal.placements);
+  a.opt("LastPlacements", journal.last_placements);
+  a.opt("Constraints", journal.constraints);
   a.opt("UnlockKeyDigest", journal.unlock_key_digest);
   a.opt("RollbackDeadline", journal.rollback_deadline);
 }

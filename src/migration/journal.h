@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/json.h"
+#include "migration/survey.h"
 
 namespace panal::migration {
 
@@ -17,10 +18,23 @@ enum class Phase {
   kLeaving,    // The volumes move back to Docker.
   kReturning,  // Docker has its volumes again.
   kFinishing,  // Docker's state is being deleted.
+  kResuming,   // A rollback has failed, and Panal takes over again.
 };
 
 // The nodes on which the slots of a replicated service have their data, in the order of the slots.
 using Placement = std::vector<std::string>;
+
+struct ServiceConstraints {
+  std::set<std::string> rules;  // the result of describe_constraints()
+  Placement nodes;
+};
+
+// What a rollback stops in Panal. The members mean the same as those of Journal do for Docker.
+struct PanalState {
+  std::set<std::string> running, paused;
+  std::map<std::string, std::string> availability;
+  std::map<std::string, Placement> placements;
+};
 
 struct Journal {
   Phase phase = Phase::kPreparing;
@@ -38,15 +52,23 @@ struct Journal {
   std::set<std::string> used_paths;                // the result of find_used_paths() when `finish` began
   std::vector<Json> new_volumes;  // the inspect output of those that were created under Panal
 
+  // What worked before the last change of the engine began.
+  std::vector<Expectation> working_containers;
+  std::set<std::string> working_services;  // by name
+  std::vector<std::string> units;
+  std::optional<PanalState> panal_state;  // set while a rollback can still be undone
+
   // The first manager is the one on which the command runs. The others have its address, and Docker's root
   // CA.
   std::string first_manager, first_manager_address, docker_ca;
   // Only the first manager has the rest.
-  std::map<std::string, std::string> ssh_hosts;     // of the other nodes, by hostname
-  std::map<std::string, std::string> availability;  // of the nodes that were paused, by ID
-  std::map<std::string, Placement> placements;      // by service ID
-  std::string unlock_key_digest;                    // empty without autolock
-  int64_t rollback_deadline = 0;                    // in Unix seconds; 0: none
+  std::map<std::string, std::string> ssh_hosts;           // of the other nodes, by hostname
+  std::map<std::string, std::string> availability;        // of the nodes that were paused, by ID
+  std::map<std::string, Placement> placements;            // by service ID
+  std::map<std::string, Placement> last_placements;       // under Panal, by service name
+  std::map<std::string, ServiceConstraints> constraints;  // in Docker, by service name
+  std::string unlock_key_digest;                          // empty without autolock
+  int64_t rollback_deadline = 0;                          // in Unix seconds; 0: none
 
   bool is_follower() const { return !first_manager_address.empty(); }
   // Returns the directory that has Docker's "containers" or "volumes" at the moment.

@@ -1,5 +1,6 @@
 #include "migration/rollback.h"
 
+#include "base/text.h"
 #include "base/time.h"
 #include "client/containers.h"
 #include "client/swarm.h"
@@ -7,7 +8,11 @@
 #include "migration/container_control.h"
 #include "migration/docker_secrets.h"
 #include "migration/docker_swarm.h"
+#include "migration/expectations.h"
 #include "migration/files.h"
+#include "migration/panal_return.h"
+#include "migration/plan.h"
+#include "migration/survey_reader.h"
 #include "migration/swarm_slots.h"
 #include "migration/volume_data.h"
 #include "model/docker_marker.h"
@@ -17,16 +22,40 @@ namespace panal::migration {
 static constexpr Duration kHealthTimeout = 2min;
 static constexpr Duration kSwarmTimeout = 2min;
 
+Result<> Rollback::record_panal(const std::optional<SwarmInventory>& swarm) {
+  journal_.last_placements.clear();
+  PanalState state;
+  if (swarm) {
+    journal_.working_services = find_working_services(*swarm);
+    state.placements = find_placements(*swarm);
+    for (const auto& [id, placement] : state.placements)
+      journal_.last_placements[display_name(*find_by_id(swarm->services, id))] = placement;
+    state.availability = find_undrained_nodes(*swarm);
+  }
+  TRY(const Inventory panal, read_inventory(host_.panal(), Scope::kHost));
+  TRY(survey_, read_survey(host_, journal_, panal));
+  journal_.units = plan_rollback(survey_).units_to_start;
+  journal_.working_containers = find_working_containers(panal.containers);
+  for (const Json& container : panal.containers) {
+    if (is_active(container)) state.running.insert(id_of(container));
+    if (bool_at(container, {"State", "Paused"})) state.paused.insert(id_of(container));
+  }
+  // With autolock, Panal's managers could not start by themselves.
+  if (!swarm || !bool_at(swarm->cluster, {"Spec", "EncryptionConfig", "AutoLockManagers"}))
+    journal_.panal_state = std::move(state);
+  return {};
+}
+
 Result<> Rollback::decide() {
   if (journal_.phase == Phase::kLeaving || journal_.phase == Phase::kReturning) return {};
-  const bool has_swarm = !journal_.availability.empty() && journal_.has_served && host_.is_panal_responding();
+  const bool is_serving = journal_.has_served && host_.is_panal_responding();
   // Without a quorum, the placements from before the migration are the best that is known.
-  const auto swarm = has_swarm ? read_swarm(host_.panal()) : fail(Code::kUnavailable, "");
-  if (swarm && journal_.phase == Phase::kMigrated)
-    for (auto& [id, placement] : find_placements(*swarm))
-      if (const auto before = journal_.placements.find(id); before != journal_.placements.end())
-        for (size_t i = 0; i < std::min(placement.size(), before->second.size()); ++i)
-          if (!placement[i].empty()) before->second[i] = placement[i];
+  std::optional<SwarmInventory> swarm;
+  if (is_serving && !journal_.availability.empty())
+    if (auto read = read_swarm(host_.panal())) swarm = std::move(*read);
+  // The way back must not depend on a daemon that works.
+  if (is_serving && (journal_.phase == Phase::kMigrated || journal_.phase == Phase::kFollowing))
+    (void)record_panal(swarm);
   TRYV(journal_.advance(Phase::kLeaving));
   // A task that stops must not start on another node. If it does, its new volume is only left over.
   if (swarm)
@@ -45,16 +74,13 @@ Result<> Rollback::stop_panal_containers() {
                   [this](const Json& volume) { return journal_.volumes.contains(display_name(volume)); });
     TRYV(journal_.save());
   }
-  JsonArray active;
-  for (const JsonArray* containers : {&panal.containers, &panal.other_containers})
-    std::ranges::copy_if(*containers, std::back_inserter(active), is_active);
   host_.report("Stopping the containers");
-  return stop_containers(host_.panal(), active);
+  return stop_containers(host_.panal(), active_containers(panal));
 }
 
 Result<> Rollback::leave_panal() {
   if (journal_.phase == Phase::kReturning) return {};
-  if (journal_.phase != Phase::kLeaving) TRYV(journal_.advance(Phase::kLeaving));
+  TRYV(decide());
   // If this fails, the next step stops the containers without regard to their order.
   if (journal_.has_served && host_.is_panal_responding()) (void)stop_panal_containers();
   host_.report("Stopping Panal");
@@ -64,7 +90,10 @@ Result<> Rollback::leave_panal() {
   if (journal_.has_stopped) host_.report("Moving the volumes back");
   TRYV(move_volumes_to_docker(journal_));
   // If the data root turns up again, it has the only copy of the newer data.
-  if (!has_data_root) journal_.owns_panal = false;
+  if (!has_data_root) {
+    journal_.owns_panal = false;
+    journal_.panal_state.reset();
+  }
   return journal_.advance(Phase::kReturning);
 }
 
@@ -110,17 +139,34 @@ void Rollback::restore_swarm_containers() {
 }
 
 void Rollback::finish_start(const Result<>& started) {
-  if (!started) notes_.push_back("Docker has failed to start " + started.error().message);
+  if (!started) start_errors_.push_back("Docker has failed to start " + started.error().message);
   // One that is paused already, or has not started, needs no pause.
   for (const std::string& id : journal_.paused) (void)docker_.containers().pause(id);
 }
 
-Result<> Rollback::start_docker(const std::string& unlock_key) {
+// A container that was recreated under Panal may have had other ports and another health check.
+std::vector<Expectation> Rollback::expect_in_docker(const JsonArray& containers) const {
+  std::vector<Expectation> expectations;
+  for (Expectation expected : journal_.working_containers) {
+    const auto* namesake = std::ranges::find(containers, expected.name, display_name);
+    if (!journal_.running.contains(expected.id) && namesake != containers.end())
+      expected = {.id = id_of(*namesake), .name = expected.name};
+    if (journal_.running.contains(expected.id) && !journal_.paused.contains(expected.id))
+      expectations.push_back(std::move(expected));
+  }
+  return expectations;
+}
+
+Result<> Rollback::start_docker(const std::string& unlock_key, Duration timeout) {
   if (journal_.phase != Phase::kReturning)
     return fail(Code::kConflict, "Docker cannot start before it has its volumes");
   if (journal_.has_stopped) host_.report("Starting Docker");
   TRYV(remove_tree(kDockerDisabledFile));
   TRYV(host_.run({"start-docker"}));
+  TRY(const Json info, docker_.get("/info"));
+  if (const std::string root = string_at(info, {"DockerRootDir"}); !is_same_inode(root, journal_.docker_root))
+    return fail(Code::kConflict, "Docker uses " + root + ", but its data is in " + journal_.docker_root +
+                                     ": correct its data-root, and restart it");
   // The next step reports a manager that stays locked.
   if (!unlock_key.empty()) (void)docker_.swarm().unlock(unlock_key);
   // Docker finds the directory of a new volume by itself, so only its labels and options depend on this.
@@ -133,8 +179,24 @@ Result<> Rollback::start_docker(const std::string& unlock_key) {
       notes_.push_back("Docker has rejected the volume " + display_name(volume) + ": " +
                        created.error().message);
   if (journal_.has_stopped) TRYV(restore_containers());
+  // In a swarm, a container may need the services, which start later.
+  if (can_return_to_panal(journal_) && !journal_.is_manager && !journal_.is_follower()) {
+    host_.report("Waiting until everything that worked before works again");
+    TRY(const Inventory docker, read_inventory(docker_, Scope::kHost));
+    if (const auto faults = await_containers(docker_, expect_in_docker(docker.containers), timeout);
+        !faults.empty())
+      return fail(Code::kUnavailable, "under Docker, " + join(faults, "; ") +
+                                          "\nTo go back although a container fails, first stop it in Panal.");
+  }
   has_started_docker_ = true;
   return {};
+}
+
+Result<> Rollback::make_final() {
+  if (!has_started_docker_) return fail(Code::kConflict, "Docker has not started");
+  if (!journal_.panal_state) return {};
+  journal_.panal_state.reset();
+  return journal_.save();
 }
 
 // The images stay, so that another migration need not copy them.
@@ -152,17 +214,16 @@ Result<> Rollback::discard_panal_objects() {
     TRYV(rename_path(root + "/" + name, kept + "/" + name));
   }
   if (exists(kept))
-    notes_.push_back(
-        "What containers wrote outside their volumes under Panal, and the state of any swarm with its keys, "
-        "are in " +
-        kept + ", which you can delete.");
+    notes_.push_back(kept +
+                     " has the only copy of what containers wrote outside their volumes under Panal, and the "
+                     "state of any swarm with its keys.");
   TRYV(host_.run({"forget-imports", root}));
   TRYV(remove_tree(journal_.staging_dir()));
   return sync_file_system(root);
 }
 
 Result<> Rollback::resume_swarm() {
-  if (!has_started_docker_) return fail(Code::kConflict, "Docker has not started");
+  TRYV(make_final());
   if (journal_.availability.empty()) return {};
   if (!resumed_) {
     host_.report("Waiting for Docker's swarm");
@@ -184,15 +245,48 @@ Result<std::vector<std::string>> Rollback::complete() {
   if (!journal_.is_follower()) TRYV(remove_temporary_objects(docker_));
   TRYV(discard_panal_objects());
   TRYV(host_.run({"restore-settings"}));
+  TRYV(host_.start_units(journal_.units));
   TRYV(Journal::remove());
   return std::move(notes_);
 }
 
+Result<std::vector<std::string>> Rollback::verify(Duration timeout) {
+  std::vector<std::string> faults = start_errors_;
+  if (!journal_.has_stopped) return faults;
+  const auto add = [&faults](std::vector<std::string> more) {
+    std::ranges::move(more, std::back_inserter(faults));
+  };
+  TRY(const Inventory docker, read_inventory(docker_, Scope::kHost));
+  std::vector<Expectation> expectations = expect_in_docker(docker.containers);
+  add(await_services(docker_, journal_.working_services, timeout));
+  add(await_containers(docker_, expectations, timeout));
+  TRY(const HostSurvey after, read_survey(host_, journal_, docker));
+  add(find_losses(survey_, after));
+
+  // These did not work before, either, so they get no time to recover, and are no faults.
+  std::vector<Expectation> others;
+  for (const Json& container : docker.containers)
+    if (const std::string id = id_of(container); journal_.running.contains(id) &&
+                                                 !journal_.paused.contains(id) &&
+                                                 std::ranges::count(expectations, id, &Expectation::id) == 0)
+      others.push_back({.id = id, .name = display_name(container)});
+  for (const std::string& fault : await_containers(docker_, others, 0s)) host_.report("WARNING: " + fault);
+  return faults;
+}
+
 Result<std::vector<std::string>> Rollback::run() {
-  TRYV(decide());
-  TRYV(leave_panal());
-  TRYV(start_docker(""));
-  return complete();
+  auto started = leave_panal();
+  if (started) started = start_docker("", kDefaultVerifyTimeout);
+  if (!started && can_return_to_panal(journal_) && !journal_.is_follower() && journal_.ssh_hosts.empty()) {
+    host_.report("Returning to Panal, because the rollback has failed: " + started.error().message);
+    TRYV(decide_return_to_panal(journal_));
+    return return_to_panal(host_, journal_, kDefaultVerifyTimeout);
+  }
+  TRYV(std::move(started));
+  TRY(auto notes, complete());
+  TRY(const auto faults, verify(kDefaultVerifyTimeout));
+  for (const std::string& fault : faults) notes.push_back("WARNING: " + fault);
+  return notes;
 }
 
 }  // namespace panal::migration

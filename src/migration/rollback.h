@@ -1,6 +1,7 @@
 // One node's way back to Docker, from any point of a migration. Every step may be repeated after a crash.
 #pragma once
 #include "migration/host.h"
+#include "migration/inventory.h"
 #include "migration/journal.h"
 
 namespace panal::migration {
@@ -14,21 +15,26 @@ class Rollback {
         docker_(Host::connect(journal.docker_socket)),
         may_use_old_copies_(may_use_old_copies) {}
 
-  // Makes the rollback final. After a complete migration, it first records where the tasks and their data are
-  // now.
+  // Begins the rollback. After a complete migration, it first records what works, and where the tasks are.
   Result<> decide();
   // Stops Panal, and moves the volumes back.
   Result<> leave_panal();
-  // Starts Docker and the containers that were running. `unlock_key` may be empty.
-  Result<> start_docker(const std::string& unlock_key);
+  // Starts Docker and the containers that were running. `unlock_key` may be empty. If the host can still
+  // return to Panal and is in no swarm, it fails unless they work.
+  Result<> start_docker(const std::string& unlock_key, Duration timeout);
   // On the first manager, activates the nodes and starts the services.
   Result<> resume_swarm();
   // Starts the containers that need the swarm, and removes the journal. Returns what the user must know.
   Result<std::vector<std::string>> complete();
-  // Runs the steps above without waiting for other nodes.
+  // Returns what does not work as it did before.
+  Result<std::vector<std::string>> verify(Duration timeout);
+  // Runs the steps above without waiting for other nodes. If they fail, a single host returns to Panal.
   Result<std::vector<std::string>> run();
 
  private:
+  Result<> record_panal(const std::optional<SwarmInventory>& swarm);
+  std::vector<Expectation> expect_in_docker(const JsonArray& containers) const;
+  Result<> make_final();
   Result<> stop_panal_containers();
   Result<> restore_containers();
   void restore_swarm_containers();
@@ -39,7 +45,8 @@ class Rollback {
   Journal& journal_;
   const client::Client docker_;
   const bool may_use_old_copies_;
-  std::vector<std::string> notes_;
+  std::vector<std::string> notes_, start_errors_;
+  HostSurvey survey_;  // empty after an interruption
   JsonArray swarm_containers_;
   std::optional<Result<>> resumed_;
   bool has_started_docker_ = false;

@@ -39,6 +39,13 @@ std::string Settings::value(const std::string& key, const std::string& fallback)
   return found.empty() || found[0].empty() ? fallback : found[0];
 }
 
+bool Settings::is_turned_off(const std::string& key) const {
+  const std::string prefix = "--" + key + "=";
+  return string_at(file, {key}) == "false" || std::ranges::any_of(flags, [&prefix](const std::string& flag) {
+           return flag.starts_with(prefix) && parse_bool(flag.substr(prefix.size())) == false;
+         });
+}
+
 static bool is_default_socket(const std::string& host) {
   return host.starts_with("fd://") || host == "unix://" || host == "unix:///var/run/docker.sock" ||
          host == "unix:///run/docker.sock";

@@ -17,6 +17,8 @@ struct Settings {
                                   std::initializer_list<std::string_view> flag_names) const;
   // Returns the first of those, or `fallback`.
   std::string value(const std::string& key, const std::string& fallback) const;
+  // For a Boolean setting that defaults to true.
+  bool is_turned_off(const std::string& key) const;
 };
 
 // Returns the path of the socket on which dockerd listens.

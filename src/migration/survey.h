@@ -1,33 +1,84 @@
-// Reads everything that a migration must know about this host, and chooses where the data goes. It changes
-// nothing.
+// What a host has besides the objects of its engine: files, mounts, units, jobs, firewall rules and bridges.
+// survey_reader.h reads it, and plan.h decides from it.
 #pragma once
-#include "migration/host.h"
-#include "migration/inventory.h"
-#include "migration/journal.h"
-#include "migration/settings.h"
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
 
 namespace panal::migration {
 
-struct Options {
-  Scope scope = Scope::kHost;
-  std::vector<std::string> skip;
-  std::string data_root;                       // empty: choose one
-  std::map<std::string, std::string> secrets;  // the Base64 content of templated secrets, by name
+struct HostPath {
+  std::string kind, name;  // of the object that uses it
+  std::string path;
+  bool is_writable = true;
+  bool is_device = false;               // of a volume, rather than the source of a bind mount
+  std::vector<std::string> trace = {};  // the result of trace_path()
+  bool exists = true;
 };
 
-// What does not change between two readings of the inventory.
-struct Layout {
-  Journal journal;  // has the paths, and is not saved yet
-  Settings docker_settings;
-  Result<Settings> settings;     // Panal's after the migration
-  bool needs_data_root = false;  // Only a copy or a directory inside Docker's could hold the volumes.
+struct UnitDirective {
+  std::string file, key, value;
 };
 
-// Fails if no dockerd runs as docker.service.
-Result<Layout> read_layout(const Host& host, const Options& options);
-// Whether the volume's data cannot be renamed into the data root.
-bool needs_copy(const Journal& journal, const std::string& volume);
-// Returns the objects other than images that Panal has, as KIND/NAME.
-Result<std::vector<std::string>> list_panal_objects(const Host& host, const std::string& data_root);
+// A systemd unit that depends on Docker's, or that runs its client.
+struct HostUnit {
+  std::string name;
+  bool is_active = false, is_enabled = false;
+  bool stops_with_docker = false;    // Requires= or PartOf=
+  bool needs_active_docker = false;  // BindsTo= or Requisite=
+  bool requires_docker_socket = false;
+  bool has_stop_command = false;
+  bool is_attached = false;  // Its process ends when its containers stop.
+  int64_t main_pid = 0;
+};
+
+// A crontab, a unit, or a script that one of those runs.
+struct HostJob {
+  std::string file;
+  bool stops_docker = false, stops_containers = false;
+  std::set<std::string> paths = {};  // the absolute ones that it names
+};
+
+// A file that restores Docker's chains at boot.
+struct SavedRules {
+  std::string file;
+  bool is_nftables = false;
+};
+
+struct HostBridge {
+  std::string name;
+  bool was_adopted = false;  // It existed before Docker's network.
+  std::set<std::string> foreign_members = {};
+};
+
+// A container that works, and must do so again under the other engine.
+struct Expectation {
+  std::string id, name;
+  bool is_healthy = false;
+  std::vector<int64_t> ports = {};            // its published TCP ports on which it listens
+  std::vector<int64_t> answering_ports = {};  // those of them that accept a connection from the host
+};
+
+struct HostSurvey {
+  std::string docker_root, docker_volumes, data_root;  // real paths
+  bool has_views = false;
+  std::set<std::string> volumes;  // those whose data moves
+  std::vector<HostPath> paths;
+  std::set<std::string> mount_points;  // in both roots, whether mounted or in fstab
+  std::vector<HostUnit> units;
+  std::vector<HostBridge> bridges;
+  std::set<std::string> interfaces;
+
+  // The rest is read only while Docker serves.
+  std::vector<std::string> foreign_files;  // in Docker's root
+  std::vector<UnitDirective> docker_directives, panal_directives;
+  std::vector<HostJob> jobs;
+  std::vector<SavedRules> saved_rules;
+  bool has_live_restore = false;
+  bool has_iptables = true, has_ip6tables = true;  // the settings
+  // The containers and services that publish a port to other machines, and those of them that have IPv6.
+  std::vector<std::string> publishers, ipv6_publishers;
+};
 
 }  // namespace panal::migration

@@ -4,8 +4,8 @@
 
 #include "client/networks.h"
 #include "client/swarm.h"
-#include "migration/container_control.h"
 #include "migration/docker_swarm.h"
+#include "migration/expectations.h"
 #include "migration/swarm_slots.h"
 
 namespace panal::migration {

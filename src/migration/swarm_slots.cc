@@ -99,4 +99,26 @@ std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
   return placements;
 }
 
+std::set<std::string> describe_constraints(const Json& service, const JsonArray& nodes) {
+  constexpr std::string_view kLabelPrefix = "node.labels.";
+  std::set<std::string> rules;
+  for (std::string rule : strings_at(service, {"Spec", "TaskTemplate", "Placement", "Constraints"})) {
+    std::erase(rule, ' ');
+    rules.insert(rule);
+    if (!rule.starts_with(kLabelPrefix)) continue;
+    const std::string label = rule.substr(0, rule.find_first_of("!=")).substr(kLabelPrefix.size());
+    for (const Json& node : nodes)
+      rules.insert(rule + " " + id_of(node) + "=" + string_at(node, {"Spec", "Labels", label}));
+  }
+  return rules;
+}
+
+std::map<std::string, std::string> find_undrained_nodes(const SwarmInventory& swarm) {
+  std::map<std::string, std::string> nodes;
+  for (const Json& node : swarm.nodes)
+    if (const std::string availability = string_at(node, {"Spec", "Availability"}); availability != "drain")
+      nodes[id_of(node)] = availability;
+  return nodes;
+}
+
 }  // namespace panal::migration

@@ -19,5 +19,9 @@ std::set<std::string> running_tasks(const Json& service, const JsonArray& tasks)
 // Returns the placements of the replicated services that Docker alone might start without their data, or not
 // at all.
 std::map<std::string, Placement> find_placements(const SwarmInventory& swarm);
+// Returns the service's constraints, each with the nodes' values of the label that it tests.
+std::set<std::string> describe_constraints(const Json& service, const JsonArray& nodes);
+// Returns their availability, by ID.
+std::map<std::string, std::string> find_undrained_nodes(const SwarmInventory& swarm);
 
 }  // namespace panal::migration

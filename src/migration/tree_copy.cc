@@ -106,7 +106,10 @@ Result<> TreeCopy::copy_file(const Entry& entry) {
 
   TRYV(remove_tree(entry.target));
   if (S_ISREG(status.st_mode)) {
-    TRYV(copy_content(entry.source, entry.target, status.st_size, is_settled));
+    if (auto copied = copy_content(entry.source, entry.target, status.st_size, is_settled); !copied) {
+      ::unlink(entry.target.c_str());  // It would look complete, and may fill the disk.
+      return copied;
+    }
   } else if (S_ISLNK(status.st_mode)) {
     if (::symlink(entry.link_target.c_str(), entry.target.c_str()) != 0)
       return fail(sys_error(errno, "symlink"));
@@ -163,10 +166,13 @@ Result<> TreeCopy::run() {
 
 int64_t tree_bytes(const std::string& path) {
   int64_t bytes = 0;
+  std::set<std::pair<dev_t, ino_t>> linked;
   std::error_code error;
   for (std::filesystem::recursive_directory_iterator it(path, error), end; !error && it != end;
        it.increment(error))
-    if (struct stat status{}; ::lstat(it->path().c_str(), &status) == 0) bytes += status.st_blocks * 512;
+    if (struct stat status{}; ::lstat(it->path().c_str(), &status) == 0)
+      if (status.st_nlink == 1 || linked.emplace(status.st_dev, status.st_ino).second)
+        bytes += status.st_blocks * 512;
   return bytes;
 }
 

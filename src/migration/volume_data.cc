@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "base/text.h"
 #include "migration/docker_state.h"
 #include "migration/files.h"
 #include "migration/host.h"
@@ -17,6 +18,19 @@ static std::string docker_data(const Journal& journal, const std::string& volume
 
 static std::string panal_data(const Journal& journal, const std::string& volume) {
   return journal.data_root + "/volumes/" + volume + "/_data";
+}
+
+static std::string empty_volume_copy(const Journal& journal, const std::string& volume) {
+  return journal.staging_dir() + "/empty-volumes/" + volume;
+}
+
+// Gives an empty or missing directory the owner, mode and attributes that the volume had in Docker.
+static Result<> restore_empty_volume(const Journal& journal, const std::string& volume,
+                                     const std::string& data) {
+  const std::string copy = empty_volume_copy(journal, volume);
+  if (!exists(copy)) return {};
+  TRY(const bool is_filled, has_data(data));
+  return is_filled ? Result<>{} : TreeCopy(copy, data, TreeCopy::Kind::kVolume).run();
 }
 
 // Replaces an empty directory.
@@ -34,9 +48,16 @@ Result<> VolumeMover::copy_ahead(const std::string& volume) {
   return copy.first->second.run();
 }
 
-// Such a mount would keep a rename from working. If it stays, the data is copied.
+// Such a mount would keep a rename from working. It stays if a file system with data would vanish with it,
+// and the data is then copied.
 static void unmount_docker_root(const Journal& journal) {
-  if (is_mounted_on_itself(journal.docker_root)) ::umount2(journal.docker_root.c_str(), MNT_DETACH);
+  const std::string& root = journal.docker_root;
+  const auto is_on_root = [&](const std::string& volume) {
+    return is_same_mount(journal.docker_dir("volumes") + "/" + volume, root);
+  };
+  if (is_mounted_on_itself(root) && is_same_mount(journal.docker_dir("containers"), root) && is_on_root("") &&
+      std::ranges::all_of(journal.volumes, is_on_root))
+    ::umount2(root.c_str(), MNT_DETACH);
 }
 
 Result<> VolumeMover::move_to_panal() {
@@ -45,6 +66,9 @@ Result<> VolumeMover::move_to_panal() {
   for (const std::string& volume : journal_.volumes) {
     const std::string source = docker_data(journal_, volume);
     if (!may_exist(source)) continue;
+    TRY(const bool is_filled, has_data(source));
+    if (!is_filled)
+      TRYV(TreeCopy(source, empty_volume_copy(journal_, volume), TreeCopy::Kind::kVolume).run());
     auto moved = copies_.contains(volume) ? fail(Code::kUnsupported, "")
                                           : move_data(source, panal_data(journal_, volume));
     if (!moved && moved.error().code == Code::kUnsupported) moved = copy_ahead(volume);
@@ -52,6 +76,16 @@ Result<> VolumeMover::move_to_panal() {
   }
   if (!copies_.empty()) TRYV(sync_file_system(journal_.data_root));
   return set_docker_state_aside(journal_);
+}
+
+Result<> VolumeMover::restore_empty_volumes() const {
+  for (const std::string& volume : journal_.volumes)
+    TRYV(restore_empty_volume(journal_, volume, panal_data(journal_, volume)));
+  return {};
+}
+
+static bool is_mounted_device(const std::string& data) {
+  return is_real_directory(data) && !is_same_mount(data, data + "/..");
 }
 
 static Result<> return_volume(const Journal& journal, const std::string& volume) {
@@ -65,8 +99,7 @@ static Result<> return_volume(const Journal& journal, const std::string& volume)
   TRY(const bool has_target_data, has_data(target));
   // Panal creates an empty directory for a volume that has already moved back.
   if (!may_exist(source) || (!has_source_data && may_exist(target))) return {};
-  if (!is_same_mount(source, source + "/..") && !std::filesystem::is_symlink(source))
-    return {};  // a mounted device
+  if (is_mounted_device(source)) return {};
   const std::string partial = target + ".partial";
   if (has_target_data && !exists(source + ".copied"))
     return fail(Code::kConflict, "both " + source + " and " + target + " have data: move one of them away");
@@ -133,6 +166,60 @@ Result<std::vector<std::string>> find_conflicts(const Journal& journal,
   return conflicts;
 }
 
+Result<> check_space_for_rollback(const Journal& journal) {
+  constexpr int64_t kMarginBytes = 16 << 20;
+  const std::string directory = journal.docker_dir("volumes");
+  std::map<std::string, int64_t> growth;  // by file system
+  TRY(const auto volumes, list_panal_volumes(journal));
+  for (const std::string& volume : volumes) {
+    const std::string source = panal_data(journal, volume), target = docker_data(journal, volume);
+    if (is_real_directory(source) && !is_mounted_device(source) && !is_same_mount(source, target))
+      growth[is_same_mount(target, directory) ? directory : target] +=
+          std::max<int64_t>(0, tree_bytes(source) - tree_bytes(target));
+  }
+  for (const auto& [path, bytes] : growth)
+    if (const int64_t available = free_bytes_at(path); bytes + kMarginBytes > available)
+      return fail(Code::kUnavailable, "the volumes need another " +
+                                          human_size(static_cast<double>(bytes + kMarginBytes)) + " in " +
+                                          path + ", which has " + human_size(static_cast<double>(available)) +
+                                          " free: free space there, or move data out of the volumes");
+  return {};
+}
+
+Result<> VolumeMover::take_back(const std::string& volume) {
+  const std::string source = docker_data(journal_, volume), target = panal_data(journal_, volume);
+  TRYV(remove_tree(source + ".partial"));
+  if (exists(target + ".copied")) {
+    journal_.copied_volumes.insert(volume);
+    TRYV(journal_.save());
+    TRYV(remove_tree(target + ".copied"));
+  }
+  if (!may_exist(source) || is_mounted_device(source)) return {};
+  if (journal_.copied_volumes.contains(volume)) return journal_.has_served ? Result<>{} : copy_ahead(volume);
+  if (may_exist(target)) {
+    TRY(const bool has_source_data, has_data(source));
+    TRY(const bool has_target_data, has_data(target));
+    if (has_target_data || !has_source_data || journal_.skipped.contains("volume/" + volume)) return {};
+  }
+  const auto moved = move_data(source, target);
+  return !moved && moved.error().code == Code::kUnsupported ? copy_ahead(volume) : moved;
+}
+
+// A volume's directory stays in the data root until the rollback is complete.
+Result<> VolumeMover::move_to_panal_again() {
+  TRYV(check_data_root(journal_));
+  unmount_docker_root(journal_);
+  // Otherwise, a disk that is not mounted yet would look like one without volumes.
+  if (!exists(journal_.docker_dir("volumes") + "/metadata.db"))
+    return fail(Code::kUnavailable,
+                journal_.docker_root + " does not have the volumes: mount its file system");
+  TRY(const auto volumes, list_panal_volumes(journal_));
+  for (const std::string& volume : volumes) TRYV(about("volume", volume, take_back(volume)));
+  TRYV(set_docker_state_aside(journal_));
+  TRYV(sync_file_system(journal_.docker_root));
+  return sync_file_system(journal_.data_root);
+}
+
 Result<> move_volumes_to_docker(const Journal& journal) {
   TRYV(restore_docker_state(journal));
   if (!journal.has_stopped) return {};
@@ -144,7 +231,10 @@ Result<> move_volumes_to_docker(const Journal& journal) {
   TRYV(make_dirs(journal.docker_dir("volumes"), 0701));
   // Docker still knows a volume that was removed in Panal.
   for (const std::string& volume : journal.volumes)
-    if (!may_exist(docker_data(journal, volume))) TRYV(make_dirs(docker_data(journal, volume), 0755));
+    if (const std::string data = docker_data(journal, volume); !may_exist(data)) {
+      TRYV(make_dirs(data, 0755));
+      TRYV(restore_empty_volume(journal, volume, data));
+    }
   return sync_file_system(journal.docker_dir("volumes"));
 }
 

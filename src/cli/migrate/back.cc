@@ -6,12 +6,66 @@
 #include "base/time.h"
 #include "cli/migrate/commands.h"
 #include "cli/migrate/connections.h"
+#include "migration/expectations.h"
 
 namespace panal::cli::migrate {
 
 static constexpr size_t kMaxKeyFileBytes = 4096;
 
-Result<> roll_back(const Links& links) {
+static std::string list_faults(const NodeLink& link, const Result<Json>& faults) {
+  if (!faults) return "\n  " + faults.error().message;
+  std::string text;
+  for (const std::string& fault : strings_at(*faults, {}))
+    text += "\n  " + (link.name.empty() ? "" : link.name + ": ") + fault;
+  return text;
+}
+
+// A node that has lost its connection goes on to Docker by itself, so the others must do so, too.
+static bool can_all_return_to_panal(const Links& links) {
+  const auto answers = call_all(links, "can-return-to-panal");
+  return answers && std::ranges::count(*answers, Json(true)) == std::ssize(links);
+}
+
+// Returns the list of what does not work. The first manager decides last, because the others follow it to
+// Docker if this is interrupted.
+static Result<std::string> return_all_to_panal(const Links& links, Duration timeout) {
+  TRYV(call_all(std::span(links).subspan(1), "decide-return-to-panal"));
+  TRYV(links[0]->call("decide-return-to-panal"));
+  TRY(const auto results, call_all(links, "return-to-panal", [timeout](const NodeLink&) {
+        return JsonObject{{"Timeout", std::max(timeout, migration::kDefaultVerifyTimeout).count()}};
+      }));
+  TRYV(call_all(links, "commit"));
+  std::string faults;
+  for (size_t i = 0; i < links.size(); ++i) faults += list_faults(*links[i], results[i]);
+  return faults;
+}
+
+static Result<> undo_rollback(const Links& links, const std::string& cause, Duration timeout) {
+  say("Returning to Panal");
+  const auto faults = return_all_to_panal(links, timeout);
+  std::string outcome = "Panal serves again, with the current data.";
+  if (!faults)
+    outcome = "The return to Panal is not complete: " + faults.error().message +
+              "\nEach node keeps trying by itself. Fix the cause, and run 'panal migrate' to see the result.";
+  else if (!faults->empty())
+    outcome = "Panal has the current data again, but:" + *faults;
+  return fail(Code::kUnavailable, "The rollback has failed: " + cause + "\n" + outcome);
+}
+
+static Result<> verify_rollback(const Links& links, Duration timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  std::string faults;
+  for (const auto& link : links) {
+    const Duration remaining = deadline - std::chrono::steady_clock::now();
+    if (link->can_verify_rollback)
+      faults += list_faults(*link, link->call("verify-rollback", {{"Timeout", remaining.count()}}));
+  }
+  if (faults.empty()) return {};
+  return fail(Code::kUnavailable, "Docker has taken over, but:" + faults +
+                                      "\nRepair that in Docker, or run 'panal migrate' again.");
+}
+
+Result<> roll_back(const Links& links, Duration timeout) {
   // A node that fails a step repeats it by itself once its connection is closed, so the others go on.
   std::vector<std::string> errors;
   const auto attempt = [&errors](const auto& result) {
@@ -24,9 +78,12 @@ Result<> roll_back(const Links& links) {
   // The other nodes must not leave Panal unless the first manager does.
   if (key) {
     attempt(call_all(links, "leave-panal"));
-    attempt(call_all(links, "start-docker", [&key](const NodeLink& link) {
-      return JsonObject{{"UnlockKey", link.is_manager ? str(*key) : ""}};
+    const auto must_undo = [&] { return !errors.empty() && can_all_return_to_panal(links); };
+    if (must_undo()) return undo_rollback(links, join(errors, "\n"), timeout);
+    attempt(call_all(links, "start-docker", [&](const NodeLink& link) {
+      return JsonObject{{"UnlockKey", link.is_manager ? str(*key) : ""}, {"Timeout", timeout.count()}};
     }));
+    if (must_undo()) return undo_rollback(links, join(errors, "\n"), timeout);
     attempt(links[0]->call("resume-swarm"));
     for (const auto& link : std::views::reverse(links)) {
       const auto notes = link->call("complete-rollback");
@@ -36,7 +93,7 @@ Result<> roll_back(const Links& links) {
     }
   }
   attempt(key);
-  if (errors.empty()) return {};
+  if (errors.empty()) return verify_rollback(links, timeout);
   return fail(Code::kUnavailable,
               "The rollback is not complete:\n" + join(errors, "\n") +
                   "\nEach node keeps trying by itself. Fix the cause, and run 'panal migrate back' to "
@@ -84,6 +141,7 @@ static Result<> check_rollback(const Session& session, const Json& status, const
 }
 
 Result<int> migrate_back(Session& session) {
+  TRY(const Duration timeout, read_timeout_flag(session.args));
   Links links(1);
   TRY(links[0], connect_locally(session));
   const JsonObject lock_arguments{{"UseOldCopies", session.args.get_bool("use-old-copies")}};
@@ -93,14 +151,14 @@ Result<int> migrate_back(Session& session) {
     return fail(Code::kConflict,
                 "there is no way back, because 'panal migrate finish' has deleted Docker's data");
   if (state != "migrated") {
-    say("This machine runs Docker, and nothing is left to roll back.");
+    say("This machine has no migration to roll back.");
     return 0;
   }
   TRY(auto unreachable, connect_to_migrated_nodes(session, status, links, lock_arguments));
   for (std::string& error : unreachable)
     error += "; it keeps running Panal until you run 'panal migrate back' there";
   TRYV(check_rollback(session, status, links, std::move(unreachable)));
-  TRYV(roll_back(links));
+  TRYV(roll_back(links, timeout));
   say(std::string("\nDocker serves again") +
       (session.args.get_bool("use-old-copies") ? "" : ", with the current data") +
       ". Panal is stopped and disabled, and keeps its images.");

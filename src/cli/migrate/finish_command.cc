@@ -32,19 +32,28 @@ static Result<> confirm_deletion(const Session& session, const Links& links) {
 }
 
 static std::string advise_on_packages(const Links& links) {
-  std::string risks;
+  std::string risks, effects;
   std::vector<std::string> names;
   for (const auto& link : links) {
     const auto listed = link->call("list-purge-risks");
     if (!listed) risks += "\n  Files that could not be checked: " + listed.error().message;
     for (const std::string& risk : strings_at(listed.value_or(nullptr), {})) risks += list_item(*link, risk);
+    const auto units = link->call("list-removal-effects");
+    if (!units) effects += "\n  Units that could not be checked: " + units.error().message;
+    for (const std::string& effect : strings_at(units.value_or(nullptr), {}))
+      effects += list_item(*link, effect);
     names.push_back(link->name.empty() ? "this machine" : link->name);
   }
   if (!risks.empty())
     return "WARNING: Do not purge Docker's packages or delete /var/lib/docker. That would delete:" + risks +
            "\nTo check again, run 'panal migrate finish' on that machine.";
-  return "You can now remove Docker's packages from " + join(names, ", ") +
-         ". If that removes the docker command, 'sudo panal install --replace-docker' provides it again.";
+  const std::string command_advice =
+      "If the removal takes the docker command, 'sudo panal install --replace-docker' provides it again.";
+  if (!effects.empty())
+    return "WARNING: Removing Docker's packages deletes no data, but interrupts the units that depend on "
+           "Docker's:" +
+           effects + "\n" + command_advice;
+  return "You can now remove Docker's packages from " + join(names, ", ") + ". " + command_advice;
 }
 
 Result<int> finish(Session& session) {

@@ -9,6 +9,7 @@
 #include "cli/migrate/commands.h"
 #include "cli/migrate/connections.h"
 #include "client/credentials.h"
+#include "migration/expectations.h"
 #include "migration/report.h"
 
 namespace panal::cli::migrate {
@@ -104,8 +105,7 @@ Result<int> Migration::report_earlier_migration(const Json& status) {
 }
 
 Result<JsonObject> Migration::examine_arguments() const {
-  if (parse_duration(args_.get("timeout")).value_or(0s) <= 0s)
-    return invalid_flag_value("--timeout", args_.get("timeout"), "must be positive");
+  TRYV(read_timeout_flag(args_));
   std::string data_root = args_.get("data-root");
   if (args_.has("data-root")) {
     if (!data_root.starts_with('/'))
@@ -177,7 +177,10 @@ void Migration::check_skips() {
     if (std::ranges::none_of(reports_, [&name](const Report& report) {
           return std::ranges::count(report.matched_skips, name) > 0;
         }))
-      reports_[0].blockers.push_back({"--skip " + name + ": Docker has no object with this name", ""});
+      reports_[0].blockers.push_back({"--skip " + name +
+                                          (name.starts_with('/') ? ": no blocker names this file"
+                                                                 : ": Docker has no object with this name"),
+                                      ""});
 }
 
 // Docker's API does not return the credentials of a service, so they come from the user's logins.
@@ -253,12 +256,19 @@ Result<> Migration::switch_nodes() {
 Result<int> Migration::undo(const Error& cause) {
   print_error("The migration has failed: " + cause.message);
   say("Rolling back");
-  TRYV(roll_back(links_));
+  TRY(const Duration timeout, read_timeout_flag(args_));
+  TRYV(roll_back(links_, std::max(timeout, migration::kDefaultVerifyTimeout)));
   return fail(cause.code,
               "Docker serves as before, with the current data. The migration has failed: " + cause.message);
 }
 
 }  // namespace
+
+Result<Duration> read_timeout_flag(const Args& args) {
+  const Duration timeout = parse_duration(args.get("timeout")).value_or(0s);
+  if (timeout <= 0s) return invalid_flag_value("--timeout", args.get("timeout"), "must be positive");
+  return timeout;
+}
 
 Result<int> migrate_to_panal(Session& session) { return Migration(session).run(); }
 

@@ -20,11 +20,14 @@ constexpr Flag kMigrateFlags[] = {
     {"release", 0, FlagType::kStringList,
      "Archive of Panal for nodes of another architecture, or a directory of archives"},
     {"secret", 0, FlagType::kStringList, "Content of a templated secret, as NAME=FILE"},
-    {"skip", 0, FlagType::kStringList, "Leave an object behind, as NAME or KIND/NAME"},
+    {"skip", 0, FlagType::kStringList,
+     "Leave an object behind, as NAME or KIND/NAME, or accept the blockers about a file, as its path"},
     {"timeout", 0, FlagType::kDuration, "Time to wait for containers and services before rolling back", "5m"},
 };
 constexpr Flag kMigrateBackFlags[] = {
     {"force", 'f', FlagType::kBool, "Roll back even if that reverts changes, or if nodes cannot be reached"},
+    {"timeout", 0, FlagType::kDuration, "Time to wait for containers and services to work under Docker",
+     "5m"},
     {"unlock-key-file", 0, FlagType::kString,
      "File with the unlock key of Docker's swarm, if Panal has another one"},
     {"use-old-copies", 0, FlagType::kBool,

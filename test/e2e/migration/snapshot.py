@@ -88,6 +88,9 @@ def container_view(host, container, image_names):
     view = {**container, "Driver": None, "Image": image_names[container["Image"]], "Mounts": {mount["Destination"]: mount for mount in container["Mounts"]}}
     for mount in container["Mounts"]:
         mount["Source"] = mount["Source"] if mount["Type"] == "bind" else None
+        # Only Docker defaults to rslave inside its root, as the dry run says.
+        if (mount["Source"] or "").endswith(("/docker", "/docker/media")):
+            mount["Propagation"] = None
     labels = container["Config"]["Labels"]
     if "com.docker.compose.image" in labels:
         labels["com.docker.compose.image"] = image_names[labels["com.docker.compose.image"]]

@@ -9,12 +9,14 @@ import random
 from migration import generator
 from migration.hosts import IMAGE_STORES, DockerHost, DockerSwarm, MigrationCase
 from migration.snapshot import AFTER_ROLLBACK, HostSnapshot, SwarmSnapshot, digest
+from migration.traits import HostTraits
 from talk import until
 
 FIRST_SEED = int(os.environ.get("PANAL_MIGRATION_SEED", "1"))
 HOST_SEEDS = int(os.environ.get("PANAL_MIGRATION_HOSTS", "2"))
 SWARM_SEEDS = int(os.environ.get("PANAL_MIGRATION_SWARMS", "1"))
-SEEDS_PER_HOST = 5
+SEEDS_PER_HOST = 10
+BROKEN_UNIT = "/run/systemd/system/docker.service.d/broken.conf"
 
 
 class HostSeedTest(MigrationCase):
@@ -31,31 +33,48 @@ class HostSeedTest(MigrationCase):
                         self.check_seed(host, seed)
                     except AssertionError as error:
                         raise AssertionError(f"seed {seed}: {error}") from error
-                    host.remove_everything()
-                    host.remove_images()
 
     def check_seed(self, host, seed):
         rng = random.Random(seed)
         store = "vfs" if seed % 10 == 0 else ("classic", "containerd")[seed % 2]
-        host.configure_docker(IMAGE_STORES[store] | rng.choice(({}, {}, {"bip": "10.88.0.1/24"}, {"data-root": "/var/other/docker"}, {"live-restore": True, "log-opts": {"max-size": "5m"}})))
+        host.configure_docker(IMAGE_STORES[store] | rng.choice(({}, {}, {"bip": "10.88.0.1/24"}, *[{"data-root": "/var/other/docker"}] * 2, {"live-restore": True, "log-opts": {"max-size": "5m"}})))
         for image in ("alpine", "hostname"):
             host.load(image)
         has_project = generator.build_host(rng, host)
+        traits = HostTraits(host, rng, share=0.3)
+        traits.add_and_follow_remedies()
         before = HostSnapshot(host)
 
         host.migrate().check()
         self.assertEqual(host.engine_name(), "Panal")
         self.assertSame(before.compare(HostSnapshot(host)), "the migration")
+        traits.run("check")
+        traits.run("check_panal")
         if has_project:
             identities = {listed["Id"] for listed in host.containers()}
             for client in ("docker", "panal"):
                 host.sh(f"cd /root/shop && {client} compose up -d").check()
                 self.assertEqual({listed["Id"] for listed in host.containers()}, identities, f"{client} compose has recreated a container")
 
+        if seed % 4 == 3:
+            self.check_a_failed_rollback(host)
+            traits.run("check")
         host.migrate("back").check()
         self.assertEqual(host.engine_name(), "Docker")
         until(lambda: all("starting" not in listed["Status"] for listed in host.containers()), "the health checks have passed")
         self.assertSame(before.compare(HostSnapshot(host), AFTER_ROLLBACK), "the rollback")
+        self.assertCode(host.sh("systemctl is-active panal.socket panal.service"), 3)
+        traits.run("check")
+        host.remove_everything()
+        host.remove_images()
+        traits.run("remove")
+
+    def check_a_failed_rollback(self, host):
+        states = {listed["Id"]: listed["State"] for listed in host.containers()}
+        host.sh(f"install -D -m 644 /dev/fd/0 {BROKEN_UNIT} && systemctl daemon-reload", input="[Service]\nRestart=no\nExecStartPre=false\n").check()
+        self.assertFails(host.migrate("back"), "Docker does not start", "Panal serves again")
+        self.assertEqual({listed["Id"]: listed["State"] for listed in host.containers()}, states)
+        host.sh(f"rm {BROKEN_UNIT} && systemctl daemon-reload").check()
 
 
 class SwarmSeedTest(MigrationCase):

@@ -111,6 +111,29 @@ class SwarmMigrationTest(MigrationCase):
         self.worker.migrate("back --force", timeout=300).check()
         until(lambda: {node["Status"]["State"] for node in self.manager.api("GET", "/nodes").json} == {"ready"}, "both nodes are ready")
 
+    def redeploy(self, name, *options):
+        self.manager.docker("service", "rm", name).check()
+        self.create(name, "--mount", f"src={name},dst=/data", *options)
+
+    def test_redeployed_services_and_a_way_back_that_fails(self):
+        for name in ("db", "pinned"):
+            self.create(name, "--mount", f"src={name},dst=/data", "--constraint", "node.role==worker")
+        self.manager.docker("service", "update", "-d", "--constraint-rm", "node.role==worker", "db").check()
+        self.manager.migrate(timeout=300).check()
+        for name in ("db", "pinned"):
+            self.redeploy(name, "--constraint", "node.role==manager")
+        self.in_task(self.manager, "db", "echo new > /data/file")
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service pinned has moved to node1")
+        self.redeploy("pinned", "--constraint", "node.role==worker")
+
+        self.worker.sh("mkdir -p /etc/docker && echo broken > /etc/docker/daemon.json").check()
+        self.assertFails(self.manager.migrate("back --force", timeout=300), "node2: Docker does not start", "Panal serves again")
+        self.assertEqual([(host.engine_name(), host.journal_phase()) for host in self.swarm.hosts], [("Panal", "migrated")] * 2)
+        self.assertEqual(self.in_task(self.manager, "db", "cat /data/file"), "new\n")
+        self.worker.sh("rm /etc/docker/daemon.json").check()
+        self.manager.migrate("back --force", timeout=300).check()
+        self.assertEqual(self.in_task(self.manager, "db", "cat /data/file"), "new\n")
+
     def test_a_join_token_cannot_claim_the_id_of_a_member(self):
         self.manager.migrate(timeout=300).check()
         identity = self.worker.api("GET", "/info").json["Swarm"]["NodeID"]
@@ -120,3 +143,9 @@ class SwarmMigrationTest(MigrationCase):
         for claimed in (identity, "a" * 25):
             response = self.worker.api("POST", "/swarm/join", {**request, "PanalNodeID": claimed})
             self.assertIn("does not await", json.dumps(response.json))
+
+        # Docker does not know the node that joins now.
+        self.worker.sh("hostname newcomer && systemctl restart panal").check()
+        self.worker.api("POST", "/swarm/join", request).expect()
+        until(lambda: "newcomer" in self.manager.docker("node", "ls").out, "the node has joined")
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "node newcomer has joined under Panal")

@@ -1,14 +1,12 @@
-#include "migration/survey.h"
+#include "migration/layout.h"
 
-#include <sys/utsname.h>
-
-#include <cstring>
 #include <filesystem>
 
 #include "base/text.h"
 #include "base/text_encoding.h"
 #include "client/system.h"
 #include "migration/files.h"
+#include "sys/diagnostics/kernel_features.h"
 
 namespace panal::migration {
 
@@ -67,13 +65,12 @@ static void choose_data_root(const Options& options, const Settings& panal, Layo
 }
 
 static bool can_have_views(const Journal& journal) {
-  utsname kernel{};
   const auto is_movable = [&journal](const std::string& path) {
     return !std::filesystem::is_symlink(path) && is_same_mount(path, journal.docker_root);
   };
   return journal.docker_root == kDefaultDockerRoot && !is_within(journal.data_root, journal.docker_root) &&
-         ::uname(&kernel) == 0 && ::strverscmp(kernel.release, "5.12") >= 0 &&
-         is_movable(journal.docker_root + "/containers") && is_movable(journal.docker_root + "/volumes");
+         has_mount_setattr() && is_movable(journal.docker_root + "/containers") &&
+         is_movable(journal.docker_root + "/volumes");
 }
 
 Result<Layout> read_layout(const Host& host, const Options& options) {

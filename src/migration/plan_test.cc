@@ -1,0 +1,109 @@
+#include "migration/plan.h"
+
+#include "base/text.h"
+
+namespace panal::migration {
+
+static HostSurvey survey_with_roots_in(const std::string& parent) {
+  HostSurvey survey;
+  survey.docker_root = parent + "/docker";
+  survey.docker_volumes = parent + "/docker/volumes";
+  survey.data_root = parent + "/panal";
+  survey.has_views = parent == "/var/lib";
+  survey.volumes = {"data"};
+  return survey;
+}
+
+static HostPath surveyed_mount(const std::string& path) {
+  return {.kind = "container", .name = "app", .path = path, .trace = {path}};
+}
+
+static std::string blockers_of(const HostSurvey& survey, const std::vector<std::string>& skips = {}) {
+  std::string text;
+  const HostPlan plan = plan_migration(survey, skips);
+  for (const Blocker& blocker : plan.blockers) {
+    CHECK_FALSE(blocker.remedy.empty());
+    text += blocker.reason + "\n";
+  }
+  return text;
+}
+
+TEST_CASE("migration plan: an ordinary host has no blockers") {
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  for (const char* path :
+       {"/", "/srv", "/var/lib/docker", "/var/lib/docker/volumes", "/var/lib/docker/volumes/data/_data"})
+    survey.paths.push_back(surveyed_mount(path));
+  survey.mount_points = {"/var/lib/docker/overlay2/a/merged", "/var/lib/docker/volumes/nfs/_data"};
+  survey.units = {{.name = "app.service", .is_active = true, .is_enabled = true, .stops_with_docker = true}};
+  survey.docker_directives = {
+      {"/usr/lib/systemd/system/docker.service", "ExecStartPre", "/bin/mkdir /run/docker"},
+      {"/etc/a.conf", "ExecStart", "dockerd"},
+      {"/etc/a.conf", "Environment", "TOKEN=secret"}};
+  survey.jobs = {{.file = "/etc/crontab", .paths = {"/var/lib/docker/volumes"}}};
+  survey.saved_rules = {{.file = "/etc/iptables/rules.v4"}};
+  survey.bridges = {{.name = "docker0"},
+                    {.name = "lxcbr0", .was_adopted = true},
+                    {.name = "br0", .foreign_members = {"eth0"}}};
+  survey.publishers = {"app"};
+  CHECK(blockers_of(survey) == "");
+  const HostPlan plan = plan_migration(survey, {});
+  CHECK(join(plan.bridges_to_delete, " ") == "docker0");
+  CHECK(join(plan.units_to_start, " ") == "app.service");
+  CHECK(join(plan.notes, " ").contains("/etc/a.conf do not move to Panal's unit: Environment."));
+  CHECK(join(find_removal_effects(survey), " ").contains("systemctl start app.service"));
+}
+
+TEST_CASE("migration plan: a backup must still see the volumes of a custom root") {
+  HostSurvey survey = survey_with_roots_in("/mnt/ssd");
+  survey.paths = {surveyed_mount("/mnt/ssd/docker")};
+  CHECK(blockers_of(survey).contains("container app: it mounts /mnt/ssd/docker,"));
+  survey.paths.push_back(surveyed_mount("/mnt/ssd"));
+  CHECK(blockers_of(survey) == "");
+  survey.jobs = {{.file = "/root/backup", .paths = {"/mnt/ssd/docker/volumes/data"}}};
+  CHECK(blockers_of(survey).starts_with("/root/backup:"));
+  CHECK(blockers_of(survey, {"/root/backup"}) == "");
+  survey.jobs[0].paths.insert("/mnt/ssd/panal/volumes");
+  CHECK(blockers_of(survey) == "");
+}
+
+TEST_CASE("migration plan: a mount in a volume and an attached unit block both directions") {
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  survey.mount_points = {"/var/lib/docker/volumes/data/_data/disk"};
+  CHECK(blockers_of(survey).contains("is a mount point"));
+  survey.mount_points = {"/var/lib/panal/volumes/data/_data/disk"};
+  survey.units = {{.name = "app.service", .is_active = true, .is_attached = true}};
+  CHECK(blockers_of(survey).starts_with("unit app.service"));
+  CHECK(plan_rollback(survey).blockers.size() == 2);
+}
+
+TEST_CASE("migration plan: no port opens") {
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  survey.docker_directives = {
+      {"/lib/systemd/system/docker.service", "ExecStartPost", "iptables -I DOCKER-USER -j DROP"}};
+  CHECK(blockers_of(survey).contains("ExecStartPost="));
+  survey.panal_directives = survey.docker_directives;
+  survey.has_iptables = survey.has_ip6tables = false;
+  CHECK(blockers_of(survey) == "");
+  survey.publishers = {"app"};
+  CHECK(blockers_of(survey).contains("iptables=false"));
+  survey.has_iptables = true;
+  CHECK(blockers_of(survey) == "");
+  survey.ipv6_publishers = {"app"};
+  CHECK(blockers_of(survey).contains("ip6tables=false"));
+}
+
+TEST_CASE("migration plan: a second survey shows what is lost") {
+  HostSurvey before = survey_with_roots_in("/var/lib");
+  before.paths = {surveyed_mount("/var/lib/docker/media"), surveyed_mount("/run/app.sock")};
+  before.bridges = {{.name = "lxcbr0", .foreign_members = {"detached", "stopped"}}};
+  before.interfaces = {"detached", "stopped"};
+  CHECK(find_losses(before, before).empty());
+  HostSurvey after = before;
+  for (HostPath& path : after.paths) path.exists = false;
+  after.bridges[0].foreign_members.clear();
+  after.interfaces.erase("stopped");
+  CHECK(join(find_losses(before, after), "; ") ==
+        "container app has lost /var/lib/docker/media; bridge lxcbr0 has lost the interface detached");
+}
+
+}  // namespace panal::migration
