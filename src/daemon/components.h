@@ -19,6 +19,7 @@
 #include "sys/http/plugin_socket.h"
 #include "sys/netlink/socket_diag.h"
 #include "sys/network/linux_address_host.h"
+#include "sys/network/linux_host_network.h"
 #include "sys/network/linux_proxy_host.h"
 #include "sys/volumes/confined_streams.h"
 #include "sys/volumes/linux_volume_pool.h"
@@ -112,12 +113,13 @@ struct FactServices {
   FactObserver observer;
 };
 
-// The node's part in the floating address. It starts nothing unless the node is a candidate.
+// The host's own addresses, and the floating one. The keeper starts nothing unless the node is a candidate.
 struct AddressServices {
   AddressServices(AsioLoop& loop, firewall::HostFirewall& firewall, Transport& transport,
                   Containers& containers, FactServices& facts, Executor& executor,
                   const DaemonOptions& options)
-      : host(loop, firewall),
+      : network(loop, std::bind_front(&firewall::HostFirewall::set_discovery_ports, &firewall)),
+        host(loop, firewall),
         keeper({loop, containers, host, *executor.ingress, options.exec_root + "/address",
                 std::bind_front(&FactObserver::set_floating_address, &facts.observer)}) {
     executor.floating_address = &keeper;
@@ -129,6 +131,7 @@ struct AddressServices {
     co_return encode_json(survey);
   }
 
+  LinuxHostNetwork network;
   LinuxAddressHost host;
   AddressKeeper keeper;
 };

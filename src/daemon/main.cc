@@ -50,7 +50,6 @@
 #include "sys/log/log_sink.h"
 #include "sys/log/write_notifier.h"
 #include "sys/loop/unix_listener.h"
-#include "sys/network/linux_host_network.h"
 #include "sys/network/linux_network.h"
 #include "sys/process/find_program.h"
 #include "sys/process/git_cli.h"
@@ -416,8 +415,6 @@ Result<> run(DaemonOptions options) {
                               secrets_dir);
   FactServices facts(loop, containers, ingress.node, executor);
   AddressServices address(loop, kernel.host_firewall(), transport, containers, facts, executor, options);
-  LinuxHostNetwork host_network(
-      loop, std::bind_front(&firewall::HostFirewall::set_discovery_ports, &kernel.host_firewall()));
   SwarmNode swarm(
       {loop,
        entropy,
@@ -427,7 +424,7 @@ Result<> run(DaemonOptions options) {
        executor,
        &peers,
        make_posix_files(),
-       host_network,
+       address.network,
        {[&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
         [](const raft::Settings& settings) { return raft::make_libraft_core(settings); }},
        options.data_root + "/swarm",
