@@ -95,13 +95,22 @@ std::string selinux_context_of(const char* path) {
   return ::getxattr(path, "security.selinux", context.data(), context.size() - 1) > 0 ? context.data() : "";
 }
 
+// Reads Debian's boolean and Fedora's. A probe would add a denial to the audit log each time.
+std::string selinux_execmem_setting() {
+  if (read_trimmed("/sys/fs/selinux/booleans/allow_execmem").starts_with('0')) return "allow_execmem=on";
+  return read_trimmed("/sys/fs/selinux/booleans/deny_execmem").starts_with('1') ? "deny_execmem=off" : "";
+}
+
 HostFacts read_host_facts(const DaemonOptions& options) {
   HostFacts facts{.kernel = kernel_facts(), .storage = storage_facts(options.data_root)};
   facts.config_file = options.config_file;
   facts.tools = choose_host_tools(exists);
   struct stat info{};
   if (::stat("/proc/self/exe", &info) == 0) facts.installed = WallTime(std::chrono::seconds(info.st_mtime));
-  if (is_selinux_enforcing()) facts.program_selinux_context = selinux_context_of("/proc/self/exe");
+  if (is_selinux_enforcing()) {
+    facts.program_selinux_context = selinux_context_of("/proc/self/exe");
+    facts.selinux_execmem_setting = selinux_execmem_setting();
+  }
   for (const char* program : {"conmon", "crun", "nft"})
     if (find_program(required_program_path(program)).empty()) facts.missing_programs.emplace_back(program);
   if (find_program(own_executable().parent_path() / "panal-unpack").empty())

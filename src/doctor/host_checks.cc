@@ -116,7 +116,7 @@ void check_kernel(const HostFacts& facts, Problems& out) {
 
 // Files in /usr/lib have the type lib_t by default, and such a program stays in systemd's domain. Any other
 // domain is unconfined, or the administrator's choice.
-void check_selinux(const HostFacts& facts, Problems& out) {
+void check_selinux_domain(const HostFacts& facts, Problems& out) {
   const bool is_confined = facts.daemon.selinux_context.contains(":init_t:");
   if (!is_confined && !facts.program_selinux_context.contains(":lib_t:")) return;
   const std::string cause =
@@ -129,8 +129,20 @@ void check_selinux(const HostFacts& facts, Problems& out) {
        {"panal install", facts.tools.restart_daemon}}));
 }
 
+void check_selinux_execmem(const HostFacts& facts, Problems& out) {
+  if (facts.selinux_execmem_setting.empty()) return;
+  out.push_back(
+      with_remedy("execmem", Remedy::kManual,
+                  {ProblemKind::kSelinux,
+                   "SELinux denies executable memory, so the HTTP ingress and containers with a JIT "
+                   "compiler, such as Java or Node.js, fail.",
+                   "Allow it, and restart the daemon. This affects all unconfined programs of the host.",
+                   {"setsebool -P " + facts.selinux_execmem_setting, facts.tools.restart_daemon}}));
+}
+
 void check_installation(const HostFacts& facts, Problems& out) {
-  check_selinux(facts, out);
+  check_selinux_domain(facts, out);
+  check_selinux_execmem(facts, out);
   for (const auto& program : facts.missing_programs) {
     const bool is_panal_program = program.starts_with("panal");
     out.push_back(with_remedy(

@@ -105,6 +105,7 @@ struct HostFacts {
   std::vector<std::string> missing_programs;
   std::map<std::string, std::string> outdated_programs;  // The values are messages.
   std::string program_selinux_context;  // of the file panald; empty unless SELinux is enforcing
+  std::string selinux_execmem_setting;  // the BOOLEAN=VALUE that would allow execmem, if SELinux denies it
   std::string config_file, config_error;
   DaemonFacts daemon;
   MembershipFacts swarm;

@@ -46,6 +46,11 @@ TEST_CASE("doctor: the daemon must not stay in systemd's SELinux domain") {
   CHECK(failed_checks({.program_selinux_context = "system_u:object_r:lib_t:s0"}) == "selinux");
 }
 
+TEST_CASE("doctor: SELinux must allow executable memory") {
+  CHECK(check_host({.selinux_execmem_setting = "allow_execmem=on"}).at(0).commands.at(0) ==
+        "setsebool -P allow_execmem=on");
+}
+
 TEST_CASE("doctor: the fix for a disabled memory controller depends on the boot loader") {
   HostFacts facts{.kernel = {.missing_controllers = {"memory"}, .disabled_controllers = {"memory"}}};
   CHECK(check_host(facts).at(0).commands.at(1) == "update-grub");
