@@ -229,7 +229,8 @@ class DnsProviderImportTest(CertificateSteps, OwnClusterCase):
                                       "certificatesResolvers": {"dns": {"acme": resolver}, "a-spare": {"acme": {**resolver, "dnsChallenge": {"provider": "exec"}}}}}))
         mount = f"--mount=type=bind,src={static},dst=/traefik.yml"
         router = {"rule": "Host(`shop.example.org`)", "tls.certresolver": "dns", "tls.domains[0].main": "*.example.org"}
-        self.create("shop", *traefik({"routers.shop." + key: value for key, value in router.items()}), image="echo")
+        self.docker("network", "create", "--driver", "overlay", "front").check()
+        self.create("shop", "--network", "front", *traefik({"routers.shop." + key: value for key, value in router.items()}), image="echo")
 
         def switch(name, *flags):
             return self.panal("ingress", "traefik", "on", "--from", name, *flags)
@@ -242,10 +243,11 @@ class DnsProviderImportTest(CertificateSteps, OwnClusterCase):
         self.assertNotIn("DNS provider", switch("revoked", "--dry-run", "--unset", "certificatesresolvers").check().err)
 
         self.docker("secret", "create", "token", "-", input=TOKEN + "\n").check()
-        self.create("proxy", mount, "--secret", "token", "-e", "CF_DNS_API_TOKEN_FILE=/run/secrets/token", image="echo")
+        self.create("proxy", mount, "--network", "front", "--secret", "token", "-e", "CF_DNS_API_TOKEN_FILE=/run/secrets/token", image="echo")
         self.cluster.wait_tasks("proxy", 1)
         notes = switch("proxy").check().err
         self.assertIn("takes over the DNS provider cloudflare with CF_DNS_API_TOKEN", notes)
+        self.assertIn("Lost: the name proxy on the network front: a client such as a tunnel must use", notes)
         self.assertNotIn("of the resolver", notes)
         self.assertNotIn(TOKEN, notes + panal(host, "ingress", "traefik", "--show"))
         until(lambda: " acme " in panal(host, "ingress", "ls"), "the CA has issued the wildcard", 60)
