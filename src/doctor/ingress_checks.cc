@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "base/shell_words.h"
+#include "swarm/http_ingress/traefik_instance.h"
 
 namespace panal {
 
@@ -27,6 +28,11 @@ static Problem route_problem(const RouteReport& route, std::string_view error) {
       .commands = {"panal ingress ls"},
       .object = "route/" + route.service + "/" + route.label,
       .caused_by = route.caused_by};
+  if (const std::string key = stored_router_key(route.label);
+      route.service == kTraefikSource && key != route.label) {
+    problem.fix = fmt::format("Check the stored option {} and its server, and then the result.", key);
+    problem.commands.insert(problem.commands.begin(), "panal ingress traefik --show");
+  }
   // The route of a standalone container has no service whose tasks could be listed.
   if (!route.service_id.empty())
     problem.commands.insert(problem.commands.begin(), "panal service ps " + shell_quote(route.service));

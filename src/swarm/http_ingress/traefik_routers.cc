@@ -311,26 +311,39 @@ static void place_failed_router(const std::map<std::string, RouteMatch>& own_hos
     for (RouteMatch& match : route.matches) match.is_taken = true;
 }
 
-std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const TraefikLabels& labels,
-                                            const TraefikContext& context) {
-  std::vector<ParsedRouter> routers;
-  for (const auto& [name, options] : labels.routers)
-    std::ranges::move(parse_router(name, source, labels, context), std::back_inserter(routers));
+// Returns the hosts of the routers that lead to `service`, or of all if that is empty.
+static std::map<std::string, RouteMatch> hosts_of(const std::vector<ParsedRouter>& routers,
+                                                  const std::string& service) {
   std::map<std::string, RouteMatch> own_hosts;  // by describe_host(); each has only a host or its pattern
   for (const ParsedRouter& router : routers)
     for (const RouteMatch& match : router.route.matches) {
+      if (!service.empty() && router.route.traefik_service != service) continue;
       const std::string name = describe_host(match);
       // A match for all hosts counts only for a router without an error.
       if (name == "*" && !router.route.error.empty()) continue;
       RouteMatch& host = own_hosts[name] = {.host = match.host};
       if (name.starts_with('~')) host.conditions = {{RouteCondition::Kind::kHost, name.substr(1)}};
     }
+  return own_hosts;
+}
+
+std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const TraefikLabels& labels,
+                                            const TraefikContext& context) {
+  std::vector<ParsedRouter> routers;
+  for (const auto& [name, options] : labels.routers)
+    std::ranges::move(parse_router(name, source, labels, context), std::back_inserter(routers));
+  const std::map<std::string, RouteMatch> own_hosts = hosts_of(routers, "");
   std::vector<HttpRoute> routes;
   routes.reserve(routers.size());
   for (ParsedRouter& router : routers) {
-    if (!router.route.error.empty()) place_failed_router(own_hosts, router);
-    routes.push_back(std::move(router.route));
+    // The files hold unrelated sites, so a router that Traefik does not serve closes only those of its
+    // service.
+    if (source.id == kTraefikSource && router.gap == RuleGap::kSyntax)
+      place_failed_router(hosts_of(routers, router.route.traefik_service), router);
+    else if (!router.route.error.empty())
+      place_failed_router(own_hosts, router);
   }
+  for (ParsedRouter& router : routers) routes.push_back(std::move(router.route));
   return routes;
 }
 

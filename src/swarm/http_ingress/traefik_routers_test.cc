@@ -277,6 +277,19 @@ TEST_CASE("traefik options: a file's router leads to its servers without any lab
     CHECK_MESSAGE(!file_route("http://nas", {{"http.services.s." + key, "h2c://other"}}).error.empty(), key);
 }
 
+TEST_CASE("traefik options: a file's router that never matches closes only the sites of its service") {
+  for (const std::string rule : {"Host(`home.${DOMAIN}`)", "Host(`home.example.org`"}) {
+    TraefikOptions options = {{"http.routers.x.rule", rule},
+                              {"http.routers.x.service", "x"},
+                              {"http.routers.x.middlewares", "m"},
+                              {"http.middlewares.m.ipallowlist.sourcerange", "::1"},
+                              {"http.services.x.loadbalancer.servers[0].url", "http://home"}};
+    CHECK_MESSAGE(file_route("http://nas", options).matches.at(0).closed_by.empty(), rule);
+    options["http.routers.x.service"] = "s";
+    CHECK_MESSAGE(!file_route("http://nas", options).matches.at(0).closed_by.empty(), rule);
+  }
+}
+
 TEST_CASE("traefik options: only a file may ask any server for forward authentication") {
   const std::string address = "http://192.0.2.5:9091";
   const HttpRoute stored = first_route({{"routers.r.middlewares", "m@file"}},

@@ -276,6 +276,8 @@ class TraefikRuleParser {
       return fail(Code::kInvalid, "in Traefik 3, " + quote_label_text(written) + " takes one argument");
     RuleMatches matches = negates ? RuleMatches{every_request()} : RuleMatches{};
     for (const std::string& argument : arguments) {
+      // No request has a brace in its host, as it remains from a variable that was not expanded.
+      if (name == "host" && !negates && argument.contains('{')) continue;
       auto match = header.empty() ? match_of(name, argument) : header_match(name, header, argument);
       // A matcher such as HostRegexp leaves only the rule's hosts unknown.
       const RuleGap gap = name.starts_with("host") && !negates ? RuleGap::kHosts : RuleGap::kConditions;
