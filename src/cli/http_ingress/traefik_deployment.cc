@@ -230,6 +230,8 @@ Result<> TraefikFinder::describe_networks(const Json& container, TraefikDeployme
     const size_t end = entry.find_first_of(":=");
     traefik.extra_hosts.emplace(lower(entry.substr(0, end)), entry.substr(end + 1));
   }
+  for (const char* key : {"Dns", "DnsSearch"})
+    std::ranges::move(strings_at(container, {"HostConfig", key}), std::back_inserter(traefik.dns_settings));
   // A task's names and addresses change with each update, and describe_service() has added the others.
   if (find_at(container, {"Config", "Labels", "com.docker.swarm.task.id"})) return {};
   for (const auto& network : object_at(container, {"NetworkSettings", "Networks"})) {

@@ -38,7 +38,8 @@ struct LostOptionKind {
 
 constexpr size_t kWholeKey = SIZE_MAX;
 constexpr const char* kTraefikOnly = "this concerns only Traefik's own operation";
-constexpr const char* kPublishPorts = "the ingress routes only HTTP, so publish the ports instead";
+constexpr const char* kPublishPorts =
+    "the ingress routes only HTTP, so publish other ports than 80 and 443 directly";
 
 constexpr LostOptionKind kLostOptionKinds[] = {
     {"api api.* ping ping.* log log.* metrics metrics.* tracing tracing.* global.* pilot.* experimental.*", 1,
@@ -138,18 +139,32 @@ bool mentions_host(const TraefikWorkload& workload, const std::set<std::string>&
   return std::ranges::any_of(split(text, ' '), [&](const std::string& word) { return names.contains(word); });
 }
 
-// Returns the host through which a provider reaches Docker's API, or an empty string for a socket.
-std::string provider_host(const TraefikOptions& options, const std::string& provider) {
-  const std::vector<std::string> parts = split(traefik_option(options, provider + ".endpoint"), '/');
+// Returns an empty string for a socket.
+std::string upstream_host(const std::string& url) {
+  const std::vector<std::string> parts = split(url, '/');
   if (parts.size() < 3 || parts[0] == "unix:") return "";
   std::string host = lower(parts[2].substr(parts[2].rfind('@') + 1));
   if (host.starts_with("tasks.")) host.erase(0, host.find('.') + 1);
   return host.substr(0, host.rfind(':'));
 }
 
-bool is_socket_proxy(const TraefikWorkload& workload, const TraefikOptions& options) {
-  return workload.aliases.contains(provider_host(options, "providers.docker")) ||
-         workload.aliases.contains(provider_host(options, "providers.swarm"));
+constexpr std::string_view kServerUrls = "*http.services.*.url *.forwardauth.address";
+
+std::set<std::string> upstream_hosts(const TraefikOptions& options, std::string_view patterns) {
+  std::set<std::string> hosts;
+  for (const auto& [key, value] : options)
+    if (matches_option(patterns, key)) hosts.insert(upstream_host(value));
+  return hosts;
+}
+
+bool has_any_alias(const TraefikWorkload& workload, const std::set<std::string>& names) {
+  return std::ranges::any_of(workload.aliases,
+                             [&names](const std::string& name) { return names.contains(name); });
+}
+
+bool is_workload_name(const TraefikSetup& setup, const std::string& name) {
+  return std::ranges::any_of(setup.workloads,
+                             [&name](const TraefikWorkload& w) { return w.aliases.contains(name); });
 }
 
 // ---- Names and addresses
@@ -157,19 +172,26 @@ bool is_socket_proxy(const TraefikWorkload& workload, const TraefikOptions& opti
 // A tunnel's configuration may be in a file or at its provider, so any neighbor that is no site may use them.
 TraefikLoss lost_names(const TraefikSetup& setup, const TraefikEndpoint& endpoint,
                        std::span<const RouteReport> routes) {
-  std::set<std::string> clients;
-  for (const TraefikWorkload& workload : setup.workloads)
-    if (workload.name != setup.traefik.name && is_on_network(workload, endpoint) &&
-        !is_socket_proxy(workload, setup.options) &&
-        (!has_route(workload, routes) || mentions_host(workload, endpoint.names)))
-      clients.insert(workload.name);
-  const bool has_proxy = std::ranges::any_of(routes, [&endpoint](const RouteReport& route) {
+  const std::set<std::string> servers = upstream_hosts(setup.options, kServerUrls);
+  const std::set<std::string> socket_proxies = upstream_hosts(setup.options, "providers.*.endpoint");
+  bool has_proxy = std::ranges::any_of(routes, [&endpoint](const RouteReport& route) {
     return route.error.empty() && route.network_id == endpoint.network_id;
   });
+  std::set<std::string> clients;
+  for (const TraefikWorkload& workload : setup.workloads) {
+    if (workload.name == setup.traefik.name || !is_on_network(workload, endpoint) ||
+        has_any_alias(workload, socket_proxies))
+      continue;
+    const bool is_server = has_any_alias(workload, servers);
+    has_proxy |= is_server && workload.networks.size() == 1;
+    if ((!is_server && !has_route(workload, routes)) || mentions_host(workload, endpoint.names))
+      clients.insert(workload.name);
+  }
   const bool names_site = std::ranges::any_of(
       routes, [&endpoint](const RouteReport& route) { return endpoint.names.contains(route.host); });
-  std::string advice = fmt::format("a client such as a tunnel must {}use the name {}",
-                                   has_proxy ? "" : "join the network of a site, and ", kIngressProxyName);
+  std::string advice =
+      fmt::format("a client such as a tunnel must {}use the name {}",
+                  has_proxy ? "" : "share a network with the proxy, and ", kIngressProxyName);
   if (names_site) advice += ", and DNS must resolve the sites' names to a node";
   if (!clients.empty()) advice += "; check " + list_subjects(clients);
   return {fmt::format("the name{} {} on the network {}", endpoint.names.size() == 1 ? "" : "s",
@@ -220,6 +242,45 @@ void add_lost_ports(const TraefikSetup& setup, std::vector<TraefikLoss>& losses)
   }
 }
 
+TraefikLoss lost_dns_settings(const TraefikSetup& setup) {
+  std::set<std::string> names = upstream_hosts(setup.options, kServerUrls);
+  std::erase_if(names, [&setup](const std::string& name) {
+    return name.find_first_not_of("0123456789.") == std::string::npos ||
+           setup.options.contains("host:" + name) || is_workload_name(setup, name);
+  });
+  TraefikLoss loss{"the DNS settings " + join(setup.traefik.dns_settings, ", "),
+                   "the ingress uses the host's"};
+  if (names.empty()) return loss;
+  loss.advice += "; check the addresses of " + list_subjects(names) + ", or add `--set host:NAME=ADDRESS`";
+  loss.effect = LossEffect::kUnknown;
+  return loss;
+}
+
+// ---- Sites without a route
+
+// Adds the hosts of the TCP routers on ports 80 and 443, which their containers cannot publish instead.
+// `routers` have keys such as "NAME.rule".
+void add_tcp_sites(const TraefikOptions& options, const TraefikOptions& routers, const std::string& source,
+                   std::vector<RouteReport>& routes) {
+  const auto is_web = [&options](const std::string& name) {
+    return name.empty() || is_web_entry_point(options, lower(trim(name)));
+  };
+  for (const std::string& name : traefik_section_names(routers, "")) {
+    if (std::ranges::none_of(split(traefik_option(routers, name + ".entrypoints"), ','), is_web)) continue;
+    std::string rule = traefik_option(routers, name + ".rule");
+    std::ranges::replace(rule, '"', '`');
+    const std::vector<std::string> parts = split(rule, '`');
+    for (size_t i = 1; i < parts.size(); i += 2)
+      if (!parts[i - 1].contains('(') || lower(parts[i - 1]).contains("hostsni"))
+        routes.push_back(
+            {.host = lower(parts[i]),
+             .label = "traefik.tcp.routers." + name,
+             .service = source,
+             .error =
+                 "TCP routers are not supported: for a website, use an HTTP router with an https server"});
+  }
+}
+
 // Returns why Traefik has a site for a workload without routes, or null.
 const char* find_missing_site(const TraefikOptions& options, const TraefikWorkload& workload) {
   if (is_exposed_by(options, "providers.docker", workload.task_labels) &&
@@ -255,11 +316,11 @@ std::vector<TraefikLoss> find_lost_connections(const TraefikSetup& setup,
   std::vector<TraefikLoss> losses;
   add_lost_endpoints(setup, routes, losses);
   add_lost_ports(setup, losses);
-  for (const char* provider : {"providers.docker", "providers.swarm"}) {
-    const std::string host = provider_host(setup.options, provider);
-    const auto has_name = [&host](const TraefikWorkload& other) { return other.aliases.contains(host); };
+  if (!setup.traefik.dns_settings.empty()) losses.push_back(lost_dns_settings(setup));
+  for (const std::string provider : {"providers.docker", "providers.swarm"}) {
+    const std::string host = upstream_host(traefik_option(setup.options, provider + ".endpoint"));
     if (!host.empty() && !matches_option("localhost 127.0.0.1 host.docker.internal", host) &&
-        std::ranges::none_of(setup.workloads, has_name))
+        !is_workload_name(setup, host))
       losses.push_back({fmt::format("{}.endpoint", provider),
                         "if " + host + " is another engine, its sites need routers in a file",
                         LossEffect::kUnknown});
@@ -284,8 +345,14 @@ std::vector<TraefikLoss> find_lost_connections(const TraefikSetup& setup,
 }
 
 void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& routes) {
+  add_tcp_sites(setup.options, traefik_options_below(setup.options, "tcp.routers."), "traefik", routes);
   std::set<std::string> unreachable;
   for (const TraefikWorkload& workload : setup.workloads) {
+    TraefikOptions labels;
+    for (const auto& [label, value] : workload.labels) labels.emplace(lower(label), value);
+    if (is_exposed_by(setup.options, label_provider(workload), labels))
+      add_tcp_sites(setup.options, traefik_options_below(labels, "traefik.tcp.routers."), workload.source,
+                    routes);
     if (workload.is_traefik) continue;
     if (const char* error = find_missing_site(setup.options, workload); error && !has_route(workload, routes))
       routes.push_back({.label = "traefik.http.routers", .service = workload.source, .error = error});

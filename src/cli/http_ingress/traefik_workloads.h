@@ -28,6 +28,7 @@ struct TraefikDeployment {
   std::string network_owner = {};  // the container whose network stack it shares
   std::vector<TraefikEndpoint> endpoints = {};
   std::map<std::string, std::string> extra_hosts = {};  // addresses, by lowercase name
+  std::vector<std::string> dns_settings = {};           // its own name servers and search domains
 
   // Returns the host's "ADDRESS:PORT" if the container's port is published, but not on all addresses.
   std::optional<std::string> private_address(const std::string& port) const;

@@ -179,6 +179,14 @@ class ImportTest(OwnHostCase):
         with self.subTest("an option"):
             self.create_traefik("--network", "front", flags=("--entrypoints.web.http.maxHeaderBytes=100",))
             assert_reports({"shop.test": "differs"}, "Lost: entrypoints.web.http.maxheaderbytes")
+        with self.subTest("a file's servers, and a TCP router on a web port"):
+            self.docker("create", "--name", "storage", "--network", "front", "echo").check()
+            tcp = {"routers": {"pve": {"rule": "HostSNI(`pve.test`) && ClientIP(`10.0.0.1`)"}, "ssh": {"rule": "HostSNI(`*`)", "entryPoints": ["ssh"]}}}
+            self.write("dynamic.yml", json.dumps({"http": {"services": services}, "tcp": tcp}))
+            self.create_traefik("--network", "front", "--dns", lab.CLIENT_ADDRESS, "-v", dynamic + ":/dynamic.yml", flags=("--providers.file.filename=/dynamic.yml",))
+            assert_reports({"shop.test": "same", "pve.test": "closed"}, "Lost: the DNS settings " + lab.CLIENT_ADDRESS)
+            self.docker("rm", "storage").check()
+            assert_reports({"shop.test": "unchecked", "pve.test": "closed"}, "check the addresses of storage")
         with self.subTest("a tunnel"):
             self.create_traefik("--network", "front", "--network-alias", "edge", flags=("--entrypoints.web.forwardedHeaders.trustedIPs=" + ELSEWHERE,))
             assert_reports({"shop.test": "same"}, "Lost: the names edge, proxy on the network front")
