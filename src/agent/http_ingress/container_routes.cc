@@ -215,17 +215,37 @@ static Result<std::vector<std::string>> container_addresses(const std::string& n
   return addresses;
 }
 
+// Networks are isolated from each other, so the proxy must join that of a container which has the address.
+static void add_upstream_address(const Containers& containers, const Networks& networks,
+                                 const std::string& address, UpstreamNames& names) {
+  names.containers.emplace(address, std::vector{address});
+  for (const auto& [id, live] : containers.all())
+    for (const auto& [name, endpoint] : live->record.networks) {
+      if (endpoint.ip_address != address || !is_running(live->record.state.phase) ||
+          !can_have_routes(live->record))
+        continue;
+      if (std::ranges::count(joinable_networks(live->record, networks), name, &RouteNetwork::name) > 0)
+        names.networks[endpoint.network_id] = name;
+      else
+        names.containers[address] =
+            fail(Code::kUnsupported, "the proxy cannot join the network " + name + " of " + address +
+                                         ", so the host needs a route to it; otherwise, connect " +
+                                         live->record.name + " to a bridge network, and use its name");
+    }
+}
+
 UpstreamNames find_upstream_names(const Containers& containers, const Networks& networks,
                                   std::span<const HttpRoute> routes) {
   std::set<std::string> hosts;
   for (const HttpRoute& route : routes)
     for (const RouteUpstream& upstream : route.upstreams)
-      if (route.error.empty() && !route.is_suspended && !is_address_host(upstream.host) &&
-          upstream.host != kHostGatewayName)
+      if (route.error.empty() && !route.is_suspended && upstream.host != kHostGatewayName)
         hosts.insert(upstream.host);
   UpstreamNames names;
   for (const std::string& host : hosts) {
-    if (const auto found = containers_named(containers, networks, host); found.empty())
+    if (is_address_host(host))
+      add_upstream_address(containers, networks, host, names);
+    else if (const auto found = containers_named(containers, networks, host); found.empty())
       names.others.insert(host);
     else
       names.containers.emplace(host, container_addresses(host, found, networks, names));

@@ -13,7 +13,8 @@ Task<Result<std::vector<std::string>>> resolve_upstream(ProxyHost& host, std::st
   auto addresses = co_await host.resolve(name);
   if (!addresses)
     co_return fail(
-        wrap("the server is neither a standalone container nor known to the host", addresses.error()));
+        wrap("the server is neither the name or alias of a standalone container nor known to the host",
+             addresses.error()));
   std::erase_if(*addresses, std::not_fn(is_upstream_address));
   if (addresses->empty())
     co_return fail(Code::kInvalid,

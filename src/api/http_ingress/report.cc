@@ -184,9 +184,14 @@ static Task<void> check_upstream_names(ApiDeps& deps, ProxyHost& host, std::span
     std::vector<HttpRoute> backends = auth_backends(std::span(&route, 1));
     backends.push_back(route);
     const UpstreamNames names = find_upstream_names(deps.containers, deps.networks, backends);
-    for (const auto& [name, addresses] : names.containers)
+    for (const auto& [name, addresses] : names.containers) {
       // A stopped container fails behind Traefik, too.
-      if (!addresses && addresses.error().code != Code::kUnavailable) route.error = addresses.error().message;
+      if (addresses || addresses.error().code == Code::kUnavailable) continue;
+      if (addresses.error().code == Code::kUnsupported)
+        route.warnings.push_back(addresses.error().message);
+      else
+        route.error = addresses.error().message;
+    }
     for (const std::string& name : names.others) {
       if (!resolved.contains(name) && deps.loop.now() < deadline)
         resolved.emplace(name, co_await resolve_upstream(host, name));

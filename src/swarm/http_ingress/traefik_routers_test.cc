@@ -257,6 +257,10 @@ TEST_CASE("traefik options: a file's router leads to its servers without any lab
   using Upstreams = std::vector<RouteUpstream>;
   CHECK(file_route("http://192.0.2.5:5000/ui").upstreams == Upstreams{{"192.0.2.5", 5000}});
   CHECK(file_route("HTTP://Nas.lan").upstreams == Upstreams{{"nas.lan", 80}});
+  TraefikOptions dotted = {{"http.services.s.lan.loadbalancer.servers[0].url", "http://other"}};
+  CHECK(file_route("http://nas", dotted).error == "");
+  dotted["http.routers.r.service"] = "s.lan";
+  CHECK(file_route("http://nas", dotted).upstreams == Upstreams{{"other", 80}});
   const HttpRoute secure =
       file_route("https://nas", {{"host:nas", "192.0.2.5"}, {"serverstransport.insecureskipverify", "true"}});
   CHECK(secure.upstreams == Upstreams{{"192.0.2.5", 443}});

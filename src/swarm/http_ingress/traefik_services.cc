@@ -157,15 +157,23 @@ static Result<> apply_load_balancer(TraefikOptions service, bool is_in_file, con
 static Result<> apply_named_service(const std::string& name, const RouteSource& source,
                                     const TraefikLabels& labels, const TraefikInstance& instance,
                                     HttpRoute& route) {
-  const bool is_in_file = name.ends_with("@file");
-  const auto& services = is_in_file ? instance.files().services : labels.services;
-  const auto service = services.find(is_in_file ? name.substr(0, name.rfind('@')) : name);
-  if (service == services.end())
-    return fail(Code::kInvalid,
-                is_in_file ? "no imported file defines it: run `panal ingress traefik on --file FILE`"
-                           : "no label of " + source.name + " defines it");
-  route.traefik_service = service->first;
-  return apply_load_balancer(service->second, is_in_file, instance, route);
+  if (name.ends_with("@file")) {
+    route.traefik_service = name.substr(0, name.rfind('@'));
+    TraefikOptions service =
+        traefik_options_below(instance.options(), "http.services." + route.traefik_service + ".");
+    // These belong to a service whose name continues after a dot.
+    std::erase_if(service, [](const auto& option) { return option.first.contains(".loadbalancer."); });
+    if (service.empty())
+      return fail(Code::kInvalid, "no imported file defines it: run `panal ingress traefik on --file FILE`");
+    return apply_load_balancer(std::move(service), /*is_in_file=*/true, instance, route);
+  }
+  if (!labels.services.contains(name))
+    return fail(Code::kInvalid, source.id == kTraefikSource
+                                    ? "a stored router cannot use a service from labels: give it one with a "
+                                      "URL such as http://CONTAINER:PORT"
+                                    : "no label of " + source.name + " defines it");
+  route.traefik_service = name;
+  return apply_load_balancer(labels.services.at(name), /*is_in_file=*/false, instance, route);
 }
 
 Result<> apply_traefik_service(const std::string& reference, const RouteSource& source,

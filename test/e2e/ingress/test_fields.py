@@ -117,13 +117,16 @@ class FieldsTest(EngineCase):
         self.enterContext(servers.serve_nas(self.host))
         self.enterContext(net.name_server(self.host, {"nas.lan": lab.CLIENT_ADDRESS}))
         routes = {"nas": f"server=nas.lan port={servers.NAS_PORT}", "down": f"server={lab.CLIENT_ADDRESS} port=5001",
-                  "loop": "server=host.docker.internal port=80", "socket": "port=3000 protocol=h2c"}
+                  "loop": "server=host.docker.internal port=80", "socket": "port=3000 protocol=h2c", "fixed": "server=172.26.0.50 port=3000"}
         run_routed(self.host, "routes", "shop.test", *(f"--label=panal.ingress.{name}={name}.test {fields}" for name, fields in routes.items()))
         self.client.wait("shop.test", tls=HTTP1)
         until(lambda: self.try_handshake("socket.test"), "the proxy has the route")
         websocket = WebSocket(self.client, "socket.test")
         with websocket.sock:
             self.assertTrue(websocket.is_open())
+        self.docker("network", "create", "--subnet", "172.26.0.0/24", "apart").check()
+        self.docker("run", "-d", "--network", "apart", "--ip", "172.26.0.50", "echo").check()
+        self.client.wait("fixed.test")
         self.docker("kill", "routes").check()
         self.host.restart()
         self.assertEqual(self.client.wait("nas.test").container, "nas")
