@@ -3,23 +3,23 @@
 namespace panal {
 namespace {
 
-struct PackageManager {
+struct PackageTool {
   const char* path;
   const char* install;
   const char* reinstall;
   const char* ssh_package;
 };
 
-constexpr PackageManager kPackageManagers[] = {
+constexpr PackageTool kPackageTools[] = {
     {"/usr/bin/apt-get", "apt install", "apt-get install --reinstall", "openssh-client"},
     {"/usr/bin/dnf", "dnf install", "dnf install", "openssh-clients"},
     {"/usr/bin/zypper", "zypper install", "zypper install --force", "openssh-clients"},
     {"/usr/bin/pacman", "pacman -S", "pacman -S", "openssh"},
     {"/sbin/apk", "apk add", "apk add", "openssh-client"}};
 
-const PackageManager* find_package_manager(const std::function<bool(const std::string&)>& has_path) {
-  for (const PackageManager& manager : kPackageManagers)
-    if (has_path(manager.path)) return &manager;
+const PackageTool* find_package_tool(const std::function<bool(const std::string&)>& has_path) {
+  for (const PackageTool& tool : kPackageTools)
+    if (has_path(tool.path)) return &tool;
   return nullptr;
 }
 
@@ -38,8 +38,8 @@ HostTools choose_host_tools(const std::function<bool(const std::string&)>& has_p
     tools.synchronize_clock.clear();
   }
 
-  const PackageManager* manager = find_package_manager(has_path);
-  tools.install_package = manager ? manager->reinstall : "";
+  const PackageTool* tool = find_package_tool(has_path);
+  tools.install_package = tool ? tool->reinstall : "";
   // Only an installation from the archive has the checksums.
   if (!has_path("/usr/bin/apt-get") || has_path("/usr/lib/panal/SHA256SUMS")) tools.reinstall_panal.clear();
   if (!has_path("/usr/sbin/update-grub")) tools.update_grub.clear();
@@ -52,10 +52,10 @@ HostTools choose_host_tools(const std::function<bool(const std::string&)>& has_p
 
 std::string missing_program_message(const std::string& program, const std::string& package,
                                     const std::function<bool(const std::string&)>& has_path) {
-  const PackageManager* manager = find_package_manager(has_path);
-  if (!manager) return program + " is not installed: install it in a directory of the daemon's PATH";
-  return program + " is not installed: run \"" + manager->install + " " +
-         (program == "ssh" ? manager->ssh_package : package) + "\"";
+  const PackageTool* tool = find_package_tool(has_path);
+  if (!tool) return program + " is not installed: install it in a directory of the daemon's PATH";
+  return program + " is not installed: run \"" + tool->install + " " +
+         (program == "ssh" ? tool->ssh_package : package) + "\"";
 }
 
 }  // namespace panal
