@@ -22,14 +22,20 @@ static bool has_starting_candidate(const Store& store, const FloatingAddress& fl
 
 static std::string explain_missing_holder(const Store& store, const FloatingAddress& floating,
                                           const WorkloadFindings& findings) {
-  std::string error;
-  for (const auto& [id, facts] : findings.floating_address) {
-    if (facts.role == AddressRole::kStandby)
-      return fmt::format("a disconnected node has it, or another device uses the VRRP router ID {}",
-                         floating.router_id);
-    if (error.empty()) error = facts.error;
-  }
-  return error.empty() ? explain_missing_candidates(store, floating) : error;
+  for (const auto& [id, facts] : findings.floating_address)
+    if (!facts.error.empty()) return facts.error;
+  return explain_missing_candidates(store, floating);
+}
+
+static void warn_of_standalone_sites(const WorkloadFindings& findings, AddressReport& report) {
+  std::vector<std::string> names;
+  for (const NodeContainer& container : findings.containers)
+    if (!container.facts.routed_ports.empty())
+      names.push_back(container.facts.name + " on " + container.node);
+  if (names.empty()) return;
+  report.warnings.push_back(
+      "the sites of standalone containers respond at the address only while their node holds it: " +
+      list_first_names(names));
 }
 
 AddressReport judge_floating_address(const Store& store, const WorkloadFindings& findings) {
@@ -46,6 +52,9 @@ AddressReport judge_floating_address(const Store& store, const WorkloadFindings&
   if (!floating) return report;
 
   report.address = floating->address;
+  for (const std::string& id : choose_address_candidates(store, *floating))
+    if (store.node(id)->state == NodeState::kDown) report.down.push_back(display_name(*store.node(id)));
+  warn_of_standalone_sites(findings, report);
   const auto conclude = [&report](WorkloadState state, const std::string& text) {
     report.state = state;
     report.message = report.address + " " + text;
@@ -63,6 +72,14 @@ AddressReport judge_floating_address(const Store& store, const WorkloadFindings&
                     report.holders.empty() ? "has no holder yet" : "is on " + report.holders[0]);
   if (report.holders.size() == 1)
     return conclude(WorkloadState::kWorking, "is on " + report.holders[0] + "; no other node can take over");
+  // A node stands by only while it hears a holder.
+  if (!report.standby.empty() && !report.down.empty())
+    return conclude(WorkloadState::kUnknown,
+                    "is on a node that is disconnected: " + list_first_names(report.down));
+  if (!report.standby.empty())
+    return conclude(WorkloadState::kFailing,
+                    fmt::format("has no known holder: another machine advertises its VRRP router ID {}",
+                                floating->router_id));
   return conclude(WorkloadState::kFailing,
                   "has no holder: " + explain_missing_holder(store, *floating, findings));
 }
@@ -98,7 +115,9 @@ void check_floating_address(const Store& store, const WorkloadFindings& findings
                   .message = "The floating address " + verdict.message + ".",
                   .object = "swarm"};
   if (verdict.holders.empty()) {
-    problem.fix = fmt::format("Make a node in {} available, or choose another address.", floating->subnet);
+    problem.fix = verdict.standby.empty() ? "Make a node in " + floating->subnet + " available"
+                                          : "Stop keepalived on that machine";
+    problem.fix += ", or choose another address.";
     problem.commands = {"panal node ls", "panal swarm floating-address ADDRESS"};
     for (const std::string& id : choose_address_candidates(store, *floating))
       problem.caused_by.insert(ProblemSubject::node(id));

@@ -29,13 +29,15 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
   CHECK(problems({{"a", kHolder}, {"b", kStandby}}).empty());
   CHECK(problems({{"a", kHolder}, {"b", kOffSubnet}}).empty());
   CHECK(problems({{"b", kStandby}}).empty());  // The holder has not reported to a new leader yet.
+  CHECK(problems({{"a", kStandby}, {"b", kStandby}}).contains("another machine advertises"));
   CHECK(problems({{"a", kHolder}, {"b", kHolder}}).contains("is on several nodes"));
   CHECK(problems({{"a", kHolder}, {"b", kFailed}}) ==
         "The node b cannot hold the floating address 192.168.7.240: it broke.");
   CHECK(judge_floating_address(store, {}).state == WorkloadState::kUnknown);
 
   store.nodes["a"].state = NodeState::kDown;
-  CHECK(problems({{"b", kStandby}}).contains("a disconnected node has it"));
+  CHECK(problems({{"b", kStandby}}).empty());  // The node that is down still serves the address.
+  CHECK(judge_floating_address(store, {}).down == std::vector<std::string>{"a"});
   store.nodes["b"].spec.availability = Availability::kDrain;
   CHECK(problems({}) == "The floating address 192.168.7.240 has no holder: a is down, b is drained.");
   store.cluster.restore_holds[kRehearsalHold];

@@ -25,7 +25,8 @@ struct AddressReport {
   std::string address;  // empty if the swarm has none
   WorkloadState state = WorkloadState::kStopped;
   std::string message;
-  std::vector<std::string> holders, standby;  // node names
+  std::vector<std::string> holders, standby, down;  // the candidates' names
+  std::vector<std::string> warnings;
 };
 
 template <class A>
@@ -46,6 +47,8 @@ void fields(A& a, AddressReport& report) {
   a("Message", report.message);
   a("Holders", report.holders);
   a("Standby", report.standby);
+  a("Down", report.down);
+  a("Warnings", report.warnings);
 }
 
 }  // namespace panal

@@ -83,10 +83,13 @@ Task<Result<>> AddressKeeper::reconcile() {
     co_return co_await keepalived_.remove(deps_.loop);
   }
   CO_TRY(std::string config, keepalived_config(assignment.floating, *lan));
-  if (!keepalived_.is_running() || keepalived_.config() != config)
+  // A lower priority takes effect only after a delay, while a restart hands the address over at once.
+  const bool is_losing_proxy =
+      is_holder && !assignment.runs_proxy && keepalived_.priority() > kMaxLastResortPriority;
+  if (!keepalived_.is_running() || keepalived_.config() != config || is_losing_proxy)
     co_return co_await start_keepalived(assignment, std::move(config));
 
-  CO_TRYV(keepalived_.set_priority(vrrp_priority({assignment.rank, is_holder, can_serve(assignment)})));
+  CO_TRYV(keepalived_.set_priority(priority(assignment, is_holder)));
   if (is_connected_()) CO_TRYV(keepalived_.send_heartbeat());
   if (is_holder || !started_at_ || deps_.loop.now() - *started_at_ >= kVrrpElectionTime) {
     next_start_at_ = {};
@@ -122,15 +125,19 @@ Task<Result<>> AddressKeeper::start_keepalived(AddressAssignment assignment, std
     co_return Result<>{};
   }
   if (stop_.is_cancelled() || assignment_ != assignment) co_return Result<>{};
-  const int priority = vrrp_priority({.rank = assignment.rank, .can_serve = can_serve(assignment)});
-  CO_TRYV(co_await keepalived_.start(std::move(config), priority));
+  CO_TRYV(co_await keepalived_.start(std::move(config), priority(assignment, /*is_holder=*/false)));
   started_at_ = deps_.loop.now();
   co_return Result<>{};
 }
 
-bool AddressKeeper::can_serve(const AddressAssignment& assignment) const {
-  return assignment.runs_proxy && knows_routes_ &&
-         (deps_.ingress.status().is_serving || deps_.ingress.routes().routes().empty());
+int AddressKeeper::priority(const AddressAssignment& assignment, bool is_holder) const {
+  const NodeRoutes& routes = deps_.ingress.routes();
+  const bool can_serve = assignment.runs_proxy && knows_routes_ &&
+                         (deps_.ingress.status().is_serving || routes.routes().empty());
+  const bool has_own_sites = std::ranges::any_of(routes.routes(), [&routes](const HttpRoute& route) {
+    return routes.has_running_standalone_container(route);
+  });
+  return vrrp_priority({assignment.rank, is_holder, can_serve, has_own_sites});
 }
 
 void AddressKeeper::report(std::optional<AddressFacts> facts) {

@@ -44,7 +44,7 @@ class AddressKeeper {
   Task<void> run();
   Task<Result<>> reconcile();
   Task<Result<>> start_keepalived(AddressAssignment assignment, std::string config);
-  bool can_serve(const AddressAssignment& assignment) const;
+  int priority(const AddressAssignment& assignment, bool is_holder) const;
   void report(std::optional<AddressFacts> facts);
 
   const Deps deps_;

@@ -27,12 +27,18 @@ static Result<int> show_or_set_floating_address(Session& session) {
     const std::string& address = session.args.positional[0];
     TRYV(address == "off" ? client::remove_floating_address(session.client)
                           : client::set_floating_address(session.client, address));
+    const AddressReport before = report;
     TRY(report, wait_for_floating_address(session));
+    if (report.address != before.address)
+      for (const std::string& node : before.down)
+        report.warnings.push_back(node + " is down, and may hold " + before.address + " until it reconnects");
     if (!report.address.empty() && report.state != WorkloadState::kWorking)
       return fail(Code::kUnavailable,
                   "the setting is saved, but " + report.message + "; run \"panal doctor\"");
   }
   std::puts(report.address.empty() ? "off" : escape_control_characters(report.message).c_str());
+  for (const std::string& warning : report.warnings)
+    std::fprintf(stderr, "WARNING: %s\n", escape_control_characters(warning).c_str());
   return 0;
 }
 

@@ -7,8 +7,9 @@ import lab
 from case import OwnClusterCase
 from cluster import CLIENT, PATIENCE
 from floating import ADDRESS, KEEPALIVED, MESH_PORT, FloatingSwarm
+from ingress.test_proxy import run_routed
 from lab import until
-from proxy_client import panal
+from proxy_client import HTTP1, Client, panal
 
 PROGRAM = "/usr/sbin/keepalived"
 CLOSED_FIREWALL = """add table ip filter; add chain ip filter INPUT { type filter hook input priority 0; policy drop; }
@@ -73,6 +74,15 @@ class FloatingAddressTest(OwnClusterCase):
         self.docker("node", "update", "--availability", "active", "node2").check()
         self.swarm.wait_serving()
         self.assertEqual(self.swarm.wait_settled(standby=1), 1)
+
+        self.docker("node", "update", "--label-add", "panal.ingress=no", "node1").check()
+        self.wait_holders(2)
+        self.assertIn("handing over the floating address", self.manager.engine_log())
+        self.docker("node", "update", "--label-rm", "panal.ingress", "node1").check()
+        run_routed(self.manager, "solo", "solo.test")
+        self.wait_holders(1)
+        Client(self.cluster.switch, ADDRESS, "host").wait("solo.test", tls=HTTP1)
+        self.assertIn("while their node holds it: solo on node1", self.set_address(ADDRESS))
 
         self.cluster.power_off(1)
         self.wait_response(443)
