@@ -12,6 +12,7 @@
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/verdict/findings.h"
 
 namespace panal {
@@ -203,6 +204,24 @@ static Task<void> check_upstream_names(ApiDeps& deps, ProxyHost& host, std::span
   }
 }
 
+// Every node serves a route of the swarm, and has its own host, bridges and standalone containers.
+static void warn_of_local_upstreams(ApiDeps& deps, HttpRoute& route) {
+  if (route.source_id.starts_with(kContainerSourcePrefix)) return;
+  std::vector<HttpRoute> backends = auth_backends(std::span(&route, 1));
+  backends.push_back(route);
+  const UpstreamNames names = find_upstream_names(deps.containers, deps.networks, backends);
+  std::set<std::string> gateways = {kHostGatewayName};
+  for (const auto& [id, network] : deps.networks.all())
+    for (const auto& pool : network.pools)
+      if (network.driver == "bridge") gateways.insert(pool.gateway);
+  for (const HttpRoute& backend : backends)
+    for (const RouteUpstream& upstream : backend.upstreams)
+      if (gateways.contains(upstream.host) || names.containers.contains(upstream.host))
+        route.warnings.push_back(
+            "each node sends its requests to its own " + upstream.host +
+            ": to reach a port of one node, add `--set host:NAME=NODE_ADDRESS` for the host in the URL");
+}
+
 // Reports the routes that other settings would yield, and changes nothing.
 static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   CO_TRY(const IngressSettings settings, co_await read_body_as<IngressSettings>(call));
@@ -217,6 +236,8 @@ static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   std::vector<HttpRoute> routes = resolve_routes(sources, settings);
   if (NodeIngress* ingress = deps.swarm.executor().ingress)
     co_await check_upstream_names(deps, ingress->host(), routes);
+  if (const ManagerPtr manager = deps.swarm.manager(); manager && manager->store().nodes.size() > 1)
+    for (HttpRoute& route : routes) warn_of_local_upstreams(deps, route);
   co_return co_await call.reply(200, encode_json(preview_routes(routes)));
 }
 

@@ -275,6 +275,7 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   if (is_older_daemon && session.args.get_bool("dry-run"))
     return fail(Code::kUnsupported, "a dry run needs a daemon of Panal 0.9.0 or later");
   if (!sites && !is_older_daemon) return fail(sites.error());
+  if (sites && update.acme) plan_dns_test(sites->acme_domains, *update.acme, imported);
 
   if (session.args.get_bool("dry-run")) {
     const ListSpec list_spec{
@@ -299,7 +300,6 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
         "The daemon is older than 0.9.0, so it ignores Traefik's configuration and certificates."};
   } else {
     if (turns_on) update.traefik_labels = true;
-    if (update.acme && update.acme->dns_provider) update.acme->dns_test_domains = sites->acme_domains;
     TRYV(store_traefik_import(session, imported, std::move(update)));
     for (const std::string& warning : sites->warnings) print_error("WARNING: " + warning);
   }

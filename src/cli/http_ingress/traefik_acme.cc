@@ -82,11 +82,6 @@ void take_dns_provider(const TraefikFinder& finder, std::span<const TraefikResol
                                            credentials.error().message));
       continue;
     }
-    std::vector<std::string> names;
-    for (const auto& [name, value] : *credentials) names.push_back(name);
-    imported.notes.push_back(
-        fmt::format("The switch takes over the DNS provider {} with {}, and first tests it with acme.sh.",
-                    provider, join(names, ", ")));
     update.dns_provider = provider;
     update.dns_credentials = std::move(*credentials);
   }
@@ -135,6 +130,24 @@ std::optional<AcmeSettingsUpdate> acme_like_traefik(const TraefikFinder& finder,
   for (const TraefikResolver& resolver : used_resolvers(imported.all_options(), finder.workloads()))
     add_resolver_losses(resolver, after, imported);
   return update.directory || update.dns_provider ? std::optional(std::move(update)) : std::nullopt;
+}
+
+void plan_dns_test(std::vector<std::string> domains, AcmeSettingsUpdate& update, TraefikImport& imported) {
+  if (!update.dns_provider || !update.dns_credentials) return;
+  if (domains.empty()) {
+    imported.losses.push_back({"the DNS provider " + *update.dns_provider,
+                               "no site or certificate has a domain to test it with, so start a site and run "
+                               "this again with --from"});
+    update.dns_provider.reset();
+    update.dns_credentials.reset();
+    return;
+  }
+  std::vector<std::string> names;
+  for (const auto& [name, value] : *update.dns_credentials) names.push_back(name);
+  imported.notes.push_back(
+      fmt::format("The switch takes over the DNS provider {} with {}, and first tests it with acme.sh.",
+                  *update.dns_provider, join(names, ", ")));
+  update.dns_test_domains = std::move(domains);
 }
 
 AcmeSettings acme_after_switch(AcmeSettings current, const AcmeSettingsUpdate& update) {

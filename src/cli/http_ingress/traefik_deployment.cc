@@ -199,6 +199,8 @@ Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
     for (const std::string& alias : attachment.aliases) endpoint.names.insert(lower(alias));
     TRYV(add_endpoint(std::move(endpoint), traefik));
   }
+  TRY(const auto nodes, client_.nodes().list());
+  traefik.spans_nodes = nodes.size() > 1;
   TRY(const auto tasks, client_.tasks().list({{"service", {service.id}}}));
   for (const client::TaskInfo& task : tasks)
     if (task.state == client::TaskInfo::State::kRunning && task.desired_state == task.state)

@@ -346,7 +346,7 @@ std::vector<TraefikLoss> find_lost_connections(const TraefikSetup& setup,
 
 void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& routes) {
   add_tcp_sites(setup.options, traefik_options_below(setup.options, "tcp.routers."), "traefik", routes);
-  std::set<std::string> unreachable;
+  std::set<std::string> unreachable, on_one_node;
   for (const TraefikWorkload& workload : setup.workloads) {
     TraefikOptions labels;
     for (const auto& [label, value] : workload.labels) labels.emplace(lower(label), value);
@@ -354,6 +354,7 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
       add_tcp_sites(setup.options, traefik_options_below(labels, "traefik.tcp.routers."), workload.source,
                     routes);
     if (workload.is_traefik) continue;
+    if (setup.traefik.spans_nodes && !workload.is_service) on_one_node.insert(workload.source);
     if (const char* error = find_missing_site(setup.options, workload); error && !has_route(workload, routes))
       routes.push_back({.label = "traefik.http.routers", .service = workload.source, .error = error});
     const auto is_shared = [&workload](const TraefikEndpoint& e) { return is_on_network(workload, e); };
@@ -361,9 +362,12 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
         !workload.networks.contains("host") && std::ranges::none_of(setup.traefik.endpoints, is_shared))
       unreachable.insert(workload.source);
   }
-  for (RouteReport& route : routes)
+  for (RouteReport& route : routes) {
     if (!route.network_id.empty() && unreachable.contains(route.service))
       route.warnings.emplace_back("it shares no network with Traefik, but the ingress will serve it");
+    if (on_one_node.contains(route.service))
+      route.warnings.emplace_back("only its own node serves a standalone container: make it a service");
+  }
 
   // The preview omits a file's router that no request on port 80 or 443 reaches.
   for (const std::string& name : traefik_section_names(setup.options, "http.routers."))

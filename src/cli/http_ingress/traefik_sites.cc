@@ -46,17 +46,18 @@ void add_certificate_warning(const std::set<std::string>& certified, RouteReport
 // A host without a certificate may be in a zone that is not the user's, so it counts only if none has one.
 std::vector<std::string> choose_acme_domains(std::span<const RouteReport> routes,
                                              const std::set<std::string>& certified) {
-  std::set<std::string> zones;
+  std::set<std::string> routed, routed_and_certified, zones;
+  for (const RouteReport& route : routes) {
+    if (route.certificate != "acme" || route.host.starts_with('~') || !route.host.contains('.')) continue;
+    routed.insert(route.host);
+    if (is_certified(route, certified)) routed_and_certified.insert(route.host);
+  }
+  if (routed.empty()) routed = certified;
   std::vector<std::string> hosts;
-  for (const bool needs_certificate : {true, false}) {
-    for (const RouteReport& route : routes) {
-      if (route.certificate != "acme" || route.host.starts_with('~') || !route.host.contains('.')) continue;
-      if (needs_certificate && !is_certified(route, certified)) continue;
-      const std::string parent = parent_domain(route.host);
-      if (hosts.size() < kMaxTestedZones && zones.insert(parent.contains('.') ? parent : route.host).second)
-        hosts.push_back(route.host);
-    }
-    if (!hosts.empty()) break;
+  for (const std::string& host : routed_and_certified.empty() ? routed : routed_and_certified) {
+    const std::string parent = parent_domain(host);
+    if (hosts.size() < kMaxTestedZones && zones.insert(parent.contains('.') ? parent : host).second)
+      hosts.push_back(host);
   }
   return hosts;
 }

@@ -25,6 +25,7 @@ struct TraefikDeployment {
   // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
   std::multimap<std::string, std::string> published = {};
   bool is_on_host_network = false;
+  bool spans_nodes = false;        // It is a service in a swarm of several nodes.
   std::string network_owner = {};  // the container whose network stack it shares
   std::vector<TraefikEndpoint> endpoints = {};
   std::map<std::string, std::string> extra_hosts = {};  // addresses, by lowercase name

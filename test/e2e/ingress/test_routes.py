@@ -72,6 +72,18 @@ class RoutesCase(SwarmCase):
 
 
 class LabelTest(RoutesCase):
+    def test_the_dry_run_names_a_server_that_only_one_node_has(self):
+        def result(host, *options):
+            options += ("entrypoints.web.address=:80", "http.routers.a.rule=Host(`a.test`)", "http.routers.a.service=a",
+                        f"http.services.a.loadbalancer.servers[0].url=http://{host}:3000")
+            return self.panal("ingress", "traefik", "--dry-run", "--format", "{{.Result}}", *("--set=" + option for option in options)).check().line
+
+        self.docker("create", "--name", "storage", "echo").check()
+        self.addCleanup(self.docker, "rm", "storage")
+        gateway = self.cluster.host(1).inspect("bridge", "network")["IPAM"]["Config"][0]["Gateway"]
+        for host in ("host.docker.internal", "storage", gateway):
+            self.assertEqual((result(host), result(host, f"host:{host}={self.cluster.address(1)}")), ("differs", "same"), host)
+
     def test_hosts_paths_passwords_and_allowlists(self):
         self.docker("secret", "create", "admins", "-", input=f"# staff\nana:{HASH}\n").check()
         self.echo("shop", *labels({

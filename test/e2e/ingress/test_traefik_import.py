@@ -236,16 +236,17 @@ class DnsProviderImportTest(CertificateSteps, OwnClusterCase):
         static.write_text(json.dumps({"entryPoints": {"websecure": {"address": ":443"}}, "providers": {"swarm": {}},
                                       "certificatesResolvers": {"dns": {"acme": resolver}, "a-spare": {"acme": {**resolver, "dnsChallenge": {"provider": "exec"}}}}}))
         mount = f"--mount=type=bind,src={static},dst=/traefik.yml"
-        router = {"rule": "Host(`shop.example.org`)", "tls.certresolver": "dns", "tls.domains[0].main": "*.example.org"}
-        self.docker("network", "create", "--driver", "overlay", "front").check()
-        self.create("shop", "--network", "front", *traefik({"routers.shop." + key: value for key, value in router.items()}), image="echo")
 
         def switch(name, *flags):
             return self.panal("ingress", "traefik", "on", "--from", name, *flags)
 
+        self.docker("create", "--name", "revoked", mount, "-e", "CF_DNS_API_TOKEN=revoked", "echo").check()
+        self.assertIn("has a domain to test it with", switch("revoked", "--dry-run").check().err)
+        router = {"rule": "Host(`shop.example.org`)", "tls.certresolver": "dns", "tls.domains[0].main": "*.example.org"}
+        self.docker("network", "create", "--driver", "overlay", "front").check()
+        self.create("shop", "--network", "front", *traefik({"routers.shop." + key: value for key, value in router.items()}), image="echo")
         self.docker("create", "--name", "missing", mount, "-e", "CF_DNS_API_TOKEN_FILE=/none", "echo").check()
         self.assertRegex(switch("missing", "--dry-run").check().err, "(?s)Lost: the DNS provider cloudflare.*--dns-credentials.*/none of CF_DNS_API_TOKEN_FILE")
-        self.docker("create", "--name", "revoked", mount, "-e", "CF_DNS_API_TOKEN=revoked", "echo").check()
         self.assertFails(switch("revoked"), "rejected the credentials", "--unset certificatesresolvers")
         self.assertEqual(panal(host, "ingress", "traefik"), "off\n")
         self.assertNotIn("DNS provider", switch("revoked", "--dry-run", "--unset", "certificatesresolvers").check().err)
