@@ -222,6 +222,17 @@ static void warn_of_local_upstreams(ApiDeps& deps, HttpRoute& route) {
             ": to reach a port of one node, add `--set host:NAME=NODE_ADDRESS` for the host in the URL");
 }
 
+// Lets the preview show the host's network for a route whose URL names this node.
+static Result<> mark_routes_to_host(ApiDeps& deps, std::span<HttpRoute> routes) {
+  TRY(const auto addresses, deps.networks.kernel().host_addresses());
+  std::set<std::string> own = {kHostGatewayName};
+  for (const auto& [interface, address] : addresses) own.insert(address.substr(0, address.find('/')));
+  for (HttpRoute& route : routes)
+    for (const RouteUpstream& upstream : route.upstreams)
+      if (own.contains(upstream.host)) route.network_id = kHostRouteNetwork;
+  return {};
+}
+
 // Reports the routes that other settings would yield, and changes nothing.
 static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   CO_TRY(const IngressSettings settings, co_await read_body_as<IngressSettings>(call));
@@ -238,6 +249,7 @@ static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
     co_await check_upstream_names(deps, ingress->host(), routes);
   if (const ManagerPtr manager = deps.swarm.manager(); manager && manager->store().nodes.size() > 1)
     for (HttpRoute& route : routes) warn_of_local_upstreams(deps, route);
+  CO_TRYV(mark_routes_to_host(deps, routes));
   co_return co_await call.reply(200, encode_json(preview_routes(routes)));
 }
 

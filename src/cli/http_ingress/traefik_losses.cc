@@ -365,6 +365,10 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
   for (RouteReport& route : routes) {
     if (!route.network_id.empty() && unreachable.contains(route.service))
       route.warnings.emplace_back("it shares no network with Traefik, but the ingress will serve it");
+    if (route.network_id == "host" && !setup.traefik.name.empty())
+      route.warnings.emplace_back(
+          "its requests will come from the network panal_ingress, so the application and the host's firewall "
+          "must trust that subnet");
     if (on_one_node.contains(route.service))
       route.warnings.emplace_back("only its own node serves a standalone container: make it a service");
   }

@@ -31,7 +31,7 @@ std::vector<TraefikLoss> find_lost_connections(const TraefikSetup& setup,
                                                std::span<const RouteReport> routes);
 
 // Adds an entry with an error for each site of Traefik's that `routes` lack, and a warning to each route
-// whose servers Traefik cannot reach, or reaches from more nodes.
+// whose servers Traefik reaches in another way, or not at all.
 void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& routes);
 
 }  // namespace panal::cli

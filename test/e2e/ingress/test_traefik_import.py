@@ -167,6 +167,10 @@ class ImportTest(OwnHostCase):
             self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81",
                                 flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81"))
             assert_reports({"nas.test": "same", "traefik.http.routers.file-vpn": "closed"}, "Lost: the entry point vpn on :81", "Lost: tcp.routers.ssh")
+        with self.subTest("a server on the host sees another subnet"):
+            for address in ("host-gateway", lab.HOST_ADDRESS):
+                self.assertRegex(self.run_traefik_command("on", "--dry-run", "--set", "host:storage=" + address).check().out, "nas.test .* differs .*panal_ingress")
+            self.docker("network", "create", "--ipv6", "--subnet", "172.30.0.0/24", "panal_ingress").check()
 
         self.docker("network", "create", "--subnet", "172.29.0.0/24", "front").check()
         self.docker("run", "-d", "--name", "shop", "--network", "front", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
@@ -196,6 +200,7 @@ class ImportTest(OwnHostCase):
             self.assertIn("check tunnel", self.run_traefik_command("on").check().err)
             Client(self.host).wait("shop.test")
             self.docker("exec", "tunnel", "wget", "-qO-", "--header", "Host: shop.test", f"http://{PROXY}/").check()
+            self.assertIn("src 172.30.0.", self.host.run_in("nsenter", "-n", "-t", str(self.host.inspect(PROXY)["State"]["Pid"]), "ip", "route", "get", lab.HOST_ADDRESS).check().out)
         with self.subTest("a stored option does not restore trust that the user has withdrawn"):
             self.host.api("POST", "/panal/ingress/settings", {"TrustedRanges": []}).expect()
             self.run_traefik_command("on").check()
