@@ -4,10 +4,11 @@
 #include "agent/cluster_networks.h"
 #include "agent/executor.h"
 #include "engine/containers/containers.h"
+#include "engine/networks/lan_reservation.h"
 
 namespace panal {
 
-class ContainerAttachments final : public SwarmNetworking {
+class ContainerAttachments final : public SwarmNetworking, public LanReservation {
  public:
   struct Deps {
     Containers& containers;
@@ -32,6 +33,9 @@ class ContainerAttachments final : public SwarmNetworking {
 
   // SwarmNetworking
   bool is_in_swarm() const override { return deps_.call_leader != nullptr; }
+  std::string reserved_lan_address() const override {
+    return deps_.tables.assignments.floating_address.value_or(AddressAssignment{}).floating.address;
+  }
   Task<void> wait_for_tables() override { return deps_.networks.wait_for_first_tables(); }
   std::optional<std::vector<std::string>> lookup_name(const std::string& network_id,
                                                       const NameQuery& query) const override;

@@ -86,7 +86,7 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   interrupted_ = false;
   cluster_networks_.set_interrupted(false);
   reachability_.start();
-  if (floating_address) floating_address->resume();
+  if (floating_address) floating_address->resume(tables_.node_id);
   deps_.plugins.watch([this] { description_changed.emit(); });
   scope_.spawn(create_egress_bridge(deps_.networks));
 }

@@ -23,7 +23,7 @@ static bool has_starting_candidate(const Store& store, const FloatingAddress& fl
 static std::string explain_missing_holder(const Store& store, const FloatingAddress& floating,
                                           const WorkloadFindings& findings) {
   for (const auto& [id, facts] : findings.floating_address)
-    if (!facts.error.empty()) return facts.error;
+    if (is_failure(facts.role)) return facts.error;
   return explain_missing_candidates(store, floating);
 }
 
@@ -40,12 +40,17 @@ static void warn_of_standalone_sites(const WorkloadFindings& findings, AddressRe
 
 AddressReport judge_floating_address(const Store& store, const WorkloadFindings& findings) {
   AddressReport report;
+  std::vector<std::string> standby;
+  std::string conflict;
   const auto floating = active_floating_address(store);
   for (const auto& [id, facts] : findings.floating_address) {
     const Node* node = store.node(id);
     if (!node || (floating && facts.address != floating->address)) continue;
     if (facts.role == AddressRole::kHolder) report.holders.push_back(display_name(*node));
-    if (facts.role == AddressRole::kStandby) report.standby.push_back(display_name(*node));
+    if (facts.role == AddressRole::kHolder) conflict = facts.error;
+    if (facts.role != AddressRole::kStandby) continue;
+    report.standby.push_back(display_name(*node));
+    standby.push_back(display_name(*node) + (facts.error.empty() ? "" : " (" + facts.error + ")"));
   }
   std::ranges::sort(report.holders);
   std::ranges::sort(report.standby);
@@ -64,9 +69,12 @@ AddressReport judge_floating_address(const Store& store, const WorkloadFindings&
     return conclude(WorkloadState::kUnknown, "has an unknown holder, because no leader responds");
   if (report.holders.size() > 1)
     return conclude(WorkloadState::kFailing, "is on several nodes: " + list_first_names(report.holders));
+  if (!conflict.empty())
+    return conclude(WorkloadState::kFailing,
+                    "is on " + report.holders[0] + ", but is also used by " + conflict);
   if (report.holders.size() == 1 && !report.standby.empty())
     return conclude(WorkloadState::kWorking,
-                    "is on " + report.holders[0] + "; standby: " + list_first_names(report.standby));
+                    "is on " + report.holders[0] + "; standby: " + list_first_names(standby));
   if (has_starting_candidate(store, *floating, findings))
     return conclude(WorkloadState::kStarting,
                     report.holders.empty() ? "has no holder yet" : "is on " + report.holders[0]);
@@ -106,7 +114,7 @@ void check_floating_address(const Store& store, const WorkloadFindings& findings
   const auto floating = active_floating_address(store);
   if (!floating) return;
   for (const auto& [id, facts] : findings.floating_address)
-    if (const Node* node = store.node(id); node && !facts.error.empty())
+    if (const Node* node = store.node(id); node && is_failure(facts.role))
       report.problems.push_back(failing_address_candidate(*node, facts));
 
   const AddressReport verdict = judge_floating_address(store, findings);
@@ -121,6 +129,9 @@ void check_floating_address(const Store& store, const WorkloadFindings& findings
     problem.commands = {"panal node ls", "panal swarm floating-address ADDRESS"};
     for (const std::string& id : choose_address_candidates(store, *floating))
       problem.caused_by.insert(ProblemSubject::node(id));
+  } else if (verdict.holders.size() == 1) {
+    problem.fix = "Give that device or container another address, or choose another floating address.";
+    problem.commands = {"panal swarm floating-address ADDRESS"};
   } else {
     problem.fix =
         "Let VRRP (IP protocol 112 to 224.0.0.18) pass between these nodes. Exclude a node that is on "

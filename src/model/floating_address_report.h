@@ -7,6 +7,12 @@
 
 namespace panal {
 
+// In the other roles, AddressFacts::error names the device with which a holder conflicts, or what a standby
+// node would not serve.
+inline bool is_failure(AddressRole role) {
+  return role == AddressRole::kNoKeepalived || role == AddressRole::kInUse || role == AddressRole::kFailed;
+}
+
 // The request is the address, and the response an AddressSurvey.
 constexpr const char* kAddressSurveyMethod = "/panal.Node/SurveyAddress";
 

@@ -12,11 +12,12 @@ constexpr uint8_t kVrrpProtocol = 112;
 
 struct LanProbe {
   uint32_t address = 0;        // In host byte order.
+  std::string own_mac = {};    // In binary form. Its packets are no conflict.
   std::string owner_mac = {};  // Of a device that has the address, as text.
   std::set<uint32_t> router_ids = {};
 
-  // Returns an ARP request without a sender address, which changes no cache. `mac` is in binary form.
-  std::string request(const std::string& mac) const;
+  // Returns an ARP request without a sender address, which changes no cache.
+  std::string request() const;
   void on_arp_packet(std::string_view packet);
   void on_ip_packet(std::string_view packet);
 };

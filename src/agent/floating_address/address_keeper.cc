@@ -8,6 +8,8 @@
 #include "base/log.h"
 #include "engine/containers/system_container.h"
 #include "swarm/assignments.h"
+#include "swarm/spec/closed_ports.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -16,6 +18,9 @@ static constexpr Duration kKeepalivedStartInterval = 10s;
 // A new keepalived has either heard the holder or taken the address after this time.
 static constexpr Duration kVrrpElectionTime = 2500ms;
 static constexpr Duration kAddressWithdrawTimeout = 10s;
+// A node that has become a candidate just before the holder was drained starts keepalived within this time.
+static constexpr Duration kSuccessorStartTime = 5s;
+static constexpr Duration kConflictCheckInterval = 30s, kConflictRecheckInterval = 3s;
 
 void AddressKeeper::start(std::function<bool()> is_connected) {
   is_connected_ = std::move(is_connected);
@@ -37,6 +42,9 @@ void AddressKeeper::assign(const Assignments& assignments) {
   knows_routes_ |= assignments.is_from_leader();
   if (std::exchange(is_assignment_known_, true) && assignment_ == assignments.floating_address) return;
   assignment_ = assignments.floating_address;
+  const Node* self = find_mesh_node(assignments, node_id_);
+  const bool still_serves = self && !wants_closed_ports(*self);
+  keep_until_ = still_serves ? deps_.loop.now() + kSuccessorStartTime : MonoTime{};
   next_start_at_ = {};
   wake();
 }
@@ -44,6 +52,8 @@ void AddressKeeper::assign(const Assignments& assignments) {
 Task<void> AddressKeeper::withdraw() {
   assign({});
   is_withdrawn_ = true;
+  keep_until_ = {};
+  wake();
   // After a timeout, the other nodes take over as they do after a failure.
   (void)co_await pass_finished_.wait_until(
       deps_.loop, [this] { return !keepalived_.exists(); }, kAddressWithdrawTimeout, &stop_);
@@ -57,8 +67,9 @@ Task<void> AddressKeeper::run() {
                           result.error().message});
     pass_finished_.notify(deps_.loop);
     if (needs_pass_) continue;
-    (void)co_await wake_.wait(deps_.loop, facts_ ? std::optional(kAddressPollInterval) : std::nullopt,
-                              &stop_);
+    (void)co_await wake_.wait(
+        deps_.loop, facts_ || keepalived_.exists() ? std::optional(kAddressPollInterval) : std::nullopt,
+        &stop_);
   }
 }
 
@@ -66,6 +77,7 @@ Task<Result<>> AddressKeeper::reconcile() {
   if (!is_assignment_known_ && keepalived_.is_running()) co_return Result<>{};
   CO_TRY(const std::string held,
          keepalived_.is_running() ? deps_.host.held_address() : Result<std::string>());
+  if (!assignment_ && !held.empty() && deps_.loop.now() < keep_until_) co_return Result<>{};
   const bool is_holder = assignment_ && held == assignment_->floating.address;
   if (!assignment_ || (assignment_->rank == 0 && !is_holder)) {
     started_at_.reset();
@@ -93,7 +105,7 @@ Task<Result<>> AddressKeeper::reconcile() {
   if (is_connected_()) CO_TRYV(keepalived_.send_heartbeat());
   if (is_holder || !started_at_ || deps_.loop.now() - *started_at_ >= kVrrpElectionTime) {
     next_start_at_ = {};
-    report(AddressFacts{address, is_holder ? AddressRole::kHolder : AddressRole::kStandby});
+    report_role(address, is_holder);
   }
   co_return Result<>{};
 }
@@ -101,7 +113,8 @@ Task<Result<>> AddressKeeper::reconcile() {
 // An error stays in the facts until keepalived works, so that repeated attempts are one problem.
 Task<Result<>> AddressKeeper::start_keepalived(AddressAssignment assignment, std::string config) {
   const FloatingAddress& floating = assignment.floating;
-  if (!facts_ || facts_->error.empty() || facts_->address != floating.address)
+  conflict_.clear();
+  if (!facts_ || !is_failure(facts_->role) || facts_->address != floating.address)
     report(AddressFacts{floating.address});
   if (std::exchange(started_at_, std::nullopt) && !keepalived_.is_running()) {
     report(AddressFacts{floating.address, AddressRole::kFailed, keepalived_.describe_exit()});
@@ -140,9 +153,26 @@ int AddressKeeper::priority(const AddressAssignment& assignment, bool is_holder)
   return vrrp_priority({assignment.rank, is_holder, can_serve, has_own_sites});
 }
 
+void AddressKeeper::report_role(const std::string& address, bool is_holder) {
+  if (!is_holder) {
+    conflict_.clear();
+    report(AddressFacts{address, AddressRole::kStandby,
+                        keepalived_.priority() > kMaxLastResortPriority ? "" : "no sites"});
+    return;
+  }
+  if (deps_.loop.now() >= next_conflict_check_at_) scope_.spawn(look_for_conflict(address));
+  report(AddressFacts{address, AddressRole::kHolder, conflict_});
+}
+
+Task<void> AddressKeeper::look_for_conflict(std::string address) {
+  next_conflict_check_at_ = deps_.loop.now() + kConflictCheckInterval;
+  if (const auto survey = co_await deps_.host.survey(std::move(address))) conflict_ = survey->owner;
+  if (!conflict_.empty()) next_conflict_check_at_ = deps_.loop.now() + kConflictRecheckInterval;
+}
+
 void AddressKeeper::report(std::optional<AddressFacts> facts) {
   if (facts == facts_) return;
-  if (facts && !facts->error.empty())
+  if (facts && is_failure(facts->role))
     log::warn("this node cannot hold the floating address",
               {{"address", facts->address}, {"error", facts->error}});
   else if (facts)

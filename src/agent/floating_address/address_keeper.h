@@ -32,7 +32,10 @@ class AddressKeeper {
   void assign(const Assignments& assignments);
   // Hands the address over, and ignores all assignments until resume().
   Task<void> withdraw();
-  void resume() { is_withdrawn_ = false; }
+  void resume(std::string node_id) {
+    node_id_ = std::move(node_id);
+    is_withdrawn_ = false;
+  }
 
   AddressHost& host() const { return deps_.host; }
   std::optional<FloatingAddress> assigned() const {
@@ -45,11 +48,14 @@ class AddressKeeper {
   Task<Result<>> reconcile();
   Task<Result<>> start_keepalived(AddressAssignment assignment, std::string config);
   int priority(const AddressAssignment& assignment, bool is_holder) const;
+  void report_role(const std::string& address, bool is_holder);
+  Task<void> look_for_conflict(std::string address);
   void report(std::optional<AddressFacts> facts);
 
   const Deps deps_;
   KeepalivedContainer keepalived_;
   std::function<bool()> is_connected_;
+  std::string node_id_;
 
   std::optional<AddressAssignment> assignment_;
   bool is_assignment_known_ = false, is_withdrawn_ = false;
@@ -57,6 +63,9 @@ class AddressKeeper {
   std::optional<MonoTime>
       started_at_;  // Unset if this daemon has not started keepalived, or has seen it end.
   MonoTime next_start_at_;
+  MonoTime keep_until_;  // A holder without an assignment hands over at this time.
+  MonoTime next_conflict_check_at_;
+  std::string conflict_;  // Describes another device that has the address which this node holds.
   std::optional<AddressFacts> facts_;
 
   bool needs_pass_ = false;

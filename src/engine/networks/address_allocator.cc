@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/networks/lan_reservation.h"
 #include "network/ipv4.h"
 #include "network/paired_ipv6.h"
 #include "network/pool.h"
@@ -27,6 +28,9 @@ std::set<IpAddress> AddressAllocator::used_addresses(const Network& network) con
     mark_used(member.address_cidr);
     mark_used(member.address6_cidr);
   }
+  if (const auto* lan = dynamic_cast<const LanReservation*>(hooks_.swarm);
+      lan && uses_parent_interface(network.driver))
+    mark_used(lan->reserved_lan_address());
   // A bridge that the user has created may have host addresses in addition to the gateway.
   if (network.driver == "bridge" && network.interface_preexists)
     for (const auto& assigned : kernel_.bridge_addresses(network.bridge).value_or(std::vector<std::string>{}))

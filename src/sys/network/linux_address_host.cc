@@ -106,8 +106,8 @@ static Result<LanProbe> run_lan_probe(const std::string& interface, uint32_t add
   if (::ioctl(socket.get(), SIOCGIFHWADDR, &link) != 0)
     return fail(sys_error(errno, "read the MAC address of", interface));
 
-  LanProbe probe{address};
-  const std::string request = probe.request(std::string(link.ifr_hwaddr.sa_data, ETH_ALEN));
+  LanProbe probe{address, std::string(link.ifr_hwaddr.sa_data, ETH_ALEN)};
+  const std::string request = probe.request();
   sockaddr_ll to{.sll_family = AF_PACKET,
                  .sll_protocol = htons(ETHERTYPE_ARP),
                  .sll_ifindex = index,

@@ -65,8 +65,12 @@ class FloatingAddressTest(OwnClusterCase):
         self.worker.restart()
         self.assertEqual((self.swarm.wait_settled(standby=1), self.keepalived_pid(self.worker)), (2, pid))
 
+        # The successor becomes a candidate only just before the drain.
+        self.docker("node", "update", "--label-add", "panal.floating-address=no", "node1").check()
+        self.wait_nothing_left(self.manager)
         self.swarm.wait_serving()
-        with self.swarm.load(timeout=20, pause=0.02) as requests:
+        with self.swarm.load(timeout=20, pause=0.05) as requests:
+            self.docker("node", "update", "--label-rm", "panal.floating-address", "node1").check()
             self.docker("node", "update", "--availability", "drain", "node2").check()
             self.wait_holders(1)
             self.wait_nothing_left(self.worker)
@@ -78,6 +82,8 @@ class FloatingAddressTest(OwnClusterCase):
         self.docker("node", "update", "--label-add", "panal.ingress=no", "node1").check()
         self.wait_holders(2)
         self.assertIn("handing over the floating address", self.manager.engine_log())
+        self.swarm.wait_settled(standby=1)
+        self.assertIn("standby: node1 (no sites)", self.set_address(ADDRESS))
         self.docker("node", "update", "--label-rm", "panal.ingress", "node1").check()
         run_routed(self.manager, "solo", "solo.test")
         self.wait_holders(1)
@@ -104,6 +110,13 @@ class FloatingAddressTest(OwnClusterCase):
         self.worker.run_in("umount", PROGRAM).check()
         self.set_address(ADDRESS + "/24")
         self.assertIn("floating address", self.manager.api("POST", "/swarm/addresses", {"AdvertiseAddr": ADDRESS}).json["message"])
+
+        self.docker("network", "create", "-d", "macvlan", "-o", "parent=eth0", "--subnet", "10.77.0.0/24", "--ip-range", ADDRESS + "/30", "lan").check()
+        self.docker("create", "--name", "neighbor", "--network", "lan", "--ip", ADDRESS, "echo").check()
+        self.assertFails(self.docker("start", "neighbor"), "Address already in use")
+        self.cluster.switch.run_in("ip", "address", "add", ADDRESS + "/32", "dev", "lan0").check()
+        self.wait_problem("is also used by the device")
+        self.cluster.switch.run_in("ip", "address", "delete", ADDRESS + "/32", "dev", "lan0").check()
 
         self.cluster.switch.run_in("nft", "add table bridge t; add chain bridge t c { type filter hook forward priority 0; }; add rule bridge t c ip protocol 112 drop").check()
         self.wait_problem("is on several nodes")
