@@ -122,6 +122,7 @@ std::vector<std::string> traefik_dns_variables(std::string_view provider) {
 
 AcmeShInput translate_for_acme_sh(const DnsCredentials& credentials) {
   AcmeShInput input{.provider = credentials.provider, .variables = credentials.variables};
+  input.variables.erase(kIgnoreAliasesVariable);
   if (input.provider.starts_with("dns_")) input.provider.erase(0, 4);
   const TraefikDnsProvider* provider = find_traefik_dns_provider(input.provider);
   if (!provider) return input;

@@ -9,6 +9,9 @@
 
 namespace panal {
 
+// If this variable is true, a record is created under its own name even if that is an alias.
+constexpr const char* kIgnoreAliasesVariable = "LEGO_DISABLE_CNAME_SUPPORT";
+
 // Returns the variables of Traefik's that Panal uses for the provider, or none if it has no translation.
 std::vector<std::string> traefik_dns_variables(std::string_view provider);
 

@@ -90,7 +90,7 @@ panal_status=$?
 
 # Most scripts do not print the provider's explanation, and some report success whatever the response is.
 read -r panal_code panal_rest < /tmp/last-response
-case $panal_code in [45]??) printf 'HTTP ' >&3; cat /tmp/last-response >&3 ;; esac
+case $panal_code in [1-5]??) printf 'HTTP ' >&3; cat /tmp/last-response >&3 ;; esac
 case $panal_code in
   000 | 5??) exit 69 ;;
   401 | 403) exit 77 ;;

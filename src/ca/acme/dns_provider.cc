@@ -4,6 +4,7 @@
 
 #include "ca/acme/messages.h"
 #include "model/dns_credentials.h"
+#include "model/traefik_dns_providers.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal::acme {
@@ -15,7 +16,10 @@ Task<bool> DnsProvider::has_credentials() { co_return !(co_await deps_.credentia
 
 Task<Result<>> DnsProvider::change(DnsCredentials credentials, DnsStep step, DnsRecord record,
                                    std::string& output) {
-  const std::string name = co_await deps_.name_servers.delegated_name(record.name);
+  std::string name = record.name;
+  const auto option = credentials.variables.find(kIgnoreAliasesVariable);
+  if (option == credentials.variables.end() || !parse_bool(option->second).value_or(false))
+    name = co_await deps_.name_servers.delegated_name(record.name);
   // The name comes from the network, and the scripts put it into patterns, URLs and JSON.
   if (name.empty() || name.starts_with('-') || !is_alphanumeric_or(name, "-_."))
     co_return fail(Code::kInvalid, record.name + " is an alias of an invalid name");

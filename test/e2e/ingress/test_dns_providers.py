@@ -69,7 +69,7 @@ class DnsProvidersTest(ProviderSteps, _Case):
         for provider, credentials, domain, error in (
                 ("cloudflare", "CF_DNS_API_TOKEN=wrong", "example.org", "has rejected the credentials"),
                 ("cf", f"CF_Token={READ_ONLY_TOKEN}", "example.org", "Authentication error"),
-                ("cloudflare", f"CF_DNS_API_TOKEN={TOKEN}", "example.net", "invalid domain"),
+                ("cloudflare", f"CF_DNS_API_TOKEN={TOKEN}", "example.net", 'invalid domain\nHTTP 200 {"result":[]'),
                 ("cloudflare", f"CF_DNS_TOKEN={TOKEN}", "example.org", "unknown variable CF_DNS_TOKEN"),
                 ("cloudflare", f"CF_Token={TOKEN}\nHTTPS_INSECURE=1", "example.org", "unknown variable HTTPS_INSECURE"),
                 ("cloudflare", TOKEN, "example.org", "line 1 of the DNS credentials"),
@@ -86,6 +86,9 @@ class DnsProvidersTest(ProviderSteps, _Case):
     def test_rfc2136_follows_a_delegation_and_leaves_other_records(self):
         self.dns.add("_acme-challenge.apps.example.net", "CNAME", "challenges.example.net.")
         self.dns.add("challenges.example.net", "TXT", "other")
+        without_aliases = RFC2136.replace("c2Vj", "AAAA") + "LEGO_DISABLE_CNAME_SUPPORT=true"
+        self.assertFails(self.set_provider("rfc2136", without_aliases, "apps.example.net"),
+                         "create _acme-challenge.apps.example.net at the DNS provider rfc2136: its script has failed")
         self.assertFails(self.set_provider("rfc2136", RFC2136, domain=None), "add --dns-test DOMAIN")
         self.addCleanup(self.cluster.docker, "rm", "-f", self.run_site("*.apps.example.net"))
         self.wait_certificate(1, "any.apps.example.net", self.internal_root())
