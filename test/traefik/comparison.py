@@ -174,7 +174,7 @@ class Comparison:
                 panal(self.host, "ingress", "traefik", "on", "--from", "traefik")
                 servers.check_responses(self.host, PANAL_PORTS)
         finally:
-            self.host.docker("rm", "-f", "traefik", "backend", "home")
+            self.host.docker("rm", "-f", "traefik", "backend", "auth", "home")
 
     def explain(self, scenario, sites, request, traefik, ours):
         changed = [name for name in {**traefik, **ours} if traefik.get(name) != ours.get(name) or name == "status"]

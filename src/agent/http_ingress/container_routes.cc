@@ -1,5 +1,7 @@
 #include "agent/http_ingress/container_routes.h"
 
+#include <fmt/core.h>
+
 #include "base/text.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/upstreams.h"
@@ -173,83 +175,103 @@ ContainerRoutes collect_container_routes(Containers& containers, const Images& i
 
 // ---- Containers as upstreams
 
-// Returns the container with this name, or else those with this alias. Tasks do not count, because a user who
-// is no admin can choose their aliases.
-static std::vector<const Container*> containers_named(const Containers& containers, const Networks& networks,
-                                                      const std::string& name) {
-  const auto has_alias = [&name](const auto& entry) {
-    return std::ranges::any_of(entry.second.aliases,
-                               [&name](const std::string& alias) { return lower(alias) == name; });
-  };
-  std::vector<const Container*> found;
+namespace {
+
+struct UpstreamContainer {
+  const Container* container;
+  std::string network;
+};
+
+}  // namespace
+
+// Returns true if Docker's DNS resolves the name to the container on that network.
+static bool has_dns_name(const Container& container, const std::string& network, const std::string& name) {
+  std::vector<std::string> names = container.networks.at(network).aliases;
+  names.insert(names.end(), {container.name, container.config.hostname});
+  return network != "bridge" && std::ranges::any_of(names, [&](const std::string& own) {
+           return lower(own) == name || lower(own + "." + network) == name;
+         });
+}
+
+// `scope` has Traefik's networks. Without them, only a container's unique name counts, because any project
+// may have an alias. Tasks never count, because a user who is no admin can choose their names.
+static std::vector<UpstreamContainer> find_upstream_containers(const Containers& containers,
+                                                               const Networks& networks,
+                                                               const std::string& host,
+                                                               const std::vector<std::string>& scope) {
+  const bool is_address = is_address_host(host);
+  const bool is_unscoped = scope.empty() || (is_address && scope.front() == "host");
+  std::vector<UpstreamContainer> found;
   for (const auto& [id, live] : containers.all()) {
     const Container& container = live->record;
-    const bool has_name = lower(container.name) == name;
-    if (!has_name && std::ranges::none_of(container.networks, has_alias)) continue;
-    if (!can_have_routes(container) || joinable_networks(container, networks).empty()) continue;
-    if (has_name) return {&container};
-    found.push_back(&container);
+    if (!can_have_routes(container)) continue;
+    const auto matches = [&](const std::string& network) {
+      if (!container.networks.contains(network)) return false;
+      if (is_address)
+        return is_running(container.state.phase) && container.networks.at(network).ip_address == host;
+      return is_unscoped ? lower(container.name) == host
+                         : network != "host" && has_dns_name(container, network, host);
+    };
+    if (std::ranges::none_of(container.networks,
+                             [&matches](const auto& entry) { return matches(entry.first); }))
+      continue;
+    std::vector<std::string> order = is_unscoped ? networks.registry().gateway_order(container) : scope;
+    const std::vector<RouteNetwork> joinable = joinable_networks(container, networks);
+    std::ranges::stable_partition(order, [&joinable](const std::string& name) {
+      return std::ranges::count(joinable, name, &RouteNetwork::name) > 0;
+    });
+    if (const auto network = std::ranges::find_if(order, matches); network != order.end())
+      found.push_back({&container, *network});
   }
   return found;
 }
 
 // Adds the networks of the addresses to `names`.
-static Result<std::vector<std::string>> container_addresses(const std::string& name,
-                                                            std::span<const Container* const> found,
+static Result<std::vector<std::string>> container_addresses(const std::string& host,
+                                                            std::span<const UpstreamContainer> found,
                                                             const Networks& networks, UpstreamNames& names) {
-  if (std::ranges::any_of(found, [&found](const Container* other) {
-        return source_id_of(*other) != source_id_of(*found.front());
-      }))
-    return fail(Code::kConflict, "several containers have the alias " + name + ": use the name of one");
   std::vector<std::string> addresses;
-  for (const Container* container : found) {
-    const RouteNetwork network = joinable_networks(*container, networks).front();
-    const auto endpoint = container->networks.find(network.name);
-    if (!is_running(container->state.phase) || endpoint == container->networks.end() ||
-        endpoint->second.ip_address.empty())
-      continue;
-    addresses.push_back(endpoint->second.ip_address);
-    names.networks[network.id] = network.name;
+  std::set<std::string> source_ids;
+  for (const auto& [container, network] : found) {
+    if (!is_running(container->state.phase)) continue;
+    if (network == "host") return std::vector<std::string>{kHostGatewayName};
+    if (std::ranges::count(joinable_networks(*container, networks), network, &RouteNetwork::name) == 0)
+      return fail(is_address_host(host) ? Code::kUnsupported : Code::kInvalid,
+                  fmt::format("the proxy cannot join the network {} of {}: use a bridge network, or an "
+                              "address to which the host has a route",
+                              network, container->name));
+    const Endpoint& endpoint = container->networks.at(network);
+    if (endpoint.ip_address.empty()) continue;
+    source_ids.insert(source_id_of(*container));
+    addresses.push_back(endpoint.ip_address);
+    names.networks[endpoint.network_id] = network;
   }
-  if (addresses.empty()) return fail(Code::kUnavailable, "the container " + name + " is not running");
+  if (source_ids.size() > 1)
+    return fail(Code::kConflict, "several containers have the alias " + host + ": use the name of one");
+  if (addresses.empty()) return fail(Code::kUnavailable, "the container " + host + " is not running");
   return addresses;
 }
 
-// Networks are isolated from each other, so the proxy must join that of a container which has the address.
-static void add_upstream_address(const Containers& containers, const Networks& networks,
-                                 const std::string& address, UpstreamNames& names) {
-  names.containers.emplace(address, std::vector{address});
-  for (const auto& [id, live] : containers.all())
-    for (const auto& [name, endpoint] : live->record.networks) {
-      if (endpoint.ip_address != address || !is_running(live->record.state.phase) ||
-          !can_have_routes(live->record))
-        continue;
-      if (std::ranges::count(joinable_networks(live->record, networks), name, &RouteNetwork::name) > 0)
-        names.networks[endpoint.network_id] = name;
-      else
-        names.containers[address] =
-            fail(Code::kUnsupported, "the proxy cannot join the network " + name + " of " + address +
-                                         ", so the host needs a route to it; otherwise, connect " +
-                                         live->record.name + " to a bridge network, and use its name");
-    }
-}
-
 UpstreamNames find_upstream_names(const Containers& containers, const Networks& networks,
-                                  std::span<const HttpRoute> routes) {
-  std::set<std::string> hosts;
-  for (const HttpRoute& route : routes)
-    for (const RouteUpstream& upstream : route.upstreams)
-      if (route.error.empty() && !route.is_suspended && upstream.host != kHostGatewayName)
-        hosts.insert(upstream.host);
+                                  std::span<const HttpRoute> routes, const IngressSettings& settings) {
+  std::vector<std::string> traefik_networks =
+      split_label_list(traefik_option(settings.traefik_options, "container:networks"));
+  std::erase(traefik_networks, "");
   UpstreamNames names;
-  for (const std::string& host : hosts) {
-    if (is_address_host(host))
-      add_upstream_address(containers, networks, host, names);
-    else if (const auto found = containers_named(containers, networks, host); found.empty())
-      names.others.insert(host);
-    else
-      names.containers.emplace(host, container_addresses(host, found, networks, names));
-  }
+  std::set<std::string> seen;
+  for (const HttpRoute& route : routes)
+    for (const auto& [host, port] : route.upstreams) {
+      const std::string key = upstream_container_key(route, host);
+      if (!route.error.empty() || route.is_suspended || host == kHostGatewayName || !seen.insert(key).second)
+        continue;
+      const auto found = find_upstream_containers(
+          containers, networks, host,
+          is_http_route_label(route.label) ? std::vector<std::string>{} : traefik_networks);
+      if (!found.empty())
+        names.containers.emplace(key, container_addresses(host, found, networks, names));
+      else if (!is_address_host(host))
+        names.others.insert(host);
+    }
   return names;
 }
 

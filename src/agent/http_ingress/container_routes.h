@@ -36,12 +36,12 @@ Container preview_container(const std::string& name, const ContainerConfig& conf
 // What the names of upstreams stand for on this node. As in a container, containers come before the host's
 // DNS.
 struct UpstreamNames {
-  UpstreamAddresses containers;
+  UpstreamAddresses containers;  // By upstream_container_key(). An address may be kHostGatewayName.
   std::map<std::string, std::string> networks;  // The names of the running ones' networks, by ID.
   std::set<std::string> others;
 };
 UpstreamNames find_upstream_names(const Containers& containers, const Networks& networks,
-                                  std::span<const HttpRoute> routes);
+                                  std::span<const HttpRoute> routes, const IngressSettings& settings);
 
 // Reads the TLS certificate that a route takes from a secret. A standalone container has no swarm secrets, so
 // this is the file that it mounts at /run/secrets/NAME, as Compose does. Returns nullopt if no container of

@@ -219,6 +219,10 @@ void NodeIngress::update_networks() {
     const std::vector<std::string>& up_to_date = routes_.endpoints().up_to_date_networks;
     kept.insert(up_to_date.begin(), up_to_date.end());
   }
+  // The host's address is on the default bridge, so the connections to the host may use that one.
+  if (const auto bridge = deps_.networks.find("bridge");
+      bridge && std::ranges::any_of(routes_.backends(), is_external))
+    kept.insert((*bridge)->id);
   networks_.reconcile(routes_.networks(), std::move(kept));
 }
 

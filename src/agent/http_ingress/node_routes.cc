@@ -28,7 +28,8 @@ void NodeRoutes::restore(SwarmRoutes swarm) {
 
 bool NodeRoutes::on_container_changed(const Container& container) {
   const bool may_be_upstream =
-      !container.managed_by_swarm && (!upstream_names_.containers.empty() || !upstream_names_.others.empty());
+      !container.managed_by_swarm &&
+      std::ranges::any_of(backends_, [](const HttpRoute& route) { return !route.upstreams.empty(); });
   const bool matters = may_be_upstream || routed_containers_.contains(container.id) ||
                        has_container_routes(container, local_store_.settings());
   is_stale_ |= matters;
@@ -81,7 +82,7 @@ void NodeRoutes::update() {
   endpoints_ = swarm_.endpoints;
   endpoints_.by_source.merge(local.endpoints.by_source);
   std::ranges::move(local.endpoints.up_to_date_networks, std::back_inserter(endpoints_.up_to_date_networks));
-  upstream_names_ = find_upstream_names(containers_, networks_, backends_);
+  upstream_names_ = find_upstream_names(containers_, networks_, backends_, settings_);
   update_networks();
   update_certificates();
   ports_.update(backends_, routed_containers_);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "swarm/assignments.h"
+#include "swarm/http_ingress/panal_labels.h"
 #include "swarm/http_ingress/table.h"
 #include "swarm/http_ingress/upstreams.h"
 
@@ -50,6 +51,10 @@ RouteEndpoints collect_task_endpoints(const RouteTables& tables, std::span<const
   }
   add_host_tasks(tables, endpoints);
   return endpoints;
+}
+
+std::string upstream_container_key(const HttpRoute& route, const std::string& host) {
+  return host + (is_http_route_label(route.label) ? "@panal" : "@traefik");
 }
 
 namespace {
@@ -102,7 +107,11 @@ class TargetFinder {
  private:
   std::vector<std::string> addresses_of(const HttpRoute& route, const std::string& host) {
     if (is_upstream_address(host)) return {host};
-    const auto found = addresses_.find(host);
+    auto found = addresses_.find(upstream_container_key(route, host));
+    if (found == addresses_.end())
+      found = addresses_.find(host);
+    else if (found->second && found->second->front() == kHostGatewayName)
+      found = addresses_.find(kHostGatewayName);
     if (found != addresses_.end() && found->second) return *found->second;
     targets_.errors[route.id] = found == addresses_.end() ? "the name " + host + " is not resolved yet"
                                                           : found->second.error().message;

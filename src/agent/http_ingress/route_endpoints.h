@@ -44,6 +44,9 @@ RouteEndpoints collect_task_endpoints(const RouteTables& tables, std::span<const
 
 // The IPv4 addresses of the names of upstreams, and of kHostGatewayName.
 using UpstreamAddresses = std::map<std::string, Result<std::vector<std::string>>>;
+// Returns the key for the containers that a host stands for, which differ between Panal's and Traefik's
+// routes.
+std::string upstream_container_key(const HttpRoute& route, const std::string& host);
 
 struct RouteTargets {
   ServersByBackend servers;  // Has an entry for each route, by its ID.

@@ -12,9 +12,8 @@ static constexpr Duration kMaxUpstreamAddressAge = 10min;
 Task<Result<std::vector<std::string>>> resolve_upstream(ProxyHost& host, std::string name) {
   auto addresses = co_await host.resolve(name);
   if (!addresses)
-    co_return fail(
-        wrap("the server is neither the name or alias of a standalone container nor known to the host",
-             addresses.error()));
+    co_return fail(wrap("the server is neither a reachable standalone container nor known to the host",
+                        addresses.error()));
   std::erase_if(*addresses, std::not_fn(is_upstream_address));
   if (addresses->empty())
     co_return fail(Code::kInvalid,

@@ -8,6 +8,7 @@
 #include "image/index.h"
 #include "model/container_json.h"
 #include "node/swarm_node.h"
+#include "swarm/http_ingress/panal_labels.h"
 
 namespace panal {
 
@@ -206,6 +207,10 @@ static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
          co_await deps.containers.create(call.request().param("name"), std::move(request.config),
                                          std::move(request.host), std::move(endpoints),
                                          ContainerOrigin::kUser, requested));
+  // A route to another server does not wait for the container's start.
+  if (const auto live = deps.containers.find(created.id);
+      live && !route_field_values((*live)->record.config.labels, "server=").empty())
+    deps.swarm.executor().ingress->on_container_changed((*live)->record);
   warnings.insert(warnings.begin(), created.warnings.begin(), created.warnings.end());
   if (!request.mac_address.empty() && minor >= 44)
     warnings.push_back(

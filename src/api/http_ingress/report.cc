@@ -178,13 +178,14 @@ static Task<Result<>> handle_ingress_report(ApiDeps& deps, Call& call) {
 }
 
 // Sets the error of each route that names a server for which this node finds no address.
-static Task<void> check_upstream_names(ApiDeps& deps, ProxyHost& host, std::span<HttpRoute> routes) {
+static Task<void> check_upstream_names(ApiDeps& deps, const IngressSettings& settings, ProxyHost& host,
+                                       std::span<HttpRoute> routes) {
   const MonoTime deadline = deps.loop.now() + kPreviewLookupTime;
   UpstreamAddresses resolved;
   for (HttpRoute& route : routes) {
     std::vector<HttpRoute> backends = auth_backends(std::span(&route, 1));
     backends.push_back(route);
-    const UpstreamNames names = find_upstream_names(deps.containers, deps.networks, backends);
+    const UpstreamNames names = find_upstream_names(deps.containers, deps.networks, backends, settings);
     for (const auto& [name, addresses] : names.containers) {
       // A stopped container fails behind Traefik, too.
       if (addresses || addresses.error().code == Code::kUnavailable) continue;
@@ -205,18 +206,19 @@ static Task<void> check_upstream_names(ApiDeps& deps, ProxyHost& host, std::span
 }
 
 // Every node serves a route of the swarm, and has its own host, bridges and standalone containers.
-static void warn_of_local_upstreams(ApiDeps& deps, HttpRoute& route) {
+static void warn_of_local_upstreams(ApiDeps& deps, const IngressSettings& settings, HttpRoute& route) {
   if (route.source_id.starts_with(kContainerSourcePrefix)) return;
   std::vector<HttpRoute> backends = auth_backends(std::span(&route, 1));
   backends.push_back(route);
-  const UpstreamNames names = find_upstream_names(deps.containers, deps.networks, backends);
+  const UpstreamNames names = find_upstream_names(deps.containers, deps.networks, backends, settings);
   std::set<std::string> gateways = {kHostGatewayName};
   for (const auto& [id, network] : deps.networks.all())
     for (const auto& pool : network.pools)
       if (network.driver == "bridge") gateways.insert(pool.gateway);
   for (const HttpRoute& backend : backends)
     for (const RouteUpstream& upstream : backend.upstreams)
-      if (gateways.contains(upstream.host) || names.containers.contains(upstream.host))
+      if (gateways.contains(upstream.host) ||
+          names.containers.contains(upstream_container_key(backend, upstream.host)))
         route.warnings.push_back(
             "each node sends its requests to its own " + upstream.host +
             ": to reach a port of one node, add `--set host:NAME=NODE_ADDRESS` for the host in the URL");
@@ -246,9 +248,9 @@ static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   std::ranges::move(local.sources, std::back_inserter(sources));
   std::vector<HttpRoute> routes = resolve_routes(sources, settings);
   if (NodeIngress* ingress = deps.swarm.executor().ingress)
-    co_await check_upstream_names(deps, ingress->host(), routes);
+    co_await check_upstream_names(deps, settings, ingress->host(), routes);
   if (const ManagerPtr manager = deps.swarm.manager(); manager && manager->store().nodes.size() > 1)
-    for (HttpRoute& route : routes) warn_of_local_upstreams(deps, route);
+    for (HttpRoute& route : routes) warn_of_local_upstreams(deps, settings, route);
   CO_TRYV(mark_routes_to_host(deps, routes));
   co_return co_await call.reply(200, encode_json(preview_routes(routes)));
 }

@@ -32,7 +32,7 @@ URLS = {"nas": f"http://{NAS}/ignored", "own": f"http://{NAS}", "gateway": "http
         "published": "http://host.docker.internal:8091", "h2": "https://backend:8444", "h1": "https://backend:8444"}
 MIDDLEWARES = {"zip": {"compress.excludedcontenttypes": "text/css"}, "strip": {"stripprefixregex.regex": "/v[0-9]+,/(a|b)/"},
                "cdn": {"ipallowlist.sourcerange": "198.51.100.0/24", "ipallowlist.ipstrategy.depth": "1"},
-               "secure": {"redirectscheme.scheme": "https"}, "login": {"forwardauth.address": "http://backend:9091"}}
+               "secure": {"redirectscheme.scheme": "https"}, "login": {"forwardauth.address": "http://auth:9091"}}
 DYNAMIC = {
     **{f"http.routers.{name}.rule": f"Host(`{name}.test`)" for name in (*URLS, *MIDDLEWARES)},
     **{f"http.routers.{name}.service": name if name in URLS else "nas" for name in (*URLS, *MIDDLEWARES)},
@@ -114,7 +114,8 @@ def run_containers(host: lab.Host) -> None:
     mount = sso_mount(os.path.join(host.scratch, "backend"))
     with open(os.path.join(mount.partition(":")[0], "http2.conf"), "w") as file:
         file.write(NGINX)
-    host.docker("run", "-d", "--name", "backend", "--network", "front", "-p", "8091:9091", "-v", mount, "nginx").check()
+    host.docker("run", "-d", "--name", "backend", "--network", "front", "--network-alias", "auth", "-p", "8091:9091", "-v", mount, "nginx").check()
+    host.docker("run", "-d", "--name", "auth", "echo").check()  # No URL means this one, because Traefik is not on its network.
     labels = [f"--label={key}={value}" for key, value in HOME_LABELS.items()]
     host.docker("run", "-d", "--name", "home", "--hostname", "home", "--network", "host", *labels, "echo").check()
 

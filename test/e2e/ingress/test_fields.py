@@ -89,7 +89,8 @@ class FieldsTest(EngineCase):
 
     def test_traefiks_routes_to_the_host_and_the_lan(self):
         self.enterContext(servers.serve_nas(self.host))
-        settings = {"TraefikLabels": True, "TraefikOptions": {**servers.STATIC, **servers.DYNAMIC}, "TrustedRanges": [lab.CLIENT_ADDRESS]}
+        settings = {"TraefikLabels": True, "TraefikOptions": {**servers.STATIC, **servers.DYNAMIC, "container:networks": "front"},
+                    "TrustedRanges": [lab.CLIENT_ADDRESS]}
         self.addCleanup(self.host.api, "POST", "/panal/ingress/settings", {"TraefikLabels": False, "TraefikOptions": {}, "TrustedRanges": []})
         errors = {route["Host"]: route["Error"] for route in self.host.api("POST", "/panal/ingress/preview", settings).expect().json["Routes"]}
         self.assertEqual({host for host, error in errors.items() if error}, {"h1.test", "h2.test", "login.test"})
@@ -99,6 +100,10 @@ class FieldsTest(EngineCase):
         self.docker("network", "create", "front").check()
         servers.run_containers(self.host)
         servers.check_responses(self.host, (80, 443))
+
+        with self.subTest("a container that has never started routes to one on the host's network"):
+            self.docker("create", "--label", "panal.ingress=held.test server=home port=3000", "echo").check()
+            self.assertEqual(self.client.wait("held.test").container, "home")
 
         with self.subTest("a stopped container routes nowhere"):
             self.docker("kill", "home").check()
@@ -133,6 +138,7 @@ class FieldsTest(EngineCase):
         self.assertEqual([self.client.get(name).status for name in ("loop.test", "down.test")], [503, 503])
         until(lambda: "cannot connect to the server" in panal(self.host, "ingress", "ls"), "the route names the cause", 40)
         self.assertEqual(self.client.get("nas.test").container, "nas")
+        self.assertIn("bridge", self.host.inspect(PROXY)["NetworkSettings"]["Networks"])
         for fields, message in (("server=nas", "needs port="), ("server=localhost port=81", "use host.docker.internal")):
             self.assertIn(message, self.docker("create", "--label", "panal.ingress=bad.test " + fields, "echo").err)
 
