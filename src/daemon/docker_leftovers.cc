@@ -43,9 +43,8 @@ std::vector<Problem> find_docker_leftovers(const DaemonOptions& options) {
                         .fix = "Make the same change in Panal's file, and restart the daemon.",
                         .commands = {"sudoedit " + options.config_file, "systemctl restart panal"},
                         .object = "settings"});
-  // Once docker.service is an alias, its drop-ins apply to Panal.
-  std::error_code error;
-  if (std::filesystem::is_symlink("/run/systemd/generator.late/docker.service", error)) return problems;
+  // Once Panal provides docker.service, its drop-ins apply again.
+  if (exists("/run/systemd/generator.late/docker.service")) return problems;
   const auto own = read_firewall_hooks("panal.service"), dockers = read_firewall_hooks("docker.service");
   const auto lost =
       std::ranges::find_if(dockers, [&own](const auto& hook) { return !own.contains(hook.first); });

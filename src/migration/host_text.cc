@@ -98,10 +98,17 @@ static void add_job_command(HostJob& job, const std::string& command) {
 
 HostJob parse_job(const std::string& file, std::string_view text) {
   HostJob job{.file = file};
-  for (const std::string& line : logical_lines(text))
-    if (!line.starts_with('#'))
-      for (const std::string& command : split_at_any(line.substr(0, line.find(" #")), ";&|"))
-        add_job_command(job, command);
+  for (const std::string& line : logical_lines(text)) {
+    if (line.starts_with('#')) continue;
+    HostJob part;
+    for (const std::string& command : split_at_any(line.substr(0, line.find(" #")), ";&|"))
+      add_job_command(part, command);
+    // The lines of a crontab run independently.
+    const bool is_scheduled = line.find_first_of("0123456789*@") == 0;
+    job.stops_docker |= part.stops_docker && !(is_scheduled && part.stops_containers);
+    job.stops_containers |= part.stops_containers && !is_scheduled;
+    job.paths.merge(part.paths);
+  }
   return job;
 }
 

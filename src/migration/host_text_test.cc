@@ -34,6 +34,7 @@ TEST_CASE("migration text: the commands that stop Docker") {
   for (const char* text : {"# systemctl stop docker", "systemctl stop nginx; docker ps", "docker stop db",
                            "systemctl restart docker", "echo 'systemctl stop docker'"})
     CHECK_FALSE(parse_job("", text).stops_docker);
+  CHECK_FALSE(parse_job("", "@daily docker stop a\n@weekly systemctl stop docker").stops_containers);
   CHECK(parse_job("", "FROM=\"/mnt/docker/volumes/\"").paths.contains("/mnt/docker/volumes"));
 }
 

@@ -62,6 +62,11 @@ Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal&
   TRY(const HostSurvey survey, read_survey(host, journal, panal));
   const HostPlan plan = plan_rollback(survey);
   for (const Blocker& blocker : plan.blockers) obstacles.push_back(blocker.reason + ": " + blocker.remedy);
+  for (const Json& container : panal.containers)
+    if (is_active(container) && bool_at(container, {"HostConfig", "AutoRemove"}))
+      obstacles.push_back(
+          "container " + display_name(container) +
+          " runs with --rm, so a stop deletes it and its anonymous volumes: stop it yourself");
   for (const Json& volume : panal.volumes)
     if (string_at(volume, {"Driver"}) == "panal")
       obstacles.push_back("Docker cannot use the cluster volume " + display_name(volume) +

@@ -17,12 +17,19 @@ bool matches_one_of(std::string_view patterns, const std::string& text) {
 }
 
 // The migration copies these to Panal's unit and settings, or Panal's unit has its own.
-bool is_carried_over(const UnitDirective& directive) {
+bool is_carried_over(const UnitDirective& directive, const std::vector<UnitDirective>& all) {
+  const auto is_awaited = [&all](const std::string& unit) {
+    return unit.empty() || std::ranges::any_of(all, [&unit](const UnitDirective& other) {
+             return other.key == "After" && (" " + other.value + " ").contains(" " + unit + " ");
+           });
+  };
+  if (matches_one_of("BindsTo|Requires|Requisite|Wants", directive.key))
+    return std::ranges::all_of(split(directive.value, ' '), is_awaited);
   if (directive.key == "Environment") return lower(directive.value).contains("_proxy=");
   if (directive.key == "ListenStream")
     return matches_one_of("/run/docker.sock|/var/run/docker.sock", directive.value);
   return matches_one_of(
-      "After|BindsTo|Requires|RequiresMountsFor|Requisite|Wants|*PathIsMountPoint|ExecStart|ExecReload|"
+      "After|RequiresMountsFor|*PathIsMountPoint|ExecStart|ExecReload|"
       "Description|Documentation|Type|Delegate|KillMode|WantedBy",
       directive.key);
 }
@@ -54,6 +61,7 @@ class HostPlanner {
     check_directives();
     check_jobs();
     check_firewall();
+    check_filter_rules();
     check_bridges();
     return std::move(plan_);
   }
@@ -93,6 +101,7 @@ class HostPlanner {
   void check_directives();
   void check_jobs();
   void check_firewall();
+  void check_filter_rules();
   void check_bridges();
 
   const HostSurvey& survey_;
@@ -160,6 +169,10 @@ void HostPlanner::check_path(const HostPath& used) {
 
 // A mount moves with its directory, but returns to its former path at the next boot.
 void HostPlanner::check_mount_points(const std::string& volumes) {
+  for (const std::string& path : survey_.mount_sources)
+    if (is_within(path, volumes))
+      block("host: /etc/fstab or a mount unit mounts " + path + ", which would be empty at the next boot",
+            "disable that entry, and afterwards give it the path that 'docker volume inspect' shows");
   for (const std::string& path : survey_.mount_points)
     for (const std::string& volume : survey_.volumes) {
       const std::string directory = volumes + "/" + volume;
@@ -199,7 +212,8 @@ void HostPlanner::check_directives() {
     };
     // The first are Panal's own, and the others apply to every unit.
     if (matches_one_of("/run/systemd/generator*/panal.conf|*/service.d/*|*/socket.d/*", directive.file) ||
-        is_carried_over(directive) || std::ranges::any_of(survey_.panal_directives, is_same))
+        is_carried_over(directive, survey_.docker_directives) ||
+        std::ranges::any_of(survey_.panal_directives, is_same))
       continue;
     if (is_safeguard(directive))
       block_file(
@@ -225,6 +239,10 @@ void HostPlanner::check_jobs() {
     if (job.stops_docker && !job.stops_containers && !survey_.has_live_restore)
       block_file(job.file, "it stops Docker's unit, which would no longer stop the containers",
                  "make it use 'docker stop' and 'docker start'");
+    if (survey_.has_views && std::ranges::any_of(job.paths, names_old_volumes))
+      plan_.notes.push_back(
+          fmt::format("{} names {}, which becomes read-only. To write, it must use {}/volumes.", job.file,
+                      survey_.docker_volumes, survey_.data_root));
     if (do_volume_paths_change() && std::ranges::any_of(job.paths, names_old_volumes) &&
         std::ranges::none_of(job.paths, names_data_root))
       block_file(job.file, "it would no longer find the current data in " + survey_.docker_volumes,
@@ -252,6 +270,24 @@ void HostPlanner::check_firewall() {
       plan_.notes.push_back(rules.file +
                             " has Docker's chains, which Panal removes at each start. Save the rules again "
                             "after the migration, so that a reload does not restore them.");
+  }
+}
+
+// In FORWARD, Docker's own rules come first, and decide about docker0.
+void HostPlanner::check_filter_rules() {
+  for (const std::string& rule : survey_.filter_rules) {
+    std::vector<std::string> words = split(rule, ' ');
+    if (!glob_match("-A * -? docker0 *", rule) || matches_one_of("*-j ACCEPT|*-j RETURN|*-j LOG*", rule) ||
+        (glob_match("* ! -? docker0 *", rule) && std::ranges::count(words, "docker0") == 1) ||
+        matches_one_of(
+            "FORWARD|PANAL-*|DOCKER|DOCKER-BRIDGE|DOCKER-FORWARD|DOCKER-INTERNAL|DOCKER-ISOLATION*",
+            words[1]))
+      continue;
+    std::ranges::replace(words, std::string("docker0"), std::string("panal0"));
+    if (std::ranges::count(survey_.filter_rules, join(words, " ")) == 0)
+      block("firewall: the rule '" + rule +
+                "' would no longer match, because the default bridge becomes panal0",
+            "add the same rule with panal0 next to it, also where it is restored at boot");
   }
 }
 

@@ -106,4 +106,25 @@ TEST_CASE("migration plan: a second survey shows what is lost") {
         "container app has lost /var/lib/docker/media; bridge lxcbr0 has lost the interface detached");
 }
 
+TEST_CASE("migration plan: a restriction on docker0 needs a twin for panal0") {
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  survey.filter_rules = {"", "-A DOCKER ! -i docker0 -o docker0 -j DROP", "-A INPUT -i docker0 -j ACCEPT"};
+  CHECK(blockers_of(survey) == "");
+  survey.filter_rules.emplace_back("-A DOCKER-USER -o docker0 -j DROP");
+  CHECK(blockers_of(survey).starts_with("firewall:"));
+  survey.filter_rules.emplace_back("-A DOCKER-USER -o panal0 -j DROP");
+  CHECK(blockers_of(survey) == "");
+}
+
+TEST_CASE("migration plan: the notes name a dependency without an order, and a job that uses a view") {
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  survey.docker_directives = {{"/etc/a.conf", "Requires", "vpn.service"},
+                              {"/etc/a.conf", "Wants", "a.mount"},
+                              {"/etc/a.conf", "After", "a.mount"}};
+  survey.jobs = {{.file = "/root/renew", .paths = {"/var/lib/docker/volumes/data/_data"}}};
+  const std::string notes = join(plan_migration(survey, {}).notes, " ");
+  CHECK(notes.contains("Panal's unit: Requires."));
+  CHECK(notes.contains("/root/renew names /var/lib/docker/volumes, which becomes read-only"));
+}
+
 }  // namespace panal::migration

@@ -145,12 +145,22 @@ void Rollback::finish_start(const Result<>& started) {
 }
 
 // A container that was recreated under Panal may have had other ports and another health check.
+static Expectation expect_of_namesake(const Json& container, std::vector<int64_t> ports) {
+  std::erase_if(ports, [&container](int64_t port) {
+    return array_at(container, {"HostConfig", "PortBindings", std::to_string(port) + "/tcp"}).empty();
+  });
+  return {.id = id_of(container),
+          .name = display_name(container),
+          .is_healthy = !string_at(container, {"State", "Health", "Status"}).empty(),
+          .ports = std::move(ports)};
+}
+
 std::vector<Expectation> Rollback::expect_in_docker(const JsonArray& containers) const {
   std::vector<Expectation> expectations;
   for (Expectation expected : journal_.working_containers) {
     const auto* namesake = std::ranges::find(containers, expected.name, display_name);
     if (!journal_.running.contains(expected.id) && namesake != containers.end())
-      expected = {.id = id_of(*namesake), .name = expected.name};
+      expected = expect_of_namesake(*namesake, expected.ports);
     if (journal_.running.contains(expected.id) && !journal_.paused.contains(expected.id))
       expectations.push_back(std::move(expected));
   }
@@ -204,6 +214,9 @@ Result<> Rollback::discard_panal_objects() {
   const std::string& root = journal_.data_root;
   if (!journal_.owns_panal || !exists(root + "/node.db")) return {};
   TRYV(remove_returned_volumes(journal_));
+  if (journal_.has_served && !journal_.volumes.empty())
+    notes_.push_back("The volumes are in " + journal_.docker_root +
+                     "/volumes again. Change any backup or script that uses " + root + "/volumes.");
   std::string time = rfc3339(std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
   std::erase(time, ':');
   const std::string kept = root + "/rolled-back-" + time;

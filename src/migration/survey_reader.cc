@@ -30,32 +30,56 @@ static std::vector<std::string> find_regular_files(const char* pattern) {
 }
 
 // A path is resolved only up to the directory of volumes, because a dead network mount would block.
-static Result<> add_mount_points(const char* table, HostSurvey& survey) {
-  const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table, "re"), ::endmntent);
-  if (!file) return errno == ENOENT ? Result<>{} : fail(sys_error(errno, "open", table));
-  while (const mntent* entry = ::getmntent(file.get())) {
-    std::string path = clean_absolute_path(entry->mnt_dir);
-    if (const size_t at = path.find("/volumes/"); at != std::string::npos)
-      path = trace_path(path.substr(0, at) + "/volumes").back() + path.substr(at + 8);
-    if (is_within(path, survey.docker_root) || is_within(path, survey.docker_volumes) ||
-        is_within(path, survey.data_root))
-      survey.mount_points.insert(path);
+static std::string resolve_volumes_directory(const std::string& written) {
+  std::string path = clean_absolute_path(written);
+  const size_t at = (path + "/").find("/volumes/");
+  if (at != std::string::npos)
+    path = trace_path(path.substr(0, at) + "/volumes").back() + path.substr(at + 8);
+  return path;
+}
+
+static Result<> add_mounts(HostSurvey& survey) {
+  for (const std::string table : {"/proc/self/mounts", "/etc/fstab"}) {
+    const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table.c_str(), "re"), ::endmntent);
+    if (!file && errno != ENOENT) return fail(sys_error(errno, "open", table));
+    while (const mntent* entry = file ? ::getmntent(file.get()) : nullptr) {
+      const std::string path = resolve_volumes_directory(entry->mnt_dir);
+      if (is_within(path, survey.docker_root) || is_within(path, survey.docker_volumes) ||
+          is_within(path, survey.data_root))
+        survey.mount_points.insert(path);
+      if (table == "/etc/fstab" && entry->mnt_fsname[0] == '/')
+        survey.mount_sources.insert(resolve_volumes_directory(entry->mnt_fsname));
+    }
+  }
+  for (const std::string& file : find_regular_files("/etc/systemd/system/*.mount")) {
+    TRY(const std::string text, read_file(file));
+    for (const UnitDirective& directive : parse_directives(text))
+      if (directive.key == "What") survey.mount_sources.insert(resolve_volumes_directory(directive.value));
   }
   return {};
 }
 
-// The client is a unit's main process, or a child of its script. A process may end at any time.
+// A process may end at any time, so a failed read is no error.
 static Result<> find_attached_clients(std::vector<HostUnit>& units) {
+  std::multimap<int64_t, int64_t> children;
   TRY(const auto names, read_names("/proc"));
   for (const std::string& name : names) {
     const auto pid = parse_int(name);
     const std::string status = pid ? read_file("/proc/" + name + "/stat").value_or("") : "";
     const std::vector<std::string> columns = split(status.substr(status.rfind(')') + 1), ' ');
-    if (columns.size() < 3) continue;
-    for (HostUnit& unit : units)
-      if (unit.main_pid != 0 && (unit.main_pid == pid || unit.main_pid == parse_int(columns[2])))
-        unit.is_attached |=
-            is_attached_client(unit, split(read_file("/proc/" + name + "/cmdline").value_or(""), '\0'));
+    if (columns.size() >= 3) children.emplace(parse_int(columns[2]).value_or(0), *pid);
+  }
+  for (HostUnit& unit : units) {
+    const std::function<void(int64_t, int)> visit = [&](int64_t pid, int levels) {
+      const std::string arguments = read_file("/proc/" + std::to_string(pid) + "/cmdline").value_or("");
+      unit.is_attached |= is_attached_client(unit, split(arguments, '\0'));
+      for (auto [child, end] = children.equal_range(pid); levels > 0 && child != end; ++child)
+        visit(child->second, levels - 1);
+    };
+    // The more distant descendants of a unit such as cron or sshd are jobs and logins, which do not end it.
+    constexpr int kMaxLevels = 16;
+    if (unit.main_pid != 0)
+      visit(unit.main_pid, unit.has_stop_command || unit.stops_with_docker ? kMaxLevels : 1);
   }
   return {};
 }
@@ -134,7 +158,7 @@ Result<HostSurvey> read_survey(const Host& host, const Journal& journal, const I
     used.trace = trace_path(used.path);
     used.exists = may_exist(used.trace.back());
   }
-  for (const char* table : {"/proc/self/mounts", "/etc/fstab"}) TRYV(add_mount_points(table, survey));
+  TRYV(add_mounts(survey));
   TRY(survey.units, read_units(host));
   TRY(survey.interfaces, read_names("/sys/class/net"));
   TRY(survey.bridges, read_bridges(journal, engine.networks));
@@ -169,7 +193,10 @@ static Result<std::vector<HostJob>> read_jobs() {
     if (is_local_script_candidate(path)) (void)add(path);
   std::vector<HostJob> list;
   list.reserve(jobs.size());
-  for (auto& [file, job] : jobs) list.push_back(std::move(job));
+  for (auto& [file, job] : jobs) {
+    for (const std::string& path : std::exchange(job.paths, {})) job.paths.insert(trace_path(path).back());
+    list.push_back(std::move(job));
+  }
   return list;
 }
 
@@ -240,6 +267,8 @@ Result<HostSurvey> read_docker_survey(const Host& host, const Layout& layout, co
   }
   TRY(survey.jobs, read_jobs());
   TRY(survey.saved_rules, read_saved_rules());
+  TRY(const std::string rules, host.run({"list-filter-rules"}));
+  survey.filter_rules = split(rules, '\n');
 
   const Settings &before = layout.docker_settings, &after = layout.settings ? *layout.settings : before;
   survey.has_live_restore = bool_at(docker.info, {"LiveRestoreEnabled"});

@@ -47,9 +47,10 @@ class HostTraitsTest(HostFilesCase):
         self.sh("sed -i /203.0.113.9/d /etc/iptables/rules.v4 && rm /usr/lib/systemd/system/docker.s* /usr/sbin/dockerd /etc/init.d/docker")
         self.sh("cd /etc/systemd/system && printf '[Service]\\nRestart=always\\nExecStart=\\nExecStart=/usr/sbin/dockerd\\n' > docker.service.d/rule.conf")
         self.host.sh("cat > /etc/systemd/system/netfilter-persistent.service && systemctl --no-reload enable netfilter-persistent", input=RESTORE_UNIT).check()
+        self.sh("cd /etc/systemd/system && mkdir docker.service.wants && ln -s ../part.service docker.service.wants")
         self.reboot()
         self.assertTrue(net.get_when_up(self.host, port=8080))
-        self.sh(f"iptables -C {RULE} && systemctl start bound")
+        self.sh(f"iptables -C {RULE} && systemctl is-active part && systemctl start bound")
 
     def test_all_traits_until_docker_is_removed(self):
         self.check_blockers_of_the_firewall_and_of_jobs()
@@ -106,11 +107,21 @@ class FailedRollbackTest(HostFilesCase):
         self.assertIn("WARNING: container db has exited with code 4", self.host.migrate("back --force").check().out)
         self.assertEqual(self.sh("cat /var/lib/docker/volumes/new/_data/file"), "mine\n")
 
+    def test_a_recreated_container_must_be_healthy_again(self):
+        self.run_idle("db", "-v", "data:/data", "--health-cmd", "test ! -e /data/upgraded", "--health-interval", "1s")
+        self.host.migrate().check()
+        self.docker("rm", "-f", "db").check()
+        self.run_idle("db", "-v", "data:/data")
+        self.shell("db", "touch /data/upgraded")
+        self.assertFails(self.host.migrate("back --force --timeout 1s"), "container db is not healthy", "Panal serves again")
+
     def test_copied_volumes(self):
         self.sh("systemctl stop docker.socket docker && mount -t tmpfs -o size=20m tmpfs /var/lib/docker/volumes && systemctl start docker")
         self.migrate_database("--data-root /var/lib/panal")
         self.shell("db", "head -c 21000000 /dev/zero > /data/large")
-        self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "the volumes need another")
+        self.run_idle("fleeting", "--rm")
+        self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "the volumes need another", "container fleeting runs with --rm")
+        self.docker("stop", "fleeting").check()
         self.shell("db", "rm /data/large")
 
         full_disk = "strace -f --seccomp-bpf -o /dev/null -e trace=sendfile -e inject=sendfile:error=ENOSPC"

@@ -54,7 +54,7 @@ TRAITS = {
         remedy="docker rm backup; docker create --name backup -v $root:/source:ro -v /var:/disk:ro alpine",
         needs_custom_root=True),
     "a backup of the volumes' path": Trait(
-        add='docker volume create saved; lines /etc/cron.daily/volumes "tar -cf /srv/volumes.tar $root/volumes"',
+        add='docker volume create saved; ln -sfn $root /srv/link; lines /etc/cron.daily/volumes "tar -cf /srv/volumes.tar /srv/link/volumes"',
         blocker="/etc/cron.daily/volumes: it would no longer find",
         remedy='sed -i "s|$| $panal/volumes|" /etc/cron.daily/volumes',
         check_panal="test -d $panal/volumes/saved/_data",
@@ -74,7 +74,8 @@ TRAITS = {
         check="systemctl is-active bound",
         remove="remove_unit bound"),
     "an attached unit": Trait(
-        add="idle attached; lines attached.service [Service] Type=exec 'ExecStart=docker wait attached' 'ExecStop=docker rm -f attached'; systemctl start attached",
+        add="idle attached; lines attached.service [Service] 'ExecStart=timeout 900 timeout 900 docker wait attached' 'ExecStop=docker rm -f attached';"
+            "systemctl start attached; until pgrep -x docker; do sleep 0.1; done",
         blocker="unit attached.service: it ends when",
         remedy="systemctl stop attached",
         remove="rm attached.service"),
@@ -84,9 +85,15 @@ TRAITS = {
         remedy="mkdir -p panal.service.d; cp docker.service.d/rule.conf panal.service.d",
         check=f"iptables -C {RULE}",
         remove="rm docker.service.d/rule.conf panal.service.d/rule.conf; systemctl daemon-reload; iptables -F DOCKER-USER"),
+    "a chain that restricts docker0": Trait(
+        add="iptables -N DOCKER-USER-DENY; iptables -A DOCKER-USER-DENY -s 203.0.113.5 -o docker0 -j DROP",
+        blocker="-o docker0 -j DROP' would no longer match",
+        remedy="iptables -A DOCKER-USER-DENY -s 203.0.113.5 -o panal0 -j DROP",
+        check="iptables -C DOCKER-USER-DENY -s 203.0.113.5 -o docker0 -j DROP",
+        remove="iptables -F DOCKER-USER-DENY; iptables -X DOCKER-USER-DENY"),
     "saved firewall rules": Trait(
         add="mkdir -p /etc/iptables; iptables-save > /etc/iptables/rules.v4",
-        check_panal="iptables-restore /etc/iptables/rules.v4; systemctl restart panal; test -z \"$(iptables-save | grep -E 'docker0|^:DOCKER ')\"",
+        check_panal="iptables-restore /etc/iptables/rules.v4; systemctl restart panal; test -z \"$(iptables-save | grep -v DOCKER-USER | grep -E 'docker0|^:DOCKER ')\"",
         remove="rm /etc/iptables/rules.v4"),
     "a bridge with a guest": Trait(
         add="ip link add lxcbr0 up type bridge; ip address add 10.98.0.1/24 dev lxcbr0; ip link add vethGUEST1 up master lxcbr0 type veth peer name guest0;"
@@ -98,6 +105,10 @@ TRAITS = {
             "docker network create --subnet 10.97.0.0/24 -o com.docker.network.bridge.name=virbr0 virt",
         check="grep mine /sys/class/net/virbr0/ifalias",
         remove="ip link delete virbr0"),
+    "an exported volume": Trait(
+        add='echo "$root/volumes/export/_data /srv/export none bind,noauto" >> /etc/fstab',
+        blocker="/export/_data, which would be empty",
+        remedy="sed -i /export/d /etc/fstab"),
 }
 
 
