@@ -205,6 +205,8 @@ static std::vector<UpstreamContainer> find_upstream_containers(const Containers&
   for (const auto& [id, live] : containers.all()) {
     const Container& container = live->record;
     if (!can_have_routes(container)) continue;
+    if (is_unscoped && lower(container.name) == host && shares_host_network(containers, container))
+      return {{&container, "host"}};
     const auto matches = [&](const std::string& network) {
       if (!container.networks.contains(network)) return false;
       if (is_address)
