@@ -30,6 +30,27 @@ std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes
   return requests;
 }
 
+void share_wildcards(std::vector<HttpRoute>& routes, const IngressSettings& settings) {
+  // With a DNS job, the hosts may have certificates from earlier releases, which must stay in use.
+  if (settings.acme.dns_provider.empty()) return;
+  std::set<std::string> names;
+  for (const auto& [key, list] : settings.traefik_options)
+    if (key.contains(".tls.domains[") || key.starts_with("tls.stores.default.defaultgeneratedcert.domain."))
+      for (const std::string& name : split_label_list(list))
+        if (const auto host = parse_route_host(name); host && host->starts_with('*')) names.insert(*host);
+  for (const HttpRoute& route : routes)
+    names.insert(route.wildcard_certificates.begin(), route.wildcard_certificates.end());
+
+  for (HttpRoute& route : routes) {
+    if (route.tls != RouteTls::kAcme || route.has_guessed_schemes || is_http_route_label(route.label))
+      continue;
+    route.wildcard_certificates.clear();
+    for (const RouteMatch& match : route.matches)
+      if (const std::string wildcard = wildcard_of(match.host); names.contains(wildcard))
+        route.wildcard_certificates.push_back(wildcard);
+  }
+}
+
 // The certificate may come from another label. Without the redirect, a path with a password would stay on
 // plain HTTP while the rest of its host is redirected.
 void settle_https_redirects(std::vector<HttpRoute>& routes) {

@@ -20,6 +20,9 @@ struct TlsRequest {
 // default. Routes with an error count, too, so that they can send their 503.
 std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes);
 
+// As in Traefik, a wildcard that any router, entry point or the default store names serves all routers.
+void share_wildcards(std::vector<HttpRoute>& routes, const IngressSettings& settings);
+
 // Redirects the labels without tls= on the hosts with a trusted certificate, and on no private host without
 // one. It splits a route that has both.
 void settle_https_redirects(std::vector<HttpRoute>& routes);

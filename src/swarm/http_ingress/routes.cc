@@ -214,6 +214,7 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
       route.error = conflicts.front();
   link_auth_services(by_rank, routes);
   offer_https(routes, settings);
+  share_wildcards(routes, settings);
   settle_https_redirects(routes);
   mark_closed_matches(routes);
   return routes;

@@ -114,13 +114,15 @@ static Result<> check_tls_options(const std::string& reference, const TraefikIns
 static void choose_certificates(std::vector<std::string> domains, const IngressSettings& settings,
                                 HttpRoute& route) {
   const bool can_order_wildcards = route.tls == RouteTls::kAcme && settings.acme.uses_dns();
+  // share_wildcards() passes these on to the other routers.
+  if (can_order_wildcards && !route.has_guessed_schemes)
+    std::ranges::copy_if(domains, std::back_inserter(route.wildcard_certificates),
+                         [](const std::string& name) { return name.starts_with('*'); });
   for (const RouteMatch& match : route.matches) {
     if (const std::string wildcard = wildcard_of(match.host);
         route.tls == RouteTls::kAcme && std::ranges::count(domains, wildcard)) {
       // Guessed routers come from earlier releases, whose certificates for single hosts must stay in use.
-      if (can_order_wildcards && !route.has_guessed_schemes)
-        route.wildcard_certificates.push_back(wildcard);
-      else
+      if (!can_order_wildcards || route.has_guessed_schemes)
         route.warnings.push_back(
             "each host gets a certificate of its own instead of " + wildcard +
             ", so its name becomes public" +

@@ -83,6 +83,26 @@ TEST_CASE("traefik options: a router for HTTPS without a host warns that it has 
   CHECK(first_route(labels, known_traefik()).warnings.empty());
 }
 
+TEST_CASE("traefik options: with a DNS provider, one wildcard serves all routers") {
+  const auto certificates = [](const TraefikOptions& stored, const std::string& sans) {
+    IngressSettings settings = known_traefik(stored);
+    settings.acme = {.directory = "https://ca.test/dir", .dns_provider = "cloudflare"};
+    const std::array sources = {service_with("a", {{"routers.a.rule", "Host(`a.org`)"},
+                                                   {"routers.a.tls.certresolver", "dns"},
+                                                   {"routers.a.tls.domains[0].sans", sans}}),
+                                service_with("b", {{"routers.b.rule", "Host(`b.a.org`) || Host(`c.b.a.org`)"},
+                                                   {"routers.b.tls", "true"}})};
+    std::string names;
+    for (const auto& [name, request] : tls_requests(resolve_routes(sources, settings))) names += name + " ";
+    return names;
+  };
+  CHECK(certificates({}, "a.org") == "a.org b.a.org c.b.a.org ");
+  CHECK(certificates({}, "*.a.org") == "*.a.org a.org c.b.a.org ");
+  for (const char* key :
+       {"entrypoints.tls.http.tls.domains[0].sans", "tls.stores.default.defaultgeneratedcert.domain.sans"})
+    CHECK(certificates({{key, "a.org,*.a.org"}}, "a.org") == "*.a.org a.org c.b.a.org ");
+}
+
 TEST_CASE("traefik options: the provider decides which labels count") {
   TraefikOptions labels = {{"traefik.http.routers.r.rule", "Host(`a.org`)"}};
   CHECK(routing_labels(labels, known_traefik()).empty());
