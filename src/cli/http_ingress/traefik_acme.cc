@@ -13,6 +13,7 @@ namespace {
 
 constexpr const char* kTraefikDefaultCa = "https://acme-v02.api.letsencrypt.org/directory";
 constexpr const char* kSetDnsProvider =
+    "import it with --from NAME or "
     "run `panal ingress acme --dns-provider NAME --dns-credentials FILE`, or else renewals need port 80 and "
     "wildcards are not renewed";
 
@@ -67,6 +68,9 @@ Result<TraefikOptions> read_dns_credentials(const TraefikFinder& finder, const T
   }
   if (credentials.empty())
     return fail(Code::kNotFound, "Traefik has none of the variables " + join(names, ", "));
+  if (const std::string value = environment_value(traefik.environment, kIgnoreAliasesVariable);
+      !value.empty())
+    credentials[kIgnoreAliasesVariable] = to_utf8(value);
   return credentials;
 }
 
@@ -97,7 +101,9 @@ void add_resolver_losses(const TraefikResolver& resolver, const AcmeSettings& af
     add("the CA", after.is_enabled() ? "all certificates come from " + after.directory : "ACME is off");
   const std::string provider = resolver.dns_provider();
   if (provider.empty() && after.uses_dns())
-    add("the challenge", "all hosts use DNS-01, so the DNS provider must have their zones");
+    add("the challenge",
+        "all hosts use DNS-01, so the DNS provider must have their zones, or the target of a CNAME record at "
+        "_acme-challenge.HOST");
   else if (provider.empty() && traefik_options_below(resolver.acme, "httpchallenge").empty())
     add("the TLS challenge", "renewals use HTTP-01, so the CA must reach port 80");
   else if (!provider.empty() && after.dns_job.empty() && provider != after.dns_provider)

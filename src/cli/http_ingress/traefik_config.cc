@@ -249,11 +249,13 @@ bool is_stored_traefik_option(const std::string& key) {
                                               "http.routers.*",
                                               "http.middlewares.*",
                                               "tls.options.*",
+                                              "tls.stores.default.defaultgeneratedcert.domain.*",
                                               "traefik.http.routers.*",
                                               "traefik.http.middlewares.*",
                                               "traefik.http.services.*",
                                               "file:*",
                                               "host:*",
+                                              "container:networks",
                                               kIncompleteImportOption};
   for (const char* provider : {"providers.docker", "providers.swarm"})
     for (const char* option : {"", ".exposedbydefault", ".network", ".constraints", ".defaultrule"})

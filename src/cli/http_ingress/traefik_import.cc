@@ -109,6 +109,11 @@ class TraefikReader {
 
   // Records how Traefik resolves the hosts in the URLs of servers.
   void add_hosts() {
+    std::vector<std::string> networks;
+    std::ranges::transform(traefik_.endpoints, std::back_inserter(networks), &TraefikEndpoint::network);
+    if (traefik_.is_on_host_network) networks = {"host"};
+    std::ranges::sort(networks);
+    options()["container:networks"] = networks.empty() ? "none" : join(networks, ",");
     for (const auto& [name, address] : traefik_.extra_hosts) options()["host:" + name] = address;
     if (traefik_.is_on_host_network)
       for (const char* key : {"host:127.0.0.1", "host:localhost"}) options()[key] = "host-gateway";

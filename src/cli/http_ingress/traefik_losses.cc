@@ -23,7 +23,8 @@ constexpr std::string_view kConsumedOptions =
     "providers.*.tls.* providers.*.username providers.*.password "
     "entrypoints.*.proxyprotocol.trustedips *.acme.caserver *.acme.cacertificates *.acme.email "
     "*.acme.storage "
-    "*.acme.eab.* *.acme.*challenge *.acme.httpchallenge.entrypoint *.acme.dnschallenge.provider";
+    "*.acme.eab.* *.acme.*challenge *.acme.httpchallenge.entrypoint *.acme.dnschallenge.provider "
+    "tls.stores.default.defaultgeneratedcert.*";
 // These have no effect if they are false.
 constexpr std::string_view kOptInOptions =
     "*.insecure *http3 *.usebindportip *.allowemptyservices *.allowacmebypass *.encodequerysemicolons "
