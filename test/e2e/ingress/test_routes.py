@@ -76,13 +76,14 @@ class LabelTest(RoutesCase):
         def result(host, *options):
             options += ("entrypoints.web.address=:80", "http.routers.a.rule=Host(`a.test`)", "http.routers.a.service=a",
                         f"http.services.a.loadbalancer.servers[0].url=http://{host}:3000")
-            return self.panal("ingress", "traefik", "--dry-run", "--format", "{{.Result}}", *("--set=" + option for option in options)).check().line
+            return self.panal("ingress", "traefik", "--dry-run", "--format", "{{.Result}}:{{.Reason}}", *("--set=" + option for option in options)).check().line
 
         self.docker("create", "--name", "storage", "echo").check()
         self.addCleanup(self.docker, "rm", "storage")
         gateway = self.cluster.host(1).inspect("bridge", "network")["IPAM"]["Config"][0]["Gateway"]
         for host in ("host.docker.internal", "storage", gateway):
-            self.assertEqual((result(host), result(host, f"host:{host}={self.cluster.address(1)}")), ("differs", "same"), host)
+            self.assertIn("differs:each node sends its requests to its own " + host, result(host))
+            self.assertEqual(result(host, f"host:{host}={self.cluster.address(1)}"), "same:")
 
     def test_hosts_paths_passwords_and_allowlists(self):
         self.docker("secret", "create", "admins", "-", input=f"# staff\nana:{HASH}\n").check()
