@@ -19,6 +19,7 @@ insert rule ip filter INPUT ct state established accept"""
 class FloatingAddressTest(OwnClusterCase):
     managers, workers = 1, 1
     images = ("echo",)
+    long = True
 
     def setUp(self):
         super().setUp()
