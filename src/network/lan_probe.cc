@@ -11,9 +11,9 @@ static std::string probed_address_bytes(uint32_t address) {
           static_cast<char>(address)};
 }
 
-std::string LanProbe::request() const {
+std::string LanProbe::request(const std::string& mac) const {
   // The zeros are the sender's IP address and the target's MAC address.
-  return std::string(kArpForIpv4) + '\0' + '\1' + own_mac + std::string(4 + 6, '\0') +
+  return std::string(kArpForIpv4) + '\0' + '\1' + mac + std::string(4 + 6, '\0') +
          probed_address_bytes(address);
 }
 
@@ -21,7 +21,7 @@ void LanProbe::on_arp_packet(std::string_view packet) {
   constexpr size_t kPacketBytes = 28, kSenderMacOffset = 8, kSenderIpOffset = 14;
   if (packet.size() < kPacketBytes || !packet.starts_with(kArpForIpv4)) return;
   if (packet.substr(kSenderIpOffset, 4) != probed_address_bytes(address)) return;
-  if (packet.substr(kSenderMacOffset, 6) == own_mac) return;
+  if (own_macs.contains(packet.substr(kSenderMacOffset, 6))) return;
   owner_mac.clear();
   for (const char byte : packet.substr(kSenderMacOffset, 6))
     owner_mac += fmt::format("{}{:02x}", owner_mac.empty() ? "" : ":", static_cast<uint8_t>(byte));

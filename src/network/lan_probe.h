@@ -11,13 +11,14 @@ namespace panal {
 constexpr uint8_t kVrrpProtocol = 112;
 
 struct LanProbe {
-  uint32_t address = 0;        // In host byte order.
-  std::string own_mac = {};    // In binary form. Its packets are no conflict.
+  uint32_t address = 0;  // In host byte order.
+  // In binary form. Linux responds on each of its interfaces in the LAN, which is no conflict.
+  std::set<std::string, std::less<>> own_macs = {};
   std::string owner_mac = {};  // Of a device that has the address, as text.
   std::set<uint32_t> router_ids = {};
 
   // Returns an ARP request without a sender address, which changes no cache.
-  std::string request() const;
+  std::string request(const std::string& mac) const;
   void on_arp_packet(std::string_view packet);
   void on_ip_packet(std::string_view packet);
 };

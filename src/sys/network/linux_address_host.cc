@@ -98,16 +98,25 @@ static void receive_lan_probe_round(int socket, LanProbe& probe) {
   }
 }
 
+static Result<std::string> read_interface_mac(int socket, const std::string& interface) {
+  ifreq link{};
+  interface.copy(link.ifr_name, IFNAMSIZ - 1);
+  if (::ioctl(socket, SIOCGIFHWADDR, &link) != 0)
+    return fail(sys_error(errno, "read the MAC address of", interface));
+  return std::string(link.ifr_hwaddr.sa_data, ETH_ALEN);
+}
+
 static Result<LanProbe> run_lan_probe(const std::string& interface, uint32_t address) {
   const int index = static_cast<int>(::if_nametoindex(interface.c_str()));
   TRY(const Fd socket, open_lan_probe_socket(index));
-  ifreq link{};
-  interface.copy(link.ifr_name, IFNAMSIZ - 1);
-  if (::ioctl(socket.get(), SIOCGIFHWADDR, &link) != 0)
-    return fail(sys_error(errno, "read the MAC address of", interface));
+  TRY(const std::string mac, read_interface_mac(socket.get(), interface));
+  TRY(auto rtnl, Rtnl::open());
+  TRY(const auto links, rtnl.list_links());
+  LanProbe probe{address};
+  for (const LinkInfo& link : links)
+    if (const auto own = read_interface_mac(socket.get(), link.name)) probe.own_macs.insert(*own);
 
-  LanProbe probe{address, std::string(link.ifr_hwaddr.sa_data, ETH_ALEN)};
-  const std::string request = probe.request();
+  const std::string request = probe.request(mac);
   sockaddr_ll to{.sll_family = AF_PACKET,
                  .sll_protocol = htons(ETHERTYPE_ARP),
                  .sll_ifindex = index,
