@@ -70,6 +70,8 @@ class HostSeedTest(MigrationCase):
         traits.run("remove")
 
     def check_a_failed_rollback(self, host):
+        # A restart of the daemon also starts a stopped container with the policy "always".
+        until(lambda: all(listed["State"] != "restarting" for listed in host.containers()), "no container is restarting")
         states = {listed["Id"]: listed["State"] for listed in host.containers()}
         host.sh(f"install -D -m 644 /dev/fd/0 {BROKEN_UNIT} && systemctl daemon-reload", input="[Service]\nRestart=no\nExecStartPre=false\n").check()
         self.assertFails(host.migrate("back"), "Docker does not start", "Panal serves again")
