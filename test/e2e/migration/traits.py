@@ -93,7 +93,7 @@ TRAITS = {
         remove="iptables -F DOCKER-USER-DENY; iptables -X DOCKER-USER-DENY"),
     "saved firewall rules": Trait(
         add="mkdir -p /etc/iptables; iptables-save > /etc/iptables/rules.v4",
-        check_panal="iptables-restore /etc/iptables/rules.v4; systemctl restart panal; test -z \"$(iptables-save | grep -v DOCKER-USER | grep -E 'docker0|^:DOCKER ')\"",
+        check_panal="iptables-restore /etc/iptables/rules.v4; systemctl restart panal; test -z \"$(iptables-save | grep -vE 'DOCKER-USER|PANAL-' | grep -E 'docker0|^:DOCKER ')\"",
         remove="rm /etc/iptables/rules.v4"),
     "a bridge with a guest": Trait(
         add="ip link add lxcbr0 up type bridge; ip address add 10.98.0.1/24 dev lxcbr0; ip link add vethGUEST1 up master lxcbr0 type veth peer name guest0;"
