@@ -50,7 +50,7 @@ Result<std::string> find_acme_sh(const std::string& provider) {
   const std::string bundled =
       std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "acme.sh";
   std::string installed;
-  for (const std::string dir : {"/usr/local/share/acme.sh", "/usr/share/acme.sh", bundled.c_str()}) {
+  for (std::string dir : {"/usr/local/share/acme.sh", "/usr/share/acme.sh", bundled.c_str()}) {
     if (!dir.starts_with('/') || !exists(dir + "/acme.sh")) continue;
     if (exists(script_path(dir, provider))) return dir;
     installed = dir;
