@@ -2,6 +2,7 @@
 // The linker therefore redirects the call with which libarchive creates the decoder to this function.
 #include <zstd.h>
 
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires this name.
 extern "C" ZSTD_DStream* __wrap_ZSTD_createDStream() {
   constexpr int kMaxWindowLog = 29;  // 512 MiB, as in Docker
   ZSTD_DCtx* decoder = ZSTD_createDCtx();
