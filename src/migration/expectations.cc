@@ -139,7 +139,7 @@ static Result<> check_expectation(const client::Client& engine, Expectation& exp
                                             : Result<>{};
 }
 
-// The others may merely be starting when one fails for good, so they are then not reported.
+// The others may merely be starting when one fails permanently, so they are then not reported.
 std::vector<std::string> await_containers(const client::Client& engine, std::vector<Expectation> expectations,
                                           Duration timeout) {
   std::vector<std::string> failed, pending;
