@@ -89,7 +89,7 @@ Task<Result<>> KeepalivedContainer::remove(Loop& loop) {
     else
       log::warn("failed to defer new connections", {{"error", deferred.error().message}});
   }
-  // On SIGTERM, keepalived tells the others to take over at once. The forced removal covers a failure.
+  // On SIGTERM, keepalived announces that it gives up the address. The forced removal covers a failure.
   if (is_running()) (void)co_await containers_.lifecycle().stop(live_, kKeepalivedStopSeconds, "SIGTERM");
   Result<> removed;
   if (live_) removed = co_await containers_.lifecycle().remove(live_, /*force=*/true, /*volumes=*/true);

@@ -51,7 +51,7 @@ Task<std::string> NameServers::follow_aliases(std::string name) {
 Task<std::string> NameServers::delegated_name(std::string name) {
   const std::string target = co_await follow_aliases(name);
   if (target == name) co_return name;
-  // A wildcard also answers for a sibling that nobody has created.
+  // A wildcard also answers for a sibling name that has no record.
   const std::string sibling = "_unused" + name;
   if (!co_await query(sibling, kDnsCname, deps_.resolvers())) co_return name;
   const std::string wildcard_target = co_await follow_aliases(sibling);
