@@ -16,6 +16,12 @@ def lines_starting(prefix: str, results: dict[Job, Result]) -> list[str]:
     return [line for result in results.values() for line in result.output.splitlines() if line.startswith(prefix)]
 
 
+def flaky_notes(results: dict[Job, Result]) -> list[str]:
+    """A suite that repeats a test itself prints the first failure, indented, below the test's name."""
+    notes = [note for result in results.values() for note in re.findall(r"^FLAKY: .*(?:\n .*)*", result.output, re.MULTILINE)]
+    return [line[:300] for note in notes for line in note.splitlines()[:FAILURE_LINES]]
+
+
 class Report:
     def __init__(self, started: float, repeat_command: str) -> None:
         self.started, self.repeat_command = started, repeat_command
@@ -40,7 +46,7 @@ class Report:
         """Returns the total."""
         self.section("Skipped", lines_starting("skip", results))
         self.section("Skipped, because only `scripts/test release` runs them", [test for tests in omitted.values() for test in tests])
-        self.section("These tests passed only when they were run again, and do not count as passed", lines_starting("FLAKY: ", results))
+        self.section("These tests passed only when they were run again, and do not count as passed", flaky_notes(results))
         failed = [job for job, result in results.items() if result.counts.failed]
         self.section("Failed. To repeat a test job, run: " + self.repeat_command + " SUITE --only PART", [job.name for job in failed])
 
