@@ -31,7 +31,7 @@ static bool has_endpoint(const ClusterTask& t) {
 // Returns true if the task should receive new connections. `n` is its node, or null if that was removed.
 static bool is_serving(const ClusterTask& t, const Node* n) {
   return t.serving && t.status.state == TaskState::kRunning && t.status.healthy &&
-         t.desired_state <= TaskState::kRunning && n && is_node_serving(*n);
+         t.desired_state <= TaskState::kRunning && n && (is_node_serving(*n) || is_presumed_up(*n));
 }
 
 // Returns the DNS names of the task's container alone: its hostname, if the spec sets one, and its short ID.

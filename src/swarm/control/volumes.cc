@@ -262,13 +262,13 @@ static VolumeStatus status_of(const ClusterVolume& volume, const std::vector<Vol
   return current;
 }
 
-// Returns true if the primary is ready, reports no error and is not outdated. It is outdated after the swarm
+// Returns true if the primary is up, reports no error and is not outdated. It is outdated after the swarm
 // was restored from an old backup: a member or the failover's `target` then reports a newer epoch than the
 // store. After its own disk was restored, it may serve older data than a replica has.
 static bool has_working_primary(const Store& store, const VolumeStatus& status, const std::string& target) {
   const Node* primary = store.node(status.volume.primary);
   const auto report = status.reports.find(status.volume.primary);
-  return primary && primary->state == NodeState::kReady &&
+  return primary && is_presumed_up(*primary) &&
          (report == status.reports.end() ||
           (report->second.error.empty() && !find_problem(report->second, "stale"))) &&
          find_member_ahead_of_store(status).empty() && !has_unlisted_copy(status, target);
@@ -277,8 +277,7 @@ static bool has_working_primary(const Store& store, const VolumeStatus& status, 
 // Returns a running replica about which nothing is known, or an empty string. It may have the newest data.
 static std::string find_unreported_replica(const Store& store, const VolumeStatus& status) {
   for (const std::string& id : status.volume.replicas)
-    if (const Node* node = store.node(id);
-        node && node->state == NodeState::kReady && !status.reports.contains(id))
+    if (const Node* node = store.node(id); node && is_presumed_up(*node) && !status.reports.contains(id))
       return id;
   return {};
 }

@@ -52,9 +52,9 @@ static bool needs_other_node(const VolumeGroup& group, const ClusterVolume& volu
   if (!group.draft.node(volume.primary)) return true;  // It has none yet, or the node was removed.
   if (find_local_namesake(group, volume)) return false;
   if (!volume.operation) return !group.has_room(volume, volume.primary);  // The last attempt has failed.
-  // A creation in progress moves if its node is not ready and has reported no recent failure. An adoption
+  // A creation in progress moves if its node is lost and has reported no recent failure. An adoption
   // never moves, because the data is on that node.
-  return volume.operation->kind == VolumeOperationKind::kCreate && !group.is_ready(volume.primary) &&
+  return volume.operation->kind == VolumeOperationKind::kCreate && group.is_lost(volume.primary) &&
          !group.recent_failure(volume, volume.primary);
 }
 
@@ -90,11 +90,11 @@ static std::string explain_unlisted_copy(const VolumeGroup& group, const Cluster
       volume.name, suggest_empty_volume(volume));
 }
 
-// Returns a ready node that is about to report to a new leader, or null. It may have an unlisted copy.
+// Returns a node that is about to report to a new leader, or null. It may have an unlisted copy.
 static const Node* find_awaited_node(const VolumeGroup& group) {
   for (const auto& [id, node] : group.draft.base.nodes) {
     const Duration remaining = group.observations.time_to_report(id);
-    if (remaining <= 0s || !group.is_ready(id) || is_older(node, kRelease9)) continue;
+    if (remaining <= 0s || group.is_lost(id) || is_older(node, kRelease9)) continue;
     group.wake_after(std::min<Duration>(remaining, 1s));
     return &node;
   }
@@ -141,7 +141,7 @@ void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
   if (const VolumeNodeFailure* failure = group.recent_failure(volume, volume.primary);
       failure && !is_adopting)
     volume.wait_reason = "cannot create volume " + volume.name + " on " + primary + ": " + failure->error;
-  else if (!group.is_ready(volume.primary))
+  else if (group.is_lost(volume.primary))
     volume.wait_reason = "volume " + volume.name + " is waiting for " + primary + ", which is down" +
                          (namesake && !is_adopting ? "; " + suggest_empty_volume(volume) : "");
 }

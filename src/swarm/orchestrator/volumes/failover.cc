@@ -104,7 +104,7 @@ static void promote(const VolumeGroup& group, ClusterVolume& volume, const Volum
 static std::string describe_primary_problem(const VolumeGroup& group, const VolumeStatus& status) {
   const ClusterVolume& volume = status.volume;
   if (!group.draft.node(volume.primary)) return "was removed from the swarm";
-  if (!group.is_ready(volume.primary)) return "is down";
+  if (group.is_lost(volume.primary)) return "is down";
   // `is_lease_enforced` means that the primary is known to stop its tasks when its lease expires.
   if (volume.is_lease_enforced && group.observations.lease_remaining(volume) <= 0s)
     return "does not renew its lease";
@@ -122,7 +122,7 @@ static std::string advise_user(const VolumeGroup& group, const VolumeStatus& sta
     return "wait for it, or accept the loss of its latest writes with: " + command;
   // The nodes of a restored swarm reconnect one by one, and the last one may have the newest copy.
   for (const std::string& id : member_nodes(status.volume))
-    if (group.is_ready(id) && !group.observations.is_connected(id))
+    if (!group.is_lost(id) && !group.observations.is_connected(id))
       return "waiting for " + group.name_of(id) + " to report its copy";
   return "promote the newest copy with: " + command;
 }
@@ -135,7 +135,7 @@ static std::string explain_need_for_user(const VolumeGroup& group, const VolumeS
   if (group.active_services.empty()) return advise_user(group, status);
   if (!group.draft.node(volume.primary)) return {};  // A user has removed it by force.
   // The primary must be known to obey its lease, and have stopped renewing it.
-  const bool is_renewing = group.is_ready(volume.primary) && group.observations.lease_remaining(volume) > 0s;
+  const bool is_renewing = !group.is_lost(volume.primary) && group.observations.lease_remaining(volume) > 0s;
   if (!volume.is_lease_enforced || is_renewing) return advise_user(group, status);
   if (std::ranges::count(volume.stale_replicas, replica) > 0)
     return fmt::format("the replica of volume {} on {} is too old for an automatic failover; {}", volume.name,
@@ -165,8 +165,8 @@ static std::string explain_lease_wait(const VolumeGroup& group, const ClusterVol
 static std::string try_failover(const VolumeGroup& group, const FailoverSet& set) {
   const std::string replica = choose_replica(group, set);
   if (replica.empty()) {
-    // A user's request is dropped, unless its target is ready and has yet to report to this leader.
-    if (group.observations.is_connected(set.requested) || !group.is_ready(set.requested))
+    // A user's request is dropped, unless its target is up and has yet to report to this leader.
+    if (group.observations.is_connected(set.requested) || group.is_lost(set.requested))
       for (ClusterVolume* volume : set.volumes) volume->failover_target.clear();
     return explain_no_candidate(group.draft.base, set.statuses);
   }

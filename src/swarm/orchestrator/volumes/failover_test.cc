@@ -92,6 +92,24 @@ TEST_CASE("volume failover: without a replica, each message names a way out") {
   }
 }
 
+TEST_CASE("volume failover: a node of a restored swarm has time to connect") {
+  FailoverCluster c;
+  c.deploy({{"replicas", "2"}});
+  c.observations.end_term();
+  c.observations.begin_term(c.mono());
+  for (const char* node : {"a", "c"}) c.set_state(node, NodeState::kUnknown);
+  c.send("b");
+  CHECK(c.volume().wait_reason.empty());
+  REQUIRE(!c.fail_over());
+  CHECK(c.fail_over().error().message.contains("is not marked as down"));
+
+  c.lose("a");
+  REQUIRE(!c.fail_over());
+  CHECK(c.fail_over().error().message.contains("the replica on c"));
+  c.lose("c");
+  CHECK(c.fail_over());
+}
+
 TEST_CASE("volume failover: a primary with older data gives way without a loss") {
   FailoverCluster c;
   c.deploy();

@@ -51,6 +51,11 @@ bool VolumeGroup::is_ready(const std::string& node_id) const {
   return node && node->state == NodeState::kReady;
 }
 
+bool VolumeGroup::is_lost(const std::string& node_id) const {
+  const Node* node = draft.node(node_id);
+  return !node || !is_presumed_up(*node);
+}
+
 bool VolumeGroup::is_eligible(const Node& node) const {
   // Releases before 0.8.0 do not support cluster volumes.
   if (node.spec.availability == Availability::kDrain || is_older(node, kRelease8)) return false;

@@ -28,6 +28,8 @@ class VolumeGroup {
   std::string name_of(const std::string& node_id) const { return node_name(draft.base, node_id); }
   // Whether the node is in the state `ready`. This says nothing about its availability or its copies.
   bool is_ready(const std::string& node_id) const;
+  // Whether the node has failed or was removed. A node that has yet to connect is neither ready nor lost.
+  bool is_lost(const std::string& node_id) const;
   // Whether the node could run the services some day: it is not drained, and meets their placement.
   bool is_eligible(const Node& node) const;
   // Whether the node may keep a replica: it is eligible, or its label accepts the volume.

@@ -165,6 +165,17 @@ TEST_CASE("volume creation: only a stored schedule may exceed the limit of snaps
   CHECK(c.volume().options.replicas == 2);
 }
 
+TEST_CASE("volume creation: it waits for a node of a restored swarm until that node is down") {
+  RemovalCluster c;
+  c.observations.begin_term(c.mono());
+  c.set_state("c", NodeState::kUnknown);
+  for (const char* node : {"a", "b"}) c.send(node);
+  c.submit(c.create_command());
+  CHECK(c.task_message() == "waiting for c to report its volumes");
+  c.lose("c");
+  CHECK(!c.volume().primary.empty());
+}
+
 TEST_CASE("volume creation: it waits while a node has a copy that the swarm does not list") {
   RemovalCluster c;
   c.observations.begin_term(c.mono());

@@ -38,7 +38,7 @@ static bool is_useful(const VolumeGroup& group, const ClusterVolume& volume, con
       !find_replica_error(group, volume, id).empty())
     return false;
   // The node's last write is no earlier than the one that marked it down, so the offline time counts from it.
-  return group.is_ready(id) || !group.draft.has_elapsed(group.subject(), node.meta.updated, kMaxOfflineTime);
+  return !group.is_lost(id) || !group.draft.has_elapsed(group.subject(), node.meta.updated, kMaxOfflineTime);
 }
 
 // Returns the number of the group's other volumes that have a replica on the node. A group can fail
