@@ -34,6 +34,8 @@ struct RouteReport {
   std::map<std::string, std::vector<std::string>> guards = {};
   // Only in a preview: the network on which the proxy reaches its servers.
   std::string network_id = {};
+  uint16_t port = 0;  // of a further entry point of Traefik; 0 for ports 80 and 443
+  bool is_tcp = false;
   bool is_rejected = false;      // IngressReport::rejected_routes has the error. Not in the JSON.
   ProblemCauses caused_by = {};  // of the error. Not in the JSON.
   CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;  // Not in the JSON.
@@ -42,6 +44,15 @@ struct RouteReport {
   bool avoids_closed_port = false;  // Its workload has a closed port, but this route uses an open one.
   std::string node = {};            // the name of the node, in IngressReport::remote_routes
 };
+
+// Returns text such as "example.org/api" or "example.org:444", or the label of a route without a host.
+inline std::string describe_site(const RouteReport& route) {
+  if (route.host.empty()) return route.label;
+  return route.host + (route.port == 0 ? "" : ":" + std::to_string(route.port)) +
+         (route.is_tcp        ? "/tcp"
+          : route.path == "/" ? ""
+                              : route.path);
+}
 
 // A node whose proxy does not run or is outdated.
 struct ProxyReport {
@@ -81,6 +92,8 @@ void fields(A& a, RouteReport& route) {
   a.opt("Restrictions", route.restrictions);
   a.opt("Guards", route.guards);
   a.opt("NetworkID", route.network_id);
+  a.opt("Port", route.port);
+  a.opt("TCP", route.is_tcp);
 }
 template <class A>
 void fields(A& a, ProxyReport& proxy) {

@@ -34,6 +34,7 @@ struct FailingRoute {
   bool lacks_container = false;  // That is the cause of `error`.
   std::string certificate = {}, expires = {}, certificate_error = {};
   CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;
+  uint16_t port = 0;
   bool operator==(const FailingRoute&) const = default;
 };
 
@@ -72,6 +73,7 @@ void fields(A& a, FailingRoute& route) {
   a.opt("Expires", route.expires);
   a.opt("CertificateError", route.certificate_error);
   a("CertificateErrorCause", route.certificate_error_cause);
+  a.opt("Port", route.port);
 }
 template <class A>
 void fields(A& a, IngressStatus& status) {
