@@ -17,7 +17,7 @@ static Result<std::vector<std::string>> find_data_obstacles(const Host& host, co
     return std::vector{checked.error().message};
   if (const auto checked = check_data_root(journal); !checked)
     return may_use_old_copies ? std::vector<std::string>{} : std::vector{checked.error().message};
-  TRY(auto obstacles, find_conflicts(journal, find_used_paths(panal)));
+  TRY(auto obstacles, find_conflicts(journal, find_used_paths(panal, journal.docker_root)));
   if (const auto checked = check_space_for_rollback(journal); !checked)
     obstacles.push_back(checked.error().message);
   return obstacles;

@@ -48,6 +48,15 @@ bool is_safeguard(const UnitDirective& directive) {
                         directive.key);
 }
 
+// nftables accepts `iif` only for an interface that exists, so a rule for panal0 needs `iifname`.
+std::string with_panal_bridge(std::string rule) {
+  using Replacement = std::pair<std::string_view, std::string_view>;
+  for (const auto& [from, to] : {Replacement{"docker0", "panal0"}, Replacement{"ifname ", "if "}})
+    for (size_t at = rule.find(from); at != std::string::npos; at = rule.find(from, at))
+      rule.replace(at, from.size(), to);
+  return rule;
+}
+
 class HostPlanner {
  public:
   HostPlanner(const HostSurvey& survey, std::vector<std::string> skips)
@@ -102,6 +111,7 @@ class HostPlanner {
   void check_jobs();
   void check_firewall();
   void check_filter_rules();
+  void require_rule_for_panal(const std::string& rule, const std::vector<std::string>& rules);
   void check_bridges();
 
   const HostSurvey& survey_;
@@ -275,20 +285,29 @@ void HostPlanner::check_firewall() {
 
 // In FORWARD, Docker's own rules come first, and decide about docker0.
 void HostPlanner::check_filter_rules() {
+  for (const std::string& rule : survey_.nftables_rules)
+    if (rule.contains(R"("docker0")") && !rule.contains(R"("panal0")") && !rule.contains(R"(!= "docker0")") &&
+        matches_one_of("* drop*|* reject*|* jump *|* goto *|* mark set *", rule))
+      require_rule_for_panal(rule, survey_.nftables_rules);
   for (const std::string& rule : survey_.filter_rules) {
-    std::vector<std::string> words = split(rule, ' ');
+    const std::vector<std::string> words = split(rule, ' ');
     if (!glob_match("-A * -? docker0 *", rule) || matches_one_of("*-j ACCEPT|*-j RETURN|*-j LOG*", rule) ||
         (glob_match("* ! -? docker0 *", rule) && std::ranges::count(words, "docker0") == 1) ||
         matches_one_of(
             "FORWARD|PANAL-*|DOCKER|DOCKER-BRIDGE|DOCKER-FORWARD|DOCKER-INTERNAL|DOCKER-ISOLATION*",
             words[1]))
       continue;
-    std::ranges::replace(words, std::string("docker0"), std::string("panal0"));
-    if (std::ranges::count(survey_.filter_rules, join(words, " ")) == 0)
-      block("firewall: the rule '" + rule +
-                "' would no longer match, because the default bridge becomes panal0",
-            "add the same rule with panal0 next to it, also where it is restored at boot");
+    require_rule_for_panal(rule, survey_.filter_rules);
   }
+}
+
+void HostPlanner::require_rule_for_panal(const std::string& rule, const std::vector<std::string>& rules) {
+  if (std::ranges::none_of(rules, [&rule](const std::string& other) {
+        return other.contains("panal0") && with_panal_bridge(other) == with_panal_bridge(rule);
+      }))
+    block(
+        "firewall: the rule '" + rule + "' would no longer match, because the default bridge becomes panal0",
+        "add the same rule with panal0 next to it, also where it is restored at boot");
 }
 
 void HostPlanner::check_bridges() {

@@ -113,6 +113,12 @@ TEST_CASE("migration plan: a restriction on docker0 needs a twin for panal0") {
   survey.filter_rules.emplace_back("-A DOCKER-USER -o docker0 -j DROP");
   CHECK(blockers_of(survey).starts_with("firewall:"));
   survey.filter_rules.emplace_back("-A DOCKER-USER -o panal0 -j DROP");
+  survey.nftables_rules = {R"(inet own in iifname "docker0" accept)",
+                           R"(inet own in iifname { "docker0", "panal0" } drop)"};
+  CHECK(blockers_of(survey) == "");
+  survey.nftables_rules.emplace_back(R"(inet own in iif "docker0" tcp dport 22 reject)");
+  CHECK(blockers_of(survey).starts_with("firewall:"));
+  survey.nftables_rules.emplace_back(R"(inet own in iifname "panal0" tcp dport 22 reject)");
   CHECK(blockers_of(survey) == "");
 }
 
