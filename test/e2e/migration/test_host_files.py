@@ -128,12 +128,24 @@ class OwnDiskTest(HostFilesCase):
         self.host.load("alpine")
         self.run_database()
         self.write("/mnt/ssd/docker/containers/media/file")
+        self.create_bind_volume("aliased", "/var/disk/docker/volumes/data/_data")
+        self.assertIn("volume aliased: it mounts", self.host.migrate("--dry-run").out)
+        self.docker("volume", "rm", "aliased").check()
         self.host.migrate().check()
 
     def check_dockerd_does_not_start(self):
         self.assertEqual(self.sh("ls /mnt/ssd/docker/containers"), "media\n")
         self.assertFails(self.host.sh("dockerd"), "docker.pid")
         self.check_database()
+
+    def check_doctor_reports_a_dockerd(self):
+        """A shell of that name stands in for one that has run since before an upgrade."""
+        database = "/mnt/ssd/panal/volumes/metadata.db"
+        self.sh("rmdir /run/docker.pid && ln -s /bin/sh /run/dockerd")
+        for file, message in (("/dev/null", "dockerd runs on this migrated host"), (database, "dockerd uses Panal's data root")):
+            self.assertIn(message, self.sh(f"/run/dockerd -c 'echo $$ > /run/docker.pid; panal doctor; true' 3> {file}"))
+        self.assertNotIn("migration", self.host.problems())
+        self.sh("rm " + database)
 
     def check_panal_waits_for_its_disk(self):
         self.reboot()
@@ -142,9 +154,10 @@ class OwnDiskTest(HostFilesCase):
         self.assertIn("/mnt/ssd/panal", self.sh("systemctl show -p RequiresMountsFor panal"))
 
     def check_finish_keeps_other_files(self):
-        paths = ["/mnt/ssd/docker/" + path for path in ("containers/media", "volumes/photos/file", "swarm/stacks", "volumes/manual/_data", "plugins/storage/file")]
+        paths = ["/mnt/ssd/docker/" + path for path in ("containers/media", "volumes/photos/file", "swarm/stacks", "volumes/manual/_data", "plugins/storage/file", "runtimes/aliased")]
         self.write(*(path + "/file" for path in paths))
         self.create_bind_volume("used", "/mnt/ssd/docker/plugins/storage")
+        self.create_bind_volume("aliased", "/var/disk/docker/runtimes/aliased")
         output = self.host.migrate("finish --force").check().out
         self.assertCountEqual(self.sh("find /mnt/ssd/docker ! -type d").split(), [path + "/file" for path in paths])
         self.assertIn("Keeping /mnt/ssd/docker/swarm/stacks", output)
@@ -177,6 +190,7 @@ class OwnDiskTest(HostFilesCase):
     def test_a_custom_root(self):
         self.migrate_from_a_custom_root()
         self.check_dockerd_does_not_start()
+        self.check_doctor_reports_a_dockerd()
         self.check_panal_waits_for_its_disk()
         self.check_finish_keeps_other_files()
         self.check_dockers_settings_do_not_locate_the_data()
@@ -195,6 +209,7 @@ class OwnDiskTest(HostFilesCase):
             output = self.host.migrate("finish").check().out
             self.assertNotIn(PURGE_ADVICE, output)
             self.assertIn("Panal's data root /var/lib/docker/panal", output)
+        self.assertIn("Purging Docker's package can delete", self.host.sh("panal doctor").out)
         # These are the guide's steps, with the effect of the purge.
         self.sh("panal ps -q | xargs -r panal stop && systemctl stop panal.socket panal && umount -R /var/lib/docker && test ! -e /var/lib/docker/panal")
         self.sh("rm -r /var/lib/docker && mkdir -p /var/lib/docker && mount /var/lib/docker && systemctl start panal && panal start db")
