@@ -194,12 +194,23 @@ class LocalPlacer {
     return true;
   }
 
-  // A task that has started is left to the scheduler again.
+  // The write that releases an item also holds its slots, so a slot without a hold has started since.
+  bool was_released(const ItemGroup& group, const BackupOwner& slot) const {
+    const RestoreHolds& stored = store_.cluster.restore_holds;
+    return !stored.contains(task_hold_key(slot.service, slot.slot)) &&
+           std::ranges::all_of(group.entries, [&stored](const RestoreItem* entry) {
+             return entry->step == RestoreStep::kDone &&
+                    !is_held_on(stored, hold_key(entry->item), entry->node_id);
+           });
+  }
+
+  // A slot that has started is left to the scheduler for good.
   void restrict_slots(const ItemGroup& group, const std::vector<const Node*>& nodes) {
     std::vector<std::string> ids;
     for (const Node* node : nodes)
       if (ids.size() < kMaxNodesInHold) ids.push_back(node->meta.id);
     for (const BackupOwner& slot : group.slots) {
+      if (was_released(group, slot)) continue;
       const auto has_run = [](const ClusterTask* task) { return task->status.state == TaskState::kRunning; };
       if (std::ranges::any_of(tasks_of(*service_of(store_, slot), slot.slot), has_run)) continue;
       std::vector<std::string>& allowed =

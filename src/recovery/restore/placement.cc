@@ -9,15 +9,13 @@
 
 namespace panal {
 
-static std::string creation_hold_key(const BackupItem& item) { return "creation/" + item.name; }
-
 RestoreHolds find_restore_holds(const RestoreState& restore) {
   RestoreHolds holds;
   if (restore.is_rehearsal) holds[kRehearsalHold];
   for (const RestoreItem& entry : restore.items) {
     if (entry.has_ended() && !(restore.is_rehearsal && entry.item.is_definition)) continue;
     holds[hold_key(entry.item)];
-    if (entry.item.kind == BackupKind::kClusterVolume) holds[creation_hold_key(entry.item)];
+    if (entry.item.kind == BackupKind::kClusterVolume) holds[creation_hold_key(entry.item.name)];
   }
   for (const RestoreItem& entry : restore.items)
     if (const auto hold = holds.find(hold_key(entry.item));
@@ -120,7 +118,7 @@ RestorePlacement place_items(const Store* store, const std::string& own_id, cons
         assign_item(entry, *store->node(own_id));
       else if (entry.item.kind == BackupKind::kClusterVolume && entry.step != RestoreStep::kSkipped &&
                place_cluster_volume(*store, former, entry, placement))
-        released.push_back(creation_hold_key(entry.item));
+        released.push_back(creation_hold_key(entry.item.name));
     }
     placement.holds = place_local_items(*store, former, own_id, local);
   }

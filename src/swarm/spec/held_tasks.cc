@@ -23,7 +23,9 @@ std::string task_hold_key(const std::string& service_name, uint64_t slot) {
   return "task/" + service_name + "." + std::to_string(slot);
 }
 
-static bool is_held_on(const RestoreHolds& holds, const std::string& key, const std::string& node_id) {
+std::string creation_hold_key(const std::string& volume_name) { return "creation/" + volume_name; }
+
+bool is_held_on(const RestoreHolds& holds, const std::string& key, const std::string& node_id) {
   const auto hold = holds.find(key);
   return hold != holds.end() && std::ranges::count(hold->second, node_id) == 0;
 }

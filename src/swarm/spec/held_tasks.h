@@ -8,6 +8,8 @@ namespace panal {
 std::vector<std::string> restore_keys(const ClusterTask& task, const Node& node);
 // Slot 0 stands for all tasks of the service.
 std::string task_hold_key(const std::string& service_name, uint64_t slot);
+std::string creation_hold_key(const std::string& volume_name);
+bool is_held_on(const RestoreHolds& holds, const std::string& key, const std::string& node_id);
 // Applies only the holds of the task's slot and of its whole service.
 bool restore_allows_node(const Store& store, const ClusterTask& task, const std::string& node_id);
 // Returns the key that keeps an assigned task from its node, or an empty string. kRehearsalHold never ends.

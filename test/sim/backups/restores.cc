@@ -78,6 +78,7 @@ class WholeRestore {
       converge();
     }
     if (is_patient) check_progress();
+    if (restore_.has_ended()) check_slots_stay_free();
     site_.decisions = conclude_restore(restore_);
     set_holds({});
     site_.settle();
@@ -144,6 +145,17 @@ class WholeRestore {
                        fmt::format("{}.{} has started with {}.{} instead of {}.{} in {}", std::get<0>(slot),
                                    std::get<1>(slot), data->content.lineage, data->content.writes,
                                    wanted->second.lineage, wanted->second.writes, std::get<2>(slot)));
+  }
+
+  // An update or a drain leaves a slot without a running task for a moment.
+  void check_slots_stay_free() {
+    Store store = site_.store;
+    for (auto& [id, task] : store.tasks) task.desired_state = TaskState::kShutdown;
+    RestoreState restore = restore_;
+    const Machine& own = site_.machines.front();
+    const RestorePlacement placement = place_items(&store, own.node_id, own.name, restore, &inventories_);
+    for (const auto& [key, nodes] : placement.holds)
+      world_.require(store.cluster.restore_holds.contains(key), key + " is held again after it has started");
   }
 
   // With as many nodes as before, the data of a complete backup must find a place.

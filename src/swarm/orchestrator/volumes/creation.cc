@@ -10,6 +10,7 @@
 #include "swarm/orchestrator/volumes/group.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/held_tasks.h"
 #include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/transitions.h"
 
@@ -108,7 +109,7 @@ void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
     volume.wait_reason = std::move(reason);
     return group.wait_for_nodes();
   }
-  if (!volume.operation && group.draft.base.cluster.restore_holds.contains("creation/" + volume.name)) {
+  if (!volume.operation && group.draft.base.cluster.restore_holds.contains(creation_hold_key(volume.name))) {
     volume.wait_reason = "volume " + volume.name + " is waiting for a surviving node to join";
     return group.wait_for_nodes();
   }
