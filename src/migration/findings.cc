@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <filesystem>
+
 #include "base/text.h"
 #include "client/containers.h"
 #include "client/images.h"
@@ -96,9 +98,14 @@ Result<> Examination::check_host() {
   if (string_at(inventory_.info, {"SecurityOptions"}).contains("name=userns"))
     block("host", "with userns-remap, Docker stores files with other owners than Panal",
           "move the data by hand, as the guide \"Coming from Docker\" describes");
-  if (is_within(journal_.docker_root, journal_.data_root) ||
-      (is_within(journal_.data_root, journal_.docker_root) &&
-       journal_.data_root != journal_.docker_root + "/panal")) {
+  const std::vector dockers = {trace_path(journal_.docker_root).back(),
+                               trace_path(journal_.docker_root + "/volumes").back()};
+  const std::vector<std::string> trace = trace_path_into(journal_.data_root, dockers);
+  for (const std::string& path : trace)
+    if (may_exist(path) && !may_exist(trace_path(path).back()))
+      block("host", "the link " + path + " to the data root has no target", "mount or create its target");
+  if (is_within(dockers[0], trace.back()) || is_within(trace.back(), dockers[1]) ||
+      (is_within(trace.back(), dockers[0]) && journal_.data_root != journal_.docker_root + "/panal")) {
     block("host", "the data root " + journal_.data_root + " overlaps Docker's",
           "use --data-root with another directory, or with " + journal_.docker_root + "/panal");
     return {};
@@ -198,6 +205,11 @@ Result<> Examination::check_volumes() {
     if (find_at(volume, {"ClusterVolume"}) || std::ranges::any_of(plugins, is_driver))
       block_object("volume", name, "Panal cannot run the managed plugin " + driver,
                    "copy its data to a local volume");
+    std::error_code error;  // Usually, it is no link.
+    if (const std::string data = journal_.docker_root + "/volumes/" + name + "/_data";
+        has_local_data(volume) && std::filesystem::read_symlink(data, error).is_relative() && !error)
+      block_object("volume", name, data + " is a relative link, which would lose its target",
+                   "make the link absolute");
     if (has_local_data(volume) && needs_copy(journal_, name))
       report_.copied_bytes += tree_bytes(journal_.docker_root + "/volumes/" + name + "/_data");
   }

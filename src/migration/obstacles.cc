@@ -35,12 +35,21 @@ static void check_added_nodes(const Journal& journal, const SwarmInventory& swar
           name));
 }
 
-// Docker has its former constraints and node labels, which may exclude the node with the current data.
+// Docker has its former constraints, node labels and drained nodes, which may exclude the node with the
+// current data.
 static void check_moved_services(const Journal& journal, const SwarmInventory& swarm,
                                  std::vector<std::string>& obstacles) {
   for (const auto& [id, placement] : find_placements(swarm)) {
     const Json& service = *find_by_id(swarm.services, id);
     const auto before = journal.constraints.find(display_name(service));
+    const bool is_in_docker = before != journal.constraints.end() || journal.placements.contains(id);
+    for (const Json& node : swarm.nodes)
+      if (is_in_docker && std::ranges::count(placement, id_of(node)) > 0 &&
+          !journal.availability.contains(id_of(node)))
+        obstacles.push_back(
+            fmt::format("service {} has moved to {}, which accepts no tasks in Docker: move it and its data "
+                        "to another node",
+                        display_name(service), display_name(node)));
     if (before == journal.constraints.end() ||
         std::ranges::includes(describe_constraints(service, swarm.nodes), before->second.rules))
       continue;

@@ -132,7 +132,15 @@ void HostPlanner::check_files() {
     plan_.notes.push_back(
         fmt::format("The volumes move from {} to {}/volumes. Change that path in your backups and scripts.",
                     survey_.docker_volumes, survey_.data_root));
-  for (const HostPath& used : survey_.paths) check_path(used);
+  std::set<std::string> log_readers;
+  for (const HostPath& used : survey_.paths) {
+    check_path(used);
+    for (const std::string& path : used.trace)
+      if (!survey_.has_views && is_within(path, root + "/containers")) log_readers.insert(used.name);
+  }
+  if (!log_readers.empty())
+    plan_.notes.push_back("The log files move to " + survey_.data_root + "/containers: " +
+                          summarize_names(std::vector(log_readers.begin(), log_readers.end())) + ".");
 }
 
 // `path` is a real path in Docker's directory of volumes.

@@ -76,6 +76,13 @@ TEST_CASE("migration plan: a mount in a volume and an attached unit block both d
   CHECK(plan_rollback(survey).blockers.size() == 2);
 }
 
+TEST_CASE("migration plan: a log collector is found through a link") {
+  HostSurvey survey = survey_with_roots_in("/mnt/ssd");
+  survey.paths = {surveyed_mount("/var/lib/docker/containers")};
+  survey.paths[0].trace = {"/var/lib/docker", "/mnt/ssd/docker/containers"};
+  CHECK(join(plan_migration(survey, {}).notes, " ").contains("move to /mnt/ssd/panal/containers: app."));
+}
+
 TEST_CASE("migration plan: no port opens") {
   HostSurvey survey = survey_with_roots_in("/var/lib");
   survey.docker_directives = {

@@ -272,6 +272,10 @@ Result<std::vector<std::string>> Rollback::verify(Duration timeout) {
   TRY(const Inventory docker, read_inventory(docker_, Scope::kHost));
   std::vector<Expectation> expectations = expect_in_docker(docker.containers);
   add(await_services(docker_, journal_.working_services, timeout));
+  if (!journal_.last_placements.empty()) {
+    TRY(const SwarmInventory swarm, read_swarm(docker_));
+    add(find_misplaced_services(swarm, journal_.last_placements));
+  }
   add(await_containers(docker_, expectations, timeout));
   TRY(const HostSurvey after, read_survey(host_, journal_, docker));
   add(find_losses(survey_, after));

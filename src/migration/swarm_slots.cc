@@ -99,6 +99,27 @@ std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
   return placements;
 }
 
+std::vector<std::string> find_misplaced_services(const SwarmInventory& swarm,
+                                                 const std::map<std::string, Placement>& wanted) {
+  std::vector<std::string> faults;
+  for (const auto& [id, placement] : find_placements(swarm)) {
+    const Json& service = *find_by_id(swarm.services, id);
+    const auto nodes = wanted.find(display_name(service));
+    // A slot that did not exist, or had no node, may be anywhere.
+    if (nodes == wanted.end() || nodes->second.size() < placement.size() ||
+        std::ranges::count(nodes->second, "") > 0 ||
+        std::ranges::none_of(array_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Mounts"}),
+                             keeps_data))
+      continue;
+    for (const Json& node : swarm.nodes)
+      if (std::ranges::count(placement, id_of(node)) > 0 &&
+          std::ranges::count(nodes->second, id_of(node)) == 0)
+        faults.push_back("service " + nodes->first + " runs on " + display_name(node) +
+                         ", which lacks its current data");
+  }
+  return faults;
+}
+
 std::set<std::string> describe_constraints(const Json& service, const JsonArray& nodes) {
   constexpr std::string_view kLabelPrefix = "node.labels.";
   std::set<std::string> rules;

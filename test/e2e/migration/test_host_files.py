@@ -129,8 +129,11 @@ class OwnDiskTest(HostFilesCase):
         self.run_database()
         self.write("/mnt/ssd/docker/containers/media/file")
         self.create_bind_volume("aliased", "/var/disk/docker/volumes/data/_data")
-        self.assertIn("volume aliased: it mounts", self.host.migrate("--dry-run").out)
-        self.docker("volume", "rm", "aliased").check()
+        self.sh("docker volume create linked && cd /mnt/ssd/docker/volumes/linked && mv _data real && ln -s real _data && ln -s /mnt/ssd/docker/none /srv/link")
+        report = self.host.migrate("--dry-run --data-root /srv/link").out
+        for text in ("volume aliased: it mounts", "linked/_data is a relative link", "/srv/link overlaps Docker's", "has no target"):
+            self.assertIn(text, report)
+        self.sh("cd /mnt/ssd/docker/volumes/linked && rm _data && mv real _data && docker volume rm aliased linked")
         self.host.migrate().check()
 
     def check_dockerd_does_not_start(self):

@@ -134,8 +134,18 @@ class SwarmMigrationTest(MigrationCase):
         self.manager.migrate("back --force", timeout=300).check()
         self.assertEqual(self.in_task(self.manager, "db", "cat /data/file"), "new\n")
 
+    def check_a_node_that_docker_has_drained(self):
+        self.manager.docker("node", "update", "--availability", "active", "node2").check()
+        self.redeploy("db", "--constraint", "node.role==worker")
+        self.in_task(self.worker, "db", "true")
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has moved to node2, which accepts no tasks")
+        self.manager.docker("service", "rm", "db").check()
+
     def test_a_join_token_cannot_claim_the_id_of_a_member(self):
+        self.manager.docker("node", "update", "--availability", "drain", "node2").check()
+        self.create("db", "--mount", "src=db,dst=/data")
         self.manager.migrate(timeout=300).check()
+        self.check_a_node_that_docker_has_drained()
         identity = self.worker.api("GET", "/info").json["Swarm"]["NodeID"]
         token = self.manager.docker("swarm", "join-token", "-q", "worker").check().line
         self.worker.docker("swarm", "leave").check()
