@@ -35,6 +35,10 @@ def failure(done):
     return {"code": exit_status(done.returncode), "explains": bool(done.stderr.strip())}
 
 
+def is_idle(process):
+    return all("State:\tS" in status.read_text() for status in pathlib.Path(f"/proc/{process.pid}/task").glob("*/status"))
+
+
 class Streams(ClientSuite):
     name = "streams"
 
@@ -138,6 +142,8 @@ class Streams(ClientSuite):
             def observe(side):
                 with self.started(side, arguments, DOCKER_CONFIG=config) as stream:
                     stream.read_until("ready\n")
+                    # Docker's client installs its signal handler and accepts the connection on other threads.
+                    until(lambda: is_idle(stream.process), "the client waits for the plugin")
                     stream.process.send_signal(signal.SIGINT)
                     output = stream.read_until("cancelled\n")
                     if "stubborn" in arguments:  # Signals that arrive together count once, so they are repeated.
