@@ -20,6 +20,7 @@
 #include "migration/obstacles.h"
 #include "migration/panal_return.h"
 #include "migration/rollback.h"
+#include "migration/volume_data.h"
 #include "model/docker_marker.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -47,10 +48,14 @@ Result<std::vector<std::string>> recover(const Host& host, bool may_use_old_copi
   std::vector<std::string> no_notes;
   if (!journal || journal->phase == Phase::kMigrated) return no_notes;
   if (journal->phase == Phase::kFollowing && !has_first_manager_returned(*journal)) return no_notes;
+  // At boot, a disk that is not mounted yet would look like one without data.
+  TRYV(host.run({"require-mounts", journal->docker_root + "/volumes"}));
   if (journal->phase == Phase::kFinishing) {
+    TRYV(host.run({"require-mounts", journal->data_root}));
     TRYV(finish_migration(host, *journal));
     return no_notes;
   }
+  TRYV(check_docker_root(*journal));
   if (journal->phase == Phase::kResuming) return return_to_panal(host, *journal, kDefaultVerifyTimeout);
   host.report("Returning to Docker, because a migration or a rollback was interrupted");
   return Rollback(host, *journal, may_use_old_copies).run();
@@ -217,6 +222,7 @@ class Agent {
     return JsonObject{
         {"Changes", to_json(changes)},
         {"Obstacles", to_json(obstacles)},
+        {"DataLocations", describe_data_locations(*journal_, panal.value_or(Inventory{}))},
         {"HasFirstManagerReturned", journal_->is_follower() && has_first_manager_returned(*journal_)}};
   }
 

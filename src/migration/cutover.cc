@@ -179,7 +179,7 @@ Result<> Cutover::pause_swarm() {
   for (const auto& [id, placement] : journal_.placements) {
     const Json& service = *find_by_id(inventory_.swarm->services, id);
     journal_.constraints[display_name(service)] = {describe_constraints(service, inventory_.swarm->nodes),
-                                                   placement};
+                                                   placement, data_sources_of(service)};
   }
   journal_.availability = find_undrained_nodes(*inventory_.swarm);
   TRYV(journal_.save());

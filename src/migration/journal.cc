@@ -40,6 +40,7 @@ template <class A>
 void fields(A& a, ServiceConstraints& constraints) {
   set_field(a, "Rules", constraints.rules);
   a("Nodes", constraints.nodes);
+  set_field(a, "Sources", constraints.sources);
 }
 
 template <class A>

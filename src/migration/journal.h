@@ -27,6 +27,7 @@ using Placement = std::vector<std::string>;
 struct ServiceConstraints {
   std::set<std::string> rules;  // the result of describe_constraints()
   Placement nodes;
+  std::set<std::string> sources;  // the result of data_sources_of()
 };
 
 // What a rollback stops in Panal. The members mean the same as those of Journal do for Docker.

@@ -87,4 +87,45 @@ Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal&
   return obstacles;
 }
 
+Json describe_data_locations(const Journal& journal, const Inventory& panal) {
+  JsonArray volumes, idle;
+  for (const Json& volume : panal.volumes)
+    if (has_local_data(volume)) volumes.emplace_back(display_name(volume));
+  std::set<std::string> placed;
+  if (panal.swarm)
+    for (const auto& [id, placement] : find_placements(*panal.swarm))
+      placed.insert(display_name(*find_by_id(panal.swarm->services, id)));
+  for (const auto& [name, before] : journal.constraints)
+    if (!placed.contains(name) && !before.sources.empty() && !journal.ssh_hosts.empty())
+      idle.emplace_back(
+          JsonObject{{"Name", name},
+                     {"Nodes", to_json(before.nodes)},
+                     {"Sources", to_json(std::vector(before.sources.begin(), before.sources.end()))}});
+  return JsonObject{{"NodeID", string_at(panal.info, {"Swarm", "NodeID"})},
+                    {"Hostname", journal.hostname},
+                    {"Volumes", std::move(volumes)},
+                    {"IdleServices", std::move(idle)},
+                    {"HasSwarm", panal.swarm.has_value()}};
+}
+
+void check_idle_services(const JsonArray& nodes, std::vector<std::string>& risks,
+                         std::vector<std::string>& obstacles) {
+  for (const Json& service : array_at(nodes.at(0), {"IdleServices"})) {
+    const std::string name = string_at(service, {"Name"});
+    risks.push_back("service " + name +
+                    " has no known task, so it starts where it ran before the migration, even if another "
+                    "node has newer data");
+    // The way back must not depend on a swarm that works.
+    if (!bool_at(nodes[0], {"HasSwarm"})) continue;
+    for (const Json& node : nodes)
+      for (const std::string& volume : strings_at(service, {"Sources"}))
+        if (std::ranges::count(strings_at(node, {"Volumes"}), volume) > 0 &&
+            std::ranges::count(strings_at(service, {"Nodes"}), string_at(node, {"NodeID"})) == 0)
+          obstacles.push_back(
+              fmt::format("service {} has no task, and would not get the volume {} of {}: run the service on "
+                          "the node with its current data",
+                          name, volume, string_at(node, {"Hostname"})));
+  }
+}
+
 }  // namespace panal::migration

@@ -10,4 +10,11 @@ namespace panal::migration {
 Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal& journal,
                                                 const Inventory& panal, bool may_use_old_copies);
 
+// Describes this node's volumes. The first manager adds Docker's services with data that have no task in
+// Panal, and which a rollback therefore starts on their former nodes.
+Json describe_data_locations(const Journal& journal, const Inventory& panal);
+// Compares the results of describe_data_locations() from all nodes.
+void check_idle_services(const JsonArray& nodes, std::vector<std::string>& risks,
+                         std::vector<std::string>& obstacles);
+
 }  // namespace panal::migration

@@ -82,11 +82,17 @@ static bool keeps_data(const Json& mount) {
   return !source.empty() && (type == "volume" || (type == "bind" && !bool_at(mount, {"ReadOnly"})));
 }
 
+std::set<std::string> data_sources_of(const Json& service) {
+  std::set<std::string> sources;
+  for (const Json& mount : array_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Mounts"}))
+    if (keeps_data(mount)) sources.insert(string_at(mount, {"Source"}));
+  return sources;
+}
+
 std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
   std::map<std::string, Placement> placements;
   for (const Json& service : swarm.services) {
-    const JsonArray& mounts = array_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Mounts"});
-    const bool can_lose_data = swarm.nodes.size() > 1 && std::ranges::any_of(mounts, keeps_data);
+    const bool can_lose_data = swarm.nodes.size() > 1 && !data_sources_of(service).empty();
     const int64_t replicas = int_at(service, {"Spec", "Mode", "Replicated", "Replicas"});
     const std::vector<Slot> slots = slots_of(service, swarm.tasks);
     const bool has_ended =
@@ -107,9 +113,7 @@ std::vector<std::string> find_misplaced_services(const SwarmInventory& swarm,
     const auto nodes = wanted.find(display_name(service));
     // A slot that did not exist, or had no node, may be anywhere.
     if (nodes == wanted.end() || nodes->second.size() < placement.size() ||
-        std::ranges::count(nodes->second, "") > 0 ||
-        std::ranges::none_of(array_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Mounts"}),
-                             keeps_data))
+        std::ranges::count(nodes->second, "") > 0 || data_sources_of(service).empty())
       continue;
     for (const Json& node : swarm.nodes)
       if (std::ranges::count(placement, id_of(node)) > 0 &&

@@ -19,6 +19,8 @@ std::set<std::string> running_tasks(const Json& service, const JsonArray& tasks)
 // Returns the placements of the replicated services that Docker alone might start without their data, or not
 // at all.
 std::map<std::string, Placement> find_placements(const SwarmInventory& swarm);
+// Returns the names of the volumes and the paths of the writable bind mounts.
+std::set<std::string> data_sources_of(const Json& service);
 // Describes the services with data that have a task on another node than `wanted` has for their name.
 std::vector<std::string> find_misplaced_services(const SwarmInventory& swarm,
                                                  const std::map<std::string, Placement>& wanted);

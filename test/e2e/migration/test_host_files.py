@@ -200,6 +200,25 @@ class OwnDiskTest(HostFilesCase):
         self.check_a_reinstallation_repairs_an_earlier_migration()
         self.check_a_vanished_data_root_is_not_recreated()
 
+    def set_phase(self, phase):
+        self.sh(f"sed -i s/{self.host.journal_phase()}/{phase}/ /var/lib/panal-migration/journal.json")
+
+    def test_an_interrupted_step_waits_for_the_disk(self):
+        self.sh("set -- /mnt/ssd\n" + ADD_DISK)
+        self.host.configure_docker({"data-root": "/mnt/ssd/docker"})
+        self.host.migrate("--data-root /var/lib/panal").check()
+        self.sh("systemctl stop panal-migration panal.socket panal mnt-ssd.mount && test -e /var/disk/docker/image")
+        # Nothing mounts a disk that systemd does not know.
+        self.sh("mv /etc/fstab /root && systemctl daemon-reload")
+        for phase in ("switching", "leaving", "returning"):
+            self.set_phase(phase)
+            self.assertFails(self.host.migrate("back"), "does not have Docker's data")
+            self.assertEqual((self.host.journal_phase(), self.sh("ls /mnt/ssd")), (phase, ""))
+        self.sh("mv /root/fstab /etc && systemctl daemon-reload")
+        self.set_phase("finishing")
+        self.host.migrate("finish").check()
+        self.assertEqual(self.sh("ls /var/disk/docker"), "")
+
     def test_a_data_root_inside_dockers(self):
         self.sh("set -- /var/lib/docker\n" + ADD_DISK)
         self.host.load("alpine")

@@ -140,6 +140,7 @@ class SwarmMigrationTest(MigrationCase):
         self.in_task(self.worker, "db", "true")
         self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has moved to node2, which accepts no tasks")
         self.manager.docker("service", "rm", "db").check()
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has no task, and would not get the volume db of node2")
 
     def test_a_join_token_cannot_claim_the_id_of_a_member(self):
         self.manager.docker("node", "update", "--availability", "drain", "node2").check()
