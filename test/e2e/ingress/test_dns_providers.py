@@ -16,6 +16,7 @@ from talk import until
 # A provider that reports what the helpers of acme.sh do for it, and what it can see.
 PROBE = r"""
 curl() { echo "$*" > /tmp/arguments; command curl "$@"; }
+_get https://api.cloudflare.com/while-loading
 dns_probe_add() {
   _saveaccountconf_mutable PROBE_Token "$PROBE_Token"
   [ "$(_readaccountconf_mutable PROBE_Token)" = "$PROBE_Token" ] && _err "saved as text"
@@ -106,6 +107,8 @@ class DnsProvidersTest(ProviderSteps, _Case):
 
         (copy / "dnsapi" / "dns_loop.sh").write_text('curl() { echo " 200"; }; dns_loop_add() { while :; do _get "$LOOP_Token"; done; }')
         self.assertFails(self.set_provider("loop", "LOOP_Token=token"), "stopped after 100 requests")
+        (copy / "dnsapi" / "dns_loop.sh").write_text('dns_loop_add() { while _contains org .; do _contains "$LOOP_Token" org; done; }')
+        self.assertFails(self.set_provider("loop", "LOOP_Token=token"), "stopped an endless search")
 
 
 class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
