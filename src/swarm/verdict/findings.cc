@@ -78,7 +78,7 @@ static void collect_address_findings(const Store& store, const ReportedFacts& fa
       findings.floating_address[id] = *reported->floating_address;
     if (!store.cluster.floating_address) continue;
     for (const ContainerFacts& container : reported->containers)
-      if (!container.routed_ports.empty() && ++site_count <= kMaxSites)
+      if ((!container.routed_ports.empty() || container.has_external_route) && ++site_count <= kMaxSites)
         findings.standalone_sites[id].push_back(container.name);
   }
 }
