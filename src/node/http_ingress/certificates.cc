@@ -221,19 +221,24 @@ Task<Result<std::string>> IngressCertificates::internal_roots() {
 
 Task<Result<CertificateSource>> IngressCertificates::renew(std::string host) {
   host = lower(host);
-  const auto find_routed = [&host](const CertificateStore& store) {
-    const HostCertificate* found = store.find_host(host);
+  const auto find_routed = [](const CertificateStore& store, const std::string& name) {
+    const HostCertificate* found = store.find_host(name);
     return found && found->is_routed ? found : nullptr;
   };
   CO_TRY(CertificateStore * store, co_await synced_store());
+  // The host may use the certificate of a wildcard.
+  const auto is_routed = [&](const std::string& name) {
+    return find_routed(*store, name) || find_routed(deps_.local, name);
+  };
+  if (!is_routed(host) && is_routed(covering_wildcard(host))) host = covering_wildcard(host);
   // A host that no service has may belong to a standalone container. If it does not, a worker cannot tell
   // whether a service has it, and reports that it is not a manager.
-  if (!find_routed(*store)) store = &deps_.local;
-  if (!find_routed(*store)) CO_TRYV(check_owns_settings());
+  if (!find_routed(*store, host)) store = &deps_.local;
+  if (!find_routed(*store, host)) CO_TRYV(check_owns_settings());
 
   CertificateSource source{};
   CO_TRYV(co_await commit_with_retry(*store, [&]() -> Result<CertificateChanges> {
-    const HostCertificate* found = find_routed(*store);
+    const HostCertificate* found = find_routed(*store, host);
     if (!found) return fail(Code::kNotFound, "no route serves " + host + " over HTTPS");
     source = found->source;
     if (source == CertificateSource::kAcme && store->is_rehearsal())

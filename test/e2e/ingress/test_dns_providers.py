@@ -144,7 +144,7 @@ class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
         until(lambda: not self.cluster.host(1).api("GET", "/info").json["Swarm"]["ControlAvailable"], "node1 is a worker", cluster.PATIENCE)
         self.route("apps", "*.apps.example.org", node=self.cluster.leader([2]))
         first = self.wait_certificate(2, "any.apps.example.org", self.ca.root)
-        self.panal("ingress", "renew", "*.example.org").check()
+        self.panal("ingress", "renew", "any.example.org").check()
         self.assertIn("only managers have", self.wait_failure("*.example.org"))
 
         backup = os.path.join(self.cluster.host(2).scratch, "backup")
