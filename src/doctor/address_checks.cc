@@ -37,6 +37,13 @@ static std::string list_standalone_sites(const Store& store,
   return list_first_names(std::move(names));
 }
 
+static std::string list_unserved_sites(const Store& store, const WorkloadFindings& findings) {
+  auto sites = findings.standalone_sites;
+  for (const auto& [id, facts] : findings.floating_address)
+    if (facts.role == AddressRole::kHolder) sites.erase(id);
+  return list_standalone_sites(store, sites);
+}
+
 AddressReport judge_floating_address(const Store& store, const WorkloadFindings& findings) {
   AddressReport report;
   std::vector<std::string> standby;
@@ -61,9 +68,12 @@ AddressReport judge_floating_address(const Store& store, const WorkloadFindings&
   if (const std::string sites = list_standalone_sites(store, findings.standalone_sites); !sites.empty())
     report.warnings.push_back(
         "the sites of standalone containers respond at the address only while their node holds it: " + sites);
-  const auto conclude = [&report](WorkloadState state, const std::string& text) {
+  const std::string unserved = list_unserved_sites(store, findings);
+  const auto conclude = [&](WorkloadState state, const std::string& text) {
     report.state = state;
     report.message = report.address + " " + text;
+    if (state == WorkloadState::kWorking && !unserved.empty())
+      report.message += "; it does not serve " + unserved;
     return report;
   };
   if (findings.source != WorkloadFindings::Source::kLeader)
@@ -114,10 +124,7 @@ static Problem failing_address_candidate(const Node& node, const AddressFacts& f
 // This is only a hint, because the sites' names may lead to their nodes' own addresses.
 static void check_standalone_sites(const Store& store, const WorkloadFindings& findings,
                                    const AddressReport& verdict, DoctorReport& report) {
-  auto sites = findings.standalone_sites;
-  for (const auto& [id, facts] : findings.floating_address)
-    if (facts.role == AddressRole::kHolder) sites.erase(id);
-  const std::string names = list_standalone_sites(store, sites);
+  const std::string names = list_unserved_sites(store, findings);
   if (names.empty()) return;
   report.hints.push_back({.kind = ProblemKind::kStandaloneSites,
                           .message = fmt::format("The floating address {} is on {}, so it does not serve the "
