@@ -283,7 +283,8 @@ void NodeIngress::update_status(const Result<>& result) {
     if (targets_.routes_without_port.contains(route.id))
       error = "the container does not expose exactly one TCP port: set the port in the label";
     // The managers find the errors in the labels of services themselves.
-    const bool is_stored_site = route.source_id == kTraefikSource && !route.upstreams.empty();
+    const bool is_stored_site =
+        route.source_id == kTraefikSource && (!route.upstreams.empty() || !route.traefik_service.empty());
     if ((is_stored_site || routes_.has_running_standalone_container(route)) && !route.error.empty())
       error = route.error;
     if (!error.empty()) status.problems.push_back({route.id, describe_route(route), std::move(error)});

@@ -2,23 +2,32 @@
 #include <fmt/core.h>
 
 #include <cstdio>
+#include <thread>
 
 #include "base/fd.h"
+#include "base/json_path.h"
 #include "base/text.h"
 #include "cli/command/tables.h"
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
 #include "cli/http_ingress/traefik_acme.h"
 #include "cli/http_ingress/traefik_keys.h"
+#include "cli/http_ingress/traefik_listeners.h"
 #include "cli/http_ingress/traefik_sites.h"
+#include "client/containers.h"
+#include "client/floating_address.h"
 #include "client/ingress.h"
 #include "client/swarm.h"
+#include "model/ingress_status.h"
+#include "model/traefik_entry_points.h"
+#include "model/traefik_templates.h"
 
 namespace panal::cli {
 
 namespace {
 
 constexpr size_t kMaxAcmeStorageBytes = 32 << 20;
+constexpr std::chrono::seconds kProxyStopTimeout{30};
 
 // The preview checks the options of middlewares and routers, but not these.
 constexpr const char* kTraefikSwitches[] = {"providers.docker", "providers.swarm", ".exposedbydefault",
@@ -56,6 +65,15 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
   // The user sets these to accept a limit of the proxy, and they admit no further client.
   for (const auto& [key, value] : stored.options)
     if (glob_match("*serverstransport*.insecureskipverify", key)) stored.running_options[key] = value;
+  // Without its option, an entry point counts as closed in Traefik, so the comparison finds each site that
+  // the stored options serve on other addresses.
+  for (const auto& [name, list] : traefik_options_below(running->options, kListenOptionPrefix))
+    if (const std::string key = kListenOptionPrefix + name, address = "entrypoints." + name + ".address";
+        traefik_option(stored.options, key) != list ||
+        traefik_option(stored.options, address) != running->options.at(address)) {
+      stored.running_options.erase(key);
+      running->options.erase(key);
+    }
   stored.has_drifted = stored.running_options != stored.options;
   stored.certificates = std::move(running->certificates);
   stored.unfiltered_running_options = std::move(running->options);
@@ -117,6 +135,9 @@ Result<TraefikImport> read_traefik(const Session& session, TraefikFinder& finder
   // choose_traefik_options() has reported a failure.
   if (candidates.size() == 1)
     imported.deployment = finder.describe(candidates.front()).value_or(TraefikDeployment{});
+  // This fails outside a swarm and before release 0.15.0, where there is no such address.
+  if (const auto floating = client::fetch_floating_address(session.client))
+    imported.deployment.spans_nodes |= !floating->address.empty();
   const std::vector<std::string> others = finder.other_web_servers();
   imported.is_unchecked = name.empty() && candidates.empty() && !others.empty() && !current.traefik_labels;
   if (imported.is_unchecked)
@@ -177,15 +198,18 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
   TRYV(check_traefik_keys(file));
   normalize_providers(file, "");
   // The file has the addresses in the container, which the host may publish on only one of its own.
-  for (auto& [key, value] : file)
-    if (glob_match("entrypoints.*.address", key))
-      if (const auto address =
-              imported.deployment.private_address(split(value.substr(value.rfind(':') + 1) + "/", '/')[0]))
-        value = *address;
+  for (const std::string& name : traefik_section_names(file, "entrypoints.")) {
+    const std::string key = "entrypoints." + name + ".address", inner = traefik_option(file, key);
+    if (const auto address =
+            imported.deployment.private_address(split(inner.substr(inner.rfind(':') + 1), '/')[0]);
+        address && !inner.ends_with("/udp"))
+      file[key] = *address;
+    add_listen_option(imported.deployment, name, inner, file);
+  }
   // A definition in the file replaces the earlier one as a whole.
   for (const auto& [key, value] : file)
     if (const std::vector<std::string> parts = split(key, '.');
-        parts.size() > 3 && (parts[0] == "http" || parts[0] == "tls"))
+        parts.size() > 3 && (parts[0] == "http" || parts[0] == "tcp" || parts[0] == "tls"))
       take_traefik_section(imported.options, join(std::span(parts).first(3), "."));
   for (const auto& [key, value] : file) imported.options[key] = value;
   return {};
@@ -219,8 +243,8 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
     const auto is_flag = [&key](const char* end) { return key.ends_with(end); };
     if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
       return invalid_flag_value("--set", text, "the value must be true or false");
-    if (!key.starts_with("file:") && !key.starts_with("host:") && key != "container:networks" &&
-        key != kIncompleteImportOption) {
+    if (!key.starts_with("file:") && !key.starts_with("host:") && !key.starts_with(kListenOptionPrefix) &&
+        key != kTraefikNetworksOption && key != kIncompleteImportOption) {
       // Traefik's own labels have the keys of a file, after a prefix.
       const auto known =
           check_traefik_keys({{key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key, value}});
@@ -265,6 +289,7 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
                                   : current.traefik_options.empty() ? stored_traefik_options(imported.options)
                                                                     : current.traefik_options;
   TRYV(apply_option_flags(session.args, imported));
+  TRYV(drop_unusable_options(finder, current.traefik_options, imported));
   check_private_ports(imported);
   IngressSettingsUpdate update = settings_like_traefik(imported, current);
   update.acme = acme_like_traefik(finder, current.acme, imported);
@@ -312,6 +337,24 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   return 0;
 }
 
+// Waits until this node's proxy has stopped, so that Traefik can start next.
+Result<> wait_for_free_ports(const client::Client& client) {
+  const auto deadline = std::chrono::steady_clock::now() + kProxyStopTimeout;
+  TRY(const IngressReport report, client::fetch_ingress_report(client));
+  const auto kept = std::ranges::find_if(
+      report.routes, [](const RouteReport& route) { return !route.label.starts_with("traefik."); });
+  while (true) {
+    const auto proxy = client.containers().inspect_raw(kIngressProxyName);
+    if (!proxy) return proxy.error().code == Code::kNotFound ? Result<>{} : fail(proxy.error());
+    if (string_at(*proxy, {"State", "Status"}) != "running") return {};
+    if (kept != report.routes.end())
+      return fail(Code::kConflict, "it serves the label " + kept->label + " of " + kept->service);
+    if (std::chrono::steady_clock::now() > deadline)
+      return fail(Code::kUnavailable, "it has not stopped yet");
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+}
+
 Result<int> configure_traefik(Session& session) {
   const Args& args = session.args;
   const std::string word = args.positional.empty() ? "" : args.positional[0];
@@ -326,6 +369,8 @@ Result<int> configure_traefik(Session& session) {
   const client::IngressSettingsApi api(session.client);
   TRY(const IngressSettings settings, word == "off" ? api.update({.traefik_labels = false}) : api.get());
   if (word == "on" || has_changes) return switch_to_ingress(session, settings, word == "on");
+  if (const auto freed = word == "off" ? wait_for_free_ports(session.client) : Result<>{}; !freed)
+    print_error(problem_line("WARNING: the proxy may still hold ports 80 and 443: " + freed.error().message));
   if (!args.get_bool("show")) std::puts(settings.traefik_labels ? "on" : "off");
   for (const auto& [key, value] : args.get_bool("show") ? settings.traefik_options : TraefikOptions{})
     std::puts(problem_line(fmt::format("{}={}", key, value)).c_str());

@@ -92,7 +92,8 @@ Result<> TraefikFinder::add_container(const client::ContainerSummary& summary) {
       .source =
           is_from_compose ? compose.at("project") + "/" + compose.at("service") : inspected_name(*container),
       .environment = strings_at(*container, {"Config", "Env"}),
-      .network_owner = inspected_name(owner)};
+      .network_owner = inspected_name(owner),
+      .exposes_port = !object_at(*container, {"Config", "ExposedPorts"}).empty()};
   for (const auto& network :
        object_at(owner.is_null() ? *container : owner, {"NetworkSettings", "Networks"})) {
     workload.networks.emplace(network.key());

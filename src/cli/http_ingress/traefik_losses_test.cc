@@ -83,7 +83,7 @@ TEST_CASE("traefik losses: a site without a route gets an error") {
                                   {"providers.docker.defaultrule", "Host(`{{ .Name }}.test`)"},
                                   {"http.routers.nas.rule", "Host(`nas.test`)"}};
   const std::vector<TraefikWorkload> workloads = {
-      {.labels = {{"traefik.enable", "true"}}, .source = "shop"},
+      {.labels = {{"traefik.enable", "true"}}, .source = "shop", .networks = {"front"}, .exposes_port = true},
       {.source = "db"},
       {.is_service = true,
        .source = "wiki",

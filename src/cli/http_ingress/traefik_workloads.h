@@ -25,7 +25,7 @@ struct TraefikDeployment {
   // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
   std::multimap<std::string, std::string> published = {};
   bool is_on_host_network = false;
-  bool spans_nodes = false;        // It is a service in a swarm of several nodes.
+  bool spans_nodes = false;        // It is a service among several nodes, or behind a floating address.
   std::string network_owner = {};  // the container whose network stack it shares
   std::vector<TraefikEndpoint> endpoints = {};
   std::map<std::string, std::string> extra_hosts = {};  // addresses, by lowercase name
@@ -48,6 +48,7 @@ struct TraefikWorkload {
   std::set<std::string> networks = {};  // names or IDs
   std::set<std::string> aliases = {};
   std::string network_owner = {};
+  bool exposes_port = false;
 };
 
 }  // namespace panal::cli

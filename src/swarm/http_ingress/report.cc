@@ -267,8 +267,8 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
     HttpRoute& route = routes[i];
     const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]] + proxies.unreporting_nodes;
     const auto& failures = proxies.by_route[route.id];
-    // A stored router may use the middleware of a standalone container, which only its node knows.
-    if (route.source_id == kTraefikSource && !route.upstreams.empty() &&
+    // A stored router may use the middleware or service of a standalone container, which only its node knows.
+    if (route.source_id == kTraefikSource && (!route.upstreams.empty() || !route.traefik_service.empty()) &&
         applied_nodes > failures.node_count && proxies.node_before_release15.empty()) {
       route.error.clear();
       route.has_servers = true;

@@ -52,6 +52,7 @@ class RouteParser {
                traefik_option(router->second, "rule") == traefik_option(copy.second, "rule");
       });
     });
+    own.services.merge(container_services(traefik_labels_, instance_));
     std::vector<HttpRoute> routes = parse_traefik_routes(source, own, {settings_, instance_, middlewares_});
     for (HttpRoute& route : routes)
       if (!route.error.empty())
@@ -285,6 +286,12 @@ static void review_options(const RouteSource& source, std::span<const RouteSourc
     // Any network of another source may be routed. Parsing all of them would be slow.
     for (const RouteNetwork& network : other.networks) routes.push_back({.network_id = network.id});
   }
+  // The site that such a step names is among the routes that are not parsed here.
+  for (HttpRoute& route : routes)
+    std::erase_if(route.middlewares, [](const Middleware& step) {
+      const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
+      return auth && auth->names_site;
+    });
   link_auth_services(sources, routes);
   for (const HttpRoute& route : std::span(routes).first(own_count)) {
     if (!route.error.empty())

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/route_regex.h"
 #include "swarm/http_ingress/values.h"
 
@@ -233,11 +234,15 @@ static Result<Middleware> take_basic_auth(TraefikOptions& options, const Traefik
   return auth;
 }
 
-static Result<Middleware> take_forward_auth(TraefikOptions& all, std::vector<std::string>& warnings) {
+static Result<Middleware> take_forward_auth(TraefikOptions& all, const TraefikInstance& instance,
+                                            std::vector<std::string>& warnings) {
   TraefikOptions options = take_traefik_options_below(all, "forwardauth.");
   TRY(middleware::ForwardAuth auth, parse_auth_address(take_traefik_option(options, "address")));
   TRY(const bool skips_verification, take_traefik_flag(options, "tls.insecureskipverify"));
-  if (auth.protocol == RouteProtocol::kHttps && !skips_verification)
+  auth.names_site = auth.protocol == RouteProtocol::kHttps && !skips_verification;
+  // A user who is no admin can only write a name without a dot.
+  if (auth.names_site && (auth.port != 443 || !auth.authority.contains('.') ||
+                          !instance.options().contains(kTraefikNetworksOption)))
     return fail(Code::kInvalid,
                 "forwardauth cannot verify a certificate: use the service's own name and port, as in "
                 "http://authelia:9091");
@@ -335,7 +340,7 @@ static Result<Middleware> take_single_step(const std::string& type, TraefikOptio
   if (type == "addprefix") return take_add_prefix(options);
   if (type == "replacepath" || type == "replacepathregex") return take_replace_path(type, options);
   if (type == "basicauth") return take_basic_auth(options, instance);
-  if (type == "forwardauth") return take_forward_auth(options, route.warnings);
+  if (type == "forwardauth") return take_forward_auth(options, instance, route.warnings);
   // The second name is that of Traefik 2.
   if (type == "ipallowlist" || type == "ipwhitelist") return take_allow_list(type, options, instance);
   if (type == "compress") return take_compress(options);

@@ -275,7 +275,8 @@ static bool may_guard_other_sources(const ParsedRouter& router, const RouteMatch
                                      !match.conditions.empty() || router.route.has_explicit_priority);
     case RuleGap::kConditions:
       return router.may_restrict;
-    case RuleGap::kSyntax:  // Traefik disables such a router, too.
+    case RuleGap::kInvalidHost:  // No site has that host.
+    case RuleGap::kSyntax:       // Traefik disables such a router, too.
       break;
   }
   return false;
@@ -313,13 +314,13 @@ static void place_failed_router(const std::map<std::string, RouteMatch>& own_hos
     for (RouteMatch& match : route.matches) match.is_taken = true;
 }
 
-// Returns the hosts of the routers that lead to `service`, or of all if that is empty.
+// Returns the hosts of the routers that lead to `service`, or of all without one.
 static std::map<std::string, RouteMatch> hosts_of(const std::vector<ParsedRouter>& routers,
-                                                  const std::string& service) {
+                                                  const std::optional<std::string>& service) {
   std::map<std::string, RouteMatch> own_hosts;  // by describe_host(); each has only a host or its pattern
   for (const ParsedRouter& router : routers)
     for (const RouteMatch& match : router.route.matches) {
-      if (!service.empty() && router.route.traefik_service != service) continue;
+      if (service && (service->empty() || router.route.traefik_service != service)) continue;
       const std::string name = describe_host(match);
       // A match for all hosts counts only for a router without an error.
       if (name == "*" && !router.route.error.empty()) continue;
@@ -334,13 +335,14 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
   std::vector<ParsedRouter> routers;
   for (const auto& [name, options] : labels.routers)
     std::ranges::move(parse_router(name, source, labels, context), std::back_inserter(routers));
-  const std::map<std::string, RouteMatch> own_hosts = hosts_of(routers, "");
+  const std::map<std::string, RouteMatch> own_hosts = hosts_of(routers, std::nullopt);
   std::vector<HttpRoute> routes;
   routes.reserve(routers.size());
   for (ParsedRouter& router : routers) {
     // The files hold unrelated sites, so a router that Traefik does not serve closes only those of its
     // service.
-    if (source.id == kTraefikSource && router.gap == RuleGap::kSyntax)
+    if (source.id == kTraefikSource &&
+        (router.gap == RuleGap::kSyntax || router.gap == RuleGap::kInvalidHost))
       place_failed_router(hosts_of(routers, router.route.traefik_service), router);
     else if (!router.route.error.empty())
       place_failed_router(own_hosts, router);

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "base/text.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_maps.h"
 #include "swarm/http_ingress/route_rules.h"
@@ -335,6 +336,76 @@ TEST_CASE("traefik options: a router with the built-in default rule closes no si
   const TraefikOptions labels = {{"routers.other.tls", "true"}};
   CHECK(!first_route(labels, known_traefik()).matches.empty());
   CHECK(first_route(labels, known_traefik({{"providers.swarm.defaultrule", "default"}})).matches.empty());
+}
+
+TEST_CASE("traefik options: a default rule applies to the containers that Traefik reaches") {
+  TraefikOptions options = {{kDefaultRuleOption, "{{ .Name }} {{ normalize .ContainerName }}"}};
+  DefaultRuleContainer container{"my_app", {}, {"front"}, true};
+  CHECK(!apply_default_rule(options, container));
+  options[kTraefikNetworksOption] = "edge,front";
+  const auto routers = [&](TraefikOptions labels) {
+    container.labels = std::move(labels);
+    return traefik_options_below(apply_default_rule(options, container).value(), "traefik.http.routers.");
+  };
+  CHECK(routers({{"com.docker.compose.project", "p"}, {"com.docker.compose.service", "s"}}) ==
+        TraefikOptions{{"s-p.rule", "s-p my-app"}});
+  CHECK(routers({{"traefik.http.routers.a.tls", "true"}, {"traefik.http.routers.b.Rule", "own"}}) ==
+        TraefikOptions{{"a.rule", "my-app my-app"}, {"a.tls", "true"}, {"b.Rule", "own"}});
+  CHECK(routers({{"traefik.tcp.routers.a.rule", "HostSNI(`*`)"}}).empty());
+  for (const char* network : {"back", "host", "none"}) {
+    container.networks = {network};
+    CHECK(routers({}).empty());
+  }
+  CHECK(apply_default_rule(options, {"portless", {}, {"front"}}).value().empty());
+  CHECK(!apply_default_rule(options,
+                            {"replica", {{"com.docker.compose.container-number", "2"}}, {"front"}, true}));
+}
+
+TEST_CASE("traefik options: an invalid host closes no site of another service") {
+  const auto closes_other = [](const std::string& rule) {
+    const HttpRoute other = first_route({}, known_traefik({{"http.routers.bad.rule", rule},
+                                                           {"http.routers.bad.priority", "99"},
+                                                           {"http.routers.bad.middlewares", "missing"}}));
+    return !other.matches.at(0).closed_by.empty();
+  };
+  for (const char* rule :
+       {"Host(``)", "Host(`b.$DOMAIN`) || Host(`.org`)", "Host(`b.org:80`) && PathPrefix(`/`)"})
+    CHECK_MESSAGE(!closes_other(rule), std::string(rule));
+  for (const char* rule : {"Host(`*`)", "!Host(`b..org`)", "Host(`b..org`) || PathPrefix(`/`)"})
+    CHECK_MESSAGE(closes_other(rule), std::string(rule));
+}
+
+TEST_CASE("traefik options: forward authentication at a site's URL asks that site's service") {
+  const auto protected_route = [](TraefikOptions site,
+                                  const TraefikOptions& options = {{kTraefikNetworksOption, "front"}}) {
+    site.insert({{"routers.sso.rule", "Host(`sso.org`)"}, {"services.sso.loadbalancer.server.port", "9091"}});
+    const RouteSource app =
+        service_with("app", {{"routers.r.rule", "Host(`a.org`)"},
+                             {"routers.r.middlewares", "m"},
+                             {"middlewares.m.forwardauth.address", "https://sso.org/verify?a"}});
+    return resolve_routes(std::array{app, service_with("sso", site)}, known_traefik(options)).at(0);
+  };
+  const HttpRoute backend = auth_backends(std::array{protected_route({})}).at(0);
+  CHECK((backend.source_id == "sso" && backend.port == 9091 && backend.protocol == RouteProtocol::kHttp1));
+  CHECK(!protected_route({}, {}).error.empty());
+  for (const char* rule :
+       {"PathPrefix(`/`)", "Host(`sso.org`) && Path(`/a`)", "Host(`sso.org`) && Method(`PUT`)"})
+    CHECK(!protected_route({{"routers.sso.rule", rule}}).error.empty());
+  CHECK(!protected_route({{"routers.sso.middlewares", "m"}}).error.empty());
+  CHECK(!protected_route({{"routers.sso.middlewares", "p"}, {"middlewares.p.addprefix.prefix", "/p"}})
+             .error.empty());
+}
+
+TEST_CASE("traefik options: a file's router may use the service of one container") {
+  IngressSettings settings =
+      known_traefik({{"http.routers.r.rule", "Host(`a.org`)"}, {"http.routers.r.service", "s@docker"}});
+  std::vector sources = {service_with("container/app", {{"services.s.loadbalancer.server.port", "81"}})};
+  sources[0].aliases = {"app"};
+  CHECK(!resolve_routes(sources, settings).at(0).error.empty());
+  settings.traefik_options[kTraefikNetworksOption] = "front";
+  CHECK(resolve_routes(sources, settings).at(0).upstreams == std::vector<RouteUpstream>{{"app", 81}});
+  sources.push_back(sources[0]);
+  CHECK(!resolve_routes(sources, settings).at(0).error.empty());
 }
 
 TEST_CASE("traefik options: the trusted addresses of an entry point apply only to its port") {

@@ -15,4 +15,9 @@ inline TraefikProvider provider_of(const RouteSource& source) {
   return source.is_container() ? TraefikProvider::kDocker : TraefikProvider::kSwarm;
 }
 
+// Returns the services of standalone containers, each with its container's URL, for stored routers that use
+// "NAME@docker". It omits a name that several sources define.
+std::map<std::string, TraefikOptions> container_services(
+    const std::map<const RouteSource*, TraefikLabels>& sources, const TraefikInstance& instance);
+
 }  // namespace panal

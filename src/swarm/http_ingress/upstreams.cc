@@ -57,7 +57,7 @@ bool needs_release15(const HttpRoute& route) {
            const auto* strip = std::get_if<middleware::StripPrefix>(&step);
            const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
            return (list && list->depth > 0) || (strip && !strip->regex.empty()) ||
-                  (auth && auth->source_id.empty());
+                  (auth && (auth->source_id.empty() || auth->names_site));
          });
 }
 

@@ -68,6 +68,8 @@ class ImportTest(OwnHostCase):
         self.assertEqual(self.run_traefik_command().out, "off\n")
         self.run_traefik_command("on", "--from", "proxy").check()
         Client(self.host).wait("shop.test", 403)
+        self.run_traefik_command("off").check()
+        self.docker("run", "-d", "-p", "80:80", "-p", "443:443", "echo").check()
 
     def test_a_second_switch_finds_a_traefik_whose_image_has_another_name(self):
         dynamic = self.write("dynamic.toml", f'[http.middlewares.lan.ipAllowList]\nsourceRange = ["{ELSEWHERE}"]\n')
@@ -100,14 +102,20 @@ class ImportTest(OwnHostCase):
         self.docker("network", "create", "-o", "com.docker.network.bridge.host_binding_ipv4=127.0.0.1", "private").check()
         self.docker("run", "-d", "--name", "owner", "--network", "private", "-p", "80:80", "echo").check()
         static = self.write("static.yml", "entryPoints: {web: {address: ':80'}}")
-        for options in (("-p", lab.HOST_ADDRESS + ":80:80"), ("-p", "[::1]:80:80"), ("--network", "container:owner"), ("-p", "127.0.0.1:80:80")):
-            with self.subTest(options):
-                create(*options)
-                self.assertEqual((result(), result("--file", static), result("--from", "none", "--file", static)), ("closed",) * 3)
-        with self.subTest("the user opens the port"):
+        for address, *options in ((lab.HOST_ADDRESS,), ("[::1]",), ("127.0.0.1", "--network", "container:owner"), ("127.0.0.1",)):
+            create(*options or ("-p", address + ":80:80"))
+            for flags in (("proxy",), ("proxy", "--file", static), ("none", "--file", static)):
+                with self.subTest((address, options, flags)):
+                    self.run_traefik_command("--from", *flags).check()
+                    self.assertLessEqual({f"entrypoints.web.address={address}:80", f"listen:web={address}:80"}, set(self.run_traefik_command("--show").lines))
+        self.run_traefik_command("--from", "none").check()
+        self.assertEqual((result(), result("--unset", "listen:web")), ("same", "closed"))
+        with self.subTest("another route needs all addresses, and the user opens the port"):
+            self.docker("create", "--name", "blog", "--label", "panal.ingress=blog.test", "echo").check()
+            self.assertEqual(result(), "closed")
             self.assertIn("--set entrypoints.web.address=:80", self.dry_run()[1])
             self.assertEqual(result("--set", "entrypoints.web.address=:80"), "unchecked")
-        self.docker("rm", "-f", "owner").check()
+        self.docker("rm", "-f", "owner", "blog").check()
         with self.subTest("the entry point has the address"):
             create(flags=("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=100.64.0.1:80"))
             self.assertEqual(result(), "closed")
@@ -163,10 +171,14 @@ class ImportTest(OwnHostCase):
         with self.subTest("routers only in files"):
             routers = {"nas": {"rule": "Host(`nas.test`)", "service": "nas"}, "vpn": {"rule": "Host(`vpn.test`)", "service": "nas", "entryPoints": ["vpn"]}}
             services = {"nas": {"loadBalancer": {"servers": [{"url": "http://storage:8188"}]}}}
-            dynamic = self.write("dynamic.yml", json.dumps({"http": {"routers": routers, "services": services}, "tcp": {"routers": {"ssh": {"service": "ssh"}}}}))
-            self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81",
-                                flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81"))
-            assert_reports({"nas.test": "same", "traefik.http.routers.file-vpn": "closed"}, "Lost: the entry point vpn on :81", "Lost: tcp.routers.ssh")
+            routers["lan"] = {**routers["vpn"], "entryPoints": ["lan"]}
+            tcp = {"routers": {name: {"rule": "HostSNI(`*`)", "service": "ssh", "entryPoints": [name]} for name in ("git", "lan")},
+                   "services": {"ssh": {"loadBalancer": {"servers": [{"address": "storage:22"}]}}}}
+            dynamic = self.write("dynamic.yml", json.dumps({"http": {"routers": routers, "services": services}, "tcp": tcp}))
+            self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81", "-p", "2222:22",
+                                flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81", "--entrypoints.lan.address=:82", "--entrypoints.git.address=:22"))
+            assert_reports({"nas.test": "same", "vpn.test:81": "same", "*:2222/tcp": "same", "traefik.http.routers.file-lan": "closed"},
+                           "Lost: the entry point lan on unpublished:82", "Lost: tcp.routers.lan:")
         with self.subTest("a server on the host sees another subnet"):
             for address in ("host-gateway", lab.HOST_ADDRESS):
                 self.assertRegex(self.run_traefik_command("on", "--dry-run", "--set", "host:storage=" + address).check().out, "nas.test .* differs .*panal_ingress")
