@@ -82,12 +82,33 @@ static void check_docker_mounts(const DaemonOptions& options, std::vector<Proble
                       .object = "mounts"});
 }
 
+// Releases before 0.12.0 set the source of a bind mount aside with Docker's volumes. The container then
+// created it again among Panal's.
+static void check_displaced_files(const DaemonOptions& options, std::vector<Problem>& problems) {
+  const std::string aside = "/var/lib/docker/before-panal/volumes/";
+  for (const std::string& volume : list_dir(aside))
+    for (const std::string& name : list_dir(aside + volume)) {
+      const std::string now = options.data_root + "/volumes/" + volume;
+      if (name.starts_with("_data") || name == "opts.json" || !exists(now) ||
+          (exists(now + "/_data") && !exists(now + "/" + name)))
+        continue;
+      problems.push_back({.kind = ProblemKind::kDockerLeftover,
+                          .message = "A bind mount of /var/lib/docker/volumes/" + volume +
+                                     " lacks its files from before the migration.",
+                          .fix = "Merge " + aside + volume + "/" + name + " with the newer files in " + now +
+                                 " in a directory outside both, and mount that.",
+                          .object = "files/" + volume});
+      break;
+    }
+}
+
 std::vector<Problem> find_docker_leftovers(const DaemonOptions& options) {
   std::vector<Problem> problems;
   if (options.is_config_file_explicit) return problems;
   check_second_engine(options, problems);
   if (!exists(kDockerDisabledFile)) return problems;
   check_docker_mounts(options, problems);
+  check_displaced_files(options, problems);
   if (const std::string warning = edited_docker_config_warning(options); !warning.empty())
     problems.push_back({.kind = ProblemKind::kDockerLeftover,
                         .message = "Until the migration is finished, " + warning + ".",

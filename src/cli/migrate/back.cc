@@ -124,6 +124,9 @@ static Result<> check_rollback(const Session& session, const Json& status, const
     for (const std::string& change : strings_at(results[i], {"Changes"})) risks.push_back(prefix + change);
     for (const std::string& obstacle : strings_at(results[i], {"Obstacles"}))
       obstacles.push_back(prefix + obstacle);
+    if (links[i]->is_finished)
+      obstacles.push_back(
+          prefix + "it has deleted Docker's data, so the swarm has no way back: run 'panal migrate finish'");
     locations.emplace_back(object_at(results[i], {"DataLocations"}));
   }
   migration::check_idle_services(locations, risks, obstacles);

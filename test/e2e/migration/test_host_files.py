@@ -71,6 +71,12 @@ class DefaultRootTest(HostFilesCase):
         self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "/var/lib/panal/volumes/later/file")
         self.sh("rm -r /var/lib/panal/volumes/later")
 
+    def check_doctor_names_displaced_files(self):
+        self.assertNotIn("migration", self.host.problems())
+        self.docker("run", "--rm", "-v", "/var/lib/docker/volumes/cloud/config:/config", "alpine", "true").check()
+        self.assertIn("/var/lib/docker/before-panal/volumes/cloud/config", self.host.sh("panal doctor").out)
+        self.sh("rm -r /var/lib/panal/volumes/cloud")
+
     def check_an_unreadable_directory_is_not_empty(self):
         failing = "strace -f --seccomp-bpf -o /dev/null -e trace=getdents64 -e inject=getdents64:error=EIO -P /var/lib/panal/volumes/data/_data"
         self.assertFails(self.host.sh(f"{failing} {MIGRATE} back --force", timeout=180), "input/output error")
@@ -116,6 +122,7 @@ class DefaultRootTest(HostFilesCase):
         self.check_mounts_that_would_be_empty_are_blockers()
         self.host.migrate().check()
         self.check_back_leaves_no_file_behind()
+        self.check_doctor_names_displaced_files()
         self.check_an_unreadable_directory_is_not_empty()
         self.check_back_needs_dockers_files()
         self.check_finish_keeps_other_files()

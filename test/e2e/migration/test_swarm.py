@@ -159,4 +159,5 @@ class SwarmMigrationTest(MigrationCase):
         self.worker.sh("hostname newcomer && systemctl restart panal").check()
         self.worker.api("POST", "/swarm/join", request).expect()
         until(lambda: "newcomer" in self.manager.docker("node", "ls").out, "the node has joined")
-        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "node newcomer has joined under Panal")
+        self.worker.migrate("finish --force").check()
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "node newcomer has joined under Panal", "node2: it has deleted Docker's data")
