@@ -14,15 +14,10 @@ namespace panal {
 // With more routes than this, the notes would hide the problems.
 static constexpr size_t kMaxRouteNotes = 10;
 
-// Returns the route's host and path, or the name of its label if it has no host.
-static std::string route_name(const RouteReport& route) {
-  return route.host.empty() ? route.label : route.host + (route.path == "/" ? "" : route.path);
-}
-
 static Problem route_problem(const RouteReport& route, std::string_view error) {
   Problem problem{
       .kind = ProblemKind::kRoute,
-      .message = fmt::format("The route {} of {} fails: {}.", route_name(route), route.service, error),
+      .message = fmt::format("The route {} of {} fails: {}.", describe_site(route), route.service, error),
       .fix = fmt::format("Check the label {} and the state of {}, and then the result.", route.label,
                          route.service),
       .commands = {"panal ingress ls"},
@@ -169,7 +164,7 @@ void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
     if (lacks_certificate && failed_hosts.insert(route.host).second)
       report.problems.push_back(attribute_to_route(certificate_problem(route), route));
     if (route.error.empty() && route.node.empty() && ingress.routes.size() <= kMaxRouteNotes)
-      report.notes.push_back(fmt::format("The route {} leads to {} on {} of {} nodes.", route_name(route),
+      report.notes.push_back(fmt::format("The route {} leads to {} on {} of {} nodes.", describe_site(route),
                                          route.service, route.serving_nodes, route.expected_nodes));
   }
   if (ingress.routes.size() > kMaxRouteNotes)

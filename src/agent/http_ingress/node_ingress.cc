@@ -128,6 +128,15 @@ bool NodeIngress::keeps_configuration() const {
   return lacks_routes_ && proxy_.container().is_intact() && deps_.networks.is_in_swarm();
 }
 
+static std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port(std::span<const HttpRoute> routes,
+                                                                           const IngressSettings& settings) {
+  std::map<uint16_t, std::vector<std::string>> by_port = {{80, {}}, {443, {}}};
+  for (const HttpRoute& route : routes)
+    if (route.entry_port != 0) by_port.try_emplace(route.entry_port);
+  for (auto& [port, ranges] : by_port) ranges = trusted_ranges_on(port, settings);
+  return by_port;
+}
+
 // Runs one pass, which starts, updates or removes the proxy so that it serves the current routes.
 Task<Result<>> NodeIngress::reconcile() {
   if (keeps_configuration()) co_return Result<>{};
@@ -149,18 +158,14 @@ Task<Result<>> NodeIngress::reconcile() {
     co_return co_await proxy_.container().remove();
   }
 
-  if (!proxy_.container().is_intact()) CO_TRYV(co_await start_proxy());
+  CO_TRYV(co_await ensure_proxy());
   // Saving comes first, so that the next daemon never takes the proxy back to older routes.
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
     log::debug("failed to save the ingress routes", {{"error", saved.error().message}});
   const IngressSettings& settings = deps_.certificates.settings();
-  proxy_.config().set_desired({routes_.backends(),
-                               routes_.certificates(),
-                               settings.trusted_ranges,
-                               settings.proxy_protocol_ranges,
-                               settings.access_log,
-                               {{"http", trusted_ranges_on(TraefikEntryPoint::Port::kHttp, settings)},
-                                {"https", trusted_ranges_on(TraefikEntryPoint::Port::kHttps, settings)}}});
+  proxy_.config().set_desired({routes_.backends(), routes_.certificates(), settings.trusted_ranges,
+                               settings.proxy_protocol_ranges, settings.access_log,
+                               trusted_ranges_by_port(routes_.routes(), settings)});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -187,6 +192,27 @@ static Result<std::vector<std::string>> find_host_address(const Networks& networ
   return std::vector{*found};
 }
 
+// Removes the servers that are the proxy itself, which a test connection would find healthy.
+static void remove_looping_servers(Networks& networks, const ProxyPorts& ports,
+                                   std::span<const HttpRoute> routes, RouteTargets& targets) {
+  const auto is_proxy = [&](const ProxyTarget& target) {
+    if (!ports.contains({target.port}) && !ports.contains({target.port, "0.0.0.0"}))
+      return ports.contains({target.port, target.address});
+    const auto addresses = networks.kernel().host_addresses();
+    return addresses && std::ranges::any_of(*addresses, [&target](const auto& entry) {
+             return entry.second.substr(0, entry.second.find('/')) == target.address;
+           });
+  };
+  for (const HttpRoute& route : routes) {
+    const auto loops = [&](const ProxyServer& server) {
+      return loops_through(route, server.target.port) && is_proxy(server.target);
+    };
+    if (is_external(route) && std::erase_if(targets.servers[route.id], loops) > 0)
+      targets.errors[route.id] =
+          "its server is the proxy itself: name the application's own address and port";
+  }
+}
+
 // Gives the proxy and the packet filter the servers of the current routes. `index` is that of the tables
 // from which the routes are derived.
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
@@ -198,6 +224,7 @@ Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   auto refreshed = co_await proxy_.refresh_servers();
   targets_ = find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(),
                                 proxy_.servers_in_use(), addresses);
+  remove_looping_servers(deps_.networks, proxy_.container().published_ports(), routes_.routes(), targets_);
   if (!refreshed) co_return refreshed;
 
   // While a removed task still serves, the index stays behind, so the node does not acknowledge its removal.
@@ -226,15 +253,22 @@ void NodeIngress::update_networks() {
   networks_.reconcile(routes_.networks(), std::move(kept));
 }
 
-// Replaces the proxy's container. It waits if the last attempt was too recent.
-Task<Result<>> NodeIngress::start_proxy() {
-  if (const LivePtr& live = proxy_.container().live(); live && status_.is_serving)
+// Replaces the proxy's container unless it is intact and has its ports. It waits if the last attempt was too
+// recent.
+Task<Result<>> NodeIngress::ensure_proxy() {
+  ProxyContainer& container = proxy_.container();
+  const ProxyPorts ports =
+      desired_proxy_ports(routes_.routes(), routes_.settings(), container.published_ports());
+  if (container.is_intact() && !container.needs_other_ports(ports)) co_return Result<>{};
+  if (container.is_intact())
+    log::info("replacing the ingress proxy, because its ports have changed");
+  else if (const LivePtr& live = container.live(); live && status_.is_serving)
     log::warn("the ingress proxy has exited or was modified; starting a new one",
               {{"exit_code", live->record.state.exit_code}});
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
   if (stop_.is_cancelled()) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
-  const auto started = co_await proxy_.container().start();
+  const auto started = co_await container.start(ports);
   if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
   if (!started) co_return started;
   reset_proxy_state();
@@ -270,7 +304,7 @@ void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
   deps_.certificates.set_proxy_serving(status.is_serving);
   if (status.is_serving) status.applied_routes = applied_routes_;
-  if (!result) status.error = result.error().message;
+  status.error = result ? proxy_.container().port_error() : result.error().message;
   if (proxy_.container().is_running()) status.problems = proxy_.config().problems();
   const auto server_error = [this](const std::string& id) {
     return targets_.errors.contains(id) ? targets_.errors.at(id) : prober_.error(id);

@@ -39,6 +39,7 @@ static std::vector<RouteReport> report_remote_routes(const Store& store, const I
                         .expires = route.expires,
                         .error = route.error,
                         .certificate_error = route.certificate_error,
+                        .port = route.port,
                         .certificate_error_cause = route.certificate_error_cause,
                         .node = node->description.hostname});
       if (route.lacks_container) routes.back().caused_by = {container_subject(id, route.source)};
@@ -95,8 +96,9 @@ Task<IngressReport> collect_ingress_report(ApiDeps& deps) {
   IngressReport report;
   if (const ManagerPtr manager = deps.swarm.manager()) report = co_await report_swarm_routes(deps, manager);
   if (NodeIngress* ingress = deps.swarm.executor().ingress) add_local_routes(deps, *ingress, report);
-  std::ranges::sort(report.routes, {},
-                    [](const RouteReport& r) { return std::tie(r.host, r.path, r.label, r.service); });
+  std::ranges::sort(report.routes, {}, [](const RouteReport& r) {
+    return std::tie(r.host, r.path, r.label, r.service, r.port);
+  });
   co_return report;
 }
 

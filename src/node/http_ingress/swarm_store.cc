@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "ca/hosts/imports.h"
+#include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/feature_gates.h"
@@ -175,6 +176,9 @@ ServingProxies SwarmCertificateStore::proxies() const {
 
 Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
   CO_TRYV(check_traefik_routes_fit(store(), settings));
+  if (store().nodes.size() > 1 || store().cluster.floating_address)
+    CO_TRYV(
+        check_listens_everywhere(settings, store().cluster.ingress, "several nodes or a floating address"));
   CO_TRYV(check_managers_support(store(), release9_ingress_setting(settings), kRelease9));
   ClusterSettings cluster = store().cluster;
   cluster.ingress = std::move(settings);

@@ -41,6 +41,8 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
   common.label = route.label;
   common.service = route.source_name;
   common.certificate = "off";
+  common.port = route.entry_port;
+  common.is_tcp = route.is_tcp;
   if (!route.error.empty()) {
     common.error = route.error;
     common.caused_by.clear();
@@ -85,7 +87,8 @@ std::vector<FailingRoute> select_failing_routes(std::span<const RouteReport> rou
                        .certificate = route.certificate,
                        .expires = route.expires,
                        .certificate_error = route.certificate_error,
-                       .certificate_error_cause = route.certificate_error_cause});
+                       .certificate_error_cause = route.certificate_error_cause,
+                       .port = route.port});
   }
   return failing;
 }

@@ -9,6 +9,7 @@
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/traefik_routers.h"
 #include "swarm/http_ingress/traefik_services.h"
+#include "swarm/http_ingress/traefik_tcp.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
@@ -34,6 +35,11 @@ class RouteParser {
   }
   std::vector<HttpRoute> parse(const RouteSource& source) const {
     std::vector<HttpRoute> routes = parse_panal_routes(source, settings_);
+    for (const auto& [name, point] : instance_.entry_points())
+      if (settings_.traefik_labels && point.served && !point.served->is_further() &&
+          !point.served->ips.empty())
+        for (HttpRoute& route : routes)
+          route.warnings.push_back("the proxy listens only where Traefik did, such as on " + point.address);
     if (const TraefikLabels* labels = traefik_labels(source))
       std::ranges::move(parse_traefik_routes(source, *labels, {settings_, instance_, middlewares_}),
                         std::back_inserter(routes));
@@ -136,6 +142,7 @@ class RouteClaims {
                       (route.has_explicit_priority ? " " + std::to_string(match.priority) : "");
     for (const RouteCondition& c : match.conditions)
       key += fmt::format(" {} {} {} {}", static_cast<int>(c.kind), c.is_negated, c.header, c.value);
+    key += fmt::format(" {} {}", route.entry_port, route.is_tcp);
     std::vector<std::string> keys;
     if (route.plain_http == PlainHttp::kServe) keys.push_back("http " + key);
     if (route.serves_https) keys.push_back("https " + key);
@@ -170,9 +177,9 @@ static bool closes(const HttpRoute& failed, const RouteMatch& wide, const HttpRo
   // A taken match yields to another source with the same host and path.
   const bool yields = wide.is_taken && failed.source_id != route.source_id && wide.host == match.host &&
                       wide.path == match.path;
-  return shares_scheme && !yields && wide.priority >= match.priority && both && both->host == match.host &&
-         both->path == match.path && both->kind == match.kind &&
-         std::ranges::all_of(wide.conditions, [&match](const RouteCondition& c) {
+  return failed.entry_port == route.entry_port && !route.is_tcp && shares_scheme && !yields &&
+         wide.priority >= match.priority && both && both->host == match.host && both->path == match.path &&
+         both->kind == match.kind && std::ranges::all_of(wide.conditions, [&match](const RouteCondition& c) {
            return std::ranges::count(match.conditions, c) > 0;
          });
 }
@@ -208,6 +215,7 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
   for (const RouteSource* source : by_rank)
     std::ranges::move(parser.parse(*source), std::back_inserter(routes));
   std::ranges::move(parser.parse_own(), std::back_inserter(routes));
+  settle_tcp_ports(routes);
 
   RouteClaims claims;
   for (HttpRoute& route : routes)
@@ -262,8 +270,8 @@ static std::string route_warning(const HttpRoute& route, const IngressSettings& 
     return match.host.starts_with('*') && !is_private_host(match.host);
   };
   if (!route.error.empty())
-    return describe_route(route) + (route.matches.empty() ? " is not served: " : " returns 503: ") +
-           route.error;
+    return describe_route(route) +
+           (route.matches.empty() || route.is_tcp ? " is not served: " : " returns 503: ") + route.error;
   if (route.tls != RouteTls::kAcme) return {};
   if (!settings.acme.is_enabled())
     return describe_route(route) + " uses the internal CA until you set up ACME with `panal ingress acme`";
@@ -336,8 +344,10 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
   const TraefikLabels* labels = parser.traefik_labels(source);
   if (labels && labels->routers.empty())  // No route reports these.
     review.warnings.insert(review.warnings.end(), {labels->error, labels->foreign_error});
-  if (labels && labels->has_tcp_or_udp)
-    review.warnings.emplace_back("Traefik's TCP and UDP routers are ignored: publish the port instead");
+  if (labels && has_ignored_routers(source, routes))
+    review.warnings.emplace_back(
+        "Traefik's TCP and UDP routers are ignored, except for TCP without TLS on an imported entry point of "
+        "its own: publish the port instead");
   // The steps above add an empty string if they have nothing to report.
   std::erase(review.warnings, "");
   return review;

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "model/traefik_templates.h"
 #include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/http_ingress/route_maps.h"
 #include "swarm/http_ingress/route_rules.h"
 #include "swarm/http_ingress/routes.h"
@@ -44,6 +45,61 @@ TEST_CASE("traefik options: a router on a private entry point is not served") {
   }
   // The customary name does not count.
   CHECK(first_route({{"routers.r.entrypoints", "websecure"}}, known_traefik()).matches.empty());
+}
+
+TEST_CASE("traefik options: the proxy has only the listed addresses of an entry point") {
+  IngressSettings settings{
+      .traefik_labels = true,
+      .traefik_options = {{"entrypoints.web.address", "10.0.0.1:80"}, {"entrypoints.more.address", ":81"}}};
+  const auto ports = [&settings](const char* entry_points, const ProxyPorts& published = {}) {
+    const std::array sources = {
+        service_with("s", {{"routers.r.rule", "Host(`a.org`)"}, {"routers.r.entrypoints", entry_points}})};
+    std::string text;
+    for (const ProxyPort& port : desired_proxy_ports(resolve_routes(sources, settings), settings, published))
+      text += port.ip + ":" + std::to_string(port.port) + " ";
+    return text;
+  };
+  // These are the options of an earlier release.
+  CHECK(first_route({}, settings).matches.empty());
+  CHECK(ports("web,more") == ":80 :443 ");
+
+  settings.traefik_options.insert({{"listen:web", "10.0.0.1:80,[::1]:80"}, {"listen:more", ":81"}});
+  CHECK(ports("web") == "10.0.0.1:80 ::1:80 ");
+  CHECK(ports("more") == "10.0.0.1:80 ::1:80 :81 ");
+  CHECK(ports("web", {ProxyPort{81}, ProxyPort{82}}) == ports("more"));
+  CHECK(!check_listens_everywhere(settings, {}, "several nodes"));
+  CHECK(check_listens_everywhere(settings, settings, "several nodes"));
+  settings.traefik_labels = false;
+  CHECK(ports("more", {ProxyPort{81}}) == ":80 :443 ");
+
+  for (const char* address : {"127.0.0.1:443", "10.0.0.1:80", "unpublished:81", ":53/udp", ":65536"})
+    CHECK(!entry_point_address(
+        known_traefik({{"entrypoints.lan.address", address}, {"listen:lan", address}}).traefik_options,
+        "lan"));
+  CHECK(!entry_point_address({{"entrypoints.web.address", ":80"},
+                              {"entrypoints.lan.address", "10.0.0.1:443"},
+                              {"listen:lan", "10.0.0.1:443"}},
+                             "lan"));
+}
+
+TEST_CASE("traefik options: a TCP router has its whole port, unless an option may restrict it") {
+  const IngressSettings settings = known_traefik({{"entrypoints.ssh.address", ":22"}, {"listen:ssh", ":22"}});
+  const auto working = [&settings](TraefikOptions options) {
+    options.insert({{"routers.t.rule", "HostSNI(`*`)"}, {"routers.t.entrypoints", "ssh"}});
+    std::array sources = {service_with("a", {{"routers.r.rule", "Host(`a.org`)"}}), service_with("b", {})};
+    for (const auto& [key, value] : options) sources[1].labels["traefik.tcp." + key] = value;
+    std::string labels;
+    for (const HttpRoute& route : resolve_routes(sources, settings))
+      if (route.error.empty() && (route.is_tcp || route.entry_port == 22)) labels += route.label;
+    return labels;
+  };
+  CHECK(working({}) == "traefik.tcp.routers.t");
+  CHECK(working({{"routers.u.rule", "HostSNI(`*`)"}}) == "traefik.tcp.routers.t");
+  CHECK(working({{"routers.t.middlewares", "lan"}}) == "");
+  CHECK(working({{"routers.u.rule", "ClientIP(`10.0.0.0/8`)"}}) == "");
+  CHECK(working({{"services.t.loadbalancer.proxyprotocol.version", "2"}}) == "");
+  CHECK(working({{"routers.t.tls", "true"}}) == "traefik.http.routers.r");
+  CHECK(working({{"routers.t.entrypoints", "web"}}) == "traefik.http.routers.r");
 }
 
 TEST_CASE("traefik options: what may restrict access closes the router") {
@@ -413,8 +469,8 @@ TEST_CASE("traefik options: the trusted addresses of an entry point apply only t
       known_traefik({{"entrypoints.web.forwardedheaders.trustedips", "10.0.0.1, 10.1.0.0/16"},
                      {"entrypoints.tls.forwardedheaders.trustedips", "10.1.0.0/16"}});
   settings.trusted_ranges = {"10.0.0.1/32", "10.1.0.0/16", "10.2.0.0/16"};
-  CHECK(trusted_ranges_on(TraefikEntryPoint::Port::kHttp, settings) == settings.trusted_ranges);
-  CHECK(join(trusted_ranges_on(TraefikEntryPoint::Port::kHttps, settings), " ") == "10.1.0.0/16 10.2.0.0/16");
+  CHECK(trusted_ranges_on(80, settings) == settings.trusted_ranges);
+  CHECK(join(trusted_ranges_on(443, settings), " ") == "10.1.0.0/16 10.2.0.0/16");
 }
 
 TEST_CASE("traefik labels: a limit for bodies warns that it needs their length") {

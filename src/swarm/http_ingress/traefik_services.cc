@@ -178,6 +178,29 @@ static Result<> apply_named_service(const std::string& name, const RouteSource& 
   return apply_load_balancer(labels.services.at(name), /*is_in_file=*/false, instance, route);
 }
 
+Result<> check_provider(const RouteSource& source, const TraefikInstance& instance) {
+  if (source.id == kTraefikSource) return {};
+  const std::string section = provider_section(provider_of(source));
+  if (!parse_bool(traefik_option(instance.options(), section)).value_or(true))
+    return fail(Code::kInvalid, std::string("Traefik does not read the labels of ") +
+                                    (source.is_container() ? "containers" : "services") +
+                                    ": to serve them, run `panal ingress traefik on --set " + section +
+                                    "=true`");
+  TRYV(traefik_constraint(instance.options(), provider_of(source)));
+  return {};
+}
+
+Result<std::string> traefik_network(const RouteSource& source, const TraefikLabels& labels,
+                                    const TraefikInstance& instance) {
+  // Like Traefik, this falls back to another network if the source lacks the named one.
+  const std::string named =
+      labels.network.empty()
+          ? traefik_option(instance.options(), provider_section(provider_of(source)) + ".network")
+          : labels.network;
+  const RouteNetwork* network = named.empty() ? nullptr : find_route_network(source, named);
+  return network ? Result<std::string>(network->id) : default_route_network(source);
+}
+
 Result<> apply_traefik_service(const std::string& reference, const RouteSource& source,
                                const TraefikLabels& labels, const TraefikInstance& instance,
                                HttpRoute& route) {
@@ -208,13 +231,7 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
     route.is_suspended = source.is_stopped && rule != traefik_option(router, "rule");
     return {};
   }
-  // Like Traefik, this falls back to another network if the source lacks the named one.
-  const std::string named =
-      labels.network.empty()
-          ? traefik_option(instance.options(), provider_section(provider_of(source)) + ".network")
-          : labels.network;
-  const RouteNetwork* network = named.empty() ? nullptr : find_route_network(source, named);
-  TRY(route.network_id, network ? Result<std::string>(network->id) : default_route_network(source));
+  TRY(route.network_id, traefik_network(source, labels, instance));
   return {};
 }
 

@@ -11,6 +11,12 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
                                const TraefikLabels& labels, const TraefikInstance& instance,
                                HttpRoute& route);
 
+// Returns the ID of the network on which the proxy reaches the source.
+Result<std::string> traefik_network(const RouteSource& source, const TraefikLabels& labels,
+                                    const TraefikInstance& instance);
+// Fails if Traefik itself would not read the source's labels.
+Result<> check_provider(const RouteSource& source, const TraefikInstance& instance);
+
 inline TraefikProvider provider_of(const RouteSource& source) {
   return source.is_container() ? TraefikProvider::kDocker : TraefikProvider::kSwarm;
 }

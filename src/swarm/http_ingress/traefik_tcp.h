@@ -1,0 +1,15 @@
+// Derives routes from the TCP routers of Traefik that forward a whole further entry point. Other TCP routers
+// have no route. This code does no I/O.
+#pragma once
+#include "swarm/http_ingress/traefik_instance.h"
+
+namespace panal {
+
+std::vector<HttpRoute> parse_tcp_routes(const RouteSource& source, const TraefikLabels& labels,
+                                        const TraefikInstance& instance);
+// Returns true if the source has a TCP or UDP router that is not among its `routes`.
+bool has_ignored_routers(const RouteSource& source, const std::vector<HttpRoute>& routes);
+// Takes the ports of TCP routes away from the HTTP routes, and closes those with an unsupported TCP router.
+void settle_tcp_ports(std::vector<HttpRoute>& routes);
+
+}  // namespace panal
