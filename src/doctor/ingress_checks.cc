@@ -98,7 +98,7 @@ static Problem certificate_problem(const RouteReport& route) {
 }
 
 static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
-  for (const ProxyReport& proxy : ingress.proxy_errors)
+  for (const ProxyReport& proxy : ingress.proxy_errors) {
     report.problems.push_back(
         {.kind = ProblemKind::kProxy,
          .message = fmt::format("HTTP ingress on node {}: {}.", proxy.node, proxy.error),
@@ -107,6 +107,10 @@ static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
          .commands = {"panal node update --label-add panal.ingress=no " + shell_quote(proxy.node)},
          .node = proxy.node,
          .object = "proxy/" + proxy.node});
+    if (proxy.is_in_swarm) continue;
+    report.problems.back().fix = "Remove the cause, and check the result.";
+    report.problems.back().commands = {"panal ingress ls"};
+  }
   for (const RejectedRoute& rejected : ingress.rejected_routes)
     report.problems.push_back(
         {.kind = ProblemKind::kRouteRejected,

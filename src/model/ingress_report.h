@@ -22,7 +22,7 @@ struct RouteReport {
   uint64_t tasks = 0;           // that receive requests
   // The nodes that serve the route, and the nodes that should.
   uint64_t serving_nodes = 0, expected_nodes = 0;
-  std::string certificate = {};  // "internal", "acme", "secret", "imported", "pending" or "off"
+  std::string certificate = {};  // "internal", "acme", "secret", "imported", "swarm", "pending" or "off"
   std::string expires = {};      // the end of the certificate's validity, in RFC 3339
   std::string error = {};        // why requests fail, on some nodes or on all
   std::string certificate_error = {};
@@ -57,6 +57,7 @@ inline std::string describe_site(const RouteReport& route) {
 // A node whose proxy does not run or is outdated.
 struct ProxyReport {
   std::string node, error;
+  bool is_in_swarm = true;  // Not in the JSON.
 };
 
 // A route that the reporting node's own proxy cannot serve, while it serves the others.

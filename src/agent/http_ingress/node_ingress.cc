@@ -379,25 +379,58 @@ Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
   co_return metrics;
 }
 
+// Only the managers know the state of such a certificate. They report it with the swarm's route.
+static void mark_swarm_certificates(const HttpIngressTable& table, const HttpRoute& route,
+                                    std::span<RouteReport> entries) {
+  for (RouteReport& entry : entries) {
+    const bool is_pattern =
+        (entry.host == "*" || entry.host.starts_with('~')) && !route.pattern_certificates.empty();
+    const std::string name =
+        is_pattern ? route.pattern_certificates.begin()->first : certificate_name(route, entry.host);
+    if (entry.certificate == "off" ||
+        !std::ranges::binary_search(table.certificates, name, {}, &ServedCertificate::host))
+      continue;
+    entry.certificate = "swarm";
+    entry.expires.clear();
+    entry.certificate_error.clear();
+  }
+}
+
+// Counts the servers that the route would have if the proxy ran.
+static size_t count_waiting_servers(const RouteEndpoints& endpoints, const HttpRoute& route) {
+  if (!route.upstreams.empty()) return route.is_suspended ? 0 : route.upstreams.size();
+  const auto source = endpoints.by_source.find(route.source_id);
+  if (source == endpoints.by_source.end() || !source->second.contains(route.network_id)) return 0;
+  return static_cast<size_t>(
+      std::ranges::count_if(source->second.at(route.network_id), &RouteEndpoint::is_serving));
+}
+
 std::vector<RouteReport> report_local_routes(NodeIngress& ingress, const IngressStatus& status,
                                              const std::string& node_id, WallTime now) {
+  const auto count_servers = [&](const HttpRoute& route) {
+    return status.is_serving || status.error.empty()
+               ? ingress.server_count(route.id)
+               : count_waiting_servers(ingress.routes().endpoints(), route);
+  };
   IngressReport report;
   for (const HttpRoute& route : ingress.routes().routes()) {
     if (!ingress.routes().is_local(route)) continue;
     const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
     const bool has_problem = problem != status.problems.end();
     // Only this node serves the route of a standalone container.
-    RouteReport common{.tasks = ingress.server_count(route.id),
+    RouteReport common{.tasks = count_servers(route),
                        .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
                        .expected_nodes = 1,
                        .error = has_problem ? problem->error : "",
                        .is_rejected = has_problem,
                        .is_stopped = ingress.routes().is_stopped(route)};
     for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
-      if (!has_problem && ingress.server_count(auth.id) == 0) common.error = kAuthServiceNotReady;
+      if (!has_problem && count_servers(auth) == 0) common.error = kAuthServiceNotReady;
     if (route.has_servers && common.tasks == 0 && common.error.empty())
       common.caused_by = {container_subject(node_id, route.source_name)};
     add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), now, report);
+    if (const auto& table = ingress.routes().swarm().table)
+      mark_swarm_certificates(*table, route, std::span(report.routes).last(route.matches.size()));
   }
   return std::move(report.routes);
 }

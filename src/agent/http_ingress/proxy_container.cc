@@ -80,6 +80,14 @@ static bool lacks_host_address(Networks& networks, const std::string& ip) {
          });
 }
 
+static std::string describe_port_holder(Containers& containers, uint16_t port) {
+  for (const auto& [id, live] : containers.all())
+    for (const PublishedPort& published : live->record.ports)
+      if (!live->record.is_system && published.host_port == port && published.protocol == "tcp")
+        return "the container " + live->record.name;
+  return fmt::format("see \"ss -ltnp sport = {}\"", port);
+}
+
 ProxyPorts ProxyContainer::published_ports() const {
   ProxyPorts ports;
   if (!live_) return ports;
@@ -110,8 +118,8 @@ ProxyPorts ProxyContainer::select_ports(const ProxyPorts& desired) {
     if (busy_ports_.contains(port) || was_busy.contains(port))
       port_errors_[port] = fmt::format(
           "port {0} is in use: stop the program, container or service that has it "
-          "(see \"ss -ltnp sport = {0}\"), or label the node panal.ingress=no",
-          port.port);
+          "({1}), or label the node panal.ingress=no",
+          port.port, describe_port_holder(deps_.containers, port.port));
     else
       ports.insert(port);
   }

@@ -73,7 +73,7 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
   const std::string& node = deps.system_info.node_name;
   // On a manager, the swarm's report may already have this node's error.
   if (!status.error.empty() && !std::ranges::count(report.proxy_errors, node, &ProxyReport::node))
-    report.proxy_errors.push_back({node, status.error});
+    report.proxy_errors.push_back({node, status.error, deps.swarm.is_member()});
 
   bool has_service_routes = false;
   for (const HttpRoute& route : ingress.routes().routes()) {
