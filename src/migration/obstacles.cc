@@ -11,6 +11,17 @@
 
 namespace panal::migration {
 
+// Docker keeps the options of a volume that it knows, and would mount its former device, or none.
+static Result<bool> has_other_device_in_docker(const Journal& journal, const Json& volume) {
+  const std::string name = display_name(volume), directory = journal.docker_dir("volumes") + "/" + name;
+  if (journal.volumes.contains(name)) return !has_local_data(volume);
+  if (!exists(directory + "/opts.json")) return false;
+  TRY(const std::string text, read_file(directory + "/opts.json", 1 << 20));
+  TRY(const Json options, about("file", directory + "/opts.json", parse_json(text)));
+  return string_at(options, {"MountDevice"}) != string_at(volume, {"Options", "device"}) ||
+         string_at(options, {"MountOpts"}) != string_at(volume, {"Options", "o"});
+}
+
 static Result<std::vector<std::string>> find_data_obstacles(const Host& host, const Journal& journal,
                                                             const Inventory& panal, bool may_use_old_copies) {
   if (const auto checked = check_docker_state(host, journal); !checked)
@@ -18,6 +29,13 @@ static Result<std::vector<std::string>> find_data_obstacles(const Host& host, co
   if (const auto checked = check_data_root(journal); !checked)
     return may_use_old_copies ? std::vector<std::string>{} : std::vector{checked.error().message};
   TRY(auto obstacles, find_conflicts(journal, find_used_paths(panal, journal.docker_root)));
+  for (const Json& volume : panal.volumes) {
+    TRY(const bool is_changed, has_other_device_in_docker(journal, volume));
+    if (is_changed)
+      obstacles.push_back("volume " + display_name(volume) +
+                          " has other options in Docker, which would not find its data: save the data, "
+                          "recreate the volume with its former options, and copy the data into it");
+  }
   if (const auto checked = check_space_for_rollback(journal); !checked)
     obstacles.push_back(checked.error().message);
   return obstacles;

@@ -38,6 +38,8 @@ Result<> Rollback::record_panal(const std::optional<SwarmInventory>& swarm) {
   journal_.working_containers = find_working_containers(panal.containers);
   for (const Json& container : panal.containers) {
     if (is_active(container)) state.running.insert(id_of(container));
+    if (is_active(container) && journal_.stopped.contains(id_of(container)))
+      notes_.push_back("The container " + display_name(container) + " is stopped, as before the migration.");
     if (bool_at(container, {"State", "Paused"})) state.paused.insert(id_of(container));
   }
   // With autolock, Panal's managers could not start by themselves.

@@ -77,6 +77,14 @@ class DefaultRootTest(HostFilesCase):
         self.assertIn("/var/lib/docker/before-panal/volumes/cloud/config", self.host.sh("panal doctor").out)
         self.sh("rm -r /var/lib/panal/volumes/cloud")
 
+    def check_back_needs_the_same_devices(self):
+        self.sh("docker volume rm plain bound && docker volume create bound")
+        self.create_bind_volume("plain", "/srv")
+        result = self.host.migrate("back --force")
+        self.assertFails(result, "Nothing was changed", "volume plain has other options", "volume bound has other options")
+        self.assertNotIn("volume unchanged", result.err)
+        self.sh("docker volume rm plain bound")
+
     def check_an_unreadable_directory_is_not_empty(self):
         failing = "strace -f --seccomp-bpf -o /dev/null -e trace=getdents64 -e inject=getdents64:error=EIO -P /var/lib/panal/volumes/data/_data"
         self.assertFails(self.host.sh(f"{failing} {MIGRATE} back --force", timeout=180), "input/output error")
@@ -95,16 +103,19 @@ class DefaultRootTest(HostFilesCase):
         self.host.configure_docker(IMAGE_STORES["containerd"])
         self.host.load("alpine")
         self.run_idle("stored")
+        self.run_idle("later")
+        self.docker("kill", "later").check()
         self.host.migrate().check()
+        self.docker("start", "later").check()
         self.sh("mv /var/lib/containerd /var/lib/lost")
         # A containerd that starts again creates an empty store.
         for command in ("true", "systemctl stop containerd", "systemctl start containerd"):
             self.sh(command)
             self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "Docker's data is missing from /var/lib/containerd")
         self.sh("systemctl stop containerd && rm -r /var/lib/containerd && mv /var/lib/lost /var/lib/containerd")
-        self.host.migrate("back").check()
+        self.assertIn("container later is stopped", self.host.migrate("back").check().out)
         self.assertTrue(self.host.is_running("stored"))
-        self.docker("rm", "-f", "stored").check()
+        self.docker("rm", "-f", "stored", "later").check()
         self.host.configure_docker(IMAGE_STORES["classic"])
 
     def check_finish_keeps_other_files(self):
@@ -120,7 +131,11 @@ class DefaultRootTest(HostFilesCase):
         self.check_back_needs_containerds_files()
         self.run_database()
         self.check_mounts_that_would_be_empty_are_blockers()
+        self.sh("docker volume create plain && mkdir /var/lib/docker/tmp/moby-detect-rro1")
+        for name in ("bound", "unchanged"):
+            self.create_bind_volume(name, "/srv")
         self.host.migrate().check()
+        self.check_back_needs_the_same_devices()
         self.check_back_leaves_no_file_behind()
         self.check_doctor_names_displaced_files()
         self.check_an_unreadable_directory_is_not_empty()
