@@ -213,13 +213,16 @@ Result<> Examination::check_volumes() {
     if (has_local_data(volume) && needs_copy(journal_, name))
       report_.copied_bytes += tree_bytes(journal_.docker_root + "/volumes/" + name + "/_data");
   }
-  if (layout_.needs_data_root)
-    block("host", fmt::format("Docker's volumes and {} are on different file systems", journal_.data_root),
-          fmt::format(
-              "use --data-root {} to copy {}, or --data-root {}/panal to move the data without a copy. With "
-              "the latter, never delete {}, as purging Docker's package may do",
-              journal_.data_root, human_size(static_cast<double>(report_.copied_bytes)), journal_.docker_root,
-              journal_.docker_root));
+  if (!layout_.needs_data_root) return {};
+  std::string remedy = fmt::format("use --data-root {} to copy {}", journal_.data_root,
+                                   human_size(static_cast<double>(report_.copied_bytes)));
+  if (is_same_mount(journal_.docker_root + "/volumes", journal_.docker_root))
+    remedy += fmt::format(
+        ", or --data-root {0}/panal to move the data without a copy. With the latter, never delete {0}, as "
+        "purging Docker's package may do",
+        journal_.docker_root);
+  block("host", fmt::format("Docker's volumes and {} are on different file systems", journal_.data_root),
+        remedy);
   return {};
 }
 

@@ -53,33 +53,31 @@ static void check_added_nodes(const Journal& journal, const SwarmInventory& swar
           name));
 }
 
-// Docker has its former constraints, node labels and drained nodes, which may exclude the node with the
-// current data.
-static void check_moved_services(const Journal& journal, const SwarmInventory& swarm,
-                                 std::vector<std::string>& obstacles) {
+std::vector<std::string> find_moved_services(const Journal& journal, const SwarmInventory& swarm) {
+  std::vector<std::string> obstacles;
   for (const auto& [id, placement] : find_placements(swarm)) {
     const Json& service = *find_by_id(swarm.services, id);
     const auto before = journal.constraints.find(display_name(service));
-    const bool is_in_docker = before != journal.constraints.end() || journal.placements.contains(id);
-    for (const Json& node : swarm.nodes)
-      if (is_in_docker && std::ranges::count(placement, id_of(node)) > 0 &&
-          !journal.availability.contains(id_of(node)))
+    const bool is_recorded = before != journal.constraints.end();
+    if (!is_recorded && !journal.placements.contains(id)) continue;
+    // A journal from before 0.15.0 lacks the constraints, so any update may have changed them.
+    const Placement& former = is_recorded ? before->second.nodes : journal.placements.at(id);
+    const bool has_same_constraints =
+        is_recorded ? std::ranges::includes(describe_constraints(service, swarm.nodes), before->second.rules)
+                    : object_at(service, {"PreviousSpec"}).empty();
+    for (const Json& node : swarm.nodes) {
+      if (std::ranges::count(placement, id_of(node)) == 0 || std::ranges::count(former, id_of(node)) > 0)
+        continue;
+      const bool is_drained = !journal.availability.contains(id_of(node));
+      if (is_drained || !has_same_constraints)
         obstacles.push_back(
-            fmt::format("service {} has moved to {}, which accepts no tasks in Docker: move it and its data "
-                        "to another node",
-                        display_name(service), display_name(node)));
-    if (before == journal.constraints.end() ||
-        std::ranges::includes(describe_constraints(service, swarm.nodes), before->second.rules))
-      continue;
-    for (const Json& node : swarm.nodes)
-      if (std::ranges::count(placement, id_of(node)) > 0 &&
-          std::ranges::count(before->second.nodes, id_of(node)) == 0)
-        obstacles.push_back(
-            fmt::format("service {} has moved to {}, but its constraints in Docker may start it on outdated "
-                        "data: move it "
-                        "and its data back to its former node",
-                        display_name(service), display_name(node)));
+            fmt::format("service {} has moved to {}, {}: move it and its data back to its former node",
+                        display_name(service), display_name(node),
+                        is_drained ? "which accepts no tasks in Docker"
+                                   : "but its constraints in Docker may start it on outdated data"));
+    }
   }
+  return obstacles;
 }
 
 Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal& journal,
@@ -100,7 +98,7 @@ Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal&
                           ": copy its data to a local volume, and remove it");
   if (panal.swarm) {
     check_added_nodes(journal, *panal.swarm, obstacles);
-    check_moved_services(journal, *panal.swarm, obstacles);
+    std::ranges::move(find_moved_services(journal, *panal.swarm), std::back_inserter(obstacles));
   }
   return obstacles;
 }

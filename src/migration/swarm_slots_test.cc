@@ -1,5 +1,7 @@
 #include "migration/swarm_slots.h"
 
+#include "migration/obstacles.h"
+
 namespace panal::migration {
 
 TEST_CASE("migration slots: a task must return to the node with its data") {
@@ -12,6 +14,13 @@ TEST_CASE("migration slots: a task must return to the node with its data") {
   CHECK(find_misplaced_services(swarm, {{"db", Placement{"b"}}}).size() == 1);
   CHECK(find_misplaced_services(swarm, {{"db", Placement{"a"}}}).empty());
   CHECK(find_misplaced_services(swarm, {{"db", Placement{""}}}).empty());
+
+  Journal without_constraints;
+  without_constraints.placements["s"] = {"b"};
+  without_constraints.availability["a"] = "active";
+  CHECK(find_moved_services(without_constraints, swarm).empty());
+  swarm.services[0].as_object()["PreviousSpec"] = JsonObject{{"Name", "db"}};
+  CHECK(find_moved_services(without_constraints, swarm).size() == 1);
 }
 
 }  // namespace panal::migration

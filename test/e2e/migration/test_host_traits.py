@@ -121,6 +121,7 @@ class FailedRollbackTest(HostFilesCase):
 
     def test_copied_volumes(self):
         self.sh("systemctl stop docker.socket docker && mount -t tmpfs -o size=20m tmpfs /var/lib/docker/volumes && systemctl start docker")
+        self.assertRegex(self.host.migrate("--dry-run").out, r"use --data-root /var/lib/panal to copy \S+\n")
         self.migrate_database("--data-root /var/lib/panal")
         self.shell("db", "head -c 21000000 /dev/zero > /data/large")
         self.run_idle("fleeting", "--rm")
