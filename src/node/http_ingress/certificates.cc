@@ -53,7 +53,8 @@ IngressCertificates::IngressCertificates(Deps deps)
       name_servers_(deps_.dns),
       dns_credentials_({deps_.loop, deps_.crypto, deps_.swarm, swarm_store_, deps_.local}),
       dns_provider_({deps_.loop, deps_.entropy, name_servers_, deps_.run_dns_script,
-                     [this] { return dns_credentials_.get(); }}),
+                     [this] { return dns_credentials_.get(); },
+                     [this] { return dns_credentials_.is_unavailable(); }}),
       service_job_(deps_.loop, deps_.entropy, deps_.swarm),
       container_job_(deps_.loop, deps_.containers),
       swarm_issuers_(acme::Deps{deps_.loop, swarm_store_, deps_.crypto, deps_.http, service_job_,
@@ -61,6 +62,7 @@ IngressCertificates::IngressCertificates(Deps deps)
       local_issuers_(acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_,
                                 dns_provider_, name_servers_}) {
   swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
+  swarm_store_.on_role_changed = [this] { deps_.local.on_changed(); };
   swarm_store_.on_proxy_started = [this] { swarm_issuers_.ordering.wake(); };
   deps_.swarm.hooks().store_applied.subscribe_permanently([this](const Store& store) { on_applied(store); });
 

@@ -65,6 +65,7 @@ Task<void> SwarmCertificateStore::watch(ManagerPtr manager) {
   watched_ = manager.get();
   manager->ingress_statuses().on_proxy_started = [this] { loop_.post([this] { on_proxy_started(); }); };
   co_await loop_.yield();  // The manager is in the middle of applying a command.
+  on_role_changed();
   for (bool was_active = false; !stop_.is_cancelled() && swarm_.manager() == manager;) {
     if (manager->is_leader() && can_inherit()) {
       if (const auto inherited = co_await propose(make_inheritance_command()); !inherited) {
@@ -84,6 +85,7 @@ Task<void> SwarmCertificateStore::watch(ManagerPtr manager) {
                                              &stop_);  // A manager that stops notifies, too.
   }
   if (watched_ == manager.get()) watched_ = nullptr;
+  if (!stop_.is_cancelled()) on_role_changed();
 }
 
 // ---- Inheriting from the node

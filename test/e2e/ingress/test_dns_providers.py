@@ -144,8 +144,8 @@ class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
         until(lambda: not self.cluster.host(1).api("GET", "/info").json["Swarm"]["ControlAvailable"], "node1 is a worker", cluster.PATIENCE)
         self.route("apps", "*.apps.example.org", node=self.cluster.leader([2]))
         first = self.wait_certificate(2, "any.apps.example.org", self.ca.root)
+        until(lambda: b"only managers have" in self.cluster.host(1).api("GET", "/panal/problems").body, "the wildcard has a problem", cluster.PATIENCE)
         self.panal("ingress", "renew", "any.example.org").check()
-        self.assertIn("only managers have", self.wait_failure("*.example.org"))
 
         backup = os.path.join(self.cluster.host(2).scratch, "backup")
         self.panal("swarm", "backup", backup, node=2).check()

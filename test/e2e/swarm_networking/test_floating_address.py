@@ -115,7 +115,7 @@ class FloatingAddressTest(OwnClusterCase):
         self.docker("network", "create", "-d", "macvlan", "-o", "parent=eth0", "--subnet", "10.77.0.0/24", "--ip-range", ADDRESS + "/30", "lan").check()
         self.docker("create", "--name", "neighbor", "--network", "lan", "--ip", ADDRESS, "echo").check()
         self.assertFails(self.docker("start", "neighbor"), "Address already in use")
-        self.assertFails(self.docker("run", "-d", "-p", ADDRESS + ":9000:3000", "echo"), "is the swarm's floating address")
+        self.assertFails(self.docker("run", "-d", "-p", ADDRESS + ":9000:3000", "echo"), "is the swarm's floating address", code=125)
         self.cluster.switch.run_in("ip", "address", "add", ADDRESS + "/32", "dev", "lan0").check()
         self.wait_problem("is also used by the device")
         self.cluster.switch.run_in("ip", "address", "delete", ADDRESS + "/32", "dev", "lan0").check()
