@@ -51,7 +51,7 @@ void NodeRoutes::update() {
   routed_containers_ = std::move(local.container_sources);
   running_source_ids_ = local.running_sources;
   wanted_source_ids_ = local.wanted_sources;
-  local_source_ids_.clear();
+  const std::set<std::string> were_local = std::exchange(local_source_ids_, {});
   for (const RouteSource& source : local.sources) local_source_ids_.insert(source.id);
   if (!swarm_.table || (swarm_.table->sources.empty() && !has_stored_sites(swarm_.table->settings)))
     local_source_ids_.insert(kTraefikSource);
@@ -70,7 +70,7 @@ void NodeRoutes::update() {
       }))
     settings.traefik_labels = false;
   // Most updates only change tasks, and parsing the labels again would be the largest cost.
-  if (sources != sources_ || settings != settings_) {
+  if (sources != sources_ || settings != settings_ || local_source_ids_ != were_local) {
     sources_ = std::move(sources);
     settings_ = std::move(settings);
     backends_ = resolve_routes(sources_, settings_);

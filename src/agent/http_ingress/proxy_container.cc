@@ -107,14 +107,16 @@ ProxyPorts ProxyContainer::select_ports(const ProxyPorts& desired) {
   // The proxy's own ports may be in the way, until start() has removed it.
   if (!std::ranges::includes(desired, published)) return ports;
   for (const ProxyPort& port : desired) {
-    if (!published.contains(port) && lacks_host_address(deps_.networks, port.ip)) {
+    const bool is_usable = published.contains(port) || is_port_free(deps_.networks, port);
+    if (!published.contains(port) && (!is_usable || is_ipv6_address(port.ip)) &&
+        lacks_host_address(deps_.networks, port.ip)) {
       port_errors_[port] = fmt::format(
           "port {} waits for the address {} of Traefik's entry point: add it to the host, change the "
           "entry point with \"panal ingress traefik on --set\", or label the node panal.ingress=no",
           port.port, port.ip);
       continue;
     }
-    if (!published.contains(port) && !is_port_free(deps_.networks, port)) busy_ports_.insert(port);
+    if (!is_usable) busy_ports_.insert(port);
     if (busy_ports_.contains(port) || was_busy.contains(port))
       port_errors_[port] = fmt::format(
           "port {0} is in use: stop the program, container or service that has it "

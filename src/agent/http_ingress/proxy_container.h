@@ -36,7 +36,7 @@ class ProxyContainer {
   // Returns false if the container must be replaced: it does not run, or a user has restarted it, which drops
   // its packet filter, or has disconnected it from kProxyBridge.
   bool is_intact() const;
-  bool has_port_conflict() const { return port_conflict_.has_value(); }
+  bool has_port_conflict() const { return !port_errors_.empty(); }
   // Returns whether the container has an IPv6 address on kProxyBridge. HAProxy then listens on IPv6, too.
   bool has_ipv6() const;
 

@@ -5,7 +5,6 @@ test/traefik holds the real Traefik to the same responses.
 
 import json
 import os
-import socket
 
 import lab
 import net
@@ -67,8 +66,3 @@ def check_responses(host: lab.Host) -> None:
                                         if not set(expected) <= set(lines := servers.fetch(host, (port, port), url, headers))])
     refused = [port for port in (80, 81, 82, 443, 444) if net.is_refused(host, SECOND_ADDRESS, port)]
     assert refused == [80, 82, 443], refused
-    with net.connect(host, lab.HOST_ADDRESS, 2223) as sock:
-        sock.settimeout(20 * lab.SLOW)
-        sock.sendall(b"GET / HTTP/1.0\r\n\r\n")
-        sock.shutdown(socket.SHUT_WR)
-        assert sock.recv(1) == b"H", "a half-closed connection gets its response"

@@ -273,6 +273,11 @@ class ProxyRecoveryTest(OwnHostCase):
         panal(self.host, "ingress", "traefik", "on", "--set", f"listen:tls={lab.HOST_ADDRESS}:443,{late}:443")
         entry_points.check_responses(self.host)
         self.assertRegex(panal(self.host, "ingress", "ls"), r"\*:2222/tcp +outer +1 ")
+        with net.connect(self.host, lab.HOST_ADDRESS, 2223) as sock, sock.makefile("rb") as response:
+            sock.settimeout(20 * lab.SLOW)
+            sock.sendall(b"GET / HTTP/1.0\r\n\r\n")
+            sock.shutdown(socket.SHUT_WR)
+            self.assertIn(b"nas", response.read())
 
         until(lambda: "waits for the address " + late in ingress_warnings(self.host), "the missing address is reported")
         self.host.run_in("ip", "address", "add", late + "/32", "dev", "lo").check()
@@ -286,3 +291,10 @@ class ProxyRecoveryTest(OwnHostCase):
         self.docker("rm", "-f", "inner").check()
         until(lambda: net.is_refused(self.host, lab.HOST_ADDRESS, 2222), "a port without routes is closed")
         self.assertEqual(proxy_pid(self.host), pid)
+
+        self.docker("swarm", "init", "--advertise-addr", lab.HOST_ADDRESS).check()
+        until(lambda: self.host.api("GET", "/panal/ingress/settings").json.get("TraefikOptions"), "the swarm has the settings")
+        until(lambda: [route["ServingNodes"] for route in self.host.api("GET", "/panal/ingress").json["Routes"] if route.get("TCP")] == [1],
+              "the node serves the stored router")
+        refused = self.host.run_in(os.path.join(lab.BIN, "panal"), "--host", "unix://" + self.host.socket, "swarm", "floating-address", "192.0.2.240")
+        self.assertFails(refused, "is only on " + lab.HOST_ADDRESS)
