@@ -126,6 +126,7 @@ class FloatingAddressTest(OwnClusterCase):
         holder = self.swarm.wait_settled(standby=1)
 
         host = self.cluster.host(holder)
+        self.worker.load("echo")
         host.docker("run", "-d", "--name", "other-proxy", "-p", "80:3000", "echo").check()
         run_routed(host, "solo", "solo.test")
         until(lambda: host.run_in("cat", host.exec_root + "/address/config/priority").line == "235", "another proxy keeps the address on its node", PATIENCE)
