@@ -61,8 +61,16 @@ def run_containers(host: lab.Host) -> None:
                     *(f"--label=traefik.{key}={value}" for key, value in labels.items()), "echo").check()
 
 
+def is_closed(host: lab.Host, address: str, port: int) -> bool:
+    try:
+        net.connect(host, address, port).close()
+    except ConnectionRefusedError:
+        return True
+    return False
+
+
 def check_responses(host: lab.Host) -> None:
     servers.wait_for_responses(lambda: [f"{port} {url}: expected {expected} in {lines}" for port, url, headers, expected in CASES
                                         if not set(expected) <= set(lines := servers.fetch(host, (port, port), url, headers))])
-    refused = [port for port in (80, 81, 82, 443, 444) if net.is_refused(host, SECOND_ADDRESS, port)]
+    refused = [port for port in (80, 81, 82, 443, 444) if is_closed(host, SECOND_ADDRESS, port)]
     assert refused == [80, 82, 443], refused

@@ -289,7 +289,7 @@ class ProxyRecoveryTest(OwnHostCase):
         pid = proxy_pid(self.host)
         self.host.restart()
         self.docker("rm", "-f", "inner").check()
-        until(lambda: net.is_refused(self.host, lab.HOST_ADDRESS, 2222), "a port without routes is closed")
+        until(lambda: entry_points.is_closed(self.host, lab.HOST_ADDRESS, 2222), "a port without routes is closed")
         self.assertEqual(proxy_pid(self.host), pid)
 
         self.docker("swarm", "init", "--advertise-addr", lab.HOST_ADDRESS).check()
