@@ -19,7 +19,8 @@ std::string normalize_traefik_name(std::string_view name) {
   return join(words, "-");
 }
 
-static TemplateFunction function_of_strings(size_t count, std::string (*function)(const TemplateStrings&)) {
+template <class Function>
+static TemplateFunction function_of_strings(size_t count, Function function) {
   return [count, function](const std::vector<Json>& arguments) -> Result<Json> {
     if (arguments.size() != count) return fail(Code::kInvalid, "wrong number of arguments");
     TemplateStrings strings;
@@ -32,9 +33,23 @@ static TemplateFunction function_of_strings(size_t count, std::string (*function
   };
 }
 
+static JsonArray split_template_list(const TemplateStrings& arguments) {
+  const std::string& separator = arguments[0];
+  std::string_view rest = arguments[1];
+  JsonArray items;
+  if (separator.empty() && rest.empty()) return items;
+  while (true) {
+    const size_t end = separator.empty() ? std::max<size_t>(1, utf8_length(rest)) : rest.find(separator);
+    items.emplace_back(std::string(rest.substr(0, end)));
+    if (end >= rest.size()) return items;
+    rest.remove_prefix(end + separator.size());
+  }
+}
+
 TemplateFunctions traefik_template_functions() {
   return {{"normalize",
            function_of_strings(1, [](const TemplateStrings& s) { return normalize_traefik_name(s[0]); })},
+          {"splitList", function_of_strings(2, split_template_list)},
           {"lower", function_of_strings(1, [](const TemplateStrings& s) { return lower(s[0]); })},
           {"default",
            function_of_strings(2, [](const TemplateStrings& s) { return s[1].empty() ? s[0] : s[1]; })},

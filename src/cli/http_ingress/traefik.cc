@@ -135,9 +135,6 @@ Result<TraefikImport> read_traefik(const Session& session, TraefikFinder& finder
   // choose_traefik_options() has reported a failure.
   if (candidates.size() == 1)
     imported.deployment = finder.describe(candidates.front()).value_or(TraefikDeployment{});
-  // This fails outside a swarm and before release 0.15.0, where there is no such address.
-  if (const auto floating = client::fetch_floating_address(session.client))
-    imported.deployment.spans_nodes |= !floating->address.empty();
   const std::vector<std::string> others = finder.other_web_servers();
   imported.is_unchecked = name.empty() && candidates.empty() && !others.empty() && !current.traefik_labels;
   if (imported.is_unchecked)
@@ -285,6 +282,10 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
     return fail(Code::kUnavailable, "this node is not a swarm manager: run the command on a manager");
   TraefikFinder finder(session.client);
   TRY(TraefikImport imported, read_traefik(session, finder, current));
+  // The request fails before release 0.15.0, which has no such address.
+  if (node.is_manager)
+    imported.deployment.spans_nodes |=
+        !client::fetch_floating_address(session.client).value_or(AddressReport{}).address.empty();
   const TraefikOptions baseline = !imported.running_options.empty() ? imported.running_options
                                   : current.traefik_options.empty() ? stored_traefik_options(imported.options)
                                                                     : current.traefik_options;

@@ -64,6 +64,9 @@ TEST_CASE("traefik configuration: conditions need Traefik's variables, and a def
   const std::string text =
       "{{ if eq (env `A`) `yes` }}\na: {{ env `B` | default `1` }}\n# {{ else }}\nb: 2\n{{ end }}";
   CHECK(parse_traefik_file("a.yml", text, environment).value() == TraefikOptions{{"a", "1"}});
+  CHECK(parse_traefik_file("a.yml", "a:\n{{- range (splitList `e` (env `A`)) }}\n- {{ . }}\n{{- end }}",
+                           environment)
+            .value() == TraefikOptions{{"a", "y,s"}});
   CHECK(parse_traefik_file("a.yml", text, {}).error().message.contains("--from"));
   CHECK(parse_traefik_file("a.yml", "a: {{ uuidv4 }}", environment).error().message.contains("uuidv4"));
   CHECK(

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "base/json_path.h"
 #include "base/text.h"
 #include "client/floating_address.h"
 #include "client/swarm.h"
+#include "client/system.h"
 #include "model/release.h"
 #include "model/traefik_entry_points.h"
 #include "model/traefik_templates.h"
@@ -54,13 +56,15 @@ Result<ListenerLimits> read_listener_limits(const TraefikFinder& finder) {
   ListenerLimits limits;
   for (const TraefikWorkload& workload : finder.workloads())
     limits.has_panal_routes |= !traefik_options_below(workload.labels, "panal.ingress").empty();
-  const auto floating = client::fetch_floating_address(finder.client());
-  limits.has_older_node = !floating && floating.error().code == Code::kNotFound;
+  TRY(const Json version, finder.client().system().version());
+  for (const Json& component : array_at(version, {"Components"}))
+    if (string_at(component, {"Name"}) == "Panal")
+      limits.has_older_node = parse_release(string_at(component, {"Version"})) < kRelease15;
   TRY(const client::LocalNodeInfo local, finder.client().swarm().local_node());
   if (limits.has_older_node || !local.is_manager) return limits;
-  if (!floating) return fail(floating.error());
+  TRY(const AddressReport floating, client::fetch_floating_address(finder.client()));
   TRY(const auto nodes, finder.client().nodes().list());
-  limits.has_other_addresses = nodes.size() > 1 || !floating->address.empty();
+  limits.has_other_addresses = nodes.size() > 1 || !floating.address.empty();
   for (const auto& node : nodes)
     limits.has_older_node |= !node.engine_version.empty() && parse_release(node.engine_version) < kRelease15;
   return limits;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/traefik_routers.h"
@@ -97,6 +98,9 @@ bool is_same_router(const HttpRoute& a, const HttpRoute& b) {
 // Records which route has each host and path. The routes must stay where they are.
 class RouteClaims {
  public:
+  explicit RouteClaims(const IngressSettings& settings)
+      : keeps_other_hosts_(settings.traefik_options.contains(kTraefikNetworksOption)) {}
+
   // Adds the route, and marks the matches that an earlier route has. Returns the conflicts.
   std::vector<std::string> add(HttpRoute& route) {
     if (const HttpRoute* twin = find_twin(route)) {
@@ -122,7 +126,11 @@ class RouteClaims {
       }
       if (!conflict.empty()) conflicts.push_back(std::move(conflict));
     }
-    return conflicts;
+    if (!keeps_other_hosts_ || is_http_route_label(route.label) || is_protected(route) ||
+        std::ranges::all_of(route.matches, &RouteMatch::is_taken))
+      return conflicts;
+    std::ranges::move(conflicts, std::back_inserter(route.warnings));
+    return {};
   }
 
  private:
@@ -150,6 +158,7 @@ class RouteClaims {
   }
 
   std::map<std::string, const HttpRoute*> claims_;
+  const bool keeps_other_hosts_;  // As in Traefik, an open router that loses one host serves the rest.
 };
 
 }  // namespace
@@ -217,7 +226,7 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
   std::ranges::move(parser.parse_own(), std::back_inserter(routes));
   settle_tcp_ports(routes);
 
-  RouteClaims claims;
+  RouteClaims claims(settings);
   for (HttpRoute& route : routes)
     if (const auto conflicts = claims.add(route); route.error.empty() && !conflicts.empty())
       route.error = conflicts.front();
@@ -328,7 +337,7 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
       review.warnings.push_back(route_warning(route, settings));
   review_options(source, others, routes, review);
 
-  RouteClaims claims;
+  RouteClaims claims(settings);
   std::vector<HttpRoute> neighbors;
   for (const RouteSource& other : others) {
     if (other.id == source.id || !may_share_host(other, routes)) continue;

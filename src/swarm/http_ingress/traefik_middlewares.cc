@@ -113,17 +113,23 @@ static Result<> take_version_2_options(TraefikOptions& options, const std::strin
   return {};
 }
 
-// Takes the options that start with "headers.", and appends their steps to the route. `version` is Traefik's:
-// "v2", "v3" or empty.
-static Result<> take_traefik_headers(TraefikOptions& middleware, const std::string& version,
+// Takes the options that start with "headers.", and appends their steps to the route.
+static Result<> take_traefik_headers(TraefikOptions& middleware, const TraefikInstance& instance,
                                      HttpRoute& route) {
   TraefikOptions options = take_traefik_options_below(middleware, "headers.");
   TRY(middleware::Cors cors, take_cors(options));
   if (cors != middleware::Cors{}) route.middlewares.emplace_back(std::move(cors));
 
   middleware::Headers headers{.request = take_traefik_options_below(options, "customrequestheaders.")};
+  // Guides suggest these two for WebSockets, which the proxy passes on without them.
+  for (const auto& [name, value] : {std::pair{"connection", "upgrade"}, std::pair{"upgrade", "websocket"}})
+    if (instance.options().contains(kTraefikNetworksOption) &&
+        lower(traefik_option(headers.request, name)).contains(value)) {
+      headers.request.erase(name);
+      route.warnings.push_back(std::string("the custom request header ") + name + " is ignored");
+    }
   headers.appends_peer = headers.request.contains("x-forwarded-for");
-  TRYV(take_version_2_options(options, version, headers, route));
+  TRYV(take_version_2_options(options, instance.rule_syntax(), headers, route));
   TRYV(take_security_headers(options, headers));
   for (const auto& [name, value] : take_traefik_options_below(options, "customresponseheaders.")) {
     headers.response[name] = value;
@@ -355,7 +361,7 @@ static Result<> take_middleware(TraefikOptions& options, const TraefikInstance& 
   // Each key starts with the middleware's type. Keys of a second type are left over for the caller to reject.
   const std::string first = options.empty() ? "" : options.begin()->first;
   const std::string type = first.substr(0, first.find('.'));
-  if (type == "headers") return take_traefik_headers(options, instance.rule_syntax(), route);
+  if (type == "headers") return take_traefik_headers(options, instance, route);
   if (type == "ratelimit") return take_rate_limit(options, route);
   if (type == "buffering") return take_buffering(options, route);
   if (std::ranges::count(kHarmless, type))

@@ -417,6 +417,27 @@ TEST_CASE("traefik options: a default rule applies to the containers that Traefi
                             {"replica", {{"com.docker.compose.container-number", "2"}}, {"front"}, true}));
 }
 
+TEST_CASE("traefik options: a router that loses one host keeps the others") {
+  const std::array sources = {service_with("a", {{"routers.a.rule", "Host(`a.org`) || Host(`both.org`)"}}),
+                              service_with("b", {{"routers.b.rule", "Host(`b.org`) || Host(`both.org`)"}})};
+  const IngressSettings settings = known_traefik({{kTraefikNetworksOption, "front"}});
+  const HttpRoute route = resolve_routes(sources, settings).at(1);
+  CHECK((route.error.empty() && !route.matches[0].is_taken && route.matches[1].is_taken));
+  CHECK(join(route.warnings, "").contains("both.org is already routed to a"));
+  CHECK(check_routes(sources[1], sources, settings));
+  CHECK(!resolve_routes(sources, known_traefik()).at(1).error.empty());
+}
+
+TEST_CASE("traefik options: custom headers for WebSockets are ignored") {
+  const auto route = [](const char* value) {
+    return first_route(
+        {{"routers.r.middlewares", "m"}, {"middlewares.m.headers.customrequestheaders.upgrade", value}},
+        known_traefik({{kTraefikNetworksOption, "front"}}));
+  };
+  CHECK((route("WebSocket").error.empty() && route("WebSocket").warnings.size() == 1));
+  CHECK(!route("").error.empty());
+}
+
 TEST_CASE("traefik options: an invalid host closes no site of another service") {
   const auto closes_other = [](const std::string& rule) {
     const HttpRoute other = first_route({}, known_traefik({{"http.routers.bad.rule", rule},

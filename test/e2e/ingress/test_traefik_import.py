@@ -177,7 +177,7 @@ class ImportTest(OwnHostCase):
             dynamic = self.write("dynamic.yml", json.dumps({"http": {"routers": routers, "services": services}, "tcp": tcp}))
             self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81", "-p", "2222:22",
                                 flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81", "--entrypoints.lan.address=:82", "--entrypoints.git.address=:22"))
-            assert_reports({"nas.test": "same", "vpn.test:81": "same", "*:2222/tcp": "same", "traefik.http.routers.file-lan": "closed"},
+            assert_reports({"nas.test": "same", "nas.test:81": "same", "vpn.test:81": "same", "*:2222/tcp": "same", "traefik.http.routers.file-lan": "closed"},
                            "Lost: the entry point lan on unpublished:82", "Lost: tcp.routers.lan:")
         with self.subTest("a server on the host sees another subnet"):
             for address in ("host-gateway", lab.HOST_ADDRESS):
