@@ -76,7 +76,7 @@ class HostSeedTest(MigrationCase):
             self.check_serves(host, "Panal")
             self.assertSame(differences(current, volume_files(host)), "the failed rollback")
         if seed % 5 == 4:
-            self.check_finish(host, expected)
+            self.check_finish(host, current)
         else:
             self.check_rollback(host, expected)
 
@@ -94,25 +94,22 @@ class HostSeedTest(MigrationCase):
         if self.has_project:
             self.assertTrue(net.get_when_up(host, port=9000))
 
-    def check_unchanged(self, host, expected, step):
-        until(lambda: all("starting" not in listed["Status"] for listed in host.containers()), "the health checks have passed")
-        self.assertSame(expected.compare(HostSnapshot(host), AFTER_ROLLBACK), step)
-
     def check_rollback(self, host, expected):
         host.migrate("back").check()
         self.check_serves(host, "Docker")
-        self.check_unchanged(host, expected, "the rollback")
+        until(lambda: all("starting" not in listed["Status"] for listed in host.containers()), "the health checks have passed")
+        self.assertSame(expected.compare(HostSnapshot(host), AFTER_ROLLBACK), "the rollback")
         host.remove_everything()
         host.remove_images()
         self.traits.run("remove")
 
-    def check_finish(self, host, expected):
+    def check_finish(self, host, volumes):
         def read_data():
             return {"volumes": volume_files(host), "containers": {listed["Id"]: exported_files(host, listed["Id"]) for listed in host.containers()}}
+        data = {**read_data(), "volumes": volumes}
         host.migrate("finish").check()
         self.check_serves(host, "Panal")
-        self.check_unchanged(host, expected, "finish")
-        data = read_data()
+        self.assertSame(differences(data, read_data()), "finish")
         host.power_off()
         host.reboot()
         self.check_one_engine(host, "Panal")
