@@ -38,10 +38,10 @@ APPS = {
     "two": http_labels("services.x.loadbalancer.server.port=3000", "services.y.loadbalancer.server.port=3000"),
     "udp": {"traefik.udp.routers.udp.entrypoints": "dns"},
     "wiki": http_labels("routers.wiki.middlewares=login", "middlewares.login.forwardauth.address=https://login.test/verify"),
-    **{name: http_labels(f"routers.{name}.rule=Host(`{name}.test`) || Host(`both.test`)") for name in ("a", "b")},
+    **{name: http_labels(f"routers.{name}.rule=Host(`{name}.test`) || Host(`both.test`)") for name in ("red", "tan")},
     "dead": http_labels("routers.x.entrypoints=web", "routers.x.tls=true", "routers.y.entrypoints=tls", "routers.z.entrypoints=unknown"),
 }
-STATUSES = {**dict.fromkeys(("web-shop.test", "my-app.lan", "port.test", "other.lan", "named.test", "implied.test", "then.test", "a.test", "b.test", "both.test"), "200"),
+STATUSES = {**dict.fromkeys(("web-shop.test", "my-app.lan", "port.test", "other.lan", "named.test", "implied.test", "then.test", "red.test", "tan.test", "both.test"), "200"),
             **dict.fromkeys(("my-app.test", "port.lan", "off.test", "two.test", "udp.test", "dead.test", "else.test"), "404"), "wiki.test": "302"}
 
 
