@@ -16,6 +16,7 @@ constexpr const char* kListenOptionPrefix = "listen:";
 struct EntryPointAddress {
   uint16_t port = 0;
   std::set<std::string> ips = {};  // empty: all of the host's
+  bool is_published = true;        // Otherwise, only clients on Traefik's networks reach it.
   bool is_further() const { return port != 80 && port != 443; }
   bool operator==(const EntryPointAddress&) const = default;
 };

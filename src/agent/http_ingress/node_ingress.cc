@@ -8,6 +8,7 @@
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/http_ingress/upstreams.h"
+#include "swarm/http_ingress/values.h"
 #include "swarm/verdict/container_verdict.h"
 
 namespace panal {
@@ -137,6 +138,20 @@ static std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port(std::
   return by_port;
 }
 
+// The proxy may be on more networks than Traefik was, and those must not reach its unpublished ports.
+static std::map<uint16_t, std::vector<std::string>> clients_by_port(const Networks& networks,
+                                                                    const TraefikOptions& options) {
+  const std::vector<std::string> names = split_label_list(traefik_option(options, "container:networks"));
+  std::vector<std::string> subnets;
+  for (const auto& [id, network] : networks.all())
+    for (const IpamPool& pool : network.pools)
+      if (!pool.subnet.empty() && std::ranges::count(names, network.name) > 0) subnets.push_back(pool.subnet);
+  std::map<uint16_t, std::vector<std::string>> by_port;
+  for (const auto& [name, address] : served_entry_points(options))
+    if (!address.is_published) by_port[address.port] = subnets;
+  return by_port;
+}
+
 // Runs one pass, which starts, updates or removes the proxy so that it serves the current routes.
 Task<Result<>> NodeIngress::reconcile() {
   if (keeps_configuration()) co_return Result<>{};
@@ -165,7 +180,8 @@ Task<Result<>> NodeIngress::reconcile() {
   const IngressSettings& settings = deps_.certificates.settings();
   proxy_.config().set_desired({routes_.backends(), routes_.certificates(), settings.trusted_ranges,
                                settings.proxy_protocol_ranges, settings.access_log,
-                               trusted_ranges_by_port(routes_.routes(), settings)});
+                               trusted_ranges_by_port(routes_.routes(), settings),
+                               clients_by_port(deps_.networks, routes_.settings().traefik_options)});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();

@@ -286,22 +286,45 @@ class FrontendWriter {
              render_binds(options_) + routing(port, routes);
     if (std::ranges::none_of(routes, &HttpRoute::is_tcp))
       return further_binds(port, routes) + routing(port, routes);
-    const auto route = std::ranges::find_if(
-        routes, [](const HttpRoute& r) { return r.is_tcp && r.error.empty() && r.balanced_by.empty(); });
-    if (route == routes.end()) return "";
-    return tcp_listener(port) + "  timeout client-fin 1h\n  default_backend " + haproxy_word(route->id) +
-           "\n";
+    const std::string choice = choose_tcp_backend(routes);
+    return choice.empty() ? "" : tcp_listener(port) + "  timeout client-fin 1h\n" + choice;
   }
 
   std::map<std::string, std::string> files;
   bool has_https_redirect = false;
 
  private:
+  static std::string choose_tcp_backend(std::span<const HttpRoute> routes) {
+    std::string by_name, fallback;
+    for (const HttpRoute& route : routes) {
+      if (!route.is_tcp || !route.error.empty() || !route.balanced_by.empty()) continue;
+      const std::string use = "  use_backend " + haproxy_word(route.id);
+      if (!route.serves_https) return use + "\n";
+      if (const std::string& host = route.matches.front().host; host.empty())
+        fallback += use + "\n";
+      else
+        by_name += fmt::format("{} if {{ req.ssl_sni -i -- {} }}\n", use, haproxy_word(host));
+    }
+    if (by_name.empty() && fallback.empty()) return "";
+    return "  tcp-request inspect-delay 15s\n  tcp-request content reject unless { req.ssl_hello_type 1 }\n" +
+           by_name + fallback;
+  }
+
+  std::string bind_port(uint16_t port, const std::string& tls) const {
+    HaproxyLines lines;
+    lines.add(fmt::format("bind {} {}", bind_addresses(options_, port), tls));
+    if (const auto clients = options_.clients_by_port.find(port); clients != options_.clients_by_port.end()) {
+      for (const std::string& subnet : clients->second)
+        lines.add("tcp-request connection accept if { src " + haproxy_word(subnet) + " }");
+      lines.add("tcp-request connection reject");
+    }
+    return lines.text();
+  }
+
   // Idle connections to one port must leave room for the others.
   std::string tcp_listener(uint16_t port) const {
-    return fmt::format(
-        "\nlisten {}{}-tcp\n  mode tcp\n  no option idle-close-on-response\n  maxconn {}\n  bind {}\n",
-        kFurtherPortPrefix, port, options_.max_connections / 4, bind_addresses(options_, port));
+    return fmt::format("\nlisten {}{}-tcp\n  mode tcp\n  no option idle-close-on-response\n  maxconn {}\n{}",
+                       kFurtherPortPrefix, port, options_.max_connections / 4, bind_port(port, ""));
   }
 
   // Traefik accepts HTTP and HTTPS on the same port. A TLS handshake starts with the byte 0x16.
@@ -309,8 +332,7 @@ class FrontendWriter {
     const std::string header = fmt::format("\nfrontend {}{}\n", kFurtherPortPrefix, port);
     const auto secure = std::ranges::count_if(routes, &HttpRoute::serves_https);
     if (secure == 0 || secure == std::ssize(routes))
-      return header + fmt::format("  bind {} {}\n", bind_addresses(options_, port),
-                                  secure == 0 ? "" : tls_bind_options(options_));
+      return header + bind_port(port, secure == 0 ? "" : tls_bind_options(options_));
     return tcp_listener(port) + fmt::format(R"(  tcp-request inspect-delay 15s
   tcp-request content accept if {{ req.len gt 0 }}
   use-server https if {{ req.payload(0,1) -m bin 16 }}

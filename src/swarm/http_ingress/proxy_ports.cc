@@ -7,9 +7,11 @@
 
 namespace panal {
 
-static std::map<std::string, EntryPointAddress> active_entry_points(const IngressSettings& settings) {
+static std::map<std::string, EntryPointAddress> published_entry_points(const IngressSettings& settings) {
   if (!settings.traefik_labels) return {};
-  return served_entry_points(settings.traefik_options);
+  auto served = served_entry_points(settings.traefik_options);
+  std::erase_if(served, [](const auto& entry) { return !entry.second.is_published; });
+  return served;
 }
 
 ProxyPorts desired_proxy_ports(std::span<const HttpRoute> routes, const IngressSettings& settings,
@@ -22,7 +24,7 @@ ProxyPorts desired_proxy_ports(std::span<const HttpRoute> routes, const IngressS
     needs_web_ports |= is_http_route_label(route.label);
   }
 
-  const auto entry_points = active_entry_points(settings);
+  const auto entry_points = published_entry_points(settings);
   std::map<uint16_t, std::set<std::string>> ips_by_port;
   std::set<std::string> web_ips;
   for (const auto& [name, address] : entry_points) {
@@ -44,8 +46,8 @@ ProxyPorts desired_proxy_ports(std::span<const HttpRoute> routes, const IngressS
 
 Result<> check_listens_everywhere(const IngressSettings& settings, const IngressSettings& before,
                                   const std::string& obstacle) {
-  auto earlier = active_entry_points(before);
-  for (const auto& [name, address] : active_entry_points(settings))
+  auto earlier = published_entry_points(before);
+  for (const auto& [name, address] : published_entry_points(settings))
     if (!address.ips.empty() && address != earlier[name])
       return fail(Code::kConflict, fmt::format("the entry point {0} is only on {1}, which does not work with "
                                                "{2}: run `panal ingress traefik on` "

@@ -35,6 +35,9 @@ class TraefikInstance {
   // Returns the upstream's host for the host of a URL, which may be among Traefik's extra hosts.
   Result<std::string> upstream_host(const std::string& name) const;
 
+  // Moves a route to a further port, with an ID of its own.
+  void set_entry_port(HttpRoute& route, uint16_t port) const;
+
   const TraefikLabels& files() const { return files_; }
   const TraefikLabels& own_labels() const { return own_labels_; }
   // Returns the source kTraefikSource, with the redirects of the entry points and the routers of the files
@@ -47,9 +50,6 @@ class TraefikInstance {
   std::vector<std::string> default_entry_points_;
   TraefikLabels files_, own_labels_;
 };
-
-// Moves a route to a further port, with an ID of its own.
-void set_entry_port(HttpRoute& route, uint16_t port);
 
 // Returns true if the options have routers that are served even if nothing has Traefik's labels.
 bool has_stored_sites(const IngressSettings& settings);

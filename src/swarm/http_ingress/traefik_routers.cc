@@ -236,7 +236,7 @@ static std::vector<ParsedRouter> parse_router(const std::string& name, const Rou
     ParsedRouter& parsed = routers.emplace_back(common);
     HttpRoute& route = parsed.route;
     if (entry.port != 0)
-      set_entry_port(route, entry.port);
+      instance.set_entry_port(route, entry.port);
     else if (routers.size() > 1)
       route.id += "__http";
     const Result<> tls = apply_router_entry(entry, instance, context.settings, route);

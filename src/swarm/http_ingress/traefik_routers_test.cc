@@ -95,6 +95,10 @@ TEST_CASE("traefik options: a TCP router has its whole port, unless an option ma
   };
   CHECK(working({}) == "traefik.tcp.routers.t");
   CHECK(working({{"routers.u.rule", "HostSNI(`*`)"}}) == "traefik.tcp.routers.t");
+  CHECK(working({{"routers.t.rule", "HostSNI(`b.org`)"}}) == "");
+  CHECK(working({{"routers.t.tls.passthrough", "true"},
+                 {"routers.u.tls.passthrough", "true"},
+                 {"routers.u.rule", "HostSNI(`b.org`)"}}) == "traefik.tcp.routers.ttraefik.tcp.routers.u");
   CHECK(working({{"routers.t.middlewares", "lan"}}) == "");
   CHECK(working({{"routers.u.rule", "ClientIP(`10.0.0.0/8`)"}}) == "");
   CHECK(working({{"services.t.loadbalancer.proxyprotocol.version", "2"}}) == "");

@@ -71,7 +71,13 @@ static Result<> apply_tcp_router(TraefikOptions router, const RouteSource& sourc
   if (!labels.error.empty()) return fail(Code::kInvalid, labels.error);
   std::string rule = lower(take_traefik_option(router, "rule"));
   std::ranges::replace(rule, '"', '`');
-  if (rule != "hostsni(`*`)") return fail(Code::kInvalid, "the only supported rule is HostSNI(`*`)");
+  const std::vector<std::string> parts = split(rule, '`');
+  if (parts.size() != 3 || parts[0] != "hostsni(" || parts[2] != ")" ||
+      (parts[1] != "*" && (!route.serves_https || parts[1].contains('*'))))
+    return fail(Code::kInvalid, "the rule must be HostSNI(`*`), or name one host with tls.passthrough");
+  if (parts[1] != "*") {
+    TRY(route.matches.front().host, parse_route_host(parts[1]));
+  }
   const std::string service = referenced_name(take_traefik_option(router, "service"));
   TRYV(check_no_traefik_options(router));
   return apply_tcp_service(service, source, labels, instance, route);
@@ -82,7 +88,8 @@ std::vector<HttpRoute> parse_tcp_routes(const RouteSource& source, const Traefik
   std::vector<HttpRoute> routes;
   if (!check_provider(source, instance)) return routes;
   for (auto& [name, router] : tcp_sections(source.labels, kTcpRouterPrefix)) {
-    if (take_traefik_section(router, "tls") || name.size() > kMaxTcpRouterNameBytes ||
+    const bool passes_tls = parse_bool(traefik_option(router, "tls.passthrough")).value_or(false);
+    if (take_traefik_section(router, "tls") != passes_tls || name.size() > kMaxTcpRouterNameBytes ||
         !router.contains("rule"))
       continue;
     std::vector<std::string> names = split_label_list(lower(take_traefik_option(router, "entrypoints")));
@@ -90,13 +97,13 @@ std::vector<HttpRoute> parse_tcp_routes(const RouteSource& source, const Traefik
     if (names.empty()) names = instance.default_entry_points();
     HttpRoute route = new_route(source, kTcpRouterPrefix + name);
     route.is_tcp = true;
-    route.serves_https = false;
+    route.serves_https = passes_tls;
     route.matches = {{.kind = PathMatch::kPrefix}};
     if (const auto applied = apply_tcp_router(router, source, labels, instance, route); !applied)
       route.error = "TCP router " + quote_label_text(name) + ": " + applied.error().message;
     for (const auto& [entry_name, point] : instance.entry_points())
       if (point.served && point.served->is_further() && std::ranges::count(names, entry_name) > 0)
-        set_entry_port(routes.emplace_back(route), point.served->port);
+        instance.set_entry_port(routes.emplace_back(route), point.served->port);
   }
   return routes;
 }
@@ -120,6 +127,9 @@ void settle_tcp_ports(std::vector<HttpRoute>& routes) {
   std::set<std::pair<std::string, std::string>> served_elsewhere;
   for (const HttpRoute& route : routes)
     if (!owners.contains(route.entry_port)) served_elsewhere.emplace(route.source_id, route.label);
+  std::set<uint16_t> http_ports;
+  for (const HttpRoute& route : routes)
+    if (!route.is_tcp) http_ports.insert(route.entry_port);
   std::erase_if(routes, [&](const HttpRoute& route) {
     return owners.contains(route.entry_port) && served_elsewhere.contains({route.source_id, route.label});
   });
@@ -127,8 +137,13 @@ void settle_tcp_ports(std::vector<HttpRoute>& routes) {
   for (HttpRoute& route : routes) {
     if (!owners.contains(route.entry_port) || !route.error.empty()) continue;
     const HttpRoute& owner = owners.at(route.entry_port);
-    // The same router of another source may share the connections.
-    if (owner.error.empty() && route.label == owner.label) continue;
+    const bool passes_tls = route.is_tcp && route.serves_https;
+    if (passes_tls && http_ports.contains(route.entry_port))
+      route.warnings.emplace_back("the HTTP routers of its entry point are not served there");
+    // Server names can share a port, and so can the same router of several sources.
+    if (owner.error.empty() &&
+        (passes_tls ? owner.serves_https : route.label == owner.label && !owner.serves_https))
+      continue;
     route.error =
         fmt::format("port {} belongs to {} of {}", route.entry_port, owner.label, owner.source_name);
     route.has_servers = false;

@@ -1,5 +1,6 @@
 // Derives routes from the TCP routers of Traefik that forward a whole further entry point. Other TCP routers
-// have no route. This code does no I/O.
+// have no route. A route that `serves_https` passes TLS through, for the server name in its match. This code
+// does no I/O.
 #pragma once
 #include "swarm/http_ingress/traefik_instance.h"
 

@@ -11,13 +11,16 @@ import net
 from ingress import servers
 
 SECOND_ADDRESS = "192.0.2.2"
-PUBLISHED = {"web": lab.HOST_ADDRESS + ":80", "tls": lab.HOST_ADDRESS + ":443", "plain": ":81", "public": ":444", "mixed": ":445", "ssh": ":2222", "nas": ":2223"}
+PUBLISHED = {"web": lab.HOST_ADDRESS + ":80", "tls": lab.HOST_ADDRESS + ":443", "plain": ":81", "public": ":444", "mixed": ":445", "ssh": ":2222", "nas": ":2223",
+             "sni": ":636"}
 STATIC = {**{f"entrypoints.{name}.address": address[address.index(":"):] for name, address in PUBLISHED.items()},
           "entrypoints.plain.http.redirections.entrypoint.to": "public", "entrypoints.mixed.forwardedheaders.trustedips": lab.CLIENT_ADDRESS,
           "entrypoints.public.http.tls": "true", "entrypoints.hidden.address": ":82", "providers.docker.exposedbydefault": "false",
           "providers.file.filename": "/dynamic.yml", "global.checknewversion": "false"}
-DYNAMIC = {"tcp": {"routers": {"nas": {"rule": "HostSNI(`*`)", "entryPoints": ["nas"], "service": "nas"}},
-                   "services": {"nas": {"loadBalancer": {"servers": [{"address": servers.NAS}]}}}}}
+DYNAMIC = {"tcp": {"routers": {"nas": {"rule": "HostSNI(`*`)", "entryPoints": ["nas"], "service": "nas"},
+                               "sni": {"rule": "HostSNI(`in.test`)", "entryPoints": ["sni"], "service": "tls", "tls": {"passthrough": True}}},
+                   "services": {"nas": {"loadBalancer": {"servers": [{"address": servers.NAS}]}},
+                                "tls": {"loadBalancer": {"servers": [{"address": PUBLISHED["tls"]}]}}}}}
 # By container, without the prefix "traefik.".
 LABELS = {
     "inner": {"http.routers.in.rule": "Host(`both.test`) || Host(`in.test`)", "http.routers.in.entrypoints": "tls,mixed", "http.routers.in.tls": "true",
@@ -42,6 +45,7 @@ CASES: list[tuple[int, str, dict[str, str], list[str]]] = [
     (445, "http://both.test/", FORWARDED, ["outer", f"X-Forwarded-For: 198.51.100.1, {lab.CLIENT_ADDRESS}"]),
     (445, "http://in.test/", FORWARDED, ["404"]),
     (2222, "http://all.test/", FORWARDED, ["outer", "X-Forwarded-For: 198.51.100.1"]),
+    (636, "https://in.test/", {}, ["inner"]),
     (2223, "http://all.test/", {}, ["nas"]),
 ]
 
@@ -72,5 +76,6 @@ def is_closed(host: lab.Host, address: str, port: int) -> bool:
 def check_responses(host: lab.Host) -> None:
     servers.wait_for_responses(lambda: [f"{port} {url}: expected {expected} in {lines}" for port, url, headers, expected in CASES
                                         if not set(expected) <= set(lines := servers.fetch(host, (port, port), url, headers))])
+    assert "200" not in servers.fetch(host, (636, 636), "https://both.test/", {}), "another server name is passed through"
     refused = [port for port in (80, 81, 82, 443, 444) if is_closed(host, SECOND_ADDRESS, port)]
     assert refused == [80, 82, 443], refused

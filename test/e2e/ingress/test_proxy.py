@@ -270,7 +270,7 @@ class ProxyRecoveryTest(OwnHostCase):
         self.docker("tag", "echo", "traefik:v3.1").check()
         self.docker("create", "--entrypoint", "traefik", *entry_points.traefik_arguments(self.host, "traefik:v3.1")).check()
         late = "192.0.2.3"
-        panal(self.host, "ingress", "traefik", "on", "--set", f"listen:tls={lab.HOST_ADDRESS}:443,{late}:443")
+        panal(self.host, "ingress", "traefik", "on", "--set", f"listen:tls={lab.HOST_ADDRESS}:443,{late}:443", "--set", "listen:hidden=unpublished:82")
         entry_points.check_responses(self.host)
         self.assertRegex(panal(self.host, "ingress", "ls"), r"\*:2222/tcp +outer +1 ")
         with net.connect(self.host, lab.HOST_ADDRESS, 2223) as sock, sock.makefile("rb") as response:
@@ -278,6 +278,13 @@ class ProxyRecoveryTest(OwnHostCase):
             sock.sendall(b"GET / HTTP/1.0\r\n\r\n")
             sock.shutdown(socket.SHUT_WR)
             self.assertIn(b"nas", response.read())
+
+        # Only the default bridge is a network of Traefik's.
+        for network, is_served in (("bridge", True), ("panal_ingress", False)):
+            proxy = Client(self.host, self.host.inspect(PROXY)["NetworkSettings"]["Networks"][network]["IPAddress"], "host")
+            proxy.wait("all.test")
+            reply = self.host.run_in("curl", "-s", "--noproxy", "*", "-H", "Host: all.test", f"http://{proxy.address}:82/")
+            self.assertEqual("inner" in reply.out, is_served, network)
 
         until(lambda: "waits for the address " + late in ingress_warnings(self.host), "the missing address is reported")
         self.host.run_in("ip", "address", "add", late + "/32", "dev", "lo").check()
@@ -294,7 +301,7 @@ class ProxyRecoveryTest(OwnHostCase):
 
         self.docker("swarm", "init", "--advertise-addr", lab.HOST_ADDRESS).check()
         until(lambda: self.host.api("GET", "/panal/ingress/settings").json.get("TraefikOptions"), "the swarm has the settings")
-        until(lambda: [route["ServingNodes"] for route in self.host.api("GET", "/panal/ingress").json["Routes"] if route.get("TCP")] == [1],
+        until(lambda: [route["ServingNodes"] for route in self.host.api("GET", "/panal/ingress").json["Routes"] if route.get("Port") == 2223] == [1],
               "the node serves the stored router")
         refused = self.host.run_in(os.path.join(lab.BIN, "panal"), "--host", "unix://" + self.host.socket, "swarm", "floating-address", "192.0.2.240")
         self.assertFails(refused, "is only on " + lab.HOST_ADDRESS)
