@@ -41,6 +41,7 @@ class TraefikReader {
     }
     if (traefik_.container_id.empty() || !is_static_known_) options()[kIncompleteImportOption] = "true";
     TRYV(read_dynamic_files());
+    drop_unnamed_listeners(finder_.workloads(), options());
     add_hosts();
     // The dry run reports a default rule that fails.
     const TraefikOptions labels =

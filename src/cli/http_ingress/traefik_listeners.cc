@@ -23,6 +23,8 @@ static bool is_on_all_addresses(const std::string& address) {
   return address.starts_with(':') || address.starts_with("0.0.0.0:") || address.starts_with("[::]:");
 }
 
+static bool is_unpublished(const std::string& address) { return address.starts_with("unpublished:"); }
+
 static bool has_web_port(const std::string& address) {
   return entry_port_text(address) == "80" || entry_port_text(address) == "443";
 }
@@ -38,12 +40,31 @@ void add_listen_option(const TraefikDeployment& traefik, const std::string& name
   if (traefik.is_on_host_network) {
     // The host's firewall may guard a further port, and would not apply to a published one.
     if (has_web_port(address)) addresses = {address};
+  } else if (is_unpublished(address)) {
+    // The proxy admits only containers there, whereas such a Traefik may have other clients.
+    const bool has_outside_clients =
+        !traefik.network_owner.empty() || std::ranges::any_of(traefik.endpoints, &TraefikEndpoint::is_on_lan);
+    if (is_on_all_addresses(inner_address) && !has_web_port(address) && !has_outside_clients)
+      addresses = {address};
   } else if (is_on_all_addresses(inner_address)) {
     for (auto [it, end] = traefik.published.equal_range(entry_port_text(inner_address)); it != end; ++it)
       if (entry_port_text(it->second) == port && std::ranges::count(addresses, it->second) == 0)
         addresses.push_back(it->second);
   }
   if (!addresses.empty()) options[kListenOptionPrefix + name] = join(addresses, ",");
+}
+
+void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikOptions& options) {
+  std::set<std::string> named;
+  const auto add_names = [&named](const TraefikOptions& source) {
+    for (const auto& [key, list] : source)
+      if (glob_match("*.routers.*.entrypoints", lower(key)))
+        for (const std::string& name : split(list, ',')) named.insert(lower(trim(name)));
+  };
+  add_names(options);
+  for (const TraefikWorkload& workload : workloads) add_names(workload.labels);
+  for (const auto& [name, list] : traefik_options_below(options, kListenOptionPrefix))
+    if (is_unpublished(list) && !named.contains(name)) options.erase(kListenOptionPrefix + name);
 }
 
 namespace {
@@ -77,7 +98,7 @@ const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOp
   if (!has_web_port(list) &&
       !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
     return "the ingress accepts the PROXY protocol only on ports 80 and 443";
-  if (std::ranges::any_of(split(list, ','), is_on_all_addresses)) return nullptr;
+  if (is_unpublished(list) || std::ranges::any_of(split(list, ','), is_on_all_addresses)) return nullptr;
   if (limits.has_other_addresses)
     return "a swarm with several nodes or a floating address listens on all addresses";
   return limits.has_panal_routes && has_web_port(list)

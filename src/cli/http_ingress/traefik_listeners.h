@@ -5,10 +5,13 @@
 
 namespace panal::cli {
 
-// Adds the option if Traefik publishes the entry point at the address in `options`. `inner_address` is that
+// Adds the option if Traefik has the entry point at the address in `options`. `inner_address` is that
 // in Traefik's container.
 void add_listen_option(const TraefikDeployment& traefik, const std::string& name,
                        const std::string& inner_address, TraefikOptions& options);
+
+// Removes the option of each unpublished entry point that no router names, such as one for metrics.
+void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikOptions& options);
 
 // Removes the new options that this daemon or swarm cannot apply, and adds a note for each.
 Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions& stored,

@@ -43,7 +43,7 @@ struct LostOptionKind {
 constexpr size_t kWholeKey = SIZE_MAX;
 constexpr const char* kTraefikOnly = "this concerns only Traefik's own operation";
 constexpr const char* kPublishPorts =
-    "the ingress forwards only TCP without TLS on a further port, so publish the server's port directly";
+    "the ingress only passes TCP through on a further port, so publish the server's port directly";
 
 constexpr LostOptionKind kLostOptionKinds[] = {
     {"api api.* ping ping.* log log.* metrics metrics.* tracing tracing.* global.* pilot.* experimental.*", 1,

@@ -172,12 +172,14 @@ class ImportTest(OwnHostCase):
             routers = {"nas": {"rule": "Host(`nas.test`)", "service": "nas"}, "vpn": {"rule": "Host(`vpn.test`)", "service": "nas", "entryPoints": ["vpn"]}}
             services = {"nas": {"loadBalancer": {"servers": [{"url": "http://storage:8188"}]}}}
             routers["lan"] = {**routers["vpn"], "entryPoints": ["lan"]}
-            tcp = {"routers": {name: {"rule": "HostSNI(`*`)", "service": "ssh", "entryPoints": [name]} for name in ("git", "lan")},
+            tcp = {"routers": {name: {"rule": "HostSNI(`*`)", "service": "ssh", "entryPoints": [name]} for name in ("git", "lan", "mqtt")},
                    "services": {"ssh": {"loadBalancer": {"servers": [{"address": "storage:22"}]}}}}
             dynamic = self.write("dynamic.yml", json.dumps({"http": {"routers": routers, "services": services}, "tcp": tcp}))
             self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81", "-p", "2222:22",
-                                flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81", "--entrypoints.lan.address=:82", "--entrypoints.git.address=:22"))
-            assert_reports({"nas.test": "same", "nas.test:81": "same", "vpn.test:81": "same", "*:2222/tcp": "same", "traefik.http.routers.file-lan": "closed"},
+                                flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81", "--entrypoints.lan.address=127.0.0.1:82",
+                                       "--entrypoints.mqtt.address=:1883", "--entrypoints.metrics.address=:8082", "--entrypoints.git.address=:22"))
+            assert_reports({"nas.test": "same", "nas.test:81": "same", "vpn.test:81": "same", "*:2222/tcp": "same", "*:1883/tcp": "differs",
+                            "traefik.http.routers.file-lan": "closed"}, "Lost: the entry point metrics",
                            "Lost: the entry point lan on unpublished:82", "Lost: tcp.routers.lan:")
         with self.subTest("a server on the host sees another subnet"):
             for address in ("host-gateway", lab.HOST_ADDRESS):
