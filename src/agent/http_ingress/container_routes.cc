@@ -39,12 +39,20 @@ static bool can_have_routes(const Container& container) {
          container.state.phase != Phase::kDead;
 }
 
+// Traefik takes the lowest port of any protocol.
+static bool has_default_traefik_port(const ContainerConfig& config) {
+  const uint16_t lowest = lowest_exposed_port(config);
+  return lowest != 0 && std::ranges::none_of(config.exposed_ports, [lowest](const auto& port) {
+           return parse_int(split(port.first, '/').front()).value_or(lowest) < lowest;
+         });
+}
+
 std::map<std::string, std::string> labels_with_default_rule(const Container& container,
                                                             const IngressSettings& settings) {
   if (!has_custom_default_rule(settings.traefik_options)) return container.config.labels;
   DefaultRuleContainer subject{.name = container.name,
                                .labels = container.config.labels,
-                               .exposes_port = lowest_exposed_port(container.config) != 0};
+                               .exposes_port = has_default_traefik_port(container.config)};
   for (const auto& [name, endpoint] : container.networks) subject.networks.insert(name);
   // After an error, the routers have no rule, and so stay closed.
   return apply_default_rule(settings.traefik_options, subject).value_or(container.config.labels);

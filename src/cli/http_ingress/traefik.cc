@@ -290,7 +290,10 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
                                   : current.traefik_options.empty() ? stored_traefik_options(imported.options)
                                                                     : current.traefik_options;
   TRYV(apply_option_flags(session.args, imported));
-  TRYV(drop_unusable_options(finder, current.traefik_options, imported));
+  std::set<std::string> requested;
+  for (const std::string& text : session.args.get_list("set"))
+    requested.insert(option_key(split(text, '=').front()));
+  TRYV(drop_unusable_options(finder, current.traefik_options, requested, imported));
   check_private_ports(imported);
   IngressSettingsUpdate update = settings_like_traefik(imported, current);
   update.acme = acme_like_traefik(finder, current.acme, imported);

@@ -43,6 +43,7 @@ class TraefikFinder {
 
   const client::Client& client_;
   std::vector<TraefikWorkload> workloads_;
+  bool has_other_nodes_ = false;
 };
 
 }  // namespace panal::cli

@@ -137,6 +137,7 @@ class TraefikReader {
     // Such an entry point may be on a VPN's interface in the container.
     const std::string host = address.substr(0, address.rfind(':'));
     if (traefik_.published.empty() && !host.empty() && host != "0.0.0.0" && host != "[::]") return address;
+    if (host.starts_with("127.") || host == "[::1]" || host == "localhost") return "unpublished:" + port;
     std::string found;
     for (auto [it, end] = traefik_.published.equal_range(port); it != end; ++it)
       if (found != ":80" && found != ":443") found = it->second;

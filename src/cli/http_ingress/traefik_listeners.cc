@@ -47,6 +47,8 @@ void add_listen_option(const TraefikDeployment& traefik, const std::string& name
     if (is_on_all_addresses(inner_address) && !has_web_port(address) && !has_outside_clients)
       addresses = {address};
   } else if (is_on_all_addresses(inner_address)) {
+    // The ingress would open it on every node.
+    if (traefik.has_other_nodes && address.starts_with(':') && !traefik.mesh_ports.contains(port)) return;
     for (auto [it, end] = traefik.published.equal_range(entry_port_text(inner_address)); it != end; ++it)
       if (entry_port_text(it->second) == port && std::ranges::count(addresses, it->second) == 0)
         addresses.push_back(it->second);
@@ -98,7 +100,7 @@ const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOp
   if (!has_web_port(list) &&
       !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
     return "the ingress accepts the PROXY protocol only on ports 80 and 443";
-  if (is_unpublished(list) || std::ranges::any_of(split(list, ','), is_on_all_addresses)) return nullptr;
+  if (is_unpublished(list) || list.starts_with(':') || list.contains(",:")) return nullptr;
   if (limits.has_other_addresses)
     return "a swarm with several nodes or a floating address listens on all addresses";
   return limits.has_panal_routes && has_web_port(list)
@@ -109,19 +111,23 @@ const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOp
 }  // namespace
 
 Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions& stored,
-                               TraefikImport& imported) {
+                               const std::set<std::string>& requested, TraefikImport& imported) {
   const TraefikOptions listeners = traefik_options_below(imported.options, kListenOptionPrefix);
   if (listeners.empty() && !has_custom_default_rule(imported.options)) return {};
   TRY(const ListenerLimits limits, read_listener_limits(finder));
-  const auto drop = [&](const std::string& key, const char* reason) {
-    if (!reason || traefik_option(stored, key) == imported.options.at(key)) return;
+  const auto drop = [&](const std::string& key, const char* reason) -> Result<> {
+    if (!reason || traefik_option(stored, key) == imported.options.at(key)) return {};
+    const std::string message = fmt::format("the option {} cannot be set, because {}", key, reason);
+    if (requested.contains(key)) return fail(Code::kInvalid, message);
     imported.options.erase(key);
-    imported.notes.push_back(fmt::format("WARNING: the option {} cannot be set, because {}.", key, reason));
+    imported.notes.push_back("WARNING: " + message + ".");
+    return {};
   };
   for (const auto& [name, list] : listeners)
-    drop(kListenOptionPrefix + name, find_listener_obstacle(limits, imported.all_options(), name, list));
+    TRYV(
+        drop(kListenOptionPrefix + name, find_listener_obstacle(limits, imported.all_options(), name, list)));
   if (limits.has_older_node && has_custom_default_rule(imported.options))
-    drop(kDefaultRuleOption, "it needs Panal 0.15.0 or later on each node");
+    return drop(kDefaultRuleOption, "it needs Panal 0.15.0 or later on each node");
   return {};
 }
 

@@ -13,8 +13,9 @@ void add_listen_option(const TraefikDeployment& traefik, const std::string& name
 // Removes the option of each unpublished entry point that no router names, such as one for metrics.
 void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikOptions& options);
 
-// Removes the new options that this daemon or swarm cannot apply, and adds a note for each.
+// Removes the new options that this daemon or swarm cannot apply, and adds a note for each. Fails for one of
+// the `requested` keys.
 Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions& stored,
-                               TraefikImport& imported);
+                               const std::set<std::string>& requested, TraefikImport& imported);
 
 }  // namespace panal::cli

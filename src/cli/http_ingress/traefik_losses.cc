@@ -253,6 +253,10 @@ void add_lost_endpoints(const TraefikSetup& setup, std::span<const RouteReport> 
 
 // The ingress takes over one port of the host for each entry point, but not other ports that lead to it.
 void add_lost_ports(const TraefikSetup& setup, std::vector<TraefikLoss>& losses) {
+  if (const auto& wildcards = setup.traefik.web_wildcards;
+      wildcards.contains("0.0.0.0") != wildcards.contains("::"))
+    losses.push_back({"the limit of ports 80 and 443 to one IP version",
+                      "the ingress listens on IPv4 and IPv6, so check the firewall", LossEffect::kDiffers});
   std::set<std::string> kept;
   for (const auto& [key, value] : setup.options)
     if (matches_option("entrypoints.*.address listen:*", key))
@@ -280,6 +284,21 @@ TraefikLoss lost_dns_settings(const TraefikSetup& setup) {
   loss.advice += "; check the addresses of " + list_subjects(names) + ", or add `--set host:NAME=ADDRESS`";
   loss.effect = LossEffect::kUnknown;
   return loss;
+}
+
+// ---- Routes that may fail in Traefik
+
+bool uses_foreign_network(const TraefikDeployment& traefik, const RouteReport& route) {
+  return !route.network_id.empty() && route.network_id != "host" && !traefik.endpoints.empty() &&
+         std::ranges::count(traefik.endpoints, route.network_id, &TraefikEndpoint::network_id) == 0;
+}
+
+bool has_uppercase_entry_point(const TraefikSetup& setup, const RouteReport& route) {
+  const auto workload = std::ranges::find(setup.workloads, route.service, &TraefikWorkload::source);
+  return workload != setup.workloads.end() &&
+         std::ranges::any_of(workload->labels, [&route](const auto& label) {
+           return lower(label.first) == route.label + ".entrypoints" && lower(label.second) != label.second;
+         });
 }
 
 // ---- Sites without a route
@@ -400,6 +419,10 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
   for (RouteReport& route : routes) {
     if (!route.network_id.empty() && unreachable.contains(route.service))
       route.warnings.emplace_back("it shares no network with Traefik, but the ingress will serve it");
+    else if (uses_foreign_network(setup.traefik, route))
+      route.warnings.emplace_back("the ingress will reach it on a network that Traefik is not on");
+    if (has_uppercase_entry_point(setup, route))
+      route.warnings.emplace_back("unlike Traefik, the ingress ignores the case of its entry point's name");
     if (route.network_id == "host" && !setup.traefik.name.empty())
       route.warnings.emplace_back(
           "its requests will come from the network panal_ingress, so the application and the host's firewall "

@@ -113,9 +113,15 @@ class ImportTest(OwnHostCase):
         with self.subTest("another route needs all addresses, and the user opens the port"):
             self.docker("create", "--name", "blog", "--label", "panal.ingress=blog.test", "echo").check()
             self.assertEqual(result(), "closed")
+            self.assertFails(self.run_traefik_command("--set", "listen:web=127.0.0.1:80"), "cannot be set")
             self.assertIn("--set entrypoints.web.address=:80", self.dry_run()[1])
             self.assertEqual(result("--set", "entrypoints.web.address=:80"), "unchecked")
         self.docker("rm", "-f", "owner", "blog").check()
+        with self.subTest("only IPv4"):
+            self.create_traefik("-p", "0.0.0.0:80:80", "-p", "0.0.0.0:81:81", flags=("--entrypoints.lan.address=:81",))
+            self.assertIn("one IP version", self.run_traefik_command("--from", "proxy").check().err)
+            self.assertIn("listen:lan=0.0.0.0:81", self.run_traefik_command("--show").lines)
+            self.run_traefik_command("--from", "none").check()
         with self.subTest("the entry point has the address"):
             create(flags=("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=100.64.0.1:80"))
             self.assertEqual(result(), "closed")
