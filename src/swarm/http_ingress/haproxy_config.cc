@@ -139,8 +139,9 @@ listen relay
                      options.https_port);
 }
 
-static std::string tls_bind_options(const HaproxyOptions& options) {
-  return fmt::format("ssl strict-sni alpn h2,http/1.1 crt-list {}/{}", haproxy_word(options.directory),
+static std::string tls_bind_options(const HaproxyOptions& options,
+                                    std::string_view alpn = "alpn h2,http/1.1 ") {
+  return fmt::format("ssl strict-sni {}crt-list {}/{}", alpn, haproxy_word(options.directory),
                      kHaproxyCertificateList);
 }
 
@@ -286,28 +287,35 @@ class FrontendWriter {
              render_binds(options_) + routing(port, routes);
     if (std::ranges::none_of(routes, &HttpRoute::is_tcp))
       return further_binds(port, routes) + routing(port, routes);
-    const std::string choice = choose_tcp_backend(routes);
-    return choice.empty() ? "" : tcp_listener(port) + "  timeout client-fin 1h\n" + choice;
+    return tcp_frontend(port, routes);
   }
 
   std::map<std::string, std::string> files;
   bool has_https_redirect = false;
 
  private:
-  static std::string choose_tcp_backend(std::span<const HttpRoute> routes) {
+  // The working routes of a port are all plain, all pass TLS through, or all terminate it.
+  std::string tcp_frontend(uint16_t port, std::span<const HttpRoute> routes) const {
+    const HttpRoute* working = nullptr;
     std::string by_name, fallback;
     for (const HttpRoute& route : routes) {
       if (!route.is_tcp || !route.error.empty() || !route.balanced_by.empty()) continue;
+      working = &route;
       const std::string use = "  use_backend " + haproxy_word(route.id);
-      if (!route.serves_https) return use + "\n";
       if (const std::string& host = route.matches.front().host; host.empty())
         fallback += use + "\n";
       else
-        by_name += fmt::format("{} if {{ req.ssl_sni -i -- {} }}\n", use, haproxy_word(host));
+        by_name +=
+            fmt::format("{} if {{ {} -i -- {} }}\n", use,
+                        route.tls == RouteTls::kOff ? "req.ssl_sni" : "ssl_fc_sni", haproxy_word(host));
     }
-    if (by_name.empty() && fallback.empty()) return "";
-    return "  tcp-request inspect-delay 15s\n  tcp-request content reject unless { req.ssl_hello_type 1 }\n" +
-           by_name + fallback;
+    if (!working) return "";
+    const bool terminates_tls = working->tls != RouteTls::kOff;
+    std::string out = tcp_listener(port, terminates_tls ? tls_bind_options(options_, /*alpn=*/"") : "");
+    if (working->serves_https && !terminates_tls)
+      out +=
+          "  tcp-request inspect-delay 15s\n  tcp-request content reject unless { req.ssl_hello_type 1 }\n";
+    return out + "  timeout client-fin 1h\n" + by_name + fallback;
   }
 
   std::string bind_port(uint16_t port, const std::string& tls) const {
@@ -322,9 +330,9 @@ class FrontendWriter {
   }
 
   // Idle connections to one port must leave room for the others.
-  std::string tcp_listener(uint16_t port) const {
+  std::string tcp_listener(uint16_t port, const std::string& tls = "") const {
     return fmt::format("\nlisten {}{}-tcp\n  mode tcp\n  no option idle-close-on-response\n  maxconn {}\n{}",
-                       kFurtherPortPrefix, port, options_.max_connections / 4, bind_port(port, ""));
+                       kFurtherPortPrefix, port, options_.max_connections / 4, bind_port(port, tls));
   }
 
   // Traefik accepts HTTP and HTTPS on the same port. A TLS handshake starts with the byte 0x16.

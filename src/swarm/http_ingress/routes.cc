@@ -355,9 +355,8 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
     review.warnings.insert(review.warnings.end(), {labels->error, labels->foreign_error});
   if (labels && has_ignored_routers(source, routes))
     review.warnings.emplace_back(
-        "Traefik's TCP and UDP routers are ignored, except for plain TCP and TLS passthrough on an imported "
-        "entry point of "
-        "its own: publish the port instead");
+        "Traefik's TCP and UDP routers are ignored, except for TCP on an imported entry point of its own: "
+        "publish the port instead");
   // The steps above add an empty string if they have nothing to report.
   std::erase(review.warnings, "");
   return review;

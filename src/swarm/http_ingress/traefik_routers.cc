@@ -176,6 +176,11 @@ static Result<> apply_router_entry(const RouterEntry& entry, const TraefikInstan
   return check_no_traefik_options(tls);
 }
 
+Result<> apply_router_tls(TraefikOptions tls, const TraefikContext& context, HttpRoute& route) {
+  return apply_router_entry({.serves_https = true, .tls = std::move(tls), .has_own_tls = true},
+                            context.instance, context.settings, route);
+}
+
 // ---- Routers
 
 // Sets the route's matches and their priority. The matches are set even after an error.
@@ -344,7 +349,7 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
       place_failed_router(own_hosts, router);
   }
   for (ParsedRouter& router : routers) routes.push_back(std::move(router.route));
-  std::ranges::move(parse_tcp_routes(source, labels, context.instance), std::back_inserter(routes));
+  std::ranges::move(parse_tcp_routes(source, labels, context), std::back_inserter(routes));
   return routes;
 }
 

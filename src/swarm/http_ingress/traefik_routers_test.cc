@@ -99,11 +99,28 @@ TEST_CASE("traefik options: a TCP router has its whole port, unless an option ma
   CHECK(working({{"routers.t.tls.passthrough", "true"},
                  {"routers.u.tls.passthrough", "true"},
                  {"routers.u.rule", "HostSNI(`b.org`)"}}) == "traefik.tcp.routers.ttraefik.tcp.routers.u");
+  for (const char* typo :
+       {"router.t.middlewares", "routers.middlewares", "middlewares.m.ipallowlist.sourceranges"})
+    CHECK(working({{typo, "m"}}) == "");
   CHECK(working({{"routers.t.middlewares", "lan"}}) == "");
   CHECK(working({{"routers.u.rule", "ClientIP(`10.0.0.0/8`)"}}) == "");
   CHECK(working({{"services.t.loadbalancer.proxyprotocol.version", "2"}}) == "");
-  CHECK(working({{"routers.t.tls", "true"}}) == "traefik.http.routers.r");
+  CHECK(working({{"routers.t.tls", "true"}}) == "");
+  CHECK(working({{"routers.t.tls", "true"}, {"routers.t.rule", "HostSNI(`b.org`)"}}) ==
+        "traefik.tcp.routers.t");
+  CHECK(working({{"routers.t.tls.options", "mtls@file"}, {"routers.t.rule", "HostSNI(`b.org`)"}}) == "");
   CHECK(working({{"routers.t.entrypoints", "web"}}) == "traefik.http.routers.r");
+}
+
+TEST_CASE("traefik options: different TCP routers with one name get a warning") {
+  std::array sources = {service_with("21", {}), service_with("22", {})};
+  TraefikOptions options;
+  for (RouteSource& source : sources) {
+    options["entrypoints." + source.id + ".address"] = options["listen:" + source.id] = ":" + source.id;
+    source.labels["traefik.tcp.routers.t.rule"] = "HostSNI(`*`)";
+    source.labels["traefik.tcp.routers.t.entrypoints"] = source.id;
+  }
+  CHECK(join(resolve_routes(sources, known_traefik(options)).at(0).warnings, "").contains("same name"));
 }
 
 TEST_CASE("traefik options: what may restrict access closes the router") {

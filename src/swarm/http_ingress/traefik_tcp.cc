@@ -65,41 +65,67 @@ static Result<> apply_tcp_service(std::string name, const RouteSource& source, c
   return check_no_traefik_options(service);
 }
 
+// Traefik drops a source with an unknown key, which may be a misspelled protection.
+static Result<> check_tcp_label_keys(const RouteSource& source) {
+  static const std::vector<std::string> kKeys = split(
+      "routers.*.rule routers.*.rulesyntax routers.*.entrypoints routers.*.service routers.*.priority "
+      "routers.*.middlewares "
+      "routers.*.tls routers.*.tls.* services.*.loadbalancer.* middlewares.*.ipallowlist.sourcerange "
+      "middlewares.*.ipwhitelist.sourcerange middlewares.*.inflightconn.amount",
+      ' ');
+  for (const auto& label : source.labels) {
+    const std::string key = lower(label.first);
+    const auto matches = [&key](const std::string& known) { return glob_match("traefik.tcp." + known, key); };
+    if (key.starts_with("traefik.tcp") && std::ranges::none_of(kKeys, matches))
+      return fail(Code::kInvalid, "the label " + quote_label_text(label.first) + " is not supported");
+  }
+  return {};
+}
+
 static Result<> apply_tcp_router(TraefikOptions router, const RouteSource& source,
-                                 const TraefikLabels& labels, const TraefikInstance& instance,
+                                 const TraefikLabels& labels, const TraefikContext& context,
                                  HttpRoute& route) {
   if (!labels.error.empty()) return fail(Code::kInvalid, labels.error);
+  TRYV(check_tcp_label_keys(source));
+  TraefikOptions tls;
+  for (const auto& [rest, value] : traefik_options_below(router, "tls")) tls["tls" + rest] = value;
+  route.serves_https = take_traefik_section(router, "tls");
+  TRY(const bool passes_tls, take_traefik_flag(tls, "tls.passthrough"));
   std::string rule = lower(take_traefik_option(router, "rule"));
   std::ranges::replace(rule, '"', '`');
   const std::vector<std::string> parts = split(rule, '`');
   if (parts.size() != 3 || parts[0] != "hostsni(" || parts[2] != ")" ||
       (parts[1] != "*" && (!route.serves_https || parts[1].contains('*'))))
-    return fail(Code::kInvalid, "the rule must be HostSNI(`*`), or name one host with tls.passthrough");
+    return fail(Code::kInvalid, "the rule must be HostSNI(`*`), or name one host with tls");
   if (parts[1] != "*") {
     TRY(route.matches.front().host, parse_route_host(parts[1]));
   }
+  if (route.serves_https)
+    route.warnings.emplace_back("its clients must start with the TLS handshake, unlike those of PostgreSQL");
+  if (route.serves_https && !passes_tls) {
+    if (parts[1] == "*")
+      return fail(Code::kInvalid, "the proxy has no default certificate: name a host in HostSNI");
+    TRYV(apply_router_tls(std::move(tls), context, route));
+  }
   const std::string service = referenced_name(take_traefik_option(router, "service"));
   TRYV(check_no_traefik_options(router));
-  return apply_tcp_service(service, source, labels, instance, route);
+  return apply_tcp_service(service, source, labels, context.instance, route);
 }
 
 std::vector<HttpRoute> parse_tcp_routes(const RouteSource& source, const TraefikLabels& labels,
-                                        const TraefikInstance& instance) {
+                                        const TraefikContext& context) {
+  const TraefikInstance& instance = context.instance;
   std::vector<HttpRoute> routes;
   if (!check_provider(source, instance)) return routes;
   for (auto& [name, router] : tcp_sections(source.labels, kTcpRouterPrefix)) {
-    const bool passes_tls = parse_bool(traefik_option(router, "tls.passthrough")).value_or(false);
-    if (take_traefik_section(router, "tls") != passes_tls || name.size() > kMaxTcpRouterNameBytes ||
-        !router.contains("rule"))
-      continue;
+    if (name.size() > kMaxTcpRouterNameBytes || !router.contains("rule")) continue;
     std::vector<std::string> names = split_label_list(lower(take_traefik_option(router, "entrypoints")));
     std::erase(names, "");
     if (names.empty()) names = instance.default_entry_points();
     HttpRoute route = new_route(source, kTcpRouterPrefix + name);
     route.is_tcp = true;
-    route.serves_https = passes_tls;
     route.matches = {{.kind = PathMatch::kPrefix}};
-    if (const auto applied = apply_tcp_router(router, source, labels, instance, route); !applied)
+    if (const auto applied = apply_tcp_router(router, source, labels, context, route); !applied)
       route.error = "TCP router " + quote_label_text(name) + ": " + applied.error().message;
     for (const auto& [entry_name, point] : instance.entry_points())
       if (point.served && point.served->is_further() && std::ranges::count(names, entry_name) > 0)
@@ -115,7 +141,22 @@ bool has_ignored_routers(const RouteSource& source, const std::vector<HttpRoute>
          });
 }
 
+static void warn_of_shared_tcp_names(std::vector<HttpRoute>& routes) {
+  std::map<std::string, std::map<std::string, std::string>> sites;  // by label and source
+  for (const HttpRoute& route : routes)
+    if (route.is_tcp) sites[route.label][route.source_id] += describe_route(route);
+  for (HttpRoute& route : routes) {
+    if (!route.is_tcp) continue;
+    const auto& by_source = sites.at(route.label);
+    if (std::ranges::any_of(by_source,
+                            [&](const auto& other) { return other.second != by_source.at(route.source_id); }))
+      route.warnings.emplace_back(
+          "another TCP router has the same name, so Traefik serves neither while both run");
+  }
+}
+
 void settle_tcp_ports(std::vector<HttpRoute>& routes) {
+  warn_of_shared_tcp_names(routes);
   // An unsupported router comes first, because it may keep clients from the others.
   std::map<uint16_t, HttpRoute> owners;
   for (const HttpRoute& route : routes)
@@ -137,13 +178,13 @@ void settle_tcp_ports(std::vector<HttpRoute>& routes) {
   for (HttpRoute& route : routes) {
     if (!owners.contains(route.entry_port) || !route.error.empty()) continue;
     const HttpRoute& owner = owners.at(route.entry_port);
-    const bool passes_tls = route.is_tcp && route.serves_https;
-    if (passes_tls && http_ports.contains(route.entry_port))
+    const bool uses_tls = route.is_tcp && route.serves_https;
+    if (uses_tls && http_ports.contains(route.entry_port))
       route.warnings.emplace_back("the HTTP routers of its entry point are not served there");
     // Server names can share a port, and so can the same router of several sources.
-    if (owner.error.empty() &&
-        (passes_tls ? owner.serves_https : route.label == owner.label && !owner.serves_https))
-      continue;
+    const bool is_same_kind = route.serves_https == owner.serves_https &&
+                              (route.tls == RouteTls::kOff) == (owner.tls == RouteTls::kOff);
+    if (owner.error.empty() && is_same_kind && (uses_tls || route.label == owner.label)) continue;
     route.error =
         fmt::format("port {} belongs to {} of {}", route.entry_port, owner.label, owner.source_name);
     route.has_servers = false;

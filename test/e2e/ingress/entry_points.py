@@ -12,7 +12,7 @@ from ingress import servers
 
 SECOND_ADDRESS = "192.0.2.2"
 PUBLISHED = {"web": lab.HOST_ADDRESS + ":80", "tls": lab.HOST_ADDRESS + ":443", "plain": ":81", "public": ":444", "mixed": ":445", "ssh": ":2222", "nas": ":2223",
-             "sni": ":636"}
+             "sni": ":636", "mqtt": ":8883"}
 STATIC = {**{f"entrypoints.{name}.address": address[address.index(":"):] for name, address in PUBLISHED.items()},
           "entrypoints.plain.http.redirections.entrypoint.to": "public", "entrypoints.mixed.forwardedheaders.trustedips": lab.CLIENT_ADDRESS,
           "entrypoints.public.http.tls": "true", "entrypoints.hidden.address": ":82", "providers.docker.exposedbydefault": "false",
@@ -28,7 +28,8 @@ LABELS = {
     "outer": {"http.routers.out.rule": "Host(`both.test`) || Host(`out.test`)", "http.routers.out.entrypoints": "public,mixed",
               "http.routers.admin.rule": "Host(`both.test`) && PathPrefix(`/admin`) && Method(`GET`)", "http.routers.admin.entrypoints": "public",
               "http.routers.admin.middlewares": "lan", "http.middlewares.lan.ipallowlist.sourcerange": "198.51.100.0/24",
-              "tcp.routers.ssh.rule": "HostSNI(`*`)", "tcp.routers.ssh.entrypoints": "ssh"}}
+              "tcp.routers.ssh.rule": "HostSNI(`*`)", "tcp.routers.ssh.entrypoints": "ssh",
+              "tcp.routers.mqtt.rule": "HostSNI(`mqtt.test`)", "tcp.routers.mqtt.entrypoints": "mqtt", "tcp.routers.mqtt.tls": "true"}}
 FORWARDED = {"X-Forwarded-For": "198.51.100.1", "X-Forwarded-Proto": "https"}
 # The port, the URL, the request's headers, and lines of the response.
 CASES: list[tuple[int, str, dict[str, str], list[str]]] = [
@@ -46,6 +47,7 @@ CASES: list[tuple[int, str, dict[str, str], list[str]]] = [
     (445, "http://in.test/", FORWARDED, ["404"]),
     (2222, "http://all.test/", FORWARDED, ["outer", "X-Forwarded-For: 198.51.100.1"]),
     (636, "https://in.test/", {}, ["inner"]),
+    (8883, "https://mqtt.test/", FORWARDED, ["outer", "X-Forwarded-For: 198.51.100.1"]),
     (2223, "http://all.test/", {}, ["nas"]),
 ]
 
@@ -76,6 +78,7 @@ def is_closed(host: lab.Host, address: str, port: int) -> bool:
 def check_responses(host: lab.Host) -> None:
     servers.wait_for_responses(lambda: [f"{port} {url}: expected {expected} in {lines}" for port, url, headers, expected in CASES
                                         if not set(expected) <= set(lines := servers.fetch(host, (port, port), url, headers))])
-    assert "200" not in servers.fetch(host, (636, 636), "https://both.test/", {}), "another server name is passed through"
+    for port in (636, 8883):
+        assert "200" not in servers.fetch(host, (port, port), "https://both.test/", {}), f"port {port} forwards another server name"
     refused = [port for port in (80, 81, 82, 443, 444) if is_closed(host, SECOND_ADDRESS, port)]
     assert refused == [80, 82, 443], refused
