@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "network/subnet.h"
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
@@ -138,17 +139,25 @@ static std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port(std::
   return by_port;
 }
 
-// The proxy may be on more networks than Traefik was, and those must not reach its unpublished ports.
+// The proxy may be on more networks than Traefik was, and those must not reach its unpublished ports
+// or those on the host's loopback interface. The host's own connections come from a gateway.
 static std::map<uint16_t, std::vector<std::string>> clients_by_port(const Networks& networks,
-                                                                    const TraefikOptions& options) {
+                                                                    const IngressSettings& settings) {
+  if (!settings.traefik_labels) return {};
+  const TraefikOptions& options = settings.traefik_options;
   const std::vector<std::string> names = split_label_list(traefik_option(options, "container:networks"));
-  std::vector<std::string> subnets;
-  for (const auto& [id, network] : networks.all())
-    for (const IpamPool& pool : network.pools)
-      if (!pool.subnet.empty() && std::ranges::count(names, network.name) > 0) subnets.push_back(pool.subnet);
   std::map<uint16_t, std::vector<std::string>> by_port;
-  for (const auto& [name, address] : served_entry_points(options))
-    if (!address.is_published) by_port[address.port] = subnets;
+  for (const auto& [name, address] : served_entry_points(options)) {
+    if (address.is_published && (address.ips.empty() || !std::ranges::all_of(address.ips, is_loopback_ip)))
+      continue;
+    std::vector<std::string>& clients = by_port[address.port];
+    for (const auto& [id, network] : networks.all())
+      for (const IpamPool& pool : network.pools) {
+        if (std::ranges::count(names, network.name) > 0) clients.push_back(pool.subnet);
+        if (address.is_published && network.driver == "bridge") clients.push_back(pool.gateway);
+      }
+    std::erase(clients, "");
+  }
   return by_port;
 }
 
@@ -181,7 +190,7 @@ Task<Result<>> NodeIngress::reconcile() {
   proxy_.config().set_desired({routes_.backends(), routes_.certificates(), settings.trusted_ranges,
                                settings.proxy_protocol_ranges, settings.access_log,
                                trusted_ranges_by_port(routes_.routes(), settings),
-                               clients_by_port(deps_.networks, routes_.settings().traefik_options)});
+                               clients_by_port(deps_.networks, routes_.settings())});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -328,6 +337,8 @@ void NodeIngress::update_status(const Result<>& result) {
   for (const HttpRoute& route : routes_.routes()) {
     std::string error = networks_.error(route.network_id);
     if (error.empty()) error = server_error(route.id);
+    if (status.is_serving && proxy_.container().lacks_port(route.entry_port))
+      error = "the proxy cannot listen on port " + std::to_string(route.entry_port);
     for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
       if (const std::string cause = server_error(auth.id); !cause.empty()) error = "forwardauth: " + cause;
     if (targets_.routes_without_port.contains(route.id))

@@ -43,6 +43,9 @@ class ProxyContainer {
   ProxyPorts published_ports() const;
   // Returns true if start() would publish other ports than the running container has.
   bool needs_other_ports(const ProxyPorts& desired) { return select_ports(desired) != published_ports(); }
+  bool lacks_port(uint16_t port) const {
+    return std::ranges::any_of(port_errors_, [port](const auto& entry) { return entry.first.port == port; });
+  }
   // Returns why a desired port is not published, or an empty string.
   std::string port_error() const { return port_errors_.empty() ? "" : port_errors_.begin()->second; }
 

@@ -97,6 +97,19 @@ static std::string bind_addresses(const HaproxyOptions& options, uint16_t port) 
                                  : fmt::format("ipv4@:{}", port);
 }
 
+static std::string render_client_filter(const HaproxyOptions& options,
+                                        std::initializer_list<uint16_t> ports) {
+  HaproxyLines lines;
+  for (const uint16_t port : ports) {
+    if (!options.clients_by_port.contains(port)) continue;
+    lines.add(fmt::format("acl client_of_{} always_false", port));
+    for (const std::string& subnet : options.clients_by_port.at(port))
+      lines.add(fmt::format("acl client_of_{} src -m ip {}", port, haproxy_word(subnet)));
+    lines.add(fmt::format("tcp-request connection reject if {{ dst_port {0} }} !client_of_{0}", port));
+  }
+  return lines.text();
+}
+
 static std::string render_balancer_acl(const HaproxyOptions& options) {
   HaproxyLines lines;
   for (const std::string& range : options.proxy_protocol_ranges)
@@ -135,7 +148,8 @@ listen relay
   server http abns@http send-proxy-v2
 )",
                      options.max_connections / 2, bind_addresses(options, options.http_port),
-                     bind_addresses(options, options.https_port), render_balancer_acl(options),
+                     bind_addresses(options, options.https_port),
+                     render_client_filter(options, {80, 443}) + render_balancer_acl(options),
                      options.https_port);
 }
 
@@ -151,6 +165,7 @@ static std::string render_binds(const HaproxyOptions& options) {
     return fmt::format("  bind abns@http accept-proxy\n  bind abns@https accept-proxy {}\n", tls);
   std::string binds = fmt::format("  bind {}\n  bind {} {}\n", bind_addresses(options, options.http_port),
                                   bind_addresses(options, options.https_port), tls);
+  binds += render_client_filter(options, {80, 443});
   if (options.proxy_protocol_ranges.empty()) return binds;
   return binds + render_balancer_acl(options) +
          "  tcp-request connection expect-proxy layer4 if via_balancer\n";
@@ -297,13 +312,15 @@ class FrontendWriter {
   // The working routes of a port are all plain, all pass TLS through, or all terminate it.
   std::string tcp_frontend(uint16_t port, std::span<const HttpRoute> routes) const {
     const HttpRoute* working = nullptr;
-    std::string by_name, fallback;
+    std::string by_name, fallback, exclusions;
     for (const HttpRoute& route : routes) {
       if (!route.is_tcp || !route.error.empty() || !route.balanced_by.empty()) continue;
       working = &route;
+      for (const RouteCondition& excluded : route.matches.front().conditions)
+        exclusions += "  acl excluded req.ssl_sni -m reg -i -- " + haproxy_word(excluded.value) + "\n";
       const std::string use = "  use_backend " + haproxy_word(route.id);
       if (const std::string& host = route.matches.front().host; host.empty())
-        fallback += use + "\n";
+        fallback += use + (exclusions.empty() ? "\n" : " unless excluded\n");
       else
         by_name +=
             fmt::format("{} if {{ {} -i -- {} }}\n", use,
@@ -315,18 +332,12 @@ class FrontendWriter {
     if (working->serves_https && !terminates_tls)
       out +=
           "  tcp-request inspect-delay 15s\n  tcp-request content reject unless { req.ssl_hello_type 1 }\n";
-    return out + "  timeout client-fin 1h\n" + by_name + fallback;
+    return out + "  timeout client-fin 1h\n" + exclusions + by_name + fallback;
   }
 
   std::string bind_port(uint16_t port, const std::string& tls) const {
-    HaproxyLines lines;
-    lines.add(fmt::format("bind {} {}", bind_addresses(options_, port), tls));
-    if (const auto clients = options_.clients_by_port.find(port); clients != options_.clients_by_port.end()) {
-      for (const std::string& subnet : clients->second)
-        lines.add("tcp-request connection accept if { src " + haproxy_word(subnet) + " }");
-      lines.add("tcp-request connection reject");
-    }
-    return lines.text();
+    return fmt::format("  bind {} {}\n", bind_addresses(options_, port), tls) +
+           render_client_filter(options_, {port});
   }
 
   // Idle connections to one port must leave room for the others.

@@ -35,7 +35,7 @@ struct HaproxyOptions {
   int max_worker_reloads = 0;  // Old workers that have outlived more reloads are stopped. 0: no limit
   // The subsets of `trusted_ranges` that apply to the peers of each port. The default is all of them.
   std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port = {};
-  // The only subnets from which each unpublished port accepts connections.
+  // The only subnets from which each private port accepts connections.
   std::map<uint16_t, std::vector<std::string>> clients_by_port = {};
 };
 

@@ -224,7 +224,7 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
   for (const RouteSource* source : by_rank)
     std::ranges::move(parser.parse(*source), std::back_inserter(routes));
   std::ranges::move(parser.parse_own(), std::back_inserter(routes));
-  settle_tcp_ports(routes);
+  settle_tcp_ports(sources, settings.traefik_options, routes);
 
   RouteClaims claims(settings);
   for (HttpRoute& route : routes)

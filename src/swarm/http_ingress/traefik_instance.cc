@@ -58,8 +58,10 @@ Result<std::string> TraefikInstance::upstream_host(const std::string& name) cons
 void TraefikInstance::set_entry_port(HttpRoute& route, uint16_t port) const {
   for (const auto& [name, point] : entry_points_)
     if (point.served && point.served->port == port && !point.served->is_published)
-      route.warnings.push_back(fmt::format(
-          "port {0} is not published: clients on Traefik's networks reach it at panal-ingress:{0}", port));
+      route.warnings.push_back(
+          fmt::format("port {0} is not published: clients reach it at panal-ingress:{0}, but only from a "
+                      "network of Traefik's that has a site",
+                      port));
   route.entry_port = port;
   route.id += "__" + std::to_string(port);
 }

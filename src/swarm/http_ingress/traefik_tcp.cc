@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "swarm/http_ingress/route_regex.h"
 #include "swarm/http_ingress/traefik_middlewares.h"
 #include "swarm/http_ingress/traefik_services.h"
 #include "swarm/http_ingress/upstreams.h"
@@ -155,7 +156,32 @@ static void warn_of_shared_tcp_names(std::vector<HttpRoute>& routes) {
   }
 }
 
-void settle_tcp_ports(std::vector<HttpRoute>& routes) {
+static bool router_names_entry_points(const HttpRoute& route, std::span<const RouteSource> sources,
+                                      const TraefikOptions& options) {
+  const auto source = std::ranges::find(sources, route.source_id, &RouteSource::id);
+  if (source == sources.end()) return options.contains(stored_router_key(route.label) + ".entrypoints");
+  return std::ranges::any_of(source->labels, [&route](const auto& label) {
+    return lower(label.first) == route.label + ".entrypoints";
+  });
+}
+
+// In Traefik, the hosts of HTTPS routers do not reach a TCP router for any server name.
+static void exclude_https_hosts(std::span<const HttpRoute> routes, HttpRoute& tcp) {
+  for (const HttpRoute& route : routes) {
+    if (route.is_tcp || route.entry_port != tcp.entry_port || !route.serves_https) continue;
+    for (const RouteMatch& match : route.matches) {
+      const std::string host = describe_host(match);
+      if (host == "*") continue;
+      std::string pattern = host.starts_with('~')   ? host.substr(1)
+                            : host.starts_with('*') ? regex_literal(host.substr(1)) + "$"
+                                                    : "^" + regex_literal(host) + "$";
+      tcp.matches.front().conditions.push_back({.value = std::move(pattern), .is_negated = true});
+    }
+  }
+}
+
+void settle_tcp_ports(std::span<const RouteSource> sources, const TraefikOptions& options,
+                      std::vector<HttpRoute>& routes) {
   warn_of_shared_tcp_names(routes);
   // An unsupported router comes first, because it may keep clients from the others.
   std::map<uint16_t, HttpRoute> owners;
@@ -163,6 +189,9 @@ void settle_tcp_ports(std::vector<HttpRoute>& routes) {
     if (route.is_tcp && (!owners.contains(route.entry_port) || !route.error.empty()))
       owners[route.entry_port] = route;
   if (owners.empty()) return;
+  for (HttpRoute& route : routes)
+    if (route.is_tcp && route.serves_https && route.matches.front().host.empty())
+      exclude_https_hosts(routes, route);
 
   // An HTTP router that names no entry points is on all of them, which is no fault.
   std::set<std::pair<std::string, std::string>> served_elsewhere;
@@ -172,7 +201,8 @@ void settle_tcp_ports(std::vector<HttpRoute>& routes) {
   for (const HttpRoute& route : routes)
     if (!route.is_tcp) http_ports.insert(route.entry_port);
   std::erase_if(routes, [&](const HttpRoute& route) {
-    return owners.contains(route.entry_port) && served_elsewhere.contains({route.source_id, route.label});
+    return owners.contains(route.entry_port) && served_elsewhere.contains({route.source_id, route.label}) &&
+           !router_names_entry_points(route, sources, options);
   });
 
   for (HttpRoute& route : routes) {

@@ -270,7 +270,8 @@ class ProxyRecoveryTest(OwnHostCase):
         self.docker("tag", "echo", "traefik:v3.1").check()
         self.docker("create", "--entrypoint", "traefik", *entry_points.traefik_arguments(self.host, "traefik:v3.1")).check()
         late = "192.0.2.3"
-        panal(self.host, "ingress", "traefik", "on", "--set", f"listen:tls={lab.HOST_ADDRESS}:443,{late}:443", "--set", "listen:hidden=unpublished:82")
+        panal(self.host, "ingress", "traefik", "on", "--set", f"listen:tls={lab.HOST_ADDRESS}:443,{late}:443", "--set", "listen:hidden=unpublished:82",
+              "--set", f"listen:nas={lab.HOST_ADDRESS}:2223,{late}:2223", "--set", f"entrypoints.nas.address={late}:2223")
         entry_points.check_responses(self.host)
         self.assertRegex(panal(self.host, "ingress", "ls"), r"\*:2222/tcp +outer +1 ")
         with net.connect(self.host, lab.HOST_ADDRESS, 2223) as sock, sock.makefile("rb") as response:
@@ -285,8 +286,13 @@ class ProxyRecoveryTest(OwnHostCase):
             proxy.wait("all.test")
             reply = self.host.run_in("curl", "-s", "--noproxy", "*", "-H", "Host: all.test", f"http://{proxy.address}:82/")
             self.assertEqual("inner" in reply.out, is_served, network)
+        for source, is_served in (((), True), (("--interface", entry_points.SECOND_ADDRESS), False)):
+            reply = self.host.run_in("curl", "-s", "--noproxy", "*", *source, "-H", "Host: all.test", f"http://{proxy.address}:83/")
+            self.assertEqual("inner" in reply.out, is_served, source)
+        self.assertIn("port 637 belongs to", panal(self.host, "ingress", "ls"))
 
         until(lambda: "waits for the address " + late in ingress_warnings(self.host), "the missing address is reported")
+        until(lambda: "cannot listen on port 2223" in panal(self.host, "ingress", "ls"), "its route has an error")
         self.host.run_in("ip", "address", "add", late + "/32", "dev", "lo").check()
         self.docker("rm", "-f", "outer").check()
         Client(self.host, late).wait("in.test", tls=HTTP1)
