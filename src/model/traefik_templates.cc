@@ -84,7 +84,8 @@ static bool gets_default_router(const TraefikOptions& options, const DefaultRule
     return std::ranges::any_of(labels,
                                [pattern](const auto& label) { return glob_match(pattern, label.first); });
   };
-  if (has_label("traefik.??p.*") && !has_label("traefik.http.*")) return false;
+  if (has_label("panal.ingress*")) return false;  // The router would bypass the restrictions of that label.
+  if (has_label("traefik.??p.routers.*") && !has_label("traefik.http.*")) return false;
   if (traefik_section_names(labels, "traefik.http.services.").size() > 1) return false;
   if (has_label("traefik.http.services.*.server.url")) return true;
   const bool names_port = has_label("traefik.http.services.*.server.port");
@@ -100,6 +101,9 @@ static Result<std::string> run_default_rule(const TraefikOptions& options,
                                             const DefaultRuleContainer& container) {
   if (traefik_option(options, kTraefikNetworksOption).empty())
     return fail(Code::kInvalid, "it needs Traefik's networks, from --from or --set container:networks=NAME");
+  if (traefik_option(options, kTraefikEngineOption) != container.engine)
+    return fail(Code::kInvalid,
+                "it applies to this node only with --set container:engine=" + container.engine);
   const std::string& text = options.at(kDefaultRuleOption);
   if (text.size() > kMaxDefaultRuleBytes) return fail(Code::kInvalid, "it is longer than 4 KiB");
   JsonObject labels, data;
@@ -122,7 +126,8 @@ Result<std::map<std::string, std::string>> apply_default_rule(const TraefikOptio
   if (routers.empty() && gets_default_router(options, container, lowercase))
     routers.insert(lower(default_router_name(container)));
   const auto rule_key = [](const std::string& name) { return "traefik.http.routers." + name + ".rule"; };
-  std::erase_if(routers, [&](const std::string& name) { return lowercase.contains(rule_key(name)); });
+  std::erase_if(routers,
+                [&](const std::string& name) { return !traefik_option(lowercase, rule_key(name)).empty(); });
   if (routers.empty()) return labels;
 
   TRY(const std::string rule, run_default_rule(options, container));

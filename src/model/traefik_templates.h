@@ -13,6 +13,8 @@ constexpr const char* kBuiltInDefaultRule = "default";
 // Lists Traefik's networks. Releases before 0.15.0 do not store it, so an upgrade opens no router that needs
 // it.
 constexpr const char* kTraefikNetworksOption = "container:networks";
+// Identifies the engine whose containers Traefik read, by the ID of its network "none", which never changes.
+constexpr const char* kTraefikEngineOption = "container:engine";
 
 // Replaces each run of other characters than letters and digits with a dash, and removes those at the ends.
 std::string normalize_traefik_name(std::string_view name);
@@ -24,6 +26,7 @@ struct DefaultRuleContainer {
   std::map<std::string, std::string> labels = {};
   std::set<std::string> networks = {};
   bool exposes_port = false;
+  std::string engine = {};  // as in kTraefikEngineOption
 };
 
 bool has_custom_default_rule(const TraefikOptions& options);

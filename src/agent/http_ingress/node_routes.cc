@@ -31,7 +31,7 @@ bool NodeRoutes::on_container_changed(const Container& container) {
       !container.managed_by_swarm &&
       std::ranges::any_of(backends_, [](const HttpRoute& route) { return !route.upstreams.empty(); });
   const bool matters = may_be_upstream || routed_containers_.contains(container.id) ||
-                       has_container_routes(container, local_store_.settings());
+                       has_container_routes(networks_, container, local_store_.settings());
   is_stale_ |= matters;
   return matters;
 }
@@ -146,7 +146,7 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
   const IngressSettings& settings = local_store_.settings();
   if (routing_labels(config.labels, settings, TraefikProvider::kDocker).empty()) return {};
   const Container container = preview_container(name, config, host, endpoints);
-  if (!has_container_routes(container, settings)) return {};
+  if (!has_container_routes(networks_, container, settings)) return {};
   RouteSource source = container_route_source(containers_, networks_, container, settings);
   TRYV(check_route_limit(count_routes(source.labels, settings, TraefikProvider::kDocker)));
   source.rank = UINT64_MAX;  // The new container loses every conflict.

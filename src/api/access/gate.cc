@@ -26,7 +26,8 @@ access::StandaloneLabels standalone_labels_of(ApiDeps& deps) {
     const IngressSettings settings = manager ? manager->store().cluster.ingress : IngressSettings{};
     std::vector<Labels> labels;
     for (const auto& [id, live] : deps.containers.all())
-      if (!live->record.managed_by_swarm) labels.push_back(labels_with_default_rule(live->record, settings));
+      if (!live->record.managed_by_swarm)
+        labels.push_back(labels_with_default_rule(deps.networks, live->record, settings));
     return labels;
   };
 }

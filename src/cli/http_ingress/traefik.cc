@@ -241,7 +241,7 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
     if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
       return invalid_flag_value("--set", text, "the value must be true or false");
     if (!key.starts_with("file:") && !key.starts_with("host:") && !key.starts_with(kListenOptionPrefix) &&
-        key != kTraefikNetworksOption && key != kIncompleteImportOption) {
+        !key.starts_with("container:") && key != kIncompleteImportOption) {
       // Traefik's own labels have the keys of a file, after a prefix.
       const auto known =
           check_traefik_keys({{key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key, value}});

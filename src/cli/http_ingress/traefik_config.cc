@@ -226,6 +226,7 @@ bool is_stored_traefik_option(const std::string& key) {
                                               "host:*",
                                               "listen:*",
                                               "container:networks",
+                                              "container:engine",
                                               kIncompleteImportOption};
   for (const char* provider : {"providers.docker", "providers.swarm"})
     for (const char* option : {"", ".exposedbydefault", ".network", ".constraints", ".defaultrule"})

@@ -93,7 +93,8 @@ Result<> TraefikFinder::add_container(const client::ContainerSummary& summary) {
           is_from_compose ? compose.at("project") + "/" + compose.at("service") : inspected_name(*container),
       .environment = strings_at(*container, {"Config", "Env"}),
       .network_owner = inspected_name(owner),
-      .exposes_port = !object_at(*container, {"Config", "ExposedPorts"}).empty()};
+      .exposes_port = !object_at(*container, {"Config", "ExposedPorts"}).empty(),
+      .engine = engine_};
   for (const auto& network :
        object_at(owner.is_null() ? *container : owner, {"NetworkSettings", "Networks"})) {
     workload.networks.emplace(network.key());
@@ -104,6 +105,8 @@ Result<> TraefikFinder::add_container(const client::ContainerSummary& summary) {
 }
 
 Result<> TraefikFinder::load() {
+  TRY(const Json none, client_.networks().inspect_raw("none"));
+  engine_ = string_at(none, {"Id"});
   TRY(const client::LocalNodeInfo node, client_.swarm().local_node());
   if (node.is_manager) {
     TRY(const auto services, client_.services().list());
@@ -165,6 +168,7 @@ Result<TraefikDeployment> TraefikFinder::describe(const std::string& name) const
                             .image = workload->image,
                             .container_id = workload->is_service ? "" : name,
                             .labels = workload->labels,
+                            .engine = workload->is_service && has_other_nodes_ ? "" : engine_,
                             .has_other_nodes = has_other_nodes_};
   if (workload->is_service) TRYV(describe_service(traefik));
   if (!traefik.container_id.empty()) TRYV(describe_container(traefik));

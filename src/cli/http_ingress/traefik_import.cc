@@ -43,9 +43,12 @@ class TraefikReader {
     TRYV(read_dynamic_files());
     drop_unnamed_listeners(finder_.workloads(), options());
     add_hosts();
+    if (has_custom_default_rule(options()) && !traefik_.engine.empty())
+      options()[kTraefikEngineOption] = traefik_.engine;
     // The dry run reports a default rule that fails.
     const TraefikOptions labels =
-        apply_default_rule(options(), {traefik_.name, traefik_.labels, {"none"}}).value_or(traefik_.labels);
+        apply_default_rule(options(), {traefik_.name, traefik_.labels, {"none"}, false, traefik_.engine})
+            .value_or(traefik_.labels);
     const bool is_exposed = traefik_option(options(), "providers.docker.exposedbydefault") == "true" ||
                             traefik_option(options(), "providers.swarm.exposedbydefault") == "true";
     if (parse_bool(traefik_option(traefik_.labels, "traefik.enable")).value_or(is_exposed))

@@ -43,7 +43,7 @@ struct LostOptionKind {
 constexpr size_t kWholeKey = SIZE_MAX;
 constexpr const char* kTraefikOnly = "this concerns only Traefik's own operation";
 constexpr const char* kPublishPorts =
-    "the ingress only passes TCP through on a further port, so publish the server's port directly";
+    "the ingress serves only TCP routers on a further port, so publish the server's port directly";
 
 constexpr LostOptionKind kLostOptionKinds[] = {
     {"api api.* ping ping.* log log.* metrics metrics.* tracing tracing.* global.* pilot.* experimental.*", 1,
@@ -338,8 +338,8 @@ std::string find_missing_site(const TraefikOptions& options, const TraefikWorklo
     return has_traefik_label(workload.labels, "traefik.*.routers.*")
                ? ""
                : "Traefik's defaultRule does not apply to services: add a router with a rule";
-  const auto labels =
-      apply_default_rule(options, {workload.name, workload.labels, workload.networks, workload.exposes_port});
+  const auto labels = apply_default_rule(
+      options, {workload.name, workload.labels, workload.networks, workload.exposes_port, workload.engine});
   return labels ? ""
                 : "add a router with a rule, because Traefik's defaultRule fails: " + labels.error().message;
 }

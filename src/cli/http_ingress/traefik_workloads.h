@@ -26,6 +26,7 @@ struct TraefikDeployment {
   std::multimap<std::string, std::string> published = {};
   std::set<std::string> mesh_ports = {};     // the host's ports that the routing mesh has on every node
   std::set<std::string> web_wildcards = {};  // of ports 80 and 443, as written: "", "0.0.0.0" or "::"
+  std::string engine = {};  // as in kTraefikEngineOption; empty for a service among several nodes
   bool has_other_nodes = false;
   bool is_on_host_network = false;
   bool spans_nodes = false;        // It is a service among several nodes, or behind a floating address.
@@ -52,6 +53,7 @@ struct TraefikWorkload {
   std::set<std::string> aliases = {};
   std::string network_owner = {};
   bool exposes_port = false;
+  std::string engine = {};  // as in kTraefikEngineOption
 };
 
 }  // namespace panal::cli

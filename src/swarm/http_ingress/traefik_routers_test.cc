@@ -429,6 +429,8 @@ TEST_CASE("traefik options: a default rule applies to the containers that Traefi
   CHECK(routers({{"traefik.http.routers.a.tls", "true"}, {"traefik.http.routers.b.Rule", "own"}}) ==
         TraefikOptions{{"a.rule", "my-app my-app"}, {"a.tls", "true"}, {"b.Rule", "own"}});
   CHECK(routers({{"traefik.tcp.routers.a.rule", "HostSNI(`*`)"}}).empty());
+  CHECK(routers({{"panal.ingress.a", "a.org"}}).empty());
+  CHECK(routers({{"traefik.http.routers.a.rule", ""}}).at("a.rule") == "my-app my-app");
   for (const char* network : {"back", "host", "none"}) {
     container.networks = {network};
     CHECK(routers({}).empty());

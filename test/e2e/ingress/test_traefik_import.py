@@ -227,6 +227,20 @@ class ImportTest(OwnHostCase):
             self.run_traefik_command("on").check()
             self.assertNotIn(ELSEWHERE, panal(self.host, "ingress", "trust"))
 
+    def test_a_default_rule_applies_only_to_the_engine_of_the_import(self):
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.create_traefik(flags=("--providers.docker.defaultRule=Host(`{{ .Name }}.test`)",))
+        self.run_traefik_command("on").check()
+        self.docker("rm", "proxy").check()
+        self.host.restart()
+        self.docker("run", "-d", "--name", "shop", "--label", "traefik.enable=true", "echo").check()
+        Client(self.host).wait("shop.test")
+        with lab.Host(()) as other:
+            engine = other.api("GET", "/networks/none").expect().json["Id"]
+        sites = self.run_traefik_command("--dry-run", "--set", "container:engine=" + engine).check().out
+        self.assertRegex(sites, "closed .* --set container:engine=")
+        self.assertNotIn("shop.test", sites)
+
     def test_a_local_file_imports_its_certificates(self):
         pem = make_certificate(self.host.scratch, "shop.test")[0]
         self.run_traefik_command("on").check()
