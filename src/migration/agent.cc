@@ -199,6 +199,8 @@ class Agent {
 
   // Panal has the same key as Docker, unless it has been rotated.
   Result<> find_unlock_key(const std::string& given) {
+    // Only the first manager can check a key.
+    if (journal_->is_follower()) unlock_key_ = given;
     if (journal_->unlock_key_digest.empty()) return {};
     unlock_key_ = given.empty() && host_.is_panal_responding()
                       ? host_.panal().swarm().unlock_key().value_or("")

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "migration/docker_state.h"
 #include "migration/host_paths.h"
 #include "migration/plan.h"
@@ -11,6 +12,16 @@
 
 namespace panal::migration {
 
+// Returns the mount options that select the data.
+static std::vector<std::string> location_options(const std::string& text) {
+  static const std::set<std::string> kKeys = {"addr", "ip", "lowerdir", "subvol", "subvolid", "upperdir"};
+  std::vector<std::string> options = split(text, ',');
+  std::erase_if(
+      options, [](const std::string& option) { return !kKeys.contains(option.substr(0, option.find('='))); });
+  std::ranges::sort(options);
+  return options;
+}
+
 // Docker keeps the options of a volume that it knows, and would mount its former device, or none.
 static Result<bool> has_other_device_in_docker(const Journal& journal, const Json& volume) {
   const std::string name = display_name(volume), directory = journal.docker_dir("volumes") + "/" + name;
@@ -19,7 +30,8 @@ static Result<bool> has_other_device_in_docker(const Journal& journal, const Jso
   TRY(const std::string text, read_file(directory + "/opts.json", 1 << 20));
   TRY(const Json options, about("file", directory + "/opts.json", parse_json(text)));
   return string_at(options, {"MountDevice"}) != string_at(volume, {"Options", "device"}) ||
-         string_at(options, {"MountOpts"}) != string_at(volume, {"Options", "o"});
+         location_options(string_at(options, {"MountOpts"})) !=
+             location_options(string_at(volume, {"Options", "o"}));
 }
 
 static Result<std::vector<std::string>> find_data_obstacles(const Host& host, const Journal& journal,
@@ -34,7 +46,9 @@ static Result<std::vector<std::string>> find_data_obstacles(const Host& host, co
     if (is_changed)
       obstacles.push_back("volume " + display_name(volume) +
                           " has other options in Docker, which would not find its data: save the data, "
-                          "recreate the volume with its former options, and copy the data into it");
+                          "recreate the volume with the options of any opts.json in " +
+                          journal.docker_dir("volumes") + "/" + display_name(volume) +
+                          ", and copy the data into it");
   }
   if (const auto checked = check_space_for_rollback(journal); !checked)
     obstacles.push_back(checked.error().message);
@@ -55,7 +69,7 @@ static void check_added_nodes(const Journal& journal, const SwarmInventory& swar
 
 std::vector<std::string> find_moved_services(const Journal& journal, const SwarmInventory& swarm) {
   std::vector<std::string> obstacles;
-  for (const auto& [id, placement] : find_placements(swarm)) {
+  for (const auto& [id, placement] : find_all_placements(swarm)) {
     const Json& service = *find_by_id(swarm.services, id);
     const auto before = journal.constraints.find(display_name(service));
     const bool is_recorded = before != journal.constraints.end();
@@ -109,7 +123,7 @@ Json describe_data_locations(const Journal& journal, const Inventory& panal) {
     if (has_local_data(volume)) volumes.emplace_back(display_name(volume));
   std::set<std::string> placed;
   if (panal.swarm)
-    for (const auto& [id, placement] : find_placements(*panal.swarm))
+    for (const auto& [id, placement] : find_all_placements(*panal.swarm))
       placed.insert(display_name(*find_by_id(panal.swarm->services, id)));
   for (const auto& [name, before] : journal.constraints)
     if (!placed.contains(name) && !before.sources.empty() && !journal.ssh_hosts.empty())

@@ -28,7 +28,7 @@ Result<> Rollback::record_panal(const std::optional<SwarmInventory>& swarm) {
   if (swarm) {
     journal_.working_services = find_working_services(*swarm);
     state.placements = find_placements(*swarm);
-    for (const auto& [id, placement] : state.placements)
+    for (const auto& [id, placement] : find_all_placements(*swarm))
       journal_.last_placements[display_name(*find_by_id(swarm->services, id))] = placement;
     state.availability = find_undrained_nodes(*swarm);
   }
@@ -272,6 +272,8 @@ Result<std::vector<std::string>> Rollback::verify(Duration timeout) {
     std::ranges::move(more, std::back_inserter(faults));
   };
   TRY(const Inventory docker, read_inventory(docker_, Scope::kHost));
+  if (string_at(docker.info, {"Swarm", "LocalNodeState"}) == "locked")
+    faults.emplace_back("this manager is locked, and runs no tasks: run 'docker swarm unlock'");
   std::vector<Expectation> expectations = expect_in_docker(docker.containers);
   add(await_services(docker_, journal_.working_services, timeout));
   if (!journal_.last_placements.empty()) {

@@ -89,10 +89,10 @@ std::set<std::string> data_sources_of(const Json& service) {
   return sources;
 }
 
-std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
+std::map<std::string, Placement> find_all_placements(const SwarmInventory& swarm) {
   std::map<std::string, Placement> placements;
   for (const Json& service : swarm.services) {
-    const bool can_lose_data = swarm.nodes.size() > 1 && !data_sources_of(service).empty();
+    const bool can_lose_data = !data_sources_of(service).empty();
     const int64_t replicas = int_at(service, {"Spec", "Mode", "Replicated", "Replicas"});
     const std::vector<Slot> slots = slots_of(service, swarm.tasks);
     const bool has_ended =
@@ -102,6 +102,15 @@ std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
     for (const Slot& slot : slots) placement.push_back(slot.node_id);
     placement.resize(static_cast<size_t>(replicas));  // An empty ID stands for any node.
   }
+  return placements;
+}
+
+std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
+  auto placements = find_all_placements(swarm);
+  if (swarm.nodes.size() <= 1)
+    std::erase_if(placements, [&swarm](const auto& entry) {
+      return !may_stay_down(*find_by_id(swarm.services, entry.first));
+    });
   return placements;
 }
 

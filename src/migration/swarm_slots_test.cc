@@ -21,6 +21,9 @@ TEST_CASE("migration slots: a task must return to the node with its data") {
   CHECK(find_moved_services(without_constraints, swarm).empty());
   swarm.services[0].as_object()["PreviousSpec"] = JsonObject{{"Name", "db"}};
   CHECK(find_moved_services(without_constraints, swarm).size() == 1);
+  swarm.nodes.pop_back();
+  CHECK(find_placements(swarm).empty());
+  CHECK(find_moved_services(without_constraints, swarm).size() == 1);
 }
 
 }  // namespace panal::migration

@@ -153,8 +153,11 @@ class OwnDiskTest(HostFilesCase):
         self.create_bind_volume("aliased", "/var/disk/docker/volumes/data/_data")
         self.sh("docker volume create linked && cd /mnt/ssd/docker/volumes/linked && mv _data real && ln -s real _data && ln -s /mnt/ssd/docker/none /srv/link")
         report = self.host.migrate("--dry-run --data-root /srv/link").out
-        for text in ("volume aliased: it mounts", "linked/_data is a relative link", "/srv/link overlaps Docker's", "has no target"):
+        for text in ("volume aliased: it mounts", "linked/_data is a link that would lose", "/srv/link overlaps Docker's", "has no target"):
             self.assertIn(text, report)
+        self.sh("cd /mnt/ssd/docker/volumes/linked && ln -sfn $PWD/real _data")
+        self.assertRegex(self.host.migrate("--dry-run --data-root /var/lib/panal-migration").out, "(?s)would be deleted with.*linked/_data is a link")
+        self.assertIn("overlayfs cannot write", self.host.migrate("--dry-run --data-root /srv/panal").out)
         self.sh("cd /mnt/ssd/docker/volumes/linked && rm _data && mv real _data && docker volume rm aliased linked")
         self.host.migrate().check()
 
