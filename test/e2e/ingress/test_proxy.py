@@ -296,6 +296,7 @@ class ProxyRecoveryTest(OwnHostCase):
         self.host.run_in("ip", "address", "add", late + "/32", "dev", "lo").check()
         self.docker("rm", "-f", "outer").check()
         Client(self.host, late).wait("in.test", tls=HTTP1)
+        until(lambda: not entry_points.is_closed(self.host, late, 2223), "the proxy has all ports")
         # Without its TCP router, the port has the router that is on all entry points.
         until(lambda: "inner" in servers.fetch(self.host, (2222, 2222), "http://all.test/", {}), "the TCP router is gone")
 
@@ -310,4 +311,4 @@ class ProxyRecoveryTest(OwnHostCase):
         until(lambda: [route["ServingNodes"] for route in self.host.api("GET", "/panal/ingress").json["Routes"] if route.get("Port") == 2223] == [1],
               "the node serves the stored router")
         refused = self.host.run_in(os.path.join(lab.BIN, "panal"), "--host", "unix://" + self.host.socket, "swarm", "floating-address", "192.0.2.240")
-        self.assertFails(refused, "is only on " + lab.HOST_ADDRESS)
+        self.assertFails(refused, "the entry point local is only on 127.0.0.1")
