@@ -45,6 +45,8 @@ static Result<EntryPointAddress> requested_entry_address(const TraefikOptions& o
     return fail(Code::kUnsupported,
                 fmt::format("the ingress listens there only after `panal ingress traefik on --set {}={}`",
                             key, text));
+  if (options.contains(kOtherEngineOption))
+    return fail(Code::kUnsupported, "only Traefik's node listens there");
   if (address.ips.size() > kMaxListenAddresses ||
       traefik_options_below(options, kListenOptionPrefix).size() > kMaxListenOptions)
     return fail(Code::kInvalid, fmt::format("the limit is {} listen: options with {} addresses each",

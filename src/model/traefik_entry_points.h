@@ -12,6 +12,10 @@
 namespace panal {
 
 constexpr const char* kListenOptionPrefix = "listen:";
+// If set, those options apply only on the engine with this ID, which is as in kTraefikEngineOption.
+constexpr const char* kListenerEngineOption = "container:listener";
+// Any other engine adds its own ID under this key to its copy of the options. It is never stored.
+constexpr const char* kOtherEngineOption = "container:other";
 
 struct EntryPointAddress {
   uint16_t port = 0;

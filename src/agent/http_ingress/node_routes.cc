@@ -42,6 +42,9 @@ bool NodeRoutes::on_container_changed(const Container& container) {
 IngressSettings NodeRoutes::label_settings() const {
   IngressSettings settings = local_store_.settings();
   settings.traefik_labels |= swarm_.table && swarm_.table->settings.traefik_labels;
+  const std::string listener = traefik_option(settings.traefik_options, kListenerEngineOption);
+  if (const auto none = networks_.find("none"); none && !listener.empty() && listener != (*none)->id)
+    settings.traefik_options[kOtherEngineOption] = (*none)->id;
   return settings;
 }
 
@@ -89,10 +92,13 @@ void NodeRoutes::update() {
 }
 
 void NodeRoutes::update_digests() {
-  const std::vector<uint32_t> all = route_digests(sources_, routes(), settings_);
+  IngressSettings stored = settings_;
+  const bool lacks_ports = stored.traefik_options.erase(kOtherEngineOption) > 0;
+  const std::vector<uint32_t> all = route_digests(sources_, routes(), stored);
   digests_.clear();
   for (size_t i = 0; i < route_count_; ++i)
-    if (!is_local(backends_[i])) digests_.push_back(all[i]);
+    if (!is_local(backends_[i]) && (!lacks_ports || !backends_[i].matches.empty()))
+      digests_.push_back(all[i]);
   std::ranges::sort(digests_);
 }
 

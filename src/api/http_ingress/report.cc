@@ -7,6 +7,7 @@
 #include "agent/http_ingress/node_ingress.h"
 #include "api/body.h"
 #include "model/ingress_settings_json.h"
+#include "model/traefik_entry_points.h"
 #include "node/swarm_node.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
@@ -74,6 +75,13 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
   // On a manager, the swarm's report may already have this node's error.
   if (!status.error.empty() && !std::ranges::count(report.proxy_errors, node, &ProxyReport::node))
     report.proxy_errors.push_back({node, status.error, deps.swarm.is_member()});
+
+  const IngressSettings& settings = ingress.routes().settings();
+  if (settings.traefik_labels && settings.traefik_options.contains(kOtherEngineOption))
+    report.notes.push_back(
+        "Only Traefik's node has its single addresses and further ports. To move them to this node, run "
+        "`panal ingress traefik on --set container:listener=" +
+        settings.traefik_options.at(kOtherEngineOption) + "`.");
 
   bool has_service_routes = false;
   for (const HttpRoute& route : ingress.routes().routes()) {

@@ -74,6 +74,7 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
       stored.running_options.erase(key);
       running->options.erase(key);
     }
+  if (!stored.options.contains(kListenerEngineOption)) stored.running_options.erase(kListenerEngineOption);
   stored.has_drifted = stored.running_options != stored.options;
   stored.certificates = std::move(running->certificates);
   stored.unfiltered_running_options = std::move(running->options);

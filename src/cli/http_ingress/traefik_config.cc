@@ -227,6 +227,7 @@ bool is_stored_traefik_option(const std::string& key) {
                                               "listen:*",
                                               "container:networks",
                                               "container:engine",
+                                              "container:listener",
                                               kIncompleteImportOption};
   for (const char* provider : {"providers.docker", "providers.swarm"})
     for (const char* option : {"", ".exposedbydefault", ".network", ".constraints", ".defaultrule"})

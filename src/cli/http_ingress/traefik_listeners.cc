@@ -53,7 +53,12 @@ void add_listen_option(const TraefikDeployment& traefik, const std::string& name
       if (entry_port_text(it->second) == port && std::ranges::count(addresses, it->second) == 0)
         addresses.push_back(it->second);
   }
-  if (!addresses.empty()) options[kListenOptionPrefix + name] = join(addresses, ",");
+  if (addresses.empty()) return;
+  options[kListenOptionPrefix + name] = join(addresses, ",");
+  // A node that joins later must not open the port.
+  if (!is_unpublished(address) && !traefik.has_other_nodes && !traefik.mesh_ports.contains(port) &&
+      !traefik.engine.empty())
+    options[kListenerEngineOption] = traefik.engine;
 }
 
 void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikOptions& options) {

@@ -312,3 +312,10 @@ class ProxyRecoveryTest(OwnHostCase):
               "the node serves the stored router")
         refused = self.host.run_in(os.path.join(lab.BIN, "panal"), "--host", "unix://" + self.host.socket, "swarm", "floating-address", "192.0.2.240")
         self.assertFails(refused, "the entry point local is only on 127.0.0.1")
+
+        # This is what any other node sees.
+        (listener,) = [line for line in panal(self.host, "ingress", "traefik", "--show").splitlines() if line.startswith("container:listener=")]
+        self.docker("rm", "traefik").check()
+        panal(self.host, "ingress", "traefik", "on", "--set", "container:listener=other")
+        until(lambda: not proxy_pid(self.host), "the node serves none of the entry points")
+        self.assertIn(listener, panal(self.host, "ingress", "ls"))
