@@ -104,6 +104,7 @@ class Agent {
                       {"FirstManager", journal->is_follower() ? journal->first_manager : ""},
                       {"Hostname", journal->hostname},
                       {"IsManager", journal->is_manager},
+                      {"ManagerCount", journal->manager_count},
                       {"CanVerifyRollback", true},
                       {"SSHHosts", to_json(journal->ssh_hosts)},
                       {"RollbackDeadline", journal->rollback_deadline}};
@@ -215,7 +216,10 @@ class Agent {
     const Scope scope = journal_->availability.empty() ? Scope::kHost : Scope::kSwarm;
     const auto panal = host_.is_panal_responding() ? read_inventory(host_.panal(), scope)
                                                    : fail(Code::kUnavailable, "its daemon does not respond");
-    TRY(auto obstacles, find_obstacles(host_, *journal_, panal.value_or(Inventory{}), may_use_old_copies_));
+    Inventory known = panal.value_or(Inventory{});
+    if (!panal && scope == Scope::kSwarm && host_.is_panal_responding())
+      known = read_inventory(host_.panal(), Scope::kHost).value_or(Inventory{});
+    TRY(auto obstacles, find_obstacles(host_, *journal_, known, may_use_old_copies_));
     if (const auto found = find_unlock_key(string_at(request, {"UnlockKey"})); !found)
       obstacles.push_back(found.error().message);
     const auto listed = panal ? list_changes(*panal) : fail(panal.error());
@@ -224,7 +228,7 @@ class Agent {
     return JsonObject{
         {"Changes", to_json(changes)},
         {"Obstacles", to_json(obstacles)},
-        {"DataLocations", describe_data_locations(*journal_, panal.value_or(Inventory{}))},
+        {"DataLocations", describe_data_locations(*journal_, known)},
         {"HasFirstManagerReturned", journal_->is_follower() && has_first_manager_returned(*journal_)}};
   }
 

@@ -110,6 +110,12 @@ Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal&
     if (string_at(volume, {"Driver"}) == "panal")
       obstacles.push_back("Docker cannot use the cluster volume " + display_name(volume) +
                           ": copy its data to a local volume, and remove it");
+  const std::string state = string_at(panal.info, {"Swarm", "LocalNodeState"});
+  if (!journal.ssh_hosts.empty() &&
+      (state == "locked" || (state == "active" && !bool_at(panal.info, {"Swarm", "ControlAvailable"}))))
+    obstacles.push_back("this node cannot see where the services have their data: run " +
+                        (state == "locked" ? "'panal swarm unlock'"
+                                           : "'panal node promote " + journal.hostname + "' on a manager"));
   if (panal.swarm) {
     check_added_nodes(journal, *panal.swarm, obstacles);
     std::ranges::move(find_moved_services(journal, *panal.swarm), std::back_inserter(obstacles));
@@ -149,7 +155,8 @@ void check_idle_services(const JsonArray& nodes, std::vector<std::string>& risks
     if (!bool_at(nodes[0], {"HasSwarm"})) continue;
     for (const Json& node : nodes)
       for (const std::string& volume : strings_at(service, {"Sources"}))
-        if (std::ranges::count(strings_at(node, {"Volumes"}), volume) > 0 &&
+        if (!string_at(node, {"NodeID"}).empty() &&
+            std::ranges::count(strings_at(node, {"Volumes"}), volume) > 0 &&
             std::ranges::count(strings_at(service, {"Nodes"}), string_at(node, {"NodeID"})) == 0)
           obstacles.push_back(
               fmt::format("service {} has no task, and would not get the volume {} of {}: run the service on "

@@ -129,6 +129,12 @@ static Result<> check_rollback(const Session& session, const Json& status, const
           prefix + "it has deleted Docker's data, so the swarm has no way back: run 'panal migrate finish'");
     locations.emplace_back(object_at(results[i], {"DataLocations"}));
   }
+  const int64_t managers = int_at(status, {"ManagerCount"}),
+                reached = std::ranges::count(links, true, &NodeLink::is_manager);
+  if (managers > 0 && 2 * reached <= managers)
+    obstacles.push_back("Docker needs a majority of its " + std::to_string(managers) +
+                        " managers, but SSH reaches only " + std::to_string(reached) +
+                        ": start the others, or give their addresses with --node");
   migration::check_idle_services(locations, risks, obstacles);
   if (const std::string first = string_at(status, {"FirstManager"});
       !first.empty() && !bool_at(results[0], {"HasFirstManagerReturned"}))

@@ -161,3 +161,10 @@ class SwarmMigrationTest(MigrationCase):
         until(lambda: "newcomer" in self.manager.docker("node", "ls").out, "the node has joined")
         self.worker.migrate("finish --force").check()
         self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "node newcomer has joined under Panal", "node2: it has deleted Docker's data")
+
+        self.manager.sh("""sed -i 's/"ManagerCount":1/"ManagerCount":2/' /var/lib/panal-migration/journal.json && docker swarm update --autolock""").check()
+
+        def restarts_locked():
+            return "locked" in self.manager.sh("systemctl reset-failed && systemctl restart panal && docker info -f '{{.Swarm.LocalNodeState}}'").out
+        until(restarts_locked, "the manager is locked")
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "panal swarm unlock", "majority of its 2 managers")
