@@ -242,6 +242,10 @@ class Agent {
 
   Result<> finish() {
     TRY(const HostSurvey before, prepare_finish(host_, *journal_));
+    // A lost disk must not keep the migration from ending.
+    if (!check_docker_root(*journal_))
+      host_.report("WARNING: " + journal_->docker_root +
+                   " does not have Docker's data. If its disk is not mounted, the data stays there.");
     TRYV(finish_migration(host_, *journal_));
     return verify_finish(host_, *journal_, before);
   }

@@ -140,6 +140,10 @@ class HostPlanner {
 };
 
 void HostPlanner::check_files() {
+  for (const std::string& path : survey_.unmounted)
+    if (is_within(survey_.data_root + "/volumes", path))
+      block("host: " + path + " is not mounted, and would hide the data root after the next boot",
+            "mount it, or remove its entry in /etc/fstab or its mount unit");
   const std::string& root = survey_.docker_root;
   for (const std::string& path : survey_.foreign_files)
     if (survey_.has_views && (is_within(path, root + "/volumes") || is_within(path, root + "/containers")))

@@ -67,6 +67,7 @@ struct HostSurvey {
   std::vector<HostPath> paths;
   std::set<std::string> mount_points;   // in both roots, now or after a boot
   std::set<std::string> mount_sources;  // the paths that are mounted at boot
+  std::set<std::string> unmounted;      // the mount points in fstab and in mount units that are not in use
   std::vector<HostUnit> units;
   std::vector<HostBridge> bridges;
   std::set<std::string> interfaces;

@@ -51,11 +51,14 @@ static void add_mount_point(HostSurvey& survey, const std::string& written) {
 }
 
 static Result<> add_mounts(HostSurvey& survey) {
+  std::set<std::string> mounted;
   for (const std::string table : {"/proc/self/mounts", "/etc/fstab"}) {
     const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table.c_str(), "re"), ::endmntent);
     if (!file && errno != ENOENT) return fail(sys_error(errno, "open", table));
     while (const mntent* entry = file ? ::getmntent(file.get()) : nullptr) {
       add_mount_point(survey, entry->mnt_dir);
+      if (entry->mnt_dir[0] == '/')
+        (table == "/etc/fstab" ? survey.unmounted : mounted).insert(clean_absolute_path(entry->mnt_dir));
       if (table == "/etc/fstab" && entry->mnt_fsname[0] == '/')
         survey.mount_sources.insert(resolve_volumes_directory(survey, entry->mnt_fsname));
     }
@@ -65,9 +68,12 @@ static Result<> add_mounts(HostSurvey& survey) {
     for (const UnitDirective& directive : parse_directives(text)) {
       if (directive.key == "What")
         survey.mount_sources.insert(resolve_volumes_directory(survey, directive.value));
-      if (directive.key == "Where") add_mount_point(survey, directive.value);
+      if (directive.key != "Where") continue;
+      add_mount_point(survey, directive.value);
+      survey.unmounted.insert(clean_absolute_path(directive.value));
     }
   }
+  for (const std::string& path : mounted) survey.unmounted.erase(path);
   return {};
 }
 

@@ -119,7 +119,9 @@ class DefaultRootTest(HostFilesCase):
         self.host.configure_docker(IMAGE_STORES["classic"])
 
     def check_finish_keeps_other_files(self):
+        self.sh("rm /var/lib/docker/before-panal/volumes/metadata.db")
         output = self.host.migrate("finish --force").check().out
+        self.assertIn("If its disk is not mounted, the data stays there", output)
         for path in ("volumes/cloud/config/file", "volumes/data/beside", "containers/media/file"):
             self.assertEqual(self.sh("cat /var/lib/docker/before-panal/" + path), "mine\n")
             self.assertIn("Keeping /var/lib/docker/before-panal/" + path.removesuffix("/file"), output)
@@ -157,7 +159,8 @@ class OwnDiskTest(HostFilesCase):
             self.assertIn(text, report)
         self.sh("cd /mnt/ssd/docker/volumes/linked && ln -sfn $PWD/real _data")
         self.assertRegex(self.host.migrate("--dry-run --data-root /var/lib/panal-migration").out, "(?s)would be deleted with.*linked/_data is a link")
-        self.assertIn("overlayfs cannot write", self.host.migrate("--dry-run --data-root /srv/panal").out)
+        self.sh("echo '/var/new /srv/new none bind,noauto' >> /etc/fstab")
+        self.assertRegex(self.host.migrate("--dry-run --data-root /srv/new/panal").out, "(?s)overlayfs cannot write.*/srv/new is not mounted")
         self.sh("cd /mnt/ssd/docker/volumes/linked && rm _data && mv real _data && docker volume rm aliased linked")
         self.host.migrate().check()
 
