@@ -35,6 +35,9 @@ const HttpRoute* find_auth_site(std::span<const HttpRoute> routes, const middlew
   const RouteMatch request{.host = split(auth.authority, ':').front(),
                            .path = split(auth.target, '?').front(),
                            .kind = PathMatch::kExact};
+  // Traefik normalizes such a path before it chooses the router.
+  if (!is_alphanumeric_or(request.path, "/-_.") || request.path.contains("//") || request.path.contains("/."))
+    return nullptr;
   const HttpRoute* site = nullptr;
   int64_t priority = INT64_MIN;
   for (const HttpRoute& route : routes)

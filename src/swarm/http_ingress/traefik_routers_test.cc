@@ -487,6 +487,13 @@ TEST_CASE("traefik options: forward authentication at a site's URL asks that sit
   };
   const HttpRoute backend = auth_backends(std::array{protected_route({})}).at(0);
   CHECK((backend.source_id == "sso" && backend.port == 9091 && backend.protocol == RouteProtocol::kHttp1));
+  for (const std::string path : {"/verify", "/%76erify", "//verify", "/a/../verify"}) {
+    const HttpRoute route = first_route({{"routers.r.middlewares", "m"},
+                                         {"routers.sso.rule", "Host(`sso.org`)"},
+                                         {"middlewares.m.forwardauth.address", "https://sso.org" + path}},
+                                        known_traefik({{kTraefikNetworksOption, "front"}}));
+    CHECK_MESSAGE(route.error.empty() == (path == "/verify"), path);
+  }
   CHECK(!protected_route({}, {}).error.empty());
   for (const char* rule :
        {"PathPrefix(`/`)", "Host(`sso.org`) && Path(`/a`)", "Host(`sso.org`) && Method(`PUT`)"})
