@@ -46,6 +46,8 @@ std::string script_path(const std::string& dir, const std::string& provider) {
 Result<std::string> find_acme_sh(const std::string& provider) {
   if (std::ranges::count(kUnsupportedProviders, provider) > 0)
     return fail(Code::kInvalid, "this provider needs files or commands of the host: use --dns-job");
+  if (provider == "dreamhost")
+    return fail(Code::kInvalid, "this provider's script reports success for a wrong key: use --dns-job");
   std::error_code error;
   const std::string bundled =
       std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "acme.sh";

@@ -70,6 +70,7 @@ class DnsProvidersTest(ProviderSteps, _Case):
                 ("cloudflare", f"CF_Token={TOKEN}\nHTTPS_INSECURE=1", "example.org", "unknown variable HTTPS_INSECURE"),
                 ("cloudflare", TOKEN, "example.org", "line 1 of the DNS credentials"),
                 ("cloudfare", f"CF_Token={TOKEN}", "example.org", "no such provider"),
+                ("dreamhost", "DH_API_KEY=wrong", "example.org", "use --dns-job"),
                 ("rfc2136", RFC2136.replace("c2Vj", "AAAA"), "example.org", "BADSIG")):
             with self.subTest(error):
                 self.assertFails(self.set_provider(provider, credentials, domain), error)
