@@ -47,6 +47,7 @@ struct IngressStatus {
   std::optional<std::vector<uint32_t>> applied_routes = {};
   // It leaves out the containers that a person has stopped. Releases before 0.13.0 omit and ignore it.
   std::vector<FailingRoute> container_routes = {};
+  bool has_port_conflict = false;  // Not in the JSON.
 
   bool has_problems() const { return !error.empty() || !problems.empty() || !container_routes.empty(); }
   bool operator==(const IngressStatus&) const = default;

@@ -90,7 +90,7 @@ struct ContainerFacts {
   std::vector<uint16_t> published_ports, routed_ports;
   bool publishes_other_protocols = false;  // UDP or SCTP
   std::optional<PortFacts> listeners;      // unset if they are unknown or not observed
-  bool has_external_route = false;  // It runs, and has a route to the host or the LAN.
+  bool has_external_route = false;         // It runs, and has a route to the host or the LAN.
   bool operator==(const ContainerFacts&) const = default;
 };
 

@@ -170,7 +170,7 @@ static size_t count_own_sites(const NodeIngress& ingress) {
 int AddressKeeper::priority(const AddressAssignment& assignment, bool is_holder) const {
   const NodeRoutes& routes = deps_.ingress.routes();
   // Another proxy, such as Traefik during a switch, would lose its sites with the address.
-  const bool has_other_proxy = is_holder && has_served_ && deps_.ingress.has_port_conflict();
+  const bool has_other_proxy = is_holder && has_served_ && deps_.ingress.status().has_port_conflict;
   const bool can_serve = assignment.runs_proxy && knows_routes_ &&
                          (deps_.ingress.status().is_serving || routes.routes().empty() || has_other_proxy);
   return vrrp_priority({assignment.rank, is_holder, can_serve, count_own_sites(deps_.ingress)});

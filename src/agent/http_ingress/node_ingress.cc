@@ -329,6 +329,7 @@ void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
   deps_.certificates.set_proxy_serving(status.is_serving);
   if (status.is_serving) status.applied_routes = applied_routes_;
+  status.has_port_conflict = proxy_.container().has_port_conflict();
   status.error = result ? proxy_.container().port_error() : result.error().message;
   if (proxy_.container().is_running()) status.problems = proxy_.config().problems();
   const auto server_error = [this](const std::string& id) {

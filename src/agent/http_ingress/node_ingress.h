@@ -65,7 +65,6 @@ class NodeIngress {
   // ---- For the API
 
   const IngressStatus& status() const { return status_; }
-  bool has_port_conflict() const { return proxy_.container().has_port_conflict(); }
   const NodeRoutes& routes() const { return routes_; }
   size_t server_count(const std::string& route_id) const;
   LocalCertificateStore& local_certificates() { return deps_.certificates; }

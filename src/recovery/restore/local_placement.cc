@@ -204,7 +204,7 @@ class LocalPlacer {
            });
   }
 
-  // A slot that has started is left to the scheduler for good.
+  // A slot that has started is never held again.
   void restrict_slots(const ItemGroup& group, const std::vector<const Node*>& nodes) {
     std::vector<std::string> ids;
     for (const Node* node : nodes)
