@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/node_presence.h"
 #include "network/endpoint_options.h"
 #include "network/overlay_options.h"
 #include "store/rules.h"

@@ -61,7 +61,6 @@ enum class ProblemKind {
   kRoamingPorts,
   kPortsNotClosed,
   kFloatingAddress,
-  kStandaloneSites,
   // The managers
   kQuorum,
   kManagersEven,

@@ -1,7 +1,5 @@
 #include "agent/http_ingress/routed_ports.h"
 
-#include "swarm/http_ingress/upstreams.h"
-
 namespace panal {
 
 // The backend of an authentication service has no matches.
@@ -14,19 +12,13 @@ static bool forwards_to_servers(const HttpRoute& route) {
 void RoutedPorts::update(std::span<const HttpRoute> backends,
                          const std::map<std::string, std::string>& container_sources) {
   std::map<std::string, std::set<uint16_t>> ports;
-  std::set<std::string> external_sources, external;
-  for (const HttpRoute& route : backends) {
+  for (const HttpRoute& route : backends)
     if (forwards_to_servers(route)) ports[route.source_id].insert(route.port);
-    if (route.error.empty() && is_external(route)) external_sources.insert(route.source_id);
-  }
-  for (const auto& [container_id, source_id] : container_sources) {
+  for (const auto& [container_id, source_id] : container_sources)
     if (const auto source = ports.find(source_id); source != ports.end())
       ports[container_id] = source->second;
-    if (external_sources.contains(source_id)) external.insert(container_id);
-  }
-  if (ports == ports_ && external == external_) return;
+  if (ports == ports_) return;
   ports_ = std::move(ports);
-  external_ = std::move(external);
   changed.emit();
 }
 

@@ -43,8 +43,6 @@ class TraefikFinder {
 
   const client::Client& client_;
   std::vector<TraefikWorkload> workloads_;
-  std::string engine_;
-  bool has_other_nodes_ = false;
 };
 
 }  // namespace panal::cli

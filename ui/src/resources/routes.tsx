@@ -17,7 +17,6 @@ const msg = defineMessages({
   acme: ['ACME', 'ACME'],
   secret: ['Secret', 'Secreto'],
   imported: ['Imported', 'Importado'],
-  swarm: ['From the swarm', 'Del swarm'],
   pending: ['Pending', 'Pendiente'],
   off: ['None', 'Ninguno'],
   expires: ['expires {date}', 'caduca el {date}'],
@@ -28,14 +27,13 @@ const msg = defineMessages({
 export interface HttpRoute {
   Host: string;
   Path: string;
-  Port?: number;
   Label: string;
   Service: string;
   ServiceID: string;
   Tasks: number;
   ServingNodes: number;
   ExpectedNodes: number;
-  Certificate: 'internal' | 'acme' | 'secret' | 'imported' | 'swarm' | 'pending' | 'off';
+  Certificate: 'internal' | 'acme' | 'secret' | 'imported' | 'pending' | 'off';
   Expires: string;
   Error: string;
   CertificateError: string;
@@ -60,11 +58,10 @@ function useRoutes() {
   return { routes: report?.Routes ?? [], proxyErrors: report?.ProxyErrors ?? [], forwarded };
 }
 
-const nameOf = ({ Host, Port, Path, Label }: HttpRoute): string => (Host ? Host + (Port ? `:${Port}` : '') + (Path === '/' ? '' : Path) : Label);
+const nameOf = ({ Host, Path, Label }: HttpRoute): string => (Host ? Host + (Path === '/' ? '' : Path) : Label);
 
 /** In a lab, `panal ui` forwards port 80, and maps HOST.lab.localhost to HOST. */
-function urlOf({ Host, Port, Path, Certificate }: HttpRoute, forwarded: ForwardedPorts): string {
-  if (Port) return `${Certificate === 'off' ? 'http' : 'https'}://${Host}:${Port}${Path}`;
+function urlOf({ Host, Path, Certificate }: HttpRoute, forwarded: ForwardedPorts): string {
   const localPort = forwarded.get(httpPort);
   if (localPort) return `http://${/(^|\.)localhost$/.test(Host) ? Host : `${Host}.lab.localhost`}:${localPort}${Path}`;
   return `${['acme', 'secret', 'imported'].includes(Certificate) ? 'https' : 'http'}://${Host}${Path}`;
@@ -81,7 +78,7 @@ function RouteName({ route, forwarded }: { route: HttpRoute; forwarded: Forwarde
   );
 }
 
-const keyOf = (route: HttpRoute): string => [route.Service, route.Label, route.Host, route.Port, route.Path].join(' ');
+const keyOf = (route: HttpRoute): string => [route.Service, route.Label, route.Host, route.Path].join(' ');
 
 /** Renders nothing unless there are routes. */
 export function RouteTable() {
