@@ -1,4 +1,4 @@
-// Tells a node that has yet to connect from one that has failed.
+// Distinguishes a node that has yet to connect from one that has failed.
 #pragma once
 #include "model/cluster.h"
 
