@@ -23,7 +23,7 @@ static std::vector<RouteClaim> parse_claims(Labels labels, IngressSettings setti
     if (route.source_id != source_id) continue;
     for (const RouteMatch& match : route.matches)
       claims.push_back({route.label, match, route.plain_http, route.serves_https, is_protected(route),
-                        route.has_explicit_priority});
+                        route.has_explicit_priority, route.entry_port});
   }
   return claims;
 }
@@ -112,8 +112,8 @@ bool takes_requests(const RouteClaim& claim, const RouteClaim& other, std::span<
   if (match.host.empty() || !names_host(other, match.host)) return false;
   if (!covers_path(match, other.match) && !covers_path(other.match, match)) return false;
   const auto already_has_them = [&](const RouteClaim& own) {
-    const bool covers = own.match.host == match.host && covers_path(own.match, match) &&
-                        own.match.conditions.empty() &&
+    const bool covers = own.entry_port == claim.entry_port && own.match.host == match.host &&
+                        covers_path(own.match, match) && own.match.conditions.empty() &&
                         (own.serves_https || !claim.serves_https || !other.serves_https);
     return own == claim || (covers && outranks(own, other));
   };

@@ -14,6 +14,7 @@ struct RouteClaim {
   RouteMatch match = {};
   PlainHttp plain_http = PlainHttp::kServe;
   bool serves_https = true, is_protected = false, has_explicit_priority = false;
+  uint16_t entry_port = 0;
   bool operator==(const RouteClaim&) const = default;
 };
 

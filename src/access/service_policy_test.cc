@@ -108,6 +108,22 @@ TEST_CASE("access: only an admin routes to the host or the LAN") {
   CHECK(swarm.denial(attached_service("shop_web", "shop_default", {"sso"})).contains("the alias sso"));
 }
 
+TEST_CASE("access: a further entry point gives the user neither a port nor another stack's requests") {
+  ShopSwarm swarm;
+  swarm.store.cluster.ingress.traefik_options = {
+      {"entrypoints.web.address", ":80"}, {"entrypoints.more.address", ":81"}, {"listen:more", ":81"}};
+  CHECK(swarm.route_denial({{"traefik.TCP.routers.t.rule", "HostSNI(`*`)"}}).contains("admin"));
+
+  Labels theirs = router_labels("a", "Host(`www.corp.test`)"),
+         mine = router_labels("b", "Host(`www.corp.test`)", 9999);
+  theirs["traefik.http.routers.a.entrypoints"] = "more";
+  mine["traefik.http.routers.b.entrypoints"] = "web";
+  swarm.add(stack_service("bank_web", theirs));
+  mine = swarm.add(stack_service("shop_web", mine)).spec.labels;
+  mine["traefik.http.routers.b.entrypoints"] = "web,more";
+  CHECK(swarm.route_denial(mine).contains("would take requests"));
+}
+
 TEST_CASE("access: no request moves from another owner to the user") {
   const Labels pattern = router_labels("a", R"(HostRegexp(`^[\w\-]+\d\.example\.test$`))");
   const std::pair<Labels, Labels> takeovers[] = {

@@ -104,21 +104,48 @@ Result<> mount_views(const std::string& data_root) {
 
 bool is_in_docker_root(const std::string& path) { return (path + "/").starts_with(kDockerRoot + "/"); }
 
+// Unless the setting is given, only a daemon with the default data root creates the mounts.
+bool wants_views(const DaemonOptions& options) {
+  return options.docker_mounts.value_or(is_same_file(options.data_root, kDefaultDataRoot));
+}
+
+// This file records that a migrated host has had the views, on which its scripts may therefore rely.
+std::string views_marker(const DaemonOptions& options) { return options.data_root + "/had-docker-mounts"; }
+
 }  // namespace
 
 void reconcile_docker_mounts(const DaemonOptions& options) {
   // A data root inside /var/lib/docker must not be hidden by these mounts.
   if (is_in_docker_root(options.data_root)) return;
-  // Unless the setting is given, only a daemon with the default data root creates the mounts.
-  if (!options.docker_mounts.value_or(is_same_file(options.data_root, kDefaultDataRoot)))
+  if (!wants_views(options)) {
+    ::unlink(views_marker(options).c_str());
     return unmount_views(options.data_root);
+  }
   if (const std::string reason = mount_conflict(options.data_root); !reason.empty()) {
     log::info(fmt::format("volumes and logs are not mounted below {}", kDockerRoot), {{"reason", reason}});
     return unmount_views(options.data_root);
   }
-  if (auto mounted = mount_views(options.data_root); !mounted)
+  auto mounted = mount_views(options.data_root);
+  if (mounted && exists(kDockerDisabledFile) && !exists(views_marker(options)))
+    mounted = write_file_atomic(views_marker(options), "");
+  if (!mounted)
     log::warn(fmt::format("failed to mount volumes and logs below {}", kDockerRoot),
               {{"error", mounted.error().message}});
+}
+
+std::vector<std::string> find_lost_docker_mounts(const DaemonOptions& options) {
+  std::vector<std::string> lost;
+  if (!wants_views(options) || is_in_docker_root(options.data_root) ||
+      (!exists(views_marker(options)) && !exists(kDockerRoot + "/before-panal/volumes")))
+    return lost;
+  for (const char* directory : kDirectories)
+    if (!is_same_file(kDockerRoot + directory, options.data_root + directory))
+      lost.push_back(kDockerRoot + directory);
+  return lost;
+}
+
+bool is_purged_with_docker(const std::string& data_root) {
+  return is_same_file(data_root + "/..", kDockerRoot) && !is_symlink(kDockerRoot) && is_docker_installed();
 }
 
 std::string docker_volumes_view(const std::string& data_root) {

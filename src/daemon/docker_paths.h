@@ -15,6 +15,12 @@ namespace panal {
 // Creates or removes the mounts below /var/lib/docker, as the settings and the presence of Docker require.
 void reconcile_docker_mounts(const DaemonOptions& options);
 
+// Returns the paths of the mounts that a migrated host should have, but lacks.
+std::vector<std::string> find_lost_docker_mounts(const DaemonOptions& options);
+
+// Returns whether purging Docker's package may delete `data_root`.
+bool is_purged_with_docker(const std::string& data_root);
+
 // Returns /var/lib/docker/volumes if it shows the volumes of `data_root`, and an empty string otherwise.
 std::string docker_volumes_view(const std::string& data_root);
 

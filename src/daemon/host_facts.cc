@@ -223,6 +223,7 @@ DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
   }
   facts.docker_config_ignored = !docker_config_warnings(options).empty();
   facts.docker_leftovers = find_docker_leftovers(options);
+  facts.is_purged_with_docker = is_purged_with_docker(options.data_root);
   facts.lacks_apparmor_parser = apparmor_enabled() && !apparmor_parser_exists();
   if (is_selinux_enforcing()) facts.selinux_context = read_trimmed("/proc/self/attr/current");
   // The kernel appends this suffix to /proc/self/exe once an upgrade has replaced the file.

@@ -27,15 +27,21 @@ static std::string explain_missing_holder(const Store& store, const FloatingAddr
   return explain_missing_candidates(store, floating);
 }
 
-static void warn_of_standalone_sites(const WorkloadFindings& findings, AddressReport& report) {
+static std::string list_standalone_sites(const Store& store,
+                                         const std::map<std::string, std::vector<std::string>>& sites) {
   std::vector<std::string> names;
-  for (const NodeContainer& container : findings.containers)
-    if (!container.facts.routed_ports.empty())
-      names.push_back(container.facts.name + " on " + container.node);
-  if (names.empty()) return;
-  report.warnings.push_back(
-      "the sites of standalone containers respond at the address only while their node holds it: " +
-      list_first_names(names));
+  for (const auto& [id, containers] : sites)
+    if (const Node* node = store.node(id))
+      for (const std::string& container : containers)
+        names.push_back(container + " on " + display_name(*node));
+  return list_first_names(std::move(names));
+}
+
+static std::string list_unserved_sites(const Store& store, const WorkloadFindings& findings) {
+  auto sites = findings.standalone_sites;
+  for (const auto& [id, facts] : findings.floating_address)
+    if (facts.role == AddressRole::kHolder) sites.erase(id);
+  return list_standalone_sites(store, sites);
 }
 
 AddressReport judge_floating_address(const Store& store, const WorkloadFindings& findings) {
@@ -59,10 +65,15 @@ AddressReport judge_floating_address(const Store& store, const WorkloadFindings&
   report.address = floating->address;
   for (const std::string& id : choose_address_candidates(store, *floating))
     if (store.node(id)->state == NodeState::kDown) report.down.push_back(display_name(*store.node(id)));
-  warn_of_standalone_sites(findings, report);
-  const auto conclude = [&report](WorkloadState state, const std::string& text) {
+  if (const std::string sites = list_standalone_sites(store, findings.standalone_sites); !sites.empty())
+    report.warnings.push_back(
+        "the sites of standalone containers respond at the address only while their node holds it: " + sites);
+  const std::string unserved = list_unserved_sites(store, findings);
+  const auto conclude = [&](WorkloadState state, const std::string& text) {
     report.state = state;
     report.message = report.address + " " + text;
+    if (state == WorkloadState::kWorking && !unserved.empty())
+      report.message += "; it does not serve " + unserved;
     return report;
   };
   if (findings.source != WorkloadFindings::Source::kLeader)
@@ -110,6 +121,20 @@ static Problem failing_address_candidate(const Node& node, const AddressFacts& f
   return problem;
 }
 
+// This is only a hint, because the sites' names may lead to their nodes' own addresses.
+static void check_standalone_sites(const Store& store, const WorkloadFindings& findings,
+                                   const AddressReport& verdict, DoctorReport& report) {
+  const std::string names = list_unserved_sites(store, findings);
+  if (names.empty()) return;
+  report.hints.push_back({.kind = ProblemKind::kStandaloneSites,
+                          .message = fmt::format("The floating address {} is on {}, so it does not serve the "
+                                                 "sites of these standalone containers: {}.",
+                                                 verdict.address, verdict.holders[0], names),
+                          .fix = "Run them as services, or point their names to their nodes' own addresses.",
+                          .commands = {"panal ingress ls"},
+                          .object = "swarm"});
+}
+
 void check_floating_address(const Store& store, const WorkloadFindings& findings, DoctorReport& report) {
   const auto floating = active_floating_address(store);
   if (!floating) return;
@@ -118,6 +143,7 @@ void check_floating_address(const Store& store, const WorkloadFindings& findings
       report.problems.push_back(failing_address_candidate(*node, facts));
 
   const AddressReport verdict = judge_floating_address(store, findings);
+  if (verdict.holders.size() == 1) check_standalone_sites(store, findings, verdict, report);
   if (verdict.state != WorkloadState::kFailing) return;
   Problem problem{.kind = ProblemKind::kFloatingAddress,
                   .message = "The floating address " + verdict.message + ".",

@@ -7,7 +7,6 @@
 namespace panal {
 
 // If the swarm has no address, the holders are the nodes that have yet to give up an earlier one.
-// The warnings need findings with all containers.
 AddressReport judge_floating_address(const Store& store, const WorkloadFindings& findings);
 void check_floating_address(const Store& store, const WorkloadFindings& findings, DoctorReport& report);
 

@@ -14,8 +14,10 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
     node.description.routes = {"192.168.7.0/24"};
     node.state = NodeState::kReady;
   }
-  const auto problems = [&store](const std::map<std::string, AddressRole>& roles) {
+  std::map<std::string, std::vector<std::string>> sites;
+  const auto problems = [&](const std::map<std::string, AddressRole>& roles) {
     WorkloadFindings findings;
+    findings.standalone_sites = sites;
     findings.source = WorkloadFindings::Source::kLeader;
     for (const auto& [id, role] : roles)
       findings.floating_address[id] = {"192.168.7.240", role, role == kFailed ? "it broke" : ""};
@@ -23,6 +25,7 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
     check_floating_address(store, findings, report);
     std::string text;
     for (const Problem& problem : report.problems) text += problem.message;
+    for (const Problem& hint : report.hints) text += "hint: " + hint.message;
     return text;
   };
 
@@ -34,6 +37,13 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
   CHECK(problems({{"a", kHolder}, {"b", kFailed}}) ==
         "The node b cannot hold the floating address 192.168.7.240: it broke.");
   CHECK(judge_floating_address(store, {}).state == WorkloadState::kUnknown);
+
+  sites["a"] = {"blog"};
+  CHECK(problems({{"a", kHolder}, {"b", kStandby}}).empty());
+  sites["b"] = {"wiki"};
+  CHECK(problems({{"a", kHolder}, {"b", kStandby}}) ==
+        "hint: The floating address 192.168.7.240 is on a, so it does not serve the sites of these "
+        "standalone containers: wiki on b.");
 
   store.nodes["a"].state = NodeState::kDown;
   CHECK(problems({{"b", kStandby}}).empty());  // The node that is down still serves the address.

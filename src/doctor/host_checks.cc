@@ -453,7 +453,7 @@ std::vector<Problem> check_host(const HostFacts& facts) {
 
 // A router forwards an address from outside the host's subnets. One from inside them is more likely a typing
 // error, although it may be a floating address. A route that is wider than a /16 is a summary, not a subnet.
-std::vector<Problem> find_host_hints(const HostFacts& facts) {
+static std::vector<Problem> find_address_hints(const HostFacts& facts) {
   const auto advertised = parse_ip(facts.swarm.address);
   if (!advertised) return {};
   for (const auto& [interface, address] : facts.swarm.other_addresses) {
@@ -472,6 +472,18 @@ std::vector<Problem> find_host_hints(const HostFacts& facts) {
     }
   }
   return {};
+}
+
+std::vector<Problem> find_host_hints(const HostFacts& facts) {
+  std::vector<Problem> hints = find_address_hints(facts);
+  if (facts.daemon.is_purged_with_docker)
+    hints.push_back(
+        {.kind = ProblemKind::kDockerLeftover,
+         .message = "Purging Docker's package can delete the data root " + facts.storage.data_root +
+                    ", with all volumes.",
+         .fix = "Leave Docker installed, or remove it as the guide \"Coming from Docker\" describes.",
+         .object = "package"});
+  return hints;
 }
 
 }  // namespace panal

@@ -71,6 +71,7 @@ struct DaemonFacts {
   std::string metrics_error;
   bool docker_config_ignored = false;  // /etc/docker/daemon.json has settings that no daemon reads
   std::vector<Problem> docker_leftovers;
+  bool is_purged_with_docker = false;  // The data root is in the directory of Docker's package.
   bool lacks_apparmor_parser = false;
   std::string selinux_context;       // of the process; empty unless SELinux is enforcing
   bool executable_replaced = false;  // panald was upgraded on disk, but not restarted

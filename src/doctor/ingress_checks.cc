@@ -14,15 +14,10 @@ namespace panal {
 // With more routes than this, the notes would hide the problems.
 static constexpr size_t kMaxRouteNotes = 10;
 
-// Returns the route's host and path, or the name of its label if it has no host.
-static std::string route_name(const RouteReport& route) {
-  return route.host.empty() ? route.label : route.host + (route.path == "/" ? "" : route.path);
-}
-
 static Problem route_problem(const RouteReport& route, std::string_view error) {
   Problem problem{
       .kind = ProblemKind::kRoute,
-      .message = fmt::format("The route {} of {} fails: {}.", route_name(route), route.service, error),
+      .message = fmt::format("The route {} of {} fails: {}.", describe_site(route), route.service, error),
       .fix = fmt::format("Check the label {} and the state of {}, and then the result.", route.label,
                          route.service),
       .commands = {"panal ingress ls"},
@@ -103,7 +98,7 @@ static Problem certificate_problem(const RouteReport& route) {
 }
 
 static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
-  for (const ProxyReport& proxy : ingress.proxy_errors)
+  for (const ProxyReport& proxy : ingress.proxy_errors) {
     report.problems.push_back(
         {.kind = ProblemKind::kProxy,
          .message = fmt::format("HTTP ingress on node {}: {}.", proxy.node, proxy.error),
@@ -112,6 +107,10 @@ static void check_proxies(const IngressReport& ingress, DoctorReport& report) {
          .commands = {"panal node update --label-add panal.ingress=no " + shell_quote(proxy.node)},
          .node = proxy.node,
          .object = "proxy/" + proxy.node});
+    if (proxy.is_in_swarm) continue;
+    report.problems.back().fix = "Remove the cause, and check the result.";
+    report.problems.back().commands = {"panal ingress ls"};
+  }
   for (const RejectedRoute& rejected : ingress.rejected_routes)
     report.problems.push_back(
         {.kind = ProblemKind::kRouteRejected,
@@ -169,7 +168,7 @@ void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
     if (lacks_certificate && failed_hosts.insert(route.host).second)
       report.problems.push_back(attribute_to_route(certificate_problem(route), route));
     if (route.error.empty() && route.node.empty() && ingress.routes.size() <= kMaxRouteNotes)
-      report.notes.push_back(fmt::format("The route {} leads to {} on {} of {} nodes.", route_name(route),
+      report.notes.push_back(fmt::format("The route {} leads to {} on {} of {} nodes.", describe_site(route),
                                          route.service, route.serving_nodes, route.expected_nodes));
   }
   if (ingress.routes.size() > kMaxRouteNotes)

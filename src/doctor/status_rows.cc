@@ -125,9 +125,7 @@ void add_site_rows(const IngressReport& ingress, const ContainersByRouteSource& 
   const RouteVerdicts verdicts(status, containers);
   const auto add_site = [&](const RouteReport& route, const WorkloadVerdict& workload) {
     SiteVerdict verdict = judge_site(route, ingress, workload, now);
-    status.sites.push_back(
-        {route.host.empty() ? route.label : route.host + (route.path == "/" ? "" : route.path), route.service,
-         verdict.state, std::move(verdict.message)});
+    status.sites.push_back({describe_site(route), route.service, verdict.state, std::move(verdict.message)});
   };
   for (const RouteReport& route : ingress.routes) add_site(route, verdicts.of(route));
   for (const RouteReport& route : ingress.remote_routes) add_site(route, WorkloadVerdict{});

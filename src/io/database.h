@@ -26,6 +26,9 @@ class Database {
   }
   virtual Result<> erase(const std::string& kind, const std::string& id,
                          Durability durability = Durability::kDurable) = 0;
+  // Removes the earlier contents of all rows from the files. It blocks for a sync, so call it only after
+  // replacing or erasing a secret.
+  virtual void purge_old_rows() {}
   // begin_sync() starts to sync all durable writes so far. It returns the value to pass to wait_synced(), so
   // that the caller can do other work meanwhile.
   using WriteSequence = uint64_t;

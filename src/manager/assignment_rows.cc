@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "model/node_presence.h"
 #include "network/endpoint_options.h"
 #include "network/overlay_options.h"
 #include "store/rules.h"

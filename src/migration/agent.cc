@@ -20,6 +20,7 @@
 #include "migration/obstacles.h"
 #include "migration/panal_return.h"
 #include "migration/rollback.h"
+#include "migration/volume_data.h"
 #include "model/docker_marker.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -47,10 +48,14 @@ Result<std::vector<std::string>> recover(const Host& host, bool may_use_old_copi
   std::vector<std::string> no_notes;
   if (!journal || journal->phase == Phase::kMigrated) return no_notes;
   if (journal->phase == Phase::kFollowing && !has_first_manager_returned(*journal)) return no_notes;
+  // At boot, a disk that is not mounted yet would look like one without data.
+  TRYV(host.run({"require-mounts", journal->docker_root + "/volumes"}));
   if (journal->phase == Phase::kFinishing) {
+    TRYV(host.run({"require-mounts", journal->data_root}));
     TRYV(finish_migration(host, *journal));
     return no_notes;
   }
+  TRYV(check_docker_root(*journal));
   if (journal->phase == Phase::kResuming) return return_to_panal(host, *journal, kDefaultVerifyTimeout);
   host.report("Returning to Docker, because a migration or a rollback was interrupted");
   return Rollback(host, *journal, may_use_old_copies).run();
@@ -99,6 +104,7 @@ class Agent {
                       {"FirstManager", journal->is_follower() ? journal->first_manager : ""},
                       {"Hostname", journal->hostname},
                       {"IsManager", journal->is_manager},
+                      {"ManagerCount", journal->manager_count},
                       {"CanVerifyRollback", true},
                       {"SSHHosts", to_json(journal->ssh_hosts)},
                       {"RollbackDeadline", journal->rollback_deadline}};
@@ -194,6 +200,8 @@ class Agent {
 
   // Panal has the same key as Docker, unless it has been rotated.
   Result<> find_unlock_key(const std::string& given) {
+    // Only the first manager can check a key.
+    if (journal_->is_follower()) unlock_key_ = given;
     if (journal_->unlock_key_digest.empty()) return {};
     unlock_key_ = given.empty() && host_.is_panal_responding()
                       ? host_.panal().swarm().unlock_key().value_or("")
@@ -208,7 +216,10 @@ class Agent {
     const Scope scope = journal_->availability.empty() ? Scope::kHost : Scope::kSwarm;
     const auto panal = host_.is_panal_responding() ? read_inventory(host_.panal(), scope)
                                                    : fail(Code::kUnavailable, "its daemon does not respond");
-    TRY(auto obstacles, find_obstacles(host_, *journal_, panal.value_or(Inventory{}), may_use_old_copies_));
+    Inventory known = panal.value_or(Inventory{});
+    if (!panal && scope == Scope::kSwarm && host_.is_panal_responding())
+      known = read_inventory(host_.panal(), Scope::kHost).value_or(Inventory{});
+    TRY(auto obstacles, find_obstacles(host_, *journal_, known, may_use_old_copies_));
     if (const auto found = find_unlock_key(string_at(request, {"UnlockKey"})); !found)
       obstacles.push_back(found.error().message);
     const auto listed = panal ? list_changes(*panal) : fail(panal.error());
@@ -217,6 +228,7 @@ class Agent {
     return JsonObject{
         {"Changes", to_json(changes)},
         {"Obstacles", to_json(obstacles)},
+        {"DataLocations", describe_data_locations(*journal_, known)},
         {"HasFirstManagerReturned", journal_->is_follower() && has_first_manager_returned(*journal_)}};
   }
 
@@ -230,6 +242,10 @@ class Agent {
 
   Result<> finish() {
     TRY(const HostSurvey before, prepare_finish(host_, *journal_));
+    // A lost disk must not keep the migration from ending.
+    if (!check_docker_root(*journal_))
+      host_.report("WARNING: " + journal_->docker_root +
+                   " does not have Docker's data. If its disk is not mounted, the data stays there.");
     TRYV(finish_migration(host_, *journal_));
     return verify_finish(host_, *journal_, before);
   }

@@ -174,12 +174,13 @@ Result<> Cutover::copy_data() {
 Result<> Cutover::pause_swarm() {
   swarm_.emplace(host_, *inventory_.swarm);
   if (!unlock_key_.empty()) journal_.unlock_key_digest = sha256_hex(unlock_key_);
+  journal_.manager_count = int_at(inventory_.info, {"Swarm", "Managers"});
   journal_.placements = find_placements(*inventory_.swarm);
   journal_.working_services = find_working_services(*inventory_.swarm);
   for (const auto& [id, placement] : journal_.placements) {
     const Json& service = *find_by_id(inventory_.swarm->services, id);
     journal_.constraints[display_name(service)] = {describe_constraints(service, inventory_.swarm->nodes),
-                                                   placement};
+                                                   placement, data_sources_of(service)};
   }
   journal_.availability = find_undrained_nodes(*inventory_.swarm);
   TRYV(journal_.save());

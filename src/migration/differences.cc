@@ -72,7 +72,7 @@ bool loses_propagation(const Journal& journal, const Json& container) {
 }
 
 std::vector<Difference> container_differences(const Journal& journal) {
-  std::vector<Difference> differences = {
+  return {
       {has_dynamic_port, "Randomly published ports change, as at every restart"},
       {[](const Json& c) { return is_active(c) && find_at(c, {"NetworkSettings", "Networks", "bridge"}); },
        "The default bridge is called panal0, so firewall rules that name docker0 need that name"},
@@ -91,10 +91,6 @@ std::vector<Difference> container_differences(const Journal& journal) {
       {mounts_below("/sys"), "Containers' cgroups are below /panal, which the setting cgroup-parent changes"},
       {has_panal_label, "Labels that start with 'panal.' take effect"},
   };
-  if (!journal.has_views)
-    differences.push_back({mounts_below(journal.docker_root + "/containers"),
-                           "The log files move to the directory 'containers' of Panal's data root"});
-  return differences;
 }
 
 std::vector<Difference> service_differences() {

@@ -31,7 +31,7 @@ constexpr auto kDockerDirectories = std::to_array<DockerDirectory>({
     {"/overlay2|/fuse-overlayfs", "/id|/id-init|/id-removing|backingFsBlockDev|l"},
     {"/plugins", "/id|storage|tmp"},
     {"/swarm", "certificates|docker-state.json|raft|state.json|worker"},
-    {"/tmp", "GetImageBlob*|buildkit*|containerd-mount*|docker-*[0-9]"},
+    {"/tmp", "GetImageBlob*|buildkit*|containerd-mount*|docker-*[0-9]|moby-detect-rro*"},
     {"/volumes|/before-panal/volumes", "backingFsBlockDev|metadata.db"},
     {"/volumes/*|/before-panal/volumes/*", "_data|opts.json"},
 });

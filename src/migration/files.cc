@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <deque>
 #include <filesystem>
 
@@ -64,6 +65,21 @@ std::vector<std::string> trace_path(const std::string& path) {
     remaining.insert(remaining.begin(), target.begin(), target.end());
   }
   trace.push_back(current);
+  return trace;
+}
+
+std::vector<std::string> trace_path_into(const std::string& path,
+                                         const std::vector<std::string>& directories) {
+  std::vector<std::string> trace = trace_path(path);
+  for (std::string& step : trace)
+    for (std::string above = step; above.size() > 1; above.erase(above.rfind('/'))) {
+      if (!is_real_directory(above)) continue;
+      const auto same = std::ranges::find_if(
+          directories, [&above](const std::string& directory) { return is_same_inode(above, directory); });
+      if (same == directories.end()) continue;
+      step.replace(0, above.size(), *same);
+      break;
+    }
   return trace;
 }
 

@@ -20,5 +20,9 @@ Result<bool> has_data(const std::string& path);
 // Returns the real path of each symlink that an absolute path leads through, and lastly that of its target,
 // which need not exist.
 std::vector<std::string> trace_path(const std::string& path);
+// Like trace_path(), but names a file in one of these real directories by that directory's path, even if
+// `path` reaches it through another mount of the same file system.
+std::vector<std::string> trace_path_into(const std::string& path,
+                                         const std::vector<std::string>& directories);
 
 }  // namespace panal::migration

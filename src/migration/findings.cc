@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <filesystem>
+
 #include "base/text.h"
 #include "client/containers.h"
 #include "client/images.h"
@@ -96,9 +98,22 @@ Result<> Examination::check_host() {
   if (string_at(inventory_.info, {"SecurityOptions"}).contains("name=userns"))
     block("host", "with userns-remap, Docker stores files with other owners than Panal",
           "move the data by hand, as the guide \"Coming from Docker\" describes");
-  if (is_within(journal_.docker_root, journal_.data_root) ||
-      (is_within(journal_.data_root, journal_.docker_root) &&
-       journal_.data_root != journal_.docker_root + "/panal")) {
+  const std::vector dockers = {trace_path(journal_.docker_root).back(),
+                               trace_path(journal_.docker_root + "/volumes").back()};
+  const std::vector<std::string> trace = trace_path_into(journal_.data_root, dockers);
+  for (const std::string& path : trace)
+    if (may_exist(path) && !may_exist(trace_path(path).back()))
+      block("host", "the link " + path + " to the data root has no target", "mount or create its target");
+  // The end of the migration, an uninstallation or the removal of Docker deletes these.
+  for (const std::string directory : {kStateDir, "/etc/panal", "/usr/lib/panal", "/var/lib/containerd"})
+    if (is_within(trace.back(), trace_path(directory).back()))
+      block("host", "the data root would be deleted with " + directory,
+            "use --data-root with another directory");
+  if (!can_have_writable_layers(journal_.data_root))
+    block("host", "overlayfs cannot write to the file system of " + journal_.data_root,
+          "use --data-root with a directory on ext4, XFS or Btrfs");
+  if (is_within(dockers[0], trace.back()) || is_within(trace.back(), dockers[1]) ||
+      (is_within(trace.back(), dockers[0]) && journal_.data_root != journal_.docker_root + "/panal")) {
     block("host", "the data root " + journal_.data_root + " overlaps Docker's",
           "use --data-root with another directory, or with " + journal_.docker_root + "/panal");
     return {};
@@ -188,6 +203,15 @@ void Examination::check_task(const Json& container) {
   check_mounts("service", service, container);
 }
 
+bool is_immovable_link(const std::string& path, const std::string& docker_root) {
+  std::error_code error;  // Usually, it is no link.
+  const std::filesystem::path target = std::filesystem::read_symlink(path, error);
+  const std::vector dockers = {trace_path(docker_root).back(), trace_path(docker_root + "/volumes").back()};
+  if (error) return false;
+  const std::string real = trace_path_into(path, dockers).back();
+  return target.is_relative() || is_within(real, dockers[0]) || is_within(real, dockers[1]);
+}
+
 Result<> Examination::check_volumes() {
   TRY(const JsonArray plugins, read_list(Host::connect(journal_.docker_socket), "/plugins"));
   for (const Json& volume : inventory_.volumes) {
@@ -198,16 +222,24 @@ Result<> Examination::check_volumes() {
     if (find_at(volume, {"ClusterVolume"}) || std::ranges::any_of(plugins, is_driver))
       block_object("volume", name, "Panal cannot run the managed plugin " + driver,
                    "copy its data to a local volume");
+    if (const std::string data = journal_.docker_root + "/volumes/" + name + "/_data";
+        has_local_data(volume) && is_immovable_link(data, journal_.docker_root))
+      block_object(
+          "volume", name, data + " is a link that would lose its target",
+          "replace it with the directory, or with an absolute link to one outside " + journal_.docker_root);
     if (has_local_data(volume) && needs_copy(journal_, name))
       report_.copied_bytes += tree_bytes(journal_.docker_root + "/volumes/" + name + "/_data");
   }
-  if (layout_.needs_data_root)
-    block("host", fmt::format("Docker's volumes and {} are on different file systems", journal_.data_root),
-          fmt::format(
-              "use --data-root {} to copy {}, or --data-root {}/panal to move the data without a copy. With "
-              "the latter, never delete {}, as purging Docker's package may do",
-              journal_.data_root, human_size(static_cast<double>(report_.copied_bytes)), journal_.docker_root,
-              journal_.docker_root));
+  if (!layout_.needs_data_root) return {};
+  std::string remedy = fmt::format("use --data-root {} to copy {}", journal_.data_root,
+                                   human_size(static_cast<double>(report_.copied_bytes)));
+  if (is_same_mount(journal_.docker_root + "/volumes", journal_.docker_root))
+    remedy += fmt::format(
+        ", or --data-root {0}/panal to move the data without a copy. With the latter, never delete {0}, as "
+        "purging Docker's package may do",
+        journal_.docker_root);
+  block("host", fmt::format("Docker's volumes and {} are on different file systems", journal_.data_root),
+        remedy);
   return {};
 }
 

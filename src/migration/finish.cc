@@ -34,7 +34,7 @@ Result<HostSurvey> prepare_finish(const Host& host, Journal& journal) {
       !is_same_inode(root, journal.data_root))
     return fail(Code::kConflict, "Panal uses " + root + ", but the volumes have moved to " +
                                      journal.data_root + ": correct data-root in /etc/panal/daemon.json");
-  journal.used_paths = find_used_paths(panal);
+  journal.used_paths = find_used_paths(panal, journal.docker_root);
   TRY(HostSurvey survey, read_survey(host, journal, panal));
   // A file system that is mounted inside a volume is not Docker's.
   const std::string volumes = trace_path(journal.docker_dir("volumes")).back();
@@ -70,7 +70,8 @@ Result<std::vector<std::string>> find_purge_risks(const Host& host) {
   TRY(const Inventory panal, read_serving_panal(host));
   const std::string data_root = string_at(panal.info, {"DockerRootDir"});
   TRY(DockerFiles files,
-      classify_docker_files({.path = purged, .panal_root = data_root, .used_paths = find_used_paths(panal)}));
+      classify_docker_files(
+          {.path = purged, .panal_root = data_root, .used_paths = find_used_paths(panal, purged)}));
   std::vector<std::string> risks;
   const auto is_data_root = [&data_root](const std::string& path) { return is_same_inode(path, data_root); };
   if (std::erase_if(files.foreign, is_data_root) > 0 || is_within(trace_path(data_root).back(), purged))

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include <filesystem>
+#include <set>
 #include <thread>
 
 #include "base/text.h"
@@ -79,6 +80,15 @@ bool is_in_memory(const std::string& path) {
   struct statfs status{};
   return ::statfs(existing_ancestor(path).c_str(), &status) == 0 &&
          (status.f_type == TMPFS_MAGIC || status.f_type == RAMFS_MAGIC);
+}
+
+bool can_have_writable_layers(const std::string& path) {
+  static const std::set<uint32_t> kUnsuitable = {OVERLAYFS_SUPER_MAGIC, NFS_SUPER_MAGIC,   CIFS_SUPER_MAGIC,
+                                                 SMB2_SUPER_MAGIC,      MSDOS_SUPER_MAGIC, EXFAT_SUPER_MAGIC,
+                                                 ECRYPTFS_SUPER_MAGIC};
+  struct statfs status{};
+  return ::statfs(existing_ancestor(path).c_str(), &status) != 0 ||
+         !kUnsuitable.contains(static_cast<uint32_t>(status.f_type));
 }
 
 bool is_same_mount(const std::string& first, const std::string& second) {

@@ -52,9 +52,10 @@ Result<T> about(std::string_view kind, std::string_view name, Result<T> result) 
 Result<> rename_path(const std::string& from, const std::string& to);
 // Makes everything durable that has been written to the file system of `path`.
 Result<> sync_file_system(const std::string& path);
-// For these two, the path need not exist.
+// For these three, the path need not exist.
 int64_t free_bytes_at(const std::string& path);
 bool is_in_memory(const std::string& path);
+bool can_have_writable_layers(const std::string& path);
 // Whether a directory could be renamed from one to the other. Neither needs to exist.
 bool is_same_mount(const std::string& first, const std::string& second);
 // dockerd mounts its root on itself unless the parent mount is shared, and does not always undo that.

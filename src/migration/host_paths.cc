@@ -50,13 +50,15 @@ std::vector<HostPath> list_host_paths(const Inventory& inventory) {
   return paths;
 }
 
-std::set<std::string> find_used_paths(const Inventory& inventory) {
+std::set<std::string> find_used_paths(const Inventory& inventory, const std::string& docker_root) {
   std::vector<HostPath> paths = list_host_paths(inventory);
   for (const Json& container : inventory.other_containers)
     std::ranges::move(bind_sources_of(container), std::back_inserter(paths));
+  const std::vector directories = {trace_path(docker_root).back(),
+                                   trace_path(docker_root + "/volumes").back()};
   std::set<std::string> used;
   for (const HostPath& path : paths)
-    std::ranges::move(trace_path(path.path), std::inserter(used, used.end()));
+    std::ranges::move(trace_path_into(path.path, directories), std::inserter(used, used.end()));
   return used;
 }
 

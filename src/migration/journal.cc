@@ -40,6 +40,7 @@ template <class A>
 void fields(A& a, ServiceConstraints& constraints) {
   set_field(a, "Rules", constraints.rules);
   a("Nodes", constraints.nodes);
+  set_field(a, "Sources", constraints.sources);
 }
 
 template <class A>
@@ -83,6 +84,7 @@ void fields(A& a, Journal& journal) {
   a.opt("Availability", journal.availability);
   a.opt("Placements", journal.placements);
   a.opt("LastPlacements", journal.last_placements);
+  a("ManagerCount", journal.manager_count);
   a.opt("Constraints", journal.constraints);
   a.opt("UnlockKeyDigest", journal.unlock_key_digest);
   a.opt("RollbackDeadline", journal.rollback_deadline);

@@ -27,6 +27,7 @@ using Placement = std::vector<std::string>;
 struct ServiceConstraints {
   std::set<std::string> rules;  // the result of describe_constraints()
   Placement nodes;
+  std::set<std::string> sources;  // the result of data_sources_of()
 };
 
 // What a rollback stops in Panal. The members mean the same as those of Journal do for Docker.
@@ -67,6 +68,7 @@ struct Journal {
   std::map<std::string, Placement> placements;            // by service ID
   std::map<std::string, Placement> last_placements;       // under Panal, by service name
   std::map<std::string, ServiceConstraints> constraints;  // in Docker, by service name
+  int64_t manager_count = 0;                              // in Docker; 0: unknown
   std::string unlock_key_digest;                          // empty without autolock
   int64_t rollback_deadline = 0;                          // in Unix seconds; 0: none
 

@@ -39,8 +39,8 @@ static Result<Settings> read_panal_settings() {
 }
 
 static bool is_on_mount_of(const Journal& journal, const std::string& docker_path, const std::string& other) {
-  if (!is_mounted_on_itself(journal.docker_root) || is_within(other, journal.docker_root))
-    return is_same_mount(docker_path, other);
+  if (is_same_mount(docker_path, other)) return true;
+  if (!is_mounted_on_itself(journal.docker_root) || is_within(other, journal.docker_root)) return false;
   return is_same_mount(docker_path, journal.docker_root) &&
          is_same_mount(std::filesystem::path(journal.docker_root).parent_path(), other);
 }

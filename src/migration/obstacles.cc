@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "migration/docker_state.h"
 #include "migration/host_paths.h"
 #include "migration/plan.h"
@@ -11,13 +12,44 @@
 
 namespace panal::migration {
 
+// Returns the mount options that select the data.
+static std::vector<std::string> location_options(const std::string& text) {
+  static const std::set<std::string> kKeys = {"addr", "ip", "lowerdir", "subvol", "subvolid", "upperdir"};
+  std::vector<std::string> options = split(text, ',');
+  std::erase_if(
+      options, [](const std::string& option) { return !kKeys.contains(option.substr(0, option.find('='))); });
+  std::ranges::sort(options);
+  return options;
+}
+
+// Docker keeps the options of a volume that it knows, and would mount its former device, or none.
+static Result<bool> has_other_device_in_docker(const Journal& journal, const Json& volume) {
+  const std::string name = display_name(volume), directory = journal.docker_dir("volumes") + "/" + name;
+  if (journal.volumes.contains(name)) return !has_local_data(volume);
+  if (!exists(directory + "/opts.json")) return false;
+  TRY(const std::string text, read_file(directory + "/opts.json", 1 << 20));
+  TRY(const Json options, about("file", directory + "/opts.json", parse_json(text)));
+  return string_at(options, {"MountDevice"}) != string_at(volume, {"Options", "device"}) ||
+         location_options(string_at(options, {"MountOpts"})) !=
+             location_options(string_at(volume, {"Options", "o"}));
+}
+
 static Result<std::vector<std::string>> find_data_obstacles(const Host& host, const Journal& journal,
                                                             const Inventory& panal, bool may_use_old_copies) {
   if (const auto checked = check_docker_state(host, journal); !checked)
     return std::vector{checked.error().message};
   if (const auto checked = check_data_root(journal); !checked)
     return may_use_old_copies ? std::vector<std::string>{} : std::vector{checked.error().message};
-  TRY(auto obstacles, find_conflicts(journal, find_used_paths(panal)));
+  TRY(auto obstacles, find_conflicts(journal, find_used_paths(panal, journal.docker_root)));
+  for (const Json& volume : panal.volumes) {
+    TRY(const bool is_changed, has_other_device_in_docker(journal, volume));
+    if (is_changed)
+      obstacles.push_back("volume " + display_name(volume) +
+                          " has other options in Docker, which would not find its data: save the data, "
+                          "recreate the volume with the options of any opts.json in " +
+                          journal.docker_dir("volumes") + "/" + display_name(volume) +
+                          ", and copy the data into it");
+  }
   if (const auto checked = check_space_for_rollback(journal); !checked)
     obstacles.push_back(checked.error().message);
   return obstacles;
@@ -35,24 +67,31 @@ static void check_added_nodes(const Journal& journal, const SwarmInventory& swar
           name));
 }
 
-// Docker has its former constraints and node labels, which may exclude the node with the current data.
-static void check_moved_services(const Journal& journal, const SwarmInventory& swarm,
-                                 std::vector<std::string>& obstacles) {
-  for (const auto& [id, placement] : find_placements(swarm)) {
+std::vector<std::string> find_moved_services(const Journal& journal, const SwarmInventory& swarm) {
+  std::vector<std::string> obstacles;
+  for (const auto& [id, placement] : find_all_placements(swarm)) {
     const Json& service = *find_by_id(swarm.services, id);
     const auto before = journal.constraints.find(display_name(service));
-    if (before == journal.constraints.end() ||
-        std::ranges::includes(describe_constraints(service, swarm.nodes), before->second.rules))
-      continue;
-    for (const Json& node : swarm.nodes)
-      if (std::ranges::count(placement, id_of(node)) > 0 &&
-          std::ranges::count(before->second.nodes, id_of(node)) == 0)
+    const bool is_recorded = before != journal.constraints.end();
+    if (!is_recorded && !journal.placements.contains(id)) continue;
+    // A journal from before 0.15.0 lacks the constraints, so any update may have changed them.
+    const Placement& former = is_recorded ? before->second.nodes : journal.placements.at(id);
+    const bool has_same_constraints =
+        is_recorded ? std::ranges::includes(describe_constraints(service, swarm.nodes), before->second.rules)
+                    : object_at(service, {"PreviousSpec"}).empty();
+    for (const Json& node : swarm.nodes) {
+      if (std::ranges::count(placement, id_of(node)) == 0 || std::ranges::count(former, id_of(node)) > 0)
+        continue;
+      const bool is_drained = !journal.availability.contains(id_of(node));
+      if (is_drained || !has_same_constraints)
         obstacles.push_back(
-            fmt::format("service {} has moved to {}, but its constraints in Docker may start it on outdated "
-                        "data: move it "
-                        "and its data back to its former node",
-                        display_name(service), display_name(node)));
+            fmt::format("service {} has moved to {}, {}: move it and its data back to its former node",
+                        display_name(service), display_name(node),
+                        is_drained ? "which accepts no tasks in Docker"
+                                   : "but its constraints in Docker may start it on outdated data"));
+    }
   }
+  return obstacles;
 }
 
 Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal& journal,
@@ -71,11 +110,59 @@ Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal&
     if (string_at(volume, {"Driver"}) == "panal")
       obstacles.push_back("Docker cannot use the cluster volume " + display_name(volume) +
                           ": copy its data to a local volume, and remove it");
+  const std::string state = string_at(panal.info, {"Swarm", "LocalNodeState"});
+  if (!journal.ssh_hosts.empty() &&
+      (state == "locked" || (state == "active" && !bool_at(panal.info, {"Swarm", "ControlAvailable"}))))
+    obstacles.push_back("this node cannot see where the services have their data: run " +
+                        (state == "locked" ? "'panal swarm unlock'"
+                                           : "'panal node promote " + journal.hostname + "' on a manager"));
   if (panal.swarm) {
     check_added_nodes(journal, *panal.swarm, obstacles);
-    check_moved_services(journal, *panal.swarm, obstacles);
+    std::ranges::move(find_moved_services(journal, *panal.swarm), std::back_inserter(obstacles));
   }
   return obstacles;
+}
+
+Json describe_data_locations(const Journal& journal, const Inventory& panal) {
+  JsonArray volumes, idle;
+  for (const Json& volume : panal.volumes)
+    if (has_local_data(volume)) volumes.emplace_back(display_name(volume));
+  std::set<std::string> placed;
+  if (panal.swarm)
+    for (const auto& [id, placement] : find_all_placements(*panal.swarm))
+      placed.insert(display_name(*find_by_id(panal.swarm->services, id)));
+  for (const auto& [name, before] : journal.constraints)
+    if (!placed.contains(name) && !before.sources.empty() && !journal.ssh_hosts.empty())
+      idle.emplace_back(
+          JsonObject{{"Name", name},
+                     {"Nodes", to_json(before.nodes)},
+                     {"Sources", to_json(std::vector(before.sources.begin(), before.sources.end()))}});
+  return JsonObject{{"NodeID", string_at(panal.info, {"Swarm", "NodeID"})},
+                    {"Hostname", journal.hostname},
+                    {"Volumes", std::move(volumes)},
+                    {"IdleServices", std::move(idle)},
+                    {"HasSwarm", panal.swarm.has_value()}};
+}
+
+void check_idle_services(const JsonArray& nodes, std::vector<std::string>& risks,
+                         std::vector<std::string>& obstacles) {
+  for (const Json& service : array_at(nodes.at(0), {"IdleServices"})) {
+    const std::string name = string_at(service, {"Name"});
+    risks.push_back("service " + name +
+                    " has no known task, so it starts where it ran before the migration, even if another "
+                    "node has newer data");
+    // The way back must not depend on a swarm that works.
+    if (!bool_at(nodes[0], {"HasSwarm"})) continue;
+    for (const Json& node : nodes)
+      for (const std::string& volume : strings_at(service, {"Sources"}))
+        if (!string_at(node, {"NodeID"}).empty() &&
+            std::ranges::count(strings_at(node, {"Volumes"}), volume) > 0 &&
+            std::ranges::count(strings_at(service, {"Nodes"}), string_at(node, {"NodeID"})) == 0)
+          obstacles.push_back(
+              fmt::format("service {} has no task, and would not get the volume {} of {}: run the service on "
+                          "the node with its current data",
+                          name, volume, string_at(node, {"Hostname"})));
+  }
 }
 
 }  // namespace panal::migration

@@ -48,6 +48,28 @@ bool is_safeguard(const UnitDirective& directive) {
                         directive.key);
 }
 
+// The engines and firewalld manage these rules of iptables, and Panal accepts and masquerades its own
+// traffic.
+bool is_replaced_rule(const std::string& rule) {
+  return matches_one_of(
+             "PANAL-*|DOCKER|DOCKER-BRIDGE|DOCKER-CT|DOCKER-FORWARD|DOCKER-INTERNAL|DOCKER-ISOLATION*",
+             split(rule, ' ')[1]) ||
+         matches_one_of(
+             "-A FORWARD * -j ACCEPT|-A POSTROUTING * -j MASQUERADE*|-A POSTROUTING * -j SNAT *|"
+             "-A PREROUTING -d * ! -i docker0 *-j DROP|* -j LOG*|-A *_ZONES *|-A *_POLICIES *",
+             rule);
+}
+
+// nftables accepts `iif` only for an interface that exists, so a rule for panal0 needs `iifname`.
+std::string with_panal_bridge(std::string rule) {
+  using Replacement = std::pair<std::string_view, std::string_view>;
+  for (const auto& [from, to] : {Replacement{"docker", "panal"}, Replacement{"panal+", "panal0"},
+                                 Replacement{"panal*", "panal0"}, Replacement{"ifname ", "if "}})
+    for (size_t at = rule.find(from); at != std::string::npos; at = rule.find(from, at))
+      rule.replace(at, from.size(), to);
+  return rule;
+}
+
 class HostPlanner {
  public:
   HostPlanner(const HostSurvey& survey, std::vector<std::string> skips)
@@ -67,7 +89,13 @@ class HostPlanner {
   }
 
   HostPlan to_docker() {
-    check_mount_points(survey_.data_root + "/volumes");
+    const std::string volumes = survey_.data_root + "/volumes";
+    for (const HostPath& used : survey_.paths)
+      if (used.kind == "volume" &&
+          (is_within(clean_absolute_path(used.path), volumes) || is_within(used.trace.back(), volumes)))
+        block("volume " + used.name + ": it mounts " + used.path + ", whose data moves away",
+              "remove that volume, which keeps the data");
+    check_mount_points(volumes);
     check_units();
     return std::move(plan_);
   }
@@ -102,6 +130,7 @@ class HostPlanner {
   void check_jobs();
   void check_firewall();
   void check_filter_rules();
+  void check_rule(const std::string& rule, const std::vector<std::string>& rules);
   void check_bridges();
 
   const HostSurvey& survey_;
@@ -111,6 +140,10 @@ class HostPlanner {
 };
 
 void HostPlanner::check_files() {
+  for (const std::string& path : survey_.unmounted)
+    if (is_within(survey_.data_root + "/volumes", path))
+      block("host: " + path + " is not mounted, and would hide the data root after the next boot",
+            "mount it, or remove its entry in /etc/fstab or its mount unit");
   const std::string& root = survey_.docker_root;
   for (const std::string& path : survey_.foreign_files)
     if (survey_.has_views && (is_within(path, root + "/volumes") || is_within(path, root + "/containers")))
@@ -122,7 +155,15 @@ void HostPlanner::check_files() {
     plan_.notes.push_back(
         fmt::format("The volumes move from {} to {}/volumes. Change that path in your backups and scripts.",
                     survey_.docker_volumes, survey_.data_root));
-  for (const HostPath& used : survey_.paths) check_path(used);
+  std::set<std::string> log_readers;
+  for (const HostPath& used : survey_.paths) {
+    check_path(used);
+    for (const std::string& path : used.trace)
+      if (!survey_.has_views && is_within(path, root + "/containers")) log_readers.insert(used.name);
+  }
+  if (!log_readers.empty())
+    plan_.notes.push_back("The log files move to " + survey_.data_root + "/containers: " +
+                          summarize_names(std::vector(log_readers.begin(), log_readers.end())) + ".");
 }
 
 // `path` is a real path in Docker's directory of volumes.
@@ -273,22 +314,29 @@ void HostPlanner::check_firewall() {
   }
 }
 
-// In FORWARD, Docker's own rules come first, and decide about docker0.
 void HostPlanner::check_filter_rules() {
-  for (const std::string& rule : survey_.filter_rules) {
-    std::vector<std::string> words = split(rule, ' ');
-    if (!glob_match("-A * -? docker0 *", rule) || matches_one_of("*-j ACCEPT|*-j RETURN|*-j LOG*", rule) ||
-        (glob_match("* ! -? docker0 *", rule) && std::ranges::count(words, "docker0") == 1) ||
-        matches_one_of(
-            "FORWARD|PANAL-*|DOCKER|DOCKER-BRIDGE|DOCKER-FORWARD|DOCKER-INTERNAL|DOCKER-ISOLATION*",
-            words[1]))
-      continue;
-    std::ranges::replace(words, std::string("docker0"), std::string("panal0"));
-    if (std::ranges::count(survey_.filter_rules, join(words, " ")) == 0)
-      block("firewall: the rule '" + rule +
-                "' would no longer match, because the default bridge becomes panal0",
-            "add the same rule with panal0 next to it, also where it is restored at boot");
-  }
+  for (const std::string& rule : survey_.nftables_rules)
+    if (!rule.contains(R"("panal)") && glob_match(R"(*"docker?"*)", rule) &&
+        !glob_match("*!= * masquerade*", rule))
+      check_rule(rule, survey_.nftables_rules);
+  for (const std::string& rule : survey_.filter_rules)
+    if (glob_match("-A * -? docker? *", rule) && !is_replaced_rule(rule))
+      check_rule(rule, survey_.filter_rules);
+}
+
+void HostPlanner::check_rule(const std::string& rule, const std::vector<std::string>& rules) {
+  const auto is_twin = [&rule](const std::string& other) {
+    return other.contains("panal") && with_panal_bridge(other) == with_panal_bridge(rule);
+  };
+  // A second rule cannot widen an exception.
+  if (matches_one_of(R"(* ! -? docker*|*!= "docker*)", rule) &&
+      !matches_one_of(R"(* docker? * docker? *|*"docker*"docker*)", rule))
+    plan_.notes.push_back("The firewall rule '" + rule +
+                          "' will also apply to the default bridge. Change it to panal0 afterwards.");
+  else if (std::ranges::none_of(rules, is_twin))
+    block(
+        "firewall: the rule '" + rule + "' would no longer match, because the default bridge becomes panal0",
+        "add the same rule or element with panal0 next to it, also where it is restored at boot");
 }
 
 void HostPlanner::check_bridges() {

@@ -74,6 +74,16 @@ TEST_CASE("migration plan: a mount in a volume and an attached unit block both d
   survey.units = {{.name = "app.service", .is_active = true, .is_attached = true}};
   CHECK(blockers_of(survey).starts_with("unit app.service"));
   CHECK(plan_rollback(survey).blockers.size() == 2);
+  survey.paths = {surveyed_mount("/var/lib/panal/volumes/data/_data")};
+  survey.paths[0].kind = "volume";
+  CHECK(plan_rollback(survey).blockers.size() == 3);
+}
+
+TEST_CASE("migration plan: a log collector is found through a link") {
+  HostSurvey survey = survey_with_roots_in("/mnt/ssd");
+  survey.paths = {surveyed_mount("/var/lib/docker/containers")};
+  survey.paths[0].trace = {"/var/lib/docker", "/mnt/ssd/docker/containers"};
+  CHECK(join(plan_migration(survey, {}).notes, " ").contains("move to /mnt/ssd/panal/containers: app."));
 }
 
 TEST_CASE("migration plan: no port opens") {
@@ -108,12 +118,28 @@ TEST_CASE("migration plan: a second survey shows what is lost") {
 
 TEST_CASE("migration plan: a restriction on docker0 needs a twin for panal0") {
   HostSurvey survey = survey_with_roots_in("/var/lib");
-  survey.filter_rules = {"", "-A DOCKER ! -i docker0 -o docker0 -j DROP", "-A INPUT -i docker0 -j ACCEPT"};
+  survey.filter_rules = {"", "-A DOCKER ! -i docker0 -o docker0 -j DROP",
+                         "-A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE"};
   CHECK(blockers_of(survey) == "");
   survey.filter_rules.emplace_back("-A DOCKER-USER -o docker0 -j DROP");
   CHECK(blockers_of(survey).starts_with("firewall:"));
   survey.filter_rules.emplace_back("-A DOCKER-USER -o panal0 -j DROP");
+  survey.nftables_rules = {R"(inet own in oifname != "docker0" masquerade)",
+                           R"(inet own in iifname { "docker0", "panal0" } drop)"};
   CHECK(blockers_of(survey) == "");
+  survey.nftables_rules.emplace_back(R"(inet own in iif "docker0" tcp dport 22 reject)");
+  CHECK(blockers_of(survey).starts_with("firewall:"));
+  survey.nftables_rules.emplace_back(R"(inet own in iifname "panal0" tcp dport 22 reject)");
+  CHECK(blockers_of(survey) == "");
+}
+
+TEST_CASE("migration plan: permissions, wildcards and exceptions for docker0 count, too") {
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  survey.filter_rules = {"-A INPUT -i docker+ -j ACCEPT", "-A INPUT ! -i docker0 -j DROP"};
+  CHECK(plan_migration(survey, {}).blockers.size() == 1);
+  survey.filter_rules.emplace_back("-A INPUT -i panal0 -j ACCEPT");
+  CHECK(blockers_of(survey) == "");
+  CHECK(join(plan_migration(survey, {}).notes, " ").contains("-j DROP' will also apply"));
 }
 
 TEST_CASE("migration plan: the notes name a dependency without an order, and a job that uses a view") {

@@ -28,7 +28,7 @@ Result<> Rollback::record_panal(const std::optional<SwarmInventory>& swarm) {
   if (swarm) {
     journal_.working_services = find_working_services(*swarm);
     state.placements = find_placements(*swarm);
-    for (const auto& [id, placement] : state.placements)
+    for (const auto& [id, placement] : find_all_placements(*swarm))
       journal_.last_placements[display_name(*find_by_id(swarm->services, id))] = placement;
     state.availability = find_undrained_nodes(*swarm);
   }
@@ -38,6 +38,8 @@ Result<> Rollback::record_panal(const std::optional<SwarmInventory>& swarm) {
   journal_.working_containers = find_working_containers(panal.containers);
   for (const Json& container : panal.containers) {
     if (is_active(container)) state.running.insert(id_of(container));
+    if (is_active(container) && journal_.stopped.contains(id_of(container)))
+      notes_.push_back("The container " + display_name(container) + " is stopped, as before the migration.");
     if (bool_at(container, {"State", "Paused"})) state.paused.insert(id_of(container));
   }
   // With autolock, Panal's managers could not start by themselves.
@@ -270,8 +272,14 @@ Result<std::vector<std::string>> Rollback::verify(Duration timeout) {
     std::ranges::move(more, std::back_inserter(faults));
   };
   TRY(const Inventory docker, read_inventory(docker_, Scope::kHost));
+  if (string_at(docker.info, {"Swarm", "LocalNodeState"}) == "locked")
+    faults.emplace_back("this manager is locked, and runs no tasks: run 'docker swarm unlock'");
   std::vector<Expectation> expectations = expect_in_docker(docker.containers);
   add(await_services(docker_, journal_.working_services, timeout));
+  if (!journal_.last_placements.empty()) {
+    TRY(const SwarmInventory swarm, read_swarm(docker_));
+    add(find_misplaced_services(swarm, journal_.last_placements));
+  }
   add(await_containers(docker_, expectations, timeout));
   TRY(const HostSurvey after, read_survey(host_, journal_, docker));
   add(find_losses(survey_, after));

@@ -13,7 +13,7 @@ struct HostPath {
   std::string path;
   bool is_writable = true;
   bool is_device = false;               // of a volume, rather than the source of a bind mount
-  std::vector<std::string> trace = {};  // the result of trace_path()
+  std::vector<std::string> trace = {};  // the result of trace_path_into()
   bool exists = true;
 };
 
@@ -65,8 +65,9 @@ struct HostSurvey {
   bool has_views = false;
   std::set<std::string> volumes;  // those whose data moves
   std::vector<HostPath> paths;
-  std::set<std::string> mount_points;   // in both roots, whether mounted or in fstab
+  std::set<std::string> mount_points;   // in both roots, now or after a boot
   std::set<std::string> mount_sources;  // the paths that are mounted at boot
+  std::set<std::string> unmounted;      // the mount points in fstab and in mount units that are not in use
   std::vector<HostUnit> units;
   std::vector<HostBridge> bridges;
   std::set<std::string> interfaces;
@@ -76,7 +77,8 @@ struct HostSurvey {
   std::vector<UnitDirective> docker_directives, panal_directives;
   std::vector<HostJob> jobs;
   std::vector<SavedRules> saved_rules;
-  std::vector<std::string> filter_rules;  // the lines of iptables-save that name a default bridge
+  std::vector<std::string> filter_rules;    // the lines of iptables-save that name a default bridge
+  std::vector<std::string> nftables_rules;  // the same for nft, each after its table and chain
   bool has_live_restore = false;
   bool has_iptables = true, has_ip6tables = true;  // the settings
   // The containers and services that publish a port to other machines, and those of them that have IPv6.

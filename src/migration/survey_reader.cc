@@ -29,33 +29,51 @@ static std::vector<std::string> find_regular_files(const char* pattern) {
   return files;
 }
 
+static std::vector<std::string> trace_on_host(const HostSurvey& survey, const std::string& path) {
+  return trace_path_into(path, {survey.docker_volumes, survey.docker_root});
+}
+
 // A path is resolved only up to the directory of volumes, because a dead network mount would block.
-static std::string resolve_volumes_directory(const std::string& written) {
+static std::string resolve_volumes_directory(const HostSurvey& survey, const std::string& written) {
   std::string path = clean_absolute_path(written);
   const size_t at = (path + "/").find("/volumes/");
   if (at != std::string::npos)
-    path = trace_path(path.substr(0, at) + "/volumes").back() + path.substr(at + 8);
+    path =
+        trace_path_into(path.substr(0, at) + "/volumes", {survey.docker_root}).back() + path.substr(at + 8);
   return path;
 }
 
+static void add_mount_point(HostSurvey& survey, const std::string& written) {
+  const std::string path = resolve_volumes_directory(survey, written);
+  if (is_within(path, survey.docker_root) || is_within(path, survey.docker_volumes) ||
+      is_within(path, survey.data_root))
+    survey.mount_points.insert(path);
+}
+
 static Result<> add_mounts(HostSurvey& survey) {
+  std::set<std::string> mounted;
   for (const std::string table : {"/proc/self/mounts", "/etc/fstab"}) {
     const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table.c_str(), "re"), ::endmntent);
     if (!file && errno != ENOENT) return fail(sys_error(errno, "open", table));
     while (const mntent* entry = file ? ::getmntent(file.get()) : nullptr) {
-      const std::string path = resolve_volumes_directory(entry->mnt_dir);
-      if (is_within(path, survey.docker_root) || is_within(path, survey.docker_volumes) ||
-          is_within(path, survey.data_root))
-        survey.mount_points.insert(path);
+      add_mount_point(survey, entry->mnt_dir);
+      if (entry->mnt_dir[0] == '/')
+        (table == "/etc/fstab" ? survey.unmounted : mounted).insert(clean_absolute_path(entry->mnt_dir));
       if (table == "/etc/fstab" && entry->mnt_fsname[0] == '/')
-        survey.mount_sources.insert(resolve_volumes_directory(entry->mnt_fsname));
+        survey.mount_sources.insert(resolve_volumes_directory(survey, entry->mnt_fsname));
     }
   }
   for (const std::string& file : find_regular_files("/etc/systemd/system/*.mount")) {
     TRY(const std::string text, read_file(file));
-    for (const UnitDirective& directive : parse_directives(text))
-      if (directive.key == "What") survey.mount_sources.insert(resolve_volumes_directory(directive.value));
+    for (const UnitDirective& directive : parse_directives(text)) {
+      if (directive.key == "What")
+        survey.mount_sources.insert(resolve_volumes_directory(survey, directive.value));
+      if (directive.key != "Where") continue;
+      add_mount_point(survey, directive.value);
+      survey.unmounted.insert(clean_absolute_path(directive.value));
+    }
   }
+  for (const std::string& path : mounted) survey.unmounted.erase(path);
   return {};
 }
 
@@ -155,8 +173,8 @@ Result<HostSurvey> read_survey(const Host& host, const Journal& journal, const I
     if (is_task_container(container) && is_active(container))
       std::ranges::move(bind_sources_of(container), std::back_inserter(survey.paths));
   for (HostPath& used : survey.paths) {
-    used.trace = trace_path(used.path);
-    used.exists = may_exist(used.trace.back());
+    used.trace = trace_on_host(survey, used.path);
+    used.exists = may_exist(trace_path(used.path).back());
   }
   TRYV(add_mounts(survey));
   TRY(survey.units, read_units(host));
@@ -174,7 +192,7 @@ static bool is_local_script_candidate(const std::string& path) {
          (real.ends_with(".sh") || ::access(real.c_str(), X_OK) == 0);
 }
 
-static Result<std::vector<HostJob>> read_jobs() {
+static Result<std::vector<HostJob>> read_jobs(const HostSurvey& survey) {
   std::map<std::string, HostJob> jobs;
   const auto add = [&jobs](const std::string& file) -> Result<> {
     std::error_code error;
@@ -194,7 +212,8 @@ static Result<std::vector<HostJob>> read_jobs() {
   std::vector<HostJob> list;
   list.reserve(jobs.size());
   for (auto& [file, job] : jobs) {
-    for (const std::string& path : std::exchange(job.paths, {})) job.paths.insert(trace_path(path).back());
+    for (const std::string& path : std::exchange(job.paths, {}))
+      job.paths.insert(trace_on_host(survey, path).back());
     list.push_back(std::move(job));
   }
   return list;
@@ -265,10 +284,12 @@ Result<HostSurvey> read_docker_survey(const Host& host, const Layout& layout, co
     TRY(const std::string text, read_file(file));
     std::ranges::move(parse_directives(text), std::back_inserter(survey.panal_directives));
   }
-  TRY(survey.jobs, read_jobs());
+  TRY(survey.jobs, read_jobs(survey));
   TRY(survey.saved_rules, read_saved_rules());
   TRY(const std::string rules, host.run({"list-filter-rules"}));
   survey.filter_rules = split(rules, '\n');
+  TRY(const std::string nftables_rules, host.run({"list-nftables-rules"}));
+  survey.nftables_rules = split(nftables_rules, '\n');
 
   const Settings &before = layout.docker_settings, &after = layout.settings ? *layout.settings : before;
   survey.has_live_restore = bool_at(docker.info, {"LiveRestoreEnabled"});

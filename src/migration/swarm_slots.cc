@@ -82,11 +82,17 @@ static bool keeps_data(const Json& mount) {
   return !source.empty() && (type == "volume" || (type == "bind" && !bool_at(mount, {"ReadOnly"})));
 }
 
-std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
+std::set<std::string> data_sources_of(const Json& service) {
+  std::set<std::string> sources;
+  for (const Json& mount : array_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Mounts"}))
+    if (keeps_data(mount)) sources.insert(string_at(mount, {"Source"}));
+  return sources;
+}
+
+std::map<std::string, Placement> find_all_placements(const SwarmInventory& swarm) {
   std::map<std::string, Placement> placements;
   for (const Json& service : swarm.services) {
-    const JsonArray& mounts = array_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Mounts"});
-    const bool can_lose_data = swarm.nodes.size() > 1 && std::ranges::any_of(mounts, keeps_data);
+    const bool can_lose_data = !data_sources_of(service).empty();
     const int64_t replicas = int_at(service, {"Spec", "Mode", "Replicated", "Replicas"});
     const std::vector<Slot> slots = slots_of(service, swarm.tasks);
     const bool has_ended =
@@ -97,6 +103,34 @@ std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
     placement.resize(static_cast<size_t>(replicas));  // An empty ID stands for any node.
   }
   return placements;
+}
+
+std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
+  auto placements = find_all_placements(swarm);
+  if (swarm.nodes.size() <= 1)
+    std::erase_if(placements, [&swarm](const auto& entry) {
+      return !may_stay_down(*find_by_id(swarm.services, entry.first));
+    });
+  return placements;
+}
+
+std::vector<std::string> find_misplaced_services(const SwarmInventory& swarm,
+                                                 const std::map<std::string, Placement>& wanted) {
+  std::vector<std::string> faults;
+  for (const auto& [id, placement] : find_placements(swarm)) {
+    const Json& service = *find_by_id(swarm.services, id);
+    const auto nodes = wanted.find(display_name(service));
+    // A slot that did not exist, or had no node, may be anywhere.
+    if (nodes == wanted.end() || nodes->second.size() < placement.size() ||
+        std::ranges::count(nodes->second, "") > 0 || data_sources_of(service).empty())
+      continue;
+    for (const Json& node : swarm.nodes)
+      if (std::ranges::count(placement, id_of(node)) > 0 &&
+          std::ranges::count(nodes->second, id_of(node)) == 0)
+        faults.push_back("service " + nodes->first + " runs on " + display_name(node) +
+                         ", which lacks its current data");
+  }
+  return faults;
 }
 
 std::set<std::string> describe_constraints(const Json& service, const JsonArray& nodes) {

@@ -120,6 +120,12 @@ Result<> check_data_root(const Journal& journal) {
                   "--use-old-copies' returns with the data that Docker still has");
 }
 
+Result<> check_docker_root(const Journal& journal) {
+  if (!journal.has_stopped || exists(journal.docker_dir("volumes") + "/metadata.db")) return {};
+  return fail(Code::kUnavailable,
+              journal.docker_root + " does not have Docker's data: mount its file system");
+}
+
 // Omits those that the daemon is removing.
 static Result<std::set<std::string>> list_panal_volumes(const Journal& journal) {
   TRY(auto volumes, read_names(journal.data_root + "/volumes"));
@@ -209,10 +215,7 @@ Result<> VolumeMover::take_back(const std::string& volume) {
 Result<> VolumeMover::move_to_panal_again() {
   TRYV(check_data_root(journal_));
   unmount_docker_root(journal_);
-  // Otherwise, a disk that is not mounted yet would look like one without volumes.
-  if (!exists(journal_.docker_dir("volumes") + "/metadata.db"))
-    return fail(Code::kUnavailable,
-                journal_.docker_root + " does not have the volumes: mount its file system");
+  TRYV(check_docker_root(journal_));
   TRY(const auto volumes, list_panal_volumes(journal_));
   for (const std::string& volume : volumes) TRYV(about("volume", volume, take_back(volume)));
   TRYV(set_docker_state_aside(journal_));
@@ -221,6 +224,7 @@ Result<> VolumeMover::move_to_panal_again() {
 }
 
 Result<> move_volumes_to_docker(const Journal& journal) {
+  TRYV(check_docker_root(journal));
   TRYV(restore_docker_state(journal));
   if (!journal.has_stopped) return {};
   // A daemon that has lost its data root starts a new one, whose volumes must not replace Docker's.

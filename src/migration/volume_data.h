@@ -29,6 +29,8 @@ class VolumeMover {
 
 // Fails if the data root is no longer the one to which the volumes were moved.
 Result<> check_data_root(const Journal& journal);
+// Fails if Docker's disk is not mounted, which would look like a root without containers and volumes.
+Result<> check_docker_root(const Journal& journal);
 // Describes the data that a rollback would overwrite or leave behind. check_docker_state() must have passed.
 Result<std::vector<std::string>> find_conflicts(const Journal& journal,
                                                 const std::set<std::string>& used_paths);

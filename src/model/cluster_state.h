@@ -11,6 +11,10 @@ namespace panal {
 inline const std::string& display_name(const Node& node) {
   return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
 }
+// Whether the node is ready, or still has time to connect, as all nodes of a restored swarm do at first.
+inline bool is_presumed_up(const Node& node) {
+  return node.state == NodeState::kReady || node.state == NodeState::kUnknown;
+}
 // Whether the node accepts new tasks.
 inline bool is_schedulable(const Node& node) {
   return node.state == NodeState::kReady && node.spec.availability == Availability::kActive;

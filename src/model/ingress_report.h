@@ -22,7 +22,7 @@ struct RouteReport {
   uint64_t tasks = 0;           // that receive requests
   // The nodes that serve the route, and the nodes that should.
   uint64_t serving_nodes = 0, expected_nodes = 0;
-  std::string certificate = {};  // "internal", "acme", "secret", "imported", "pending" or "off"
+  std::string certificate = {};  // "internal", "acme", "secret", "imported", "swarm", "pending" or "off"
   std::string expires = {};      // the end of the certificate's validity, in RFC 3339
   std::string error = {};        // why requests fail, on some nodes or on all
   std::string certificate_error = {};
@@ -34,6 +34,8 @@ struct RouteReport {
   std::map<std::string, std::vector<std::string>> guards = {};
   // Only in a preview: the network on which the proxy reaches its servers.
   std::string network_id = {};
+  uint16_t port = 0;  // of a further entry point of Traefik; 0 for ports 80 and 443
+  bool is_tcp = false;
   bool is_rejected = false;      // IngressReport::rejected_routes has the error. Not in the JSON.
   ProblemCauses caused_by = {};  // of the error. Not in the JSON.
   CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;  // Not in the JSON.
@@ -43,9 +45,19 @@ struct RouteReport {
   std::string node = {};            // the name of the node, in IngressReport::remote_routes
 };
 
+// Returns text such as "example.org/api" or "example.org:444", or the label of a route without a host.
+inline std::string describe_site(const RouteReport& route) {
+  if (route.host.empty()) return route.label;
+  return route.host + (route.port == 0 ? "" : ":" + std::to_string(route.port)) +
+         (route.is_tcp        ? "/tcp"
+          : route.path == "/" ? ""
+                              : route.path);
+}
+
 // A node whose proxy does not run or is outdated.
 struct ProxyReport {
   std::string node, error;
+  bool is_in_swarm = true;  // Not in the JSON.
 };
 
 // A route that the reporting node's own proxy cannot serve, while it serves the others.
@@ -81,6 +93,8 @@ void fields(A& a, RouteReport& route) {
   a.opt("Restrictions", route.restrictions);
   a.opt("Guards", route.guards);
   a.opt("NetworkID", route.network_id);
+  a.opt("Port", route.port);
+  a.opt("TCP", route.is_tcp);
 }
 template <class A>
 void fields(A& a, ProxyReport& proxy) {

@@ -34,6 +34,7 @@ struct FailingRoute {
   bool lacks_container = false;  // That is the cause of `error`.
   std::string certificate = {}, expires = {}, certificate_error = {};
   CertificateFailure certificate_error_cause = CertificateFailure::kUnknown;
+  uint16_t port = 0;
   bool operator==(const FailingRoute&) const = default;
 };
 
@@ -46,6 +47,7 @@ struct IngressStatus {
   std::optional<std::vector<uint32_t>> applied_routes = {};
   // It leaves out the containers that a person has stopped. Releases before 0.13.0 omit and ignore it.
   std::vector<FailingRoute> container_routes = {};
+  bool has_port_conflict = false;  // Not in the JSON.
 
   bool has_problems() const { return !error.empty() || !problems.empty() || !container_routes.empty(); }
   bool operator==(const IngressStatus&) const = default;
@@ -72,6 +74,7 @@ void fields(A& a, FailingRoute& route) {
   a.opt("Expires", route.expires);
   a.opt("CertificateError", route.certificate_error);
   a("CertificateErrorCause", route.certificate_error_cause);
+  a.opt("Port", route.port);
 }
 template <class A>
 void fields(A& a, IngressStatus& status) {

@@ -90,6 +90,7 @@ struct ContainerFacts {
   std::vector<uint16_t> published_ports, routed_ports;
   bool publishes_other_protocols = false;  // UDP or SCTP
   std::optional<PortFacts> listeners;      // unset if they are unknown or not observed
+  bool has_external_route = false;         // It runs, and has a route to the host or the LAN.
   bool operator==(const ContainerFacts&) const = default;
 };
 
@@ -128,6 +129,7 @@ void fields(A& a, ContainerFacts& container) {
   a.opt("Routed", container.routed_ports);
   a.opt("OtherProtocols", container.publishes_other_protocols);
   a.opt("Listeners", container.listeners);
+  a.opt("ExternalRoute", container.has_external_route);
 }
 template <class A>
 void fields(A& a, NodeFacts& facts) {

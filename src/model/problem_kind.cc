@@ -60,6 +60,7 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kRoamingPorts, "roaming-ports", "published-ports"},
     {ProblemKind::kPortsNotClosed, "ports-not-closed", "published-ports"},
     {ProblemKind::kFloatingAddress, "floating-address", "floating-address"},
+    {ProblemKind::kStandaloneSites, "standalone-sites", "floating-address"},
     {ProblemKind::kQuorum, "quorum", "quorum"},
     {ProblemKind::kManagersEven, "managers-even", "managers"},
     {ProblemKind::kSingleManager, "single-manager", "managers"},

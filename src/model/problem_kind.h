@@ -61,6 +61,7 @@ enum class ProblemKind {
   kRoamingPorts,
   kPortsNotClosed,
   kFloatingAddress,
+  kStandaloneSites,
   // The managers
   kQuorum,
   kManagersEven,

@@ -16,6 +16,13 @@ TraefikOptions traefik_options_below(const TraefikOptions& options, const std::s
   return below;
 }
 
+std::set<std::string> traefik_section_names(const TraefikOptions& options, const std::string& prefix) {
+  std::set<std::string> names;
+  for (const auto& [key, value] : traefik_options_below(options, prefix))
+    names.insert(key.substr(0, key.find('.')));
+  return names;
+}
+
 std::string take_traefik_option(TraefikOptions& options, const std::string& key) {
   const auto option = options.extract(key);
   return option ? option.mapped() : "";

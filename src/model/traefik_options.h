@@ -2,6 +2,7 @@
 // takes the options that it knows out of the map, and rejects the rest. This code does no I/O.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/result.h"
@@ -15,6 +16,8 @@ using TraefikOptions = std::map<std::string, std::string>;
 std::string traefik_option(const TraefikOptions& options, const std::string& key);
 // Returns the options whose keys start with `prefix`, by the rest of their keys.
 TraefikOptions traefik_options_below(const TraefikOptions& options, const std::string& prefix);
+// Returns the names that follow `prefix`, such as those of the entry points.
+std::set<std::string> traefik_section_names(const TraefikOptions& options, const std::string& prefix);
 
 // These remove what they return from `options`. The defaults are an empty string, false and 0.
 std::string take_traefik_option(TraefikOptions& options, const std::string& key);

@@ -27,11 +27,23 @@ _save_conf() { printf %s "$3" > "/tmp/saved-$2"; }
 _read_conf() { [ ! -s "/tmp/saved-$2" ] || cat "/tmp/saved-$2"; }
 _clear_conf() { : > "/tmp/saved-$2"; }
 
+panal_stop() { echo "$1" >&3; kill -USR1 $$; exec sleep 10; }
+
+# Some scripts search a response for the zone forever. They then repeat one or two comparisons.
+_contains() {
+  case "$2 $1" in
+    "$panal_last" | "$panal_previous") panal_repeats=$((panal_repeats + 1)) ;;
+    *) panal_previous=$panal_last panal_last="$2 $1" panal_repeats=0 ;;
+  esac
+  [ "$panal_repeats" -lt 300 ] || panal_stop "stopped an endless search for the zone"
+  echo "$1" | grep -- "$2" > /dev/null 2>&1
+}
+
 # Moves the headers, the body and the URL, which comes last, to files. Keeps the outcome of the request.
 panal_curl() (
   # Some scripts repeat a rejected request forever.
   read -r count < /tmp/request-count
-  [ "$count" -lt 100 ] || { kill -USR1 $$; exec sleep 10; }
+  [ "$count" -lt 100 ] || panal_stop "stopped after 100 requests"
   echo $((count + 1)) > /tmp/request-count
   : > /tmp/request-headers
   left=$#
@@ -81,9 +93,9 @@ _hmac() (
 # The script would delete all TXT records of the name, including those of other ACME clients.
 nsupdate() { sed "s/^update delete .* txt\$/& \"$panal_value\"/" | command nsupdate "$@" >&3; }
 
-. "/acme.sh/dnsapi/dns_$panal_provider.sh"
 echo 0 > /tmp/request-count
-trap 'echo "stopped after 100 requests" >&3' USR1
+trap : USR1
+. "/acme.sh/dnsapi/dns_$panal_provider.sh" # This may already send requests.
 "dns_${panal_provider}_$panal_action" "$panal_name" "$panal_value" &
 wait $!
 panal_status=$?

@@ -1,6 +1,6 @@
 // Fuzzes the routing labels of the HTTP ingress and their rendering. Each line of the input is KEY=VALUE, and
-// an empty line starts another source. The byte 1 stands for a line break inside a label. The keys "http.*"
-// and "host:*" of the first source are stored options of Traefik.
+// an empty line starts another source. The byte 1 stands for a line break inside a label. The keys "http.*",
+// "tcp.*", "entrypoints.*", "listen:*" and "host:*" of the first source are stored options of Traefik.
 #include <algorithm>
 #include <set>
 
@@ -40,7 +40,9 @@ static void check_backends(const std::string& config) {
                                           "compression",
                                           "filter",
                                           "server",
-                                          "use-server"};
+                                          "use-server",
+                                          "mode",
+                                          "no"};
   const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '#' && c != '"' && c != '$'; };
   const size_t unrouted_end = std::min(config.size(), config.find("\n\n", config.find("\nbackend ")));
   for (const std::string& line : split(config.substr(0, unrouted_end), '\n'))
@@ -56,7 +58,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   IngressSettings settings{.traefik_labels = true};
   const std::vector<RouteSource> sources = read_sources(as_text(data, size));
   for (const auto& [key, value] : sources.front().labels)
-    if (key.starts_with("http.") || key.starts_with("host:")) settings.traefik_options[key] = value;
+    if (key.starts_with("http.") || key.starts_with("host:") || key.starts_with("tcp.") ||
+        key.starts_with("entrypoints.") || key.starts_with("listen:"))
+      settings.traefik_options[key] = value;
   const auto checked = check_routes(sources.front(), sources, settings);
   MUST(checked || !checked.error().message.empty());
 

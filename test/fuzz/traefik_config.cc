@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/http_ingress/traefik_losses.h"
 #include "fuzz.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/haproxy_config.h"
 #include "swarm/http_ingress/routes.h"
 
@@ -32,6 +33,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   check_routes_with(cli::parse_traefik_environment(lines));
   for (const char* name : {"a.yml", "a.toml"})
     check_routes_with(cli::parse_traefik_file(name, text, lines).value_or(TraefikOptions{}));
+  const auto labels =
+      apply_default_rule({{kDefaultRuleOption, std::string(text)}, {kTraefikNetworksOption, "front"}},
+                         {"app", {}, {"front"}, true});
+  MUST(!labels || labels->size() <= 1);
   const auto certificates = cli::parse_acme_storage(text);
   MUST(certificates || !certificates.error().message.empty());
   return 0;

@@ -14,7 +14,7 @@ import ssl
 import lab
 import net
 from generator import ODD_PATHS, Scenario, as_toml, text_of
-from ingress import servers
+from ingress import entry_points, servers
 from lab import until
 from programs import IMAGE, TRAEFIK, load_traefik
 from proxy_client import HTTP1, Reply, panal
@@ -175,6 +175,19 @@ class Comparison:
                 servers.check_responses(self.host, PANAL_PORTS)
         finally:
             self.host.docker("rm", "-f", "traefik", "backend", "auth", "home")
+
+    def compare_entry_points(self) -> None:
+        """Lets the ingress take over Traefik's addresses and ports. It must come last, because it removes `sso`."""
+        self.host.docker("rm", "-f", "sso").check()
+        panal(self.host, "ingress", "traefik", "off")
+        until(lambda: "panal_ingress" not in self.host.docker("network", "ls").check().out, "the proxy has freed its ports")
+        entry_points.run_containers(self.host)
+        self.host.docker("run", "-d", f"-v{TRAEFIK}:/traefik:ro", "-v/run/docker.sock:/var/run/docker.sock", *entry_points.traefik_arguments(self.host, IMAGE)).check()
+        with servers.serve_nas(self.host):
+            entry_points.check_responses(self.host)
+            panal(self.host, "ingress", "traefik", "on", "--from", "traefik")
+            self.host.docker("rm", "-f", "traefik").check()
+            entry_points.check_responses(self.host)
 
     def explain(self, scenario, sites, request, traefik, ours):
         changed = [name for name in {**traefik, **ours} if traefik.get(name) != ours.get(name) or name == "status"]

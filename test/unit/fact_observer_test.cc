@@ -85,6 +85,17 @@ TEST_CASE(
   CHECK_FALSE(web_facts().listeners.has_value());
 }
 
+TEST_CASE("fact observer: a route to the host is reported without a routed port") {
+  FactObserverFixture f;
+  const LivePtr hub = f.launch("hub", {});
+  CHECK_FALSE(f.facts().containers.at(0).has_external_route);
+  const std::vector<HttpRoute> routes = {{.source_id = "hub", .network_id = kHostRouteNetwork}};
+  f.routes.update(routes, {{hub->record.id, "hub"}});
+  f.advance(1s);
+  CHECK(f.facts().containers.at(0).has_external_route);
+  CHECK(f.facts().containers.at(0).routed_ports.empty());
+}
+
 TEST_CASE("fact observer: a task is observed only while a port in the mesh or a route leads to it") {
   FactObserverFixture f;
   f.launch("web.1", {}, {{kTaskLabel, "task"}, {kServiceLabel, "service"}}, ContainerOrigin::kSwarm);

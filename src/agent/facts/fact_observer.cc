@@ -230,6 +230,9 @@ NodeFacts FactObserver::collect_facts() {
     const std::optional<PortFacts> listeners = entry.ports ? entry.ports->facts() : std::nullopt;
     if (container) {
       container->listeners = listeners;
+      container->has_external_route = is_up(live.record.state.phase) &&
+                                      container->status != ContainerStatus::kRestarting &&
+                                      deps_.routes.has_external_route(id);
       // The node decides this, because the facts do not have the numbers of those ports.
       container->publishes_other_protocols =
           listeners &&

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "engine/containers/system_container.h"
 #include "swarm/assignments.h"
+#include "swarm/http_ingress/upstreams.h"
 #include "swarm/spec/closed_ports.h"
 #include "swarm/transport.h"
 
@@ -25,7 +26,8 @@ static constexpr Duration kConflictCheckInterval = 30s, kConflictRecheckInterval
 void AddressKeeper::start(std::function<bool()> is_connected) {
   is_connected_ = std::move(is_connected);
   keepalived_.adopt();
-  knows_routes_ |= keepalived_.priority() > kMaxLastResortPriority;
+  has_served_ = keepalived_.priority() > kMaxLastResortPriority;
+  knows_routes_ |= has_served_;
   container_changes_ = deps_.containers.changed.subscribe([this](const Container& container) {
     if (is_keepalived(container)) wake_.notify(deps_.loop);
   });
@@ -102,6 +104,7 @@ Task<Result<>> AddressKeeper::reconcile() {
     co_return co_await start_keepalived(assignment, std::move(config));
 
   CO_TRYV(keepalived_.set_priority(priority(assignment, is_holder)));
+  has_served_ = is_holder && (has_served_ || keepalived_.priority() > kMaxLastResortPriority);
   if (is_connected_()) CO_TRYV(keepalived_.send_heartbeat());
   if (is_holder || !started_at_ || deps_.loop.now() - *started_at_ >= kVrrpElectionTime) {
     next_start_at_ = {};
@@ -113,6 +116,7 @@ Task<Result<>> AddressKeeper::reconcile() {
 // An error stays in the facts until keepalived works, so that repeated attempts are one problem.
 Task<Result<>> AddressKeeper::start_keepalived(AddressAssignment assignment, std::string config) {
   const FloatingAddress& floating = assignment.floating;
+  has_served_ = false;
   conflict_.clear();
   if (!facts_ || !is_failure(facts_->role) || facts_->address != floating.address)
     report(AddressFacts{floating.address});
@@ -143,14 +147,33 @@ Task<Result<>> AddressKeeper::start_keepalived(AddressAssignment assignment, std
   co_return Result<>{};
 }
 
+// Counts the standalone containers with routes, and the working upstreams that are on this node.
+static size_t count_own_sites(const NodeIngress& ingress) {
+  const NodeRoutes& routes = ingress.routes();
+  std::set<std::string> sites;
+  for (const HttpRoute& route : routes.routes()) {
+    if (routes.has_running_standalone_container(route)) {
+      sites.insert(route.source_id);
+      continue;
+    }
+    for (const auto& [host, port] : route.upstreams) {
+      const bool is_here = host == kHostGatewayName ||
+                           routes.upstream_names().containers.contains(upstream_container_key(route, host));
+      if (is_here && route.error.empty() && !route.is_suspended &&
+          std::ranges::count(ingress.status().problems, route.id, &RouteProblem::route_id) == 0)
+        sites.insert(host + ":" + std::to_string(port));
+    }
+  }
+  return sites.size();
+}
+
 int AddressKeeper::priority(const AddressAssignment& assignment, bool is_holder) const {
   const NodeRoutes& routes = deps_.ingress.routes();
+  // Another proxy, such as Traefik during a switch, would lose its sites with the address.
+  const bool has_other_proxy = is_holder && has_served_ && deps_.ingress.status().has_port_conflict;
   const bool can_serve = assignment.runs_proxy && knows_routes_ &&
-                         (deps_.ingress.status().is_serving || routes.routes().empty());
-  const bool has_own_sites = std::ranges::any_of(routes.routes(), [&routes](const HttpRoute& route) {
-    return routes.has_running_standalone_container(route);
-  });
-  return vrrp_priority({assignment.rank, is_holder, can_serve, has_own_sites});
+                         (deps_.ingress.status().is_serving || routes.routes().empty() || has_other_proxy);
+  return vrrp_priority({assignment.rank, is_holder, can_serve, count_own_sites(deps_.ingress)});
 }
 
 void AddressKeeper::report_role(const std::string& address, bool is_holder) {

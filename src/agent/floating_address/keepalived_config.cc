@@ -61,10 +61,13 @@ Result<std::string> keepalived_config(const FloatingAddress& floating, const Int
 
 int vrrp_priority(const CandidateState& state) {
   // One step delays a takeover by 23 ms, so that two nodes do not take the address at once.
-  constexpr int kStep = 12, kMaxPriority = 251;
-  if (state.can_serve && state.has_own_sites) return kMaxPriority + (state.is_holder ? 2 : 1);
+  constexpr int kStep = 12, kHolderPriority = 233;
+  constexpr size_t kMaxCountedSites = 10;
+  if (const auto sites = static_cast<int>(std::min(state.own_site_count, kMaxCountedSites));
+      state.can_serve && sites > 0)
+    return kHolderPriority + 2 * sites - (state.is_holder ? 0 : 1);
   const auto steps = static_cast<int>(state.is_holder ? 0 : std::min(state.rank, kMaxAddressCandidates));
-  return (state.can_serve ? kMaxPriority : kMaxLastResortPriority) - steps * kStep;
+  return (state.can_serve ? kHolderPriority : kMaxLastResortPriority) - steps * kStep;
 }
 
 }  // namespace panal

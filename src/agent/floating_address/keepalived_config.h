@@ -17,7 +17,7 @@ constexpr int kMaxLastResortPriority = 120;
 struct CandidateState {
   uint32_t rank = 0;
   bool is_holder = false, can_serve = false;
-  bool has_own_sites = false;  // Those of standalone containers, which no other node serves.
+  size_t own_site_count = 0;  // Other nodes do not serve these.
 };
 // keepalived adds this to its base priority of 1.
 int vrrp_priority(const CandidateState& state);

@@ -18,8 +18,10 @@ TEST_CASE("keepalived: a holder outranks the others for as long as it can serve"
   CHECK(vrrp_priority({1, true, false}) < vrrp_priority({8, false, true}));
   CHECK(vrrp_priority({8, true, false}) > vrrp_priority({1, false, false}));
   CHECK(vrrp_priority({8, false, false}) > 0);
-  CHECK(vrrp_priority({8, false, true, true}) > vrrp_priority({1, true, true}));
-  CHECK(vrrp_priority({8, true, true, true}) > vrrp_priority({1, false, true, true}));
+  CHECK(vrrp_priority({8, false, true, 1}) > vrrp_priority({1, true, true}));
+  CHECK(vrrp_priority({8, true, true, 1}) > vrrp_priority({1, false, true, 1}));
+  CHECK(vrrp_priority({8, false, true, 2}) > vrrp_priority({1, true, true, 1}));
+  CHECK(vrrp_priority({1, true, true, 500}) == 253);  // VRRP reserves 255 for the owner of an address.
 }
 
 }  // namespace panal

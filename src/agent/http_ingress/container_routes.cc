@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
@@ -38,9 +39,34 @@ static bool can_have_routes(const Container& container) {
          container.state.phase != Phase::kDead;
 }
 
-bool has_container_routes(const Container& container, const IngressSettings& settings) {
+// Traefik takes the lowest port of any protocol.
+static bool has_default_traefik_port(const ContainerConfig& config) {
+  const uint16_t lowest = lowest_exposed_port(config);
+  return lowest != 0 && std::ranges::none_of(config.exposed_ports, [lowest](const auto& port) {
+           return parse_int(split(port.first, '/').front()).value_or(lowest) < lowest;
+         });
+}
+
+std::map<std::string, std::string> labels_with_default_rule(const Networks& networks,
+                                                            const Container& container,
+                                                            const IngressSettings& settings) {
+  const Network* none = networks.find("none").value_or(nullptr);
+  if (!none || !has_custom_default_rule(settings.traefik_options)) return container.config.labels;
+  DefaultRuleContainer subject{.name = container.name,
+                               .labels = container.config.labels,
+                               .exposes_port = has_default_traefik_port(container.config),
+                               .engine = none->id};
+  for (const auto& [name, endpoint] : container.networks) subject.networks.insert(name);
+  // After an error, the routers have no rule, and so stay closed.
+  return apply_default_rule(settings.traefik_options, subject).value_or(container.config.labels);
+}
+
+bool has_container_routes(const Networks& networks, const Container& container,
+                          const IngressSettings& settings) {
   return can_have_routes(container) &&
-         !routing_labels(container.config.labels, settings, TraefikProvider::kDocker).empty();
+         !routing_labels(labels_with_default_rule(networks, container, settings), settings,
+                         TraefikProvider::kDocker)
+              .empty();
 }
 
 static bool accepts_requests(const Container& container) {
@@ -105,7 +131,8 @@ RouteSource container_route_source(Containers& containers, const Networks& netwo
   RouteSource source{.id = source_id_of(container),
                      .name = source_name_of(container),
                      .rank = static_cast<uint64_t>(container.created.time_since_epoch() / 1ns),
-                     .labels = routing_labels(container.config.labels, settings, TraefikProvider::kDocker),
+                     .labels = routing_labels(labels_with_default_rule(networks, container, settings),
+                                              settings, TraefikProvider::kDocker),
                      .networks = joinable_networks(containers.records().network_owner(container), networks),
                      .aliases = aliases_of(container),
                      .lowest_port = lowest_exposed_port(container.config),
@@ -140,7 +167,7 @@ ContainerRoutes collect_container_routes(Containers& containers, const Images& i
   std::map<std::string, const Container*> newest;  // By source.
   for (const auto& [id, live] : containers.all()) {
     const Container& container = live->record;
-    if (!has_container_routes(container, settings)) continue;
+    if (!has_container_routes(networks, container, settings)) continue;
     const std::string source_id = source_id_of(container);
     routes.container_sources[id] = source_id;
     // The newest container of a source provides its labels, and every ready one becomes an endpoint.
@@ -257,7 +284,7 @@ static Result<std::vector<std::string>> container_addresses(const std::string& h
 UpstreamNames find_upstream_names(const Containers& containers, const Networks& networks,
                                   std::span<const HttpRoute> routes, const IngressSettings& settings) {
   std::vector<std::string> traefik_networks =
-      split_label_list(traefik_option(settings.traefik_options, "container:networks"));
+      split_label_list(traefik_option(settings.traefik_options, kTraefikNetworksOption));
   std::erase(traefik_networks, "");
   UpstreamNames names;
   std::set<std::string> seen;

@@ -22,7 +22,12 @@ struct ContainerRoutes {
 // when a container is recreated, so its routes do too, and the proxy needs no reload.
 std::string source_name_of(const Container& container);
 // Returns whether the container is a standalone one with routing labels.
-bool has_container_routes(const Container& container, const IngressSettings& settings);
+bool has_container_routes(const Networks& networks, const Container& container,
+                          const IngressSettings& settings);
+// Returns the container's labels, and those that stand for Traefik's default rule.
+std::map<std::string, std::string> labels_with_default_rule(const Networks& networks,
+                                                            const Container& container,
+                                                            const IngressSettings& settings);
 ContainerRoutes collect_container_routes(Containers& containers, const Images& images,
                                          const Networks& networks, const IngressSettings& settings);
 // Returns the source of the container alone, which need not exist yet.

@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "network/subnet.h"
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/http_ingress/upstreams.h"
+#include "swarm/http_ingress/values.h"
 #include "swarm/verdict/container_verdict.h"
 
 namespace panal {
@@ -128,6 +130,37 @@ bool NodeIngress::keeps_configuration() const {
   return lacks_routes_ && proxy_.container().is_intact() && deps_.networks.is_in_swarm();
 }
 
+static std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port(std::span<const HttpRoute> routes,
+                                                                           const IngressSettings& settings) {
+  std::map<uint16_t, std::vector<std::string>> by_port = {{80, {}}, {443, {}}};
+  for (const HttpRoute& route : routes)
+    if (route.entry_port != 0) by_port.try_emplace(route.entry_port);
+  for (auto& [port, ranges] : by_port) ranges = trusted_ranges_on(port, settings);
+  return by_port;
+}
+
+// The proxy may be on more networks than Traefik was, and those must not reach its unpublished ports
+// or those on the host's loopback interface. The host's own connections come from a gateway.
+static std::map<uint16_t, std::vector<std::string>> clients_by_port(const Networks& networks,
+                                                                    const IngressSettings& settings) {
+  if (!settings.traefik_labels) return {};
+  const TraefikOptions& options = settings.traefik_options;
+  const std::vector<std::string> names = split_label_list(traefik_option(options, "container:networks"));
+  std::map<uint16_t, std::vector<std::string>> by_port;
+  for (const auto& [name, address] : served_entry_points(options)) {
+    if (address.is_published && (address.ips.empty() || !std::ranges::all_of(address.ips, is_loopback_ip)))
+      continue;
+    std::vector<std::string>& clients = by_port[address.port];
+    for (const auto& [id, network] : networks.all())
+      for (const IpamPool& pool : network.pools) {
+        if (std::ranges::count(names, network.name) > 0) clients.push_back(pool.subnet);
+        if (address.is_published && network.driver == "bridge") clients.push_back(pool.gateway);
+      }
+    std::erase(clients, "");
+  }
+  return by_port;
+}
+
 // Runs one pass, which starts, updates or removes the proxy so that it serves the current routes.
 Task<Result<>> NodeIngress::reconcile() {
   if (keeps_configuration()) co_return Result<>{};
@@ -149,18 +182,15 @@ Task<Result<>> NodeIngress::reconcile() {
     co_return co_await proxy_.container().remove();
   }
 
-  if (!proxy_.container().is_intact()) CO_TRYV(co_await start_proxy());
+  CO_TRYV(co_await ensure_proxy());
   // Saving comes first, so that the next daemon never takes the proxy back to older routes.
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
     log::debug("failed to save the ingress routes", {{"error", saved.error().message}});
   const IngressSettings& settings = deps_.certificates.settings();
-  proxy_.config().set_desired({routes_.backends(),
-                               routes_.certificates(),
-                               settings.trusted_ranges,
-                               settings.proxy_protocol_ranges,
-                               settings.access_log,
-                               {{"http", trusted_ranges_on(TraefikEntryPoint::Port::kHttp, settings)},
-                                {"https", trusted_ranges_on(TraefikEntryPoint::Port::kHttps, settings)}}});
+  proxy_.config().set_desired({routes_.backends(), routes_.certificates(), settings.trusted_ranges,
+                               settings.proxy_protocol_ranges, settings.access_log,
+                               trusted_ranges_by_port(routes_.routes(), settings),
+                               clients_by_port(deps_.networks, routes_.settings())});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -187,6 +217,27 @@ static Result<std::vector<std::string>> find_host_address(const Networks& networ
   return std::vector{*found};
 }
 
+// Removes the servers that are the proxy itself, which a test connection would find healthy.
+static void remove_looping_servers(Networks& networks, const ProxyPorts& ports,
+                                   std::span<const HttpRoute> routes, RouteTargets& targets) {
+  const auto is_proxy = [&](const ProxyTarget& target) {
+    if (!ports.contains({target.port}) && !ports.contains({target.port, "0.0.0.0"}))
+      return ports.contains({target.port, target.address});
+    const auto addresses = networks.kernel().host_addresses();
+    return addresses && std::ranges::any_of(*addresses, [&target](const auto& entry) {
+             return entry.second.substr(0, entry.second.find('/')) == target.address;
+           });
+  };
+  for (const HttpRoute& route : routes) {
+    const auto loops = [&](const ProxyServer& server) {
+      return loops_through(route, server.target.port) && is_proxy(server.target);
+    };
+    if (is_external(route) && std::erase_if(targets.servers[route.id], loops) > 0)
+      targets.errors[route.id] =
+          "its server is the proxy itself: name the application's own address and port";
+  }
+}
+
 // Gives the proxy and the packet filter the servers of the current routes. `index` is that of the tables
 // from which the routes are derived.
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
@@ -198,6 +249,7 @@ Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   auto refreshed = co_await proxy_.refresh_servers();
   targets_ = find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(),
                                 proxy_.servers_in_use(), addresses);
+  remove_looping_servers(deps_.networks, proxy_.container().published_ports(), routes_.routes(), targets_);
   if (!refreshed) co_return refreshed;
 
   // While a removed task still serves, the index stays behind, so the node does not acknowledge its removal.
@@ -226,15 +278,22 @@ void NodeIngress::update_networks() {
   networks_.reconcile(routes_.networks(), std::move(kept));
 }
 
-// Replaces the proxy's container. It waits if the last attempt was too recent.
-Task<Result<>> NodeIngress::start_proxy() {
-  if (const LivePtr& live = proxy_.container().live(); live && status_.is_serving)
+// Replaces the proxy's container unless it is intact and has its ports. It waits if the last attempt was too
+// recent.
+Task<Result<>> NodeIngress::ensure_proxy() {
+  ProxyContainer& container = proxy_.container();
+  const ProxyPorts ports =
+      desired_proxy_ports(routes_.routes(), routes_.settings(), container.published_ports());
+  if (container.is_intact() && !container.needs_other_ports(ports)) co_return Result<>{};
+  if (container.is_intact())
+    log::info("replacing the ingress proxy, because its ports have changed");
+  else if (const LivePtr& live = container.live(); live && status_.is_serving)
     log::warn("the ingress proxy has exited or was modified; starting a new one",
               {{"exit_code", live->record.state.exit_code}});
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
   if (stop_.is_cancelled()) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
-  const auto started = co_await proxy_.container().start();
+  const auto started = co_await container.start(ports);
   if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
   if (!started) co_return started;
   reset_proxy_state();
@@ -270,7 +329,8 @@ void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
   deps_.certificates.set_proxy_serving(status.is_serving);
   if (status.is_serving) status.applied_routes = applied_routes_;
-  if (!result) status.error = result.error().message;
+  status.has_port_conflict = proxy_.container().has_port_conflict();
+  status.error = result ? proxy_.container().port_error() : result.error().message;
   if (proxy_.container().is_running()) status.problems = proxy_.config().problems();
   const auto server_error = [this](const std::string& id) {
     return targets_.errors.contains(id) ? targets_.errors.at(id) : prober_.error(id);
@@ -278,12 +338,15 @@ void NodeIngress::update_status(const Result<>& result) {
   for (const HttpRoute& route : routes_.routes()) {
     std::string error = networks_.error(route.network_id);
     if (error.empty()) error = server_error(route.id);
+    if (status.is_serving && proxy_.container().lacks_port(route.entry_port))
+      error = "the proxy cannot listen on port " + std::to_string(route.entry_port);
     for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
       if (const std::string cause = server_error(auth.id); !cause.empty()) error = "forwardauth: " + cause;
     if (targets_.routes_without_port.contains(route.id))
       error = "the container does not expose exactly one TCP port: set the port in the label";
     // The managers find the errors in the labels of services themselves.
-    const bool is_stored_site = route.source_id == kTraefikSource && !route.upstreams.empty();
+    const bool is_stored_site =
+        route.source_id == kTraefikSource && (!route.upstreams.empty() || !route.traefik_service.empty());
     if ((is_stored_site || routes_.has_running_standalone_container(route)) && !route.error.empty())
       error = route.error;
     if (!error.empty()) status.problems.push_back({route.id, describe_route(route), std::move(error)});
@@ -344,25 +407,58 @@ Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
   co_return metrics;
 }
 
+// Only the managers know the state of such a certificate. They report it with the swarm's route.
+static void mark_swarm_certificates(const HttpIngressTable& table, const HttpRoute& route,
+                                    std::span<RouteReport> entries) {
+  for (RouteReport& entry : entries) {
+    const bool is_pattern =
+        (entry.host == "*" || entry.host.starts_with('~')) && !route.pattern_certificates.empty();
+    const std::string name =
+        is_pattern ? route.pattern_certificates.begin()->first : certificate_name(route, entry.host);
+    if (entry.certificate == "off" ||
+        !std::ranges::binary_search(table.certificates, name, {}, &ServedCertificate::host))
+      continue;
+    entry.certificate = "swarm";
+    entry.expires.clear();
+    entry.certificate_error.clear();
+  }
+}
+
+// Counts the servers that the route would have if the proxy ran.
+static size_t count_waiting_servers(const RouteEndpoints& endpoints, const HttpRoute& route) {
+  if (!route.upstreams.empty()) return route.is_suspended ? 0 : route.upstreams.size();
+  const auto source = endpoints.by_source.find(route.source_id);
+  if (source == endpoints.by_source.end() || !source->second.contains(route.network_id)) return 0;
+  return static_cast<size_t>(
+      std::ranges::count_if(source->second.at(route.network_id), &RouteEndpoint::is_serving));
+}
+
 std::vector<RouteReport> report_local_routes(NodeIngress& ingress, const IngressStatus& status,
                                              const std::string& node_id, WallTime now) {
+  const auto count_servers = [&](const HttpRoute& route) {
+    return status.is_serving || status.error.empty()
+               ? ingress.server_count(route.id)
+               : count_waiting_servers(ingress.routes().endpoints(), route);
+  };
   IngressReport report;
   for (const HttpRoute& route : ingress.routes().routes()) {
     if (!ingress.routes().is_local(route)) continue;
     const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
     const bool has_problem = problem != status.problems.end();
     // Only this node serves the route of a standalone container.
-    RouteReport common{.tasks = ingress.server_count(route.id),
+    RouteReport common{.tasks = count_servers(route),
                        .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
                        .expected_nodes = 1,
                        .error = has_problem ? problem->error : "",
                        .is_rejected = has_problem,
                        .is_stopped = ingress.routes().is_stopped(route)};
     for (const HttpRoute& auth : auth_backends(std::span(&route, 1)))
-      if (!has_problem && ingress.server_count(auth.id) == 0) common.error = kAuthServiceNotReady;
+      if (!has_problem && count_servers(auth) == 0) common.error = kAuthServiceNotReady;
     if (route.has_servers && common.tasks == 0 && common.error.empty())
       common.caused_by = {container_subject(node_id, route.source_name)};
     add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), now, report);
+    if (const auto& table = ingress.routes().swarm().table)
+      mark_swarm_certificates(*table, route, std::span(report.routes).last(route.matches.size()));
   }
   return std::move(report.routes);
 }

@@ -80,7 +80,7 @@ class NodeIngress {
   // Returns true while an adopted proxy must stay unchanged, because its routes could not be restored.
   bool keeps_configuration() const;
   Task<Result<>> reconcile();
-  Task<Result<>> start_proxy();
+  Task<Result<>> ensure_proxy();
   void reset_proxy_state();
   Task<Result<>> update_servers(uint64_t index);
   void update_networks();

@@ -31,7 +31,7 @@ bool NodeRoutes::on_container_changed(const Container& container) {
       !container.managed_by_swarm &&
       std::ranges::any_of(backends_, [](const HttpRoute& route) { return !route.upstreams.empty(); });
   const bool matters = may_be_upstream || routed_containers_.contains(container.id) ||
-                       has_container_routes(container, local_store_.settings());
+                       has_container_routes(networks_, container, local_store_.settings());
   is_stale_ |= matters;
   return matters;
 }
@@ -42,6 +42,9 @@ bool NodeRoutes::on_container_changed(const Container& container) {
 IngressSettings NodeRoutes::label_settings() const {
   IngressSettings settings = local_store_.settings();
   settings.traefik_labels |= swarm_.table && swarm_.table->settings.traefik_labels;
+  const std::string listener = traefik_option(settings.traefik_options, kListenerEngineOption);
+  if (const auto none = networks_.find("none"); none && !listener.empty() && listener != (*none)->id)
+    settings.traefik_options[kOtherEngineOption] = (*none)->id;
   return settings;
 }
 
@@ -51,7 +54,7 @@ void NodeRoutes::update() {
   routed_containers_ = std::move(local.container_sources);
   running_source_ids_ = local.running_sources;
   wanted_source_ids_ = local.wanted_sources;
-  local_source_ids_.clear();
+  const std::set<std::string> were_local = std::exchange(local_source_ids_, {});
   for (const RouteSource& source : local.sources) local_source_ids_.insert(source.id);
   if (!swarm_.table || (swarm_.table->sources.empty() && !has_stored_sites(swarm_.table->settings)))
     local_source_ids_.insert(kTraefikSource);
@@ -70,7 +73,7 @@ void NodeRoutes::update() {
       }))
     settings.traefik_labels = false;
   // Most updates only change tasks, and parsing the labels again would be the largest cost.
-  if (sources != sources_ || settings != settings_) {
+  if (sources != sources_ || settings != settings_ || local_source_ids_ != were_local) {
     sources_ = std::move(sources);
     settings_ = std::move(settings);
     backends_ = resolve_routes(sources_, settings_);
@@ -89,10 +92,13 @@ void NodeRoutes::update() {
 }
 
 void NodeRoutes::update_digests() {
-  const std::vector<uint32_t> all = route_digests(sources_, routes(), settings_);
+  IngressSettings stored = settings_;
+  const bool lacks_ports = stored.traefik_options.erase(kOtherEngineOption) > 0;
+  const std::vector<uint32_t> all = route_digests(sources_, routes(), stored);
   digests_.clear();
   for (size_t i = 0; i < route_count_; ++i)
-    if (!is_local(backends_[i])) digests_.push_back(all[i]);
+    if (!is_local(backends_[i]) && (!lacks_ports || !backends_[i].matches.empty()))
+      digests_.push_back(all[i]);
   std::ranges::sort(digests_);
 }
 
@@ -146,7 +152,7 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
   const IngressSettings& settings = local_store_.settings();
   if (routing_labels(config.labels, settings, TraefikProvider::kDocker).empty()) return {};
   const Container container = preview_container(name, config, host, endpoints);
-  if (!has_container_routes(container, settings)) return {};
+  if (!has_container_routes(networks_, container, settings)) return {};
   RouteSource source = container_route_source(containers_, networks_, container, settings);
   TRYV(check_route_limit(count_routes(source.labels, settings, TraefikProvider::kDocker)));
   source.rank = UINT64_MAX;  // The new container loses every conflict.

@@ -36,6 +36,8 @@ class NodeRoutes {
   const std::vector<HttpRoute>& backends() const { return backends_; }
   // The route_digests() of the services' routes, sorted.
   const std::vector<uint32_t>& digests() const { return digests_; }
+  // Those from which routes() are derived.
+  const IngressSettings& settings() const { return settings_; }
   const RouteEndpoints& endpoints() const { return endpoints_; }
   const UpstreamNames& upstream_names() const { return upstream_names_; }
   RoutedPorts& ports() { return ports_; }

@@ -119,7 +119,8 @@ HaproxyOptions ProxyConfig::options(const std::string& dir) const {
           .trusted_ranges = desired_->trusted_ranges,
           .proxy_protocol_ranges = desired_->proxy_protocol_ranges,
           .writes_access_log = desired_->writes_access_log,
-          .trusted_ranges_by_scheme = desired_->trusted_ranges_by_scheme};
+          .trusted_ranges_by_port = desired_->trusted_ranges_by_port,
+          .clients_by_port = desired_->clients_by_port};
 }
 
 // Writes `contents` and the certificates to `dir`, which is relative to the configuration directory. It also

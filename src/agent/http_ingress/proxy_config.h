@@ -17,7 +17,8 @@ class ProxyConfig {
     std::vector<ServedCertificate> certificates;
     std::vector<std::string> trusted_ranges, proxy_protocol_ranges;
     bool writes_access_log = false;
-    std::map<std::string, std::vector<std::string>> trusted_ranges_by_scheme = {};  // See HaproxyOptions.
+    std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port = {};  // See HaproxyOptions.
+    std::map<uint16_t, std::vector<std::string>> clients_by_port = {};
     bool operator==(const Desired&) const = default;
   };
   ProxyConfig(ProxyContainer& proxy, HaproxyClient& haproxy) : proxy_(proxy), haproxy_(haproxy) {}

@@ -3,14 +3,15 @@
 #include <algorithm>
 
 #include "agent/http_ingress/haproxy_output.h"
+#include "base/host_port.h"
 #include "base/text.h"
 #include "engine/containers/system_container.h"
 #include "model/ingress_status.h"
+#include "network/subnet.h"
 #include "swarm/http_ingress/haproxy_config.h"
 
 namespace panal {
 
-static constexpr uint16_t kProxyPorts[] = {80, 443};
 static constexpr const char* kProxyRunMount = "/run/ingress";
 static constexpr const char* kProxyProgramMount = "/usr/sbin";
 static constexpr const char* kProxyBridgeLabel = "panal.system";
@@ -41,42 +42,90 @@ bool ProxyContainer::has_ipv6() const {
 
 // ---- Starting
 
-Task<Result<>> ProxyContainer::start() {
+Task<Result<>> ProxyContainer::start(ProxyPorts desired) {
   CO_TRYV(co_await remove_container());
   std::string program = deps_.host.find_haproxy();
   if (program.empty())
     co_return fail(Code::kNotFound, "haproxy is not installed: run \"apt install haproxy\" on this node");
-  CO_TRYV(check_ports());
+  // Another web server keeps both ports. Otherwise, one missing port must not close the sites on the others.
+  ProxyPorts ports = select_ports(desired);
+  for (const auto& [port, error] : port_errors_)
+    if (ports.empty() || port == ProxyPort{80} || port == ProxyPort{443})
+      co_return fail(Code::kConflict, error);
 
-  auto started = co_await create_and_start(std::move(program));
+  auto started = co_await create_and_start(std::move(program), std::move(ports));
   if (started) co_return started;
   (void)co_await remove_container();  // The next attempt tries this again.
   co_return fail(with_reason(kProxyStartFailed, wrap("failed to start haproxy", started.error())));
 }
 
-static bool is_port_free(Networks& networks, uint16_t port) {
+static bool is_port_free(Networks& networks, const ProxyPort& wanted) {
   // This finds containers and the host's processes. Binding also finds a service that publishes the port.
-  if (!networks.mesh_ports().warnings_for({{"tcp", port}}).empty()) return false;
-  const PublishedPort binding{.host_ip = "0.0.0.0", .host_port = port, .port = port, .protocol = "tcp"};
+  if (wanted.ip.empty() && !networks.mesh_ports().warnings_for({{"tcp", wanted.port}}).empty()) return false;
+  if (is_ipv6_address(wanted.ip)) return true;  // Binding would take over the relay of another container.
+  const PublishedPort binding{.host_ip = wanted.ip.empty() ? "0.0.0.0" : wanted.ip,
+                              .host_port = wanted.port,
+                              .port = wanted.port,
+                              .protocol = "tcp"};
   if (!networks.kernel().bind_host_port(binding, /*fallback_ip=*/"")) return false;
   networks.kernel().release_host_port(binding);
   return true;
 }
 
-// Fails unless the ports 80 and 443 are free on the host. A port must be free twice in a row after a
+static bool lacks_host_address(Networks& networks, const std::string& ip) {
+  if (ip.empty() || is_unspecified_ip(ip) || is_loopback_ip(ip)) return false;
+  const auto addresses = networks.kernel().host_addresses();
+  return addresses && std::ranges::none_of(*addresses, [&ip](const auto& entry) {
+           return parse_ip(entry.second.substr(0, entry.second.find('/'))) == parse_ip(ip);
+         });
+}
+
+static std::string describe_port_holder(Containers& containers, uint16_t port) {
+  for (const auto& [id, live] : containers.all())
+    for (const PublishedPort& published : live->record.ports)
+      if (!live->record.is_system && published.host_port == port && published.protocol == "tcp")
+        return "the container " + live->record.name;
+  return fmt::format("see \"ss -ltnp sport = {}\"", port);
+}
+
+ProxyPorts ProxyContainer::published_ports() const {
+  ProxyPorts ports;
+  if (!live_) return ports;
+  for (const auto& [key, bindings] : live_->record.host.port_bindings)
+    for (const PortBinding& binding : bindings.value_or(std::vector<PortBinding>{}))
+      ports.insert(
+          ProxyPort{static_cast<uint16_t>(parse_int(binding.host_port).value_or(0)), binding.host_ip});
+  return ports;
+}
+
+// Returns those of the ports that the proxy has or can get. A port must be free twice in a row after a
 // conflict, so that a server that restarts gets it back.
-Result<> ProxyContainer::check_ports() {
-  const auto previous = std::exchange(port_conflict_, std::nullopt);
-  for (const uint16_t port : kProxyPorts) {
-    if (is_port_free(deps_.networks, port)) continue;
-    port_conflict_ = Error{
-        Code::kConflict, fmt::format("port {0} is in use: stop the program, container or service that has it "
-                                     "(see \"ss -ltnp sport = {0}\"), or label the node panal.ingress=no",
-                                     port)};
-    return fail(*port_conflict_);
+ProxyPorts ProxyContainer::select_ports(const ProxyPorts& desired) {
+  const ProxyPorts published = published_ports(), was_busy = std::exchange(busy_ports_, {});
+  port_errors_.clear();
+  ProxyPorts ports;
+  // The proxy's own ports may be in the way, until start() has removed it.
+  if (!std::ranges::includes(desired, published)) return ports;
+  for (const ProxyPort& port : desired) {
+    const bool is_usable = published.contains(port) || is_port_free(deps_.networks, port);
+    if (!published.contains(port) && (!is_usable || is_ipv6_address(port.ip)) &&
+        lacks_host_address(deps_.networks, port.ip)) {
+      port_errors_[port] = fmt::format(
+          "port {} waits for the address {} of Traefik's entry point: add it to the host, change the "
+          "entry point with \"panal ingress traefik on --set\", or label the node panal.ingress=no",
+          port.port, port.ip);
+      continue;
+    }
+    if (!is_usable) busy_ports_.insert(port);
+    if (busy_ports_.contains(port) || was_busy.contains(port))
+      port_errors_[port] = fmt::format(
+          "port {0} is in use: stop the program, container or service that has it "
+          "({1}), or label the node panal.ingress=no",
+          port.port, describe_port_holder(deps_.containers, port.port));
+    else
+      ports.insert(port);
   }
-  if (previous) return fail(*previous);
-  return {};
+  return ports;
 }
 
 Result<> ProxyContainer::make_dir(const std::string& name) {
@@ -117,18 +166,20 @@ Task<Result<>> ProxyContainer::ensure_bridge() {
   co_return Result<>{};
 }
 
-static void configure_proxy_network(HostConfig& host) {
+static void configure_proxy_network(HostConfig& host, const ProxyPorts& ports) {
   host.network_mode = kProxyBridge;
-  for (const uint16_t port : kProxyPorts)
-    host.port_bindings[fmt::format("{}/tcp", port)] = std::vector<PortBinding>{{"", std::to_string(port)}};
+  std::map<std::string, std::vector<PortBinding>> bindings;
+  for (const auto& [port, ip] : ports)
+    bindings[fmt::format("{}/tcp", port)].push_back({ip, std::to_string(port)});
+  host.port_bindings.insert(bindings.begin(), bindings.end());
   host.sysctls["net.ipv4.ip_unprivileged_port_start"] = "0";
   // A request that was sent to a failed node ends after about 100 seconds instead of 15 minutes.
   host.sysctls["net.ipv4.tcp_retries2"] = "8";
 }
 
-HostConfig ProxyContainer::host_config(const std::string& program_dir) {
+HostConfig ProxyContainer::host_config(const std::string& program_dir, const ProxyPorts& ports) {
   HostConfig host = system_host_config(files());
-  configure_proxy_network(host);
+  configure_proxy_network(host, ports);
 
   // A reload executes the program again. Because directories are mounted instead of files, it then finds the
   // versions that a package upgrade has installed.
@@ -139,12 +190,12 @@ HostConfig ProxyContainer::host_config(const std::string& program_dir) {
   return host;
 }
 
-Task<Result<>> ProxyContainer::create_and_start(std::string program) {
+Task<Result<>> ProxyContainer::create_and_start(std::string program, ProxyPorts ports) {
   CO_TRYV(create_directories());
   CO_TRYV(co_await ensure_bridge());
 
   const size_t slash = program.rfind('/');
-  const HostConfig host = host_config(program.substr(0, slash));
+  const HostConfig host = host_config(program.substr(0, slash), ports);
   ContainerConfig config;
   config.user = fmt::format("{0}:{0}", kProxyUser);
   // -W runs a master process with workers, -db keeps it in the foreground, and -S opens the master's socket.
@@ -188,7 +239,8 @@ Task<Result<>> ProxyContainer::stop_and_remove(LivePtr& container) {
 }
 
 Task<Result<>> ProxyContainer::remove() {
-  port_conflict_.reset();
+  port_errors_.clear();
+  busy_ports_.clear();
   CO_TRYV(co_await remove_container());
   if (files().exists(deps_.dir)) CO_TRYV(files().remove_tree(deps_.dir));
   const auto bridge = deps_.networks.find(kProxyBridge);

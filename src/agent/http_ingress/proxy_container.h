@@ -4,6 +4,7 @@
 #pragma once
 #include "engine/containers/containers.h"
 #include "io/proxy_host.h"
+#include "swarm/http_ingress/proxy_ports.h"
 
 namespace panal {
 
@@ -35,12 +36,22 @@ class ProxyContainer {
   // Returns false if the container must be replaced: it does not run, or a user has restarted it, which drops
   // its packet filter, or has disconnected it from kProxyBridge.
   bool is_intact() const;
+  bool has_port_conflict() const { return !port_errors_.empty(); }
   // Returns whether the container has an IPv6 address on kProxyBridge. HAProxy then listens on IPv6, too.
   bool has_ipv6() const;
 
+  ProxyPorts published_ports() const;
+  // Returns true if start() would publish other ports than the running container has.
+  bool needs_other_ports(const ProxyPorts& desired) { return select_ports(desired) != published_ports(); }
+  bool lacks_port(uint16_t port) const {
+    return std::ranges::any_of(port_errors_, [port](const auto& entry) { return entry.first.port == port; });
+  }
+  // Returns why a desired port is not published, or an empty string.
+  std::string port_error() const { return port_errors_.empty() ? "" : port_errors_.begin()->second; }
+
   // Replaces the container. The new HAProxy listens on no port until its first reload. It has
   // no packet filter until ProxyInstance::refresh_servers(). An error includes the remedy.
-  Task<Result<>> start();
+  Task<Result<>> start(ProxyPorts desired);
   // Also removes the network and the files.
   Task<Result<>> remove();
   // Removes the second HAProxy of a release before 0.9.0, if there is one. The adopted worker may forward to
@@ -63,19 +74,19 @@ class ProxyContainer {
   bool is_outdated();
 
  private:
-  Result<> check_ports();
+  ProxyPorts select_ports(const ProxyPorts& desired);
   Result<> create_directories();
   Task<Result<>> ensure_bridge();
-  HostConfig host_config(const std::string& program_dir);
-  Task<Result<>> create_and_start(std::string program);
+  HostConfig host_config(const std::string& program_dir, const ProxyPorts& ports);
+  Task<Result<>> create_and_start(std::string program, ProxyPorts ports);
   Task<Result<>> remove_container();
   Task<Result<>> stop_and_remove(LivePtr& container);
 
   const Deps deps_;
   LivePtr live_, secondary_;
-  int pid_ = 0;  // Of the container when it was started or adopted.
-  // From the last check. It fails the next one, too, so that a server that restarts gets its port back.
-  std::optional<Error> port_conflict_;
+  int pid_ = 0;                                   // Of the container when it was started or adopted.
+  std::map<ProxyPort, std::string> port_errors_;  // From the last check.
+  ProxyPorts busy_ports_;
 };
 
 }  // namespace panal

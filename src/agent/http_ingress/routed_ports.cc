@@ -1,5 +1,7 @@
 #include "agent/http_ingress/routed_ports.h"
 
+#include "swarm/http_ingress/upstreams.h"
+
 namespace panal {
 
 // The backend of an authentication service has no matches.
@@ -12,13 +14,19 @@ static bool forwards_to_servers(const HttpRoute& route) {
 void RoutedPorts::update(std::span<const HttpRoute> backends,
                          const std::map<std::string, std::string>& container_sources) {
   std::map<std::string, std::set<uint16_t>> ports;
-  for (const HttpRoute& route : backends)
+  std::set<std::string> external_sources, external;
+  for (const HttpRoute& route : backends) {
     if (forwards_to_servers(route)) ports[route.source_id].insert(route.port);
-  for (const auto& [container_id, source_id] : container_sources)
+    if (route.error.empty() && is_external(route)) external_sources.insert(route.source_id);
+  }
+  for (const auto& [container_id, source_id] : container_sources) {
     if (const auto source = ports.find(source_id); source != ports.end())
       ports[container_id] = source->second;
-  if (ports == ports_) return;
+    if (external_sources.contains(source_id)) external.insert(container_id);
+  }
+  if (ports == ports_ && external == external_) return;
   ports_ = std::move(ports);
+  external_ = std::move(external);
   changed.emit();
 }
 

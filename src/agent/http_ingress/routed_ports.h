@@ -16,11 +16,13 @@ class RoutedPorts {
               const std::map<std::string, std::string>& container_sources);
   // `id` is that of a task's service, or of a standalone container.
   std::set<uint16_t> of(const std::string& id, const ContainerConfig& config) const;
+  bool has_external_route(const std::string& container_id) const { return external_.contains(container_id); }
 
   Signal<> changed;
 
  private:
   std::map<std::string, std::set<uint16_t>> ports_;  // As in HttpRoute::port, 0 is the only exposed one.
+  std::set<std::string> external_;                   // The containers with a route to the host or the LAN.
 };
 
 }  // namespace panal

@@ -137,7 +137,8 @@ void WorkerConfig::assign_spares(std::span<const HttpRoute> routes) {
   std::map<std::string, size_t> next_number;  // By kind.
   for (const HttpRoute& route : routes) {
     // The rules of other routes name the backend of an authentication service, which has no matches.
-    if (!route.error.empty() || route.matches.empty() || has_backend(backend_of(route.id))) continue;
+    if (!route.error.empty() || route.matches.empty() || route.is_tcp || has_backend(backend_of(route.id)))
+      continue;
     const std::string kind = spare_kind(route);
     size_t& number = next_number[kind];
     while (taken.contains(spare_name(kind, number))) ++number;
@@ -168,7 +169,10 @@ static bool fits_in_command(const MapChange& change) {
 // A key sorts after the wildcards and the prefixes that would receive its requests if it were missing. New
 // entries are therefore written in reverse order, and old ones are deleted afterwards in forward order.
 std::optional<std::vector<MapChange>> WorkerConfig::plan_changes(const WorkerConfig& desired) const {
-  // A section that is no longer needed does no harm, because no map leads to it.
+  // A section that is no longer needed does no harm, because no map leads to it, unless it has a port.
+  for (const auto& [header, body] : sections_)
+    if (header.contains(std::string(" ") + kFurtherPortPrefix) && !desired.sections_.contains(header))
+      return std::nullopt;
   if (!std::ranges::includes(sections_, desired.sections_)) return std::nullopt;
   for (const auto& [name, entries] : desired.maps_) {
     const auto loaded = maps_.find(name);

@@ -1,6 +1,7 @@
 #include "api/access/gate.h"
 
 #include "access/service_policy.h"
+#include "agent/http_ingress/container_routes.h"
 #include "agent/task_container.h"
 #include "api/access/user_directory.h"
 #include "api/task_proxy.h"
@@ -21,9 +22,12 @@ Rights rights_of(ApiDeps& deps, const ApiUser* user) {
 
 access::StandaloneLabels standalone_labels_of(ApiDeps& deps) {
   return [&deps] {
+    const ManagerPtr manager = deps.swarm.manager();
+    const IngressSettings settings = manager ? manager->store().cluster.ingress : IngressSettings{};
     std::vector<Labels> labels;
     for (const auto& [id, live] : deps.containers.all())
-      if (!live->record.managed_by_swarm) labels.push_back(live->record.config.labels);
+      if (!live->record.managed_by_swarm)
+        labels.push_back(labels_with_default_rule(deps.networks, live->record, settings));
     return labels;
   };
 }

@@ -46,7 +46,7 @@ static Task<Result<FloatingAddress>> survey_floating_address(ApiDeps& deps, Mana
 
 static Task<Result<>> handle_get_floating_address(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  const WorkloadFindings findings = co_await manager->findings().find({.lists_all_containers = true});
+  const WorkloadFindings findings = co_await manager->findings().find({});
   co_return co_await call.reply(200, encode_json(judge_floating_address(manager->store(), findings)));
 }
 

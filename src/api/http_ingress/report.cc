@@ -7,6 +7,7 @@
 #include "agent/http_ingress/node_ingress.h"
 #include "api/body.h"
 #include "model/ingress_settings_json.h"
+#include "model/traefik_entry_points.h"
 #include "node/swarm_node.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
@@ -39,6 +40,7 @@ static std::vector<RouteReport> report_remote_routes(const Store& store, const I
                         .expires = route.expires,
                         .error = route.error,
                         .certificate_error = route.certificate_error,
+                        .port = route.port,
                         .certificate_error_cause = route.certificate_error_cause,
                         .node = node->description.hostname});
       if (route.lacks_container) routes.back().caused_by = {container_subject(id, route.source)};
@@ -72,7 +74,14 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
   const std::string& node = deps.system_info.node_name;
   // On a manager, the swarm's report may already have this node's error.
   if (!status.error.empty() && !std::ranges::count(report.proxy_errors, node, &ProxyReport::node))
-    report.proxy_errors.push_back({node, status.error});
+    report.proxy_errors.push_back({node, status.error, deps.swarm.is_member()});
+
+  const IngressSettings& settings = ingress.routes().settings();
+  if (settings.traefik_labels && settings.traefik_options.contains(kOtherEngineOption))
+    report.notes.push_back(
+        "Only Traefik's node has its single addresses and further ports. To move them to this node, run "
+        "`panal ingress traefik on --set container:listener=" +
+        settings.traefik_options.at(kOtherEngineOption) + "`.");
 
   bool has_service_routes = false;
   for (const HttpRoute& route : ingress.routes().routes()) {
@@ -95,8 +104,9 @@ Task<IngressReport> collect_ingress_report(ApiDeps& deps) {
   IngressReport report;
   if (const ManagerPtr manager = deps.swarm.manager()) report = co_await report_swarm_routes(deps, manager);
   if (NodeIngress* ingress = deps.swarm.executor().ingress) add_local_routes(deps, *ingress, report);
-  std::ranges::sort(report.routes, {},
-                    [](const RouteReport& r) { return std::tie(r.host, r.path, r.label, r.service); });
+  std::ranges::sort(report.routes, {}, [](const RouteReport& r) {
+    return std::tie(r.host, r.path, r.label, r.service, r.port);
+  });
   co_return report;
 }
 

@@ -8,8 +8,7 @@ namespace panal::acme {
 
 constexpr const char* kNoDnsCredentials =
     "this node lacks the DNS provider's credentials, which only managers have: use a service or a manager, "
-    "or "
-    "outside a swarm run panal ingress acme --dns-credentials";
+    "or outside a swarm run panal ingress acme --dns-credentials";
 
 class DnsProvider {
  public:
@@ -19,10 +18,12 @@ class DnsProvider {
     NameServers& name_servers;
     DnsScriptRunner run_script;
     std::function<Task<DnsCredentials>()> credentials;  // empty if this node has none
+    std::function<bool()> lacks_credentials;            // false on a manager, which may be catching up
   };
   explicit DnsProvider(Deps deps) : deps_(std::move(deps)) {}
 
   Task<bool> has_credentials();
+  bool is_known_to_lack_credentials() const { return deps_.lacks_credentials(); }
   // The error is logged and shown to all users, so it has none of the script's output.
   Task<Result<>> run(DnsStep step, DnsRecord record);
   // Creates and removes a record for the host. The error ends with the script's redacted output.

@@ -56,7 +56,8 @@ Task<Result<bool>> Issuer::do_next() {
   // The agenda lists the hosts that cannot proceed and must be given the reason (`explanations`), those whose
   // order is over (`finished`), and those whose order may start or resume (`due`).
   const size_t proxy_count = deps_.store.proxies().addresses.size();
-  Agenda agenda = make_agenda(issuer->account, deps_.store.hosts(), proxy_count, deps_.loop.wall_now());
+  Agenda agenda = make_agenda(issuer->account, deps_.store.hosts(), proxy_count, deps_.loop.wall_now(),
+                              deps_.dns_provider.is_known_to_lack_credentials());
   if (agenda.next_due) wake_at(*agenda.next_due);
   if (!agenda.explanations.empty()) {
     std::vector<std::string> hosts;

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "ca/acme/client.h"
+#include "ca/acme/dns_provider.h"
 #include "ca/acme/rate_limits.h"
 
 namespace panal::acme {
@@ -63,8 +64,21 @@ static auto urgency(const HostCertificate* host) {
                     expiring.not_after);
 }
 
+static std::string find_order_obstacle(const AcmeSettings& settings, const std::string& host,
+                                       bool lacks_dns_credentials) {
+  const bool needs_provider =
+      settings.is_enabled() && !settings.dns_provider.empty() && host.starts_with("*.");
+  return needs_provider && lacks_dns_credentials ? kNoDnsCredentials : settings_error(settings, host);
+}
+
+// A failure from before an import no longer matters, and neither does an obstacle that is gone.
+static bool has_outdated_error(const HostCertificate& host, bool is_due) {
+  return !host.acme.error.empty() &&
+         (host.acme.error_cause == CertificateFailure::kSettings || (!host.imported.empty() && !is_due));
+}
+
 Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
-                   size_t proxy_count, WallTime now) {
+                   size_t proxy_count, WallTime now, bool lacks_dns_credentials) {
   Agenda agenda;
   std::vector<const HostCertificate*> due;
   for (const auto& [name, host] : hosts) {
@@ -74,15 +88,15 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
       continue;
     }
     if (!requests_acme(host)) continue;
-    if (std::string error = settings_error(account.settings, name); !error.empty()) {
+    if (std::string error = find_order_obstacle(account.settings, name, lacks_dns_credentials);
+        !error.empty()) {
       if (error != host.acme.error)
         agenda.explanations[name] = {std::move(error), CertificateFailure::kSettings};
       continue;
     }
 
     WallTime time = needed_time(account, host, now);
-    // A failure from before the import no longer matters.
-    if (!host.imported.empty() && time > now && !host.acme.error.empty()) agenda.explanations[name] = {};
+    if (has_outdated_error(host, time <= now)) agenda.explanations[name] = {};
     if (is_backing_off(account.settings, host.acme, proxy_count, now))
       time = std::max(time, host.acme.retry_at);
     const bool lacks_proxy = time <= now && !account.settings.uses_dns() && proxy_count == 0;

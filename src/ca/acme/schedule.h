@@ -25,7 +25,7 @@ struct Agenda {
 };
 // `proxy_count` is the number of proxies that serve port 80.
 Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
-                   size_t proxy_count, WallTime now);
+                   size_t proxy_count, WallTime now, bool lacks_dns_credentials = false);
 
 // Returns the time after two thirds of the certificate's lifetime.
 WallTime default_renewal_time(const IssuedCertificate& certificate);

@@ -330,6 +330,17 @@ TEST_CASE("a node without the DNS provider's credentials uses HTTP-01, and repor
   CHECK(node.served("shop.example.net") == kAcme);
   CHECK(node.host("*.example.org").acme.error == acme::kNoDnsCredentials);
   CHECK(node.dns_job.steps.empty());
+
+  // The report does not wait for the renewal, and ends without an order.
+  for (const bool has_credentials : {true, false, true}) {
+    node.dns_credentials =
+        has_credentials ? DnsCredentials{"cloudflare", {{"CF_Token", "token"}}} : DnsCredentials{};
+    node.restart();
+    node.loop.run_for(25min);
+    CHECK(node.served("*.example.org") == kAcme);
+    CHECK(node.host("*.example.org").acme.error.empty() == has_credentials);
+    CHECK(node.dns_job.steps.size() == 2);
+  }
 }
 
 TEST_CASE("a DNS provider cleans up after a failure, hides its output, and needs no view of the zone") {

@@ -192,9 +192,9 @@ class FakeCertificateNode {
 
   SeededEntropy entropy_{1};
   acme::NameServers name_servers_{{entropy_, no_dns_response, [] { return std::vector<std::string>{}; }}};
-  acme::DnsProvider dns_provider_{{loop, entropy_, name_servers_,
-                                   std::bind_front(&FakeCertificateNode::run_dns_script, this),
-                                   [this] { return current_dns_credentials(); }}};
+  acme::DnsProvider dns_provider_{
+      {loop, entropy_, name_servers_, std::bind_front(&FakeCertificateNode::run_dns_script, this),
+       [this] { return current_dns_credentials(); }, [this] { return dns_credentials.empty(); }}};
   std::vector<CertificateRequest> requests_;
   std::list<Daemon> daemons_;  // Stopped ones stay until their coroutines have ended.
 };

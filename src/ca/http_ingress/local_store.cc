@@ -106,6 +106,10 @@ Result<> LocalCertificateStore::write(CertificateChanges changes) {
   if (changes.issuer) {
     ++changes.issuer->meta.version;
     TRYV(database_.put(kIngressIssuerRow, kCertificateIssuerId, encode_json(*changes.issuer)));
+    const AcmeAccount& account = changes.issuer->account;
+    if (issuer_ && (issuer_->account.dns_credentials != account.dns_credentials ||
+                    issuer_->account.binding != account.binding))
+      database_.purge_old_rows();
     issuer_ = std::move(changes.issuer);
   }
   for (HostCertificate& host : changes.hosts) {

@@ -22,9 +22,7 @@ JsonObject route_row(const RouteReport& route) {
           {"Label", problem_line(route.label)},
           {"Nodes", std::to_string(route.serving_nodes) + "/" + std::to_string(route.expected_nodes)},
           {"Path", route.path},
-          // A route without a host is identified by the label that defines it.
-          {"Route", route.host.empty() ? problem_line(route.label)
-                                       : route.host + (route.path == "/" ? "" : route.path)},
+          {"Route", route.host.empty() ? problem_line(route.label) : describe_site(route)},
           {"Service", problem_line(route.service)},
           {"Tasks", std::to_string(route.tasks)}};
 }

@@ -2,23 +2,32 @@
 #include <fmt/core.h>
 
 #include <cstdio>
+#include <thread>
 
 #include "base/fd.h"
+#include "base/json_path.h"
 #include "base/text.h"
 #include "cli/command/tables.h"
 #include "cli/format/list.h"
 #include "cli/format/problems.h"
 #include "cli/http_ingress/traefik_acme.h"
 #include "cli/http_ingress/traefik_keys.h"
+#include "cli/http_ingress/traefik_listeners.h"
 #include "cli/http_ingress/traefik_sites.h"
+#include "client/containers.h"
+#include "client/floating_address.h"
 #include "client/ingress.h"
 #include "client/swarm.h"
+#include "model/ingress_status.h"
+#include "model/traefik_entry_points.h"
+#include "model/traefik_templates.h"
 
 namespace panal::cli {
 
 namespace {
 
 constexpr size_t kMaxAcmeStorageBytes = 32 << 20;
+constexpr std::chrono::seconds kProxyStopTimeout{30};
 
 // The preview checks the options of middlewares and routers, but not these.
 constexpr const char* kTraefikSwitches[] = {"providers.docker", "providers.swarm", ".exposedbydefault",
@@ -56,6 +65,16 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
   // The user sets these to accept a limit of the proxy, and they admit no further client.
   for (const auto& [key, value] : stored.options)
     if (glob_match("*serverstransport*.insecureskipverify", key)) stored.running_options[key] = value;
+  // Without its option, an entry point counts as closed in Traefik, so the comparison finds each site that
+  // the stored options serve on other addresses.
+  for (const auto& [name, list] : traefik_options_below(running->options, kListenOptionPrefix))
+    if (const std::string key = kListenOptionPrefix + name, address = "entrypoints." + name + ".address";
+        traefik_option(stored.options, key) != list ||
+        traefik_option(stored.options, address) != running->options.at(address)) {
+      stored.running_options.erase(key);
+      running->options.erase(key);
+    }
+  if (!stored.options.contains(kListenerEngineOption)) stored.running_options.erase(kListenerEngineOption);
   stored.has_drifted = stored.running_options != stored.options;
   stored.certificates = std::move(running->certificates);
   stored.unfiltered_running_options = std::move(running->options);
@@ -177,15 +196,18 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
   TRYV(check_traefik_keys(file));
   normalize_providers(file, "");
   // The file has the addresses in the container, which the host may publish on only one of its own.
-  for (auto& [key, value] : file)
-    if (glob_match("entrypoints.*.address", key))
-      if (const auto address =
-              imported.deployment.private_address(split(value.substr(value.rfind(':') + 1) + "/", '/')[0]))
-        value = *address;
+  for (const std::string& name : traefik_section_names(file, "entrypoints.")) {
+    const std::string key = "entrypoints." + name + ".address", inner = traefik_option(file, key);
+    if (const auto address =
+            imported.deployment.private_address(split(inner.substr(inner.rfind(':') + 1), '/')[0]);
+        address && !inner.ends_with("/udp"))
+      file[key] = *address;
+    add_listen_option(imported.deployment, name, inner, file);
+  }
   // A definition in the file replaces the earlier one as a whole.
   for (const auto& [key, value] : file)
     if (const std::vector<std::string> parts = split(key, '.');
-        parts.size() > 3 && (parts[0] == "http" || parts[0] == "tls"))
+        parts.size() > 3 && (parts[0] == "http" || parts[0] == "tcp" || parts[0] == "tls"))
       take_traefik_section(imported.options, join(std::span(parts).first(3), "."));
   for (const auto& [key, value] : file) imported.options[key] = value;
   return {};
@@ -219,8 +241,8 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
     const auto is_flag = [&key](const char* end) { return key.ends_with(end); };
     if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
       return invalid_flag_value("--set", text, "the value must be true or false");
-    if (!key.starts_with("file:") && !key.starts_with("host:") && key != "container:networks" &&
-        key != kIncompleteImportOption) {
+    if (!key.starts_with("file:") && !key.starts_with("host:") && !key.starts_with(kListenOptionPrefix) &&
+        !key.starts_with("container:") && key != kIncompleteImportOption) {
       // Traefik's own labels have the keys of a file, after a prefix.
       const auto known =
           check_traefik_keys({{key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key, value}});
@@ -261,10 +283,18 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
     return fail(Code::kUnavailable, "this node is not a swarm manager: run the command on a manager");
   TraefikFinder finder(session.client);
   TRY(TraefikImport imported, read_traefik(session, finder, current));
+  // The request fails before release 0.15.0, which has no such address.
+  if (node.is_manager)
+    imported.deployment.spans_nodes |=
+        !client::fetch_floating_address(session.client).value_or(AddressReport{}).address.empty();
   const TraefikOptions baseline = !imported.running_options.empty() ? imported.running_options
                                   : current.traefik_options.empty() ? stored_traefik_options(imported.options)
                                                                     : current.traefik_options;
   TRYV(apply_option_flags(session.args, imported));
+  std::set<std::string> requested;
+  for (const std::string& text : session.args.get_list("set"))
+    requested.insert(option_key(split(text, '=').front()));
+  TRYV(drop_unusable_options(finder, current.traefik_options, requested, imported));
   check_private_ports(imported);
   IngressSettingsUpdate update = settings_like_traefik(imported, current);
   update.acme = acme_like_traefik(finder, current.acme, imported);
@@ -312,6 +342,24 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   return 0;
 }
 
+// Waits until this node's proxy has stopped, so that Traefik can start next.
+Result<> wait_for_free_ports(const client::Client& client) {
+  const auto deadline = std::chrono::steady_clock::now() + kProxyStopTimeout;
+  TRY(const IngressReport report, client::fetch_ingress_report(client));
+  const auto kept = std::ranges::find_if(
+      report.routes, [](const RouteReport& route) { return !route.label.starts_with("traefik."); });
+  while (true) {
+    const auto proxy = client.containers().inspect_raw(kIngressProxyName);
+    if (!proxy) return proxy.error().code == Code::kNotFound ? Result<>{} : fail(proxy.error());
+    if (string_at(*proxy, {"State", "Status"}) != "running") return {};
+    if (kept != report.routes.end())
+      return fail(Code::kConflict, "it serves the label " + kept->label + " of " + kept->service);
+    if (std::chrono::steady_clock::now() > deadline)
+      return fail(Code::kUnavailable, "it has not stopped yet");
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+}
+
 Result<int> configure_traefik(Session& session) {
   const Args& args = session.args;
   const std::string word = args.positional.empty() ? "" : args.positional[0];
@@ -326,6 +374,8 @@ Result<int> configure_traefik(Session& session) {
   const client::IngressSettingsApi api(session.client);
   TRY(const IngressSettings settings, word == "off" ? api.update({.traefik_labels = false}) : api.get());
   if (word == "on" || has_changes) return switch_to_ingress(session, settings, word == "on");
+  if (const auto freed = word == "off" ? wait_for_free_ports(session.client) : Result<>{}; !freed)
+    print_error(problem_line("WARNING: the proxy may still hold ports 80 and 443: " + freed.error().message));
   if (!args.get_bool("show")) std::puts(settings.traefik_labels ? "on" : "off");
   for (const auto& [key, value] : args.get_bool("show") ? settings.traefik_options : TraefikOptions{})
     std::puts(problem_line(fmt::format("{}={}", key, value)).c_str());

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/text_encoding.h"
 #include "base/yaml_tree.h"
+#include "cli/http_ingress/traefik_file_template.h"
 
 namespace panal::cli {
 
@@ -91,33 +92,6 @@ Result<> flatten_toml(const std::string& text, TraefikOptions& options) {
               fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));
 }
 
-// Only a dynamic file is a template. In a static one, "{{" belongs to a provider's default rule.
-Result<std::string> expand_templates(const std::string& text, std::span<const std::string> environment) {
-  std::string out;
-  size_t number = 0;
-  for (std::string& line : split(text, '\n')) {
-    ++number;
-    const bool is_literal = trim(line).starts_with('#') || lower(line).contains("defaultrule");
-    size_t done = 0;
-    for (size_t open = 0; !is_literal && (open = line.find("{{", done)) != std::string::npos;) {
-      const size_t close = line.find("}}", open);
-      std::string action = line.substr(open + 2, close - open - 2);
-      std::ranges::replace(action, '`', '"');
-      const std::vector<std::string> parts = split(action, '"');
-      if (close == std::string::npos || parts.size() != 3 || trim(parts[0]) != "env" ||
-          !trim(parts[2]).empty())
-        return fail(Code::kInvalid,
-                    fmt::format("line {}: the only supported template is {{{{ env \"NAME\" }}}}", number));
-      out += line.substr(done, open - done) + environment_value(environment, parts[1]);
-      done = close + 2;
-      if (out.size() > 2 * kMaxTraefikFileBytes)
-        return fail(Code::kInvalid, "its templates make it larger than 2 MiB");
-    }
-    out += line.substr(done) + "\n";
-  }
-  return out;
-}
-
 // Returns the key of the surrounding section if that may hold secrets and is never applied, or else nullopt.
 std::optional<std::string> secret_section(const std::string& key) {
   constexpr std::string_view kPlugin = ".plugin.", kHealthCheck = ".loadbalancer.healthcheck";
@@ -136,13 +110,6 @@ std::string without_user_info(std::string url) {
 }
 
 }  // namespace
-
-std::set<std::string> traefik_section_names(const TraefikOptions& options, const std::string& prefix) {
-  std::set<std::string> names;
-  for (const auto& [key, value] : traefik_options_below(options, prefix))
-    names.insert(key.substr(0, key.find('.')));
-  return names;
-}
 
 std::string environment_value(std::span<const std::string> environment, const std::string& name) {
   const auto entry = std::ranges::find_if(
@@ -189,7 +156,7 @@ Result<TraefikOptions> parse_traefik_file(const std::string& name, std::string_v
                                           std::span<const std::string> environment) {
   if (bytes.size() > kMaxTraefikFileBytes) return fail(Code::kInvalid, "it is larger than 1 MiB");
   TRY(const std::string decoded, decode_text_file(bytes));
-  TRY(const std::string text, expand_templates(decoded, environment));
+  TRY(const std::string text, expand_file_template(decoded, environment));
   TraefikOptions options;
   if (lower(name).ends_with(".toml")) {
     TRYV(flatten_toml(text, options));
@@ -248,6 +215,8 @@ bool is_stored_traefik_option(const std::string& key) {
                                               "http.services.*",
                                               "http.routers.*",
                                               "http.middlewares.*",
+                                              "tcp.routers.*",
+                                              "tcp.services.*",
                                               "tls.options.*",
                                               "tls.stores.default.defaultgeneratedcert.domain.*",
                                               "traefik.http.routers.*",
@@ -255,7 +224,10 @@ bool is_stored_traefik_option(const std::string& key) {
                                               "traefik.http.services.*",
                                               "file:*",
                                               "host:*",
+                                              "listen:*",
                                               "container:networks",
+                                              "container:engine",
+                                              "container:listener",
                                               kIncompleteImportOption};
   for (const char* provider : {"providers.docker", "providers.swarm"})
     for (const char* option : {"", ".exposedbydefault", ".network", ".constraints", ".defaultrule"})

@@ -14,19 +14,14 @@ namespace panal::cli {
 constexpr size_t kMaxTraefikFileBytes = 1 << 20;
 // This option of Panal's own is set if Traefik's files or its static configuration could not be read.
 constexpr const char* kIncompleteImportOption = "incomplete";
-// The value of a provider's "defaultrule" if Traefik is known to use its built-in one.
-constexpr const char* kBuiltInDefaultRule = "default";
 
-// Returns the names that follow `prefix`, such as those of the entry points.
-std::set<std::string> traefik_section_names(const TraefikOptions& options, const std::string& prefix);
 // Returns an empty string if the variable is not set.
 std::string environment_value(std::span<const std::string> environment, const std::string& name);
 
 TraefikOptions parse_traefik_flags(std::span<const std::string> arguments);
 // `environment` has entries of the form NAME=VALUE.
 TraefikOptions parse_traefik_environment(std::span<const std::string> environment);
-// Parses TOML if `name` ends with ".toml", and otherwise YAML. It expands the template {{ env "NAME" }}, and
-// fails for any other.
+// Parses TOML if `name` ends with ".toml", and otherwise YAML. It expands templates first.
 Result<TraefikOptions> parse_traefik_file(const std::string& name, std::string_view bytes,
                                           std::span<const std::string> environment);
 // Parses the file in which Traefik stores its ACME certificates, usually acme.json.

@@ -59,6 +59,21 @@ TEST_CASE("traefik configuration: an empty file has no options, and an invalid o
             .message.contains("1 MiB"));
 }
 
+TEST_CASE("traefik configuration: conditions need Traefik's variables, and a default rule stays a template") {
+  const std::vector<std::string> environment = {"A=yes"};
+  const std::string text =
+      "{{ if eq (env `A`) `yes` }}\na: {{ env `B` | default `1` }}\n# {{ else }}\nb: 2\n{{ end }}";
+  CHECK(parse_traefik_file("a.yml", text, environment).value() == TraefikOptions{{"a", "1"}});
+  CHECK(parse_traefik_file("a.yml", "a:\n{{- range (splitList `e` (env `A`)) }}\n- {{ . }}\n{{- end }}",
+                           environment)
+            .value() == TraefikOptions{{"a", "y,s"}});
+  CHECK(parse_traefik_file("a.yml", text, {}).error().message.contains("--from"));
+  CHECK(parse_traefik_file("a.yml", "a: {{ uuidv4 }}", environment).error().message.contains("uuidv4"));
+  CHECK(
+      parse_traefik_file("a.yml", "defaultRule: >-\n  {{ .Name }}\nb: {{ env `A` }}", environment).value() ==
+      TraefikOptions{{"defaultrule", "{{ .Name }}"}, {"b", "yes"}});
+}
+
 TEST_CASE("traefik configuration: no secret is stored") {
   const TraefikOptions stored =
       stored_traefik_options({{"certificatesresolvers.le.acme.eab.hmacencoded", "secret"},

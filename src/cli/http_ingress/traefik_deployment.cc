@@ -92,7 +92,9 @@ Result<> TraefikFinder::add_container(const client::ContainerSummary& summary) {
       .source =
           is_from_compose ? compose.at("project") + "/" + compose.at("service") : inspected_name(*container),
       .environment = strings_at(*container, {"Config", "Env"}),
-      .network_owner = inspected_name(owner)};
+      .network_owner = inspected_name(owner),
+      .exposes_port = !object_at(*container, {"Config", "ExposedPorts"}).empty(),
+      .engine = engine_};
   for (const auto& network :
        object_at(owner.is_null() ? *container : owner, {"NetworkSettings", "Networks"})) {
     workload.networks.emplace(network.key());
@@ -103,10 +105,14 @@ Result<> TraefikFinder::add_container(const client::ContainerSummary& summary) {
 }
 
 Result<> TraefikFinder::load() {
+  TRY(const Json none, client_.networks().inspect_raw("none"));
+  engine_ = string_at(none, {"Id"});
   TRY(const client::LocalNodeInfo node, client_.swarm().local_node());
   if (node.is_manager) {
     TRY(const auto services, client_.services().list());
     std::ranges::transform(services, std::back_inserter(workloads_), service_workload);
+    TRY(const auto nodes, client_.nodes().list());
+    has_other_nodes_ = nodes.size() > 1;
   }
   TRY(const auto containers, client_.containers().list({.all = true}));
   for (const client::ContainerSummary& container : containers) {
@@ -161,7 +167,9 @@ Result<TraefikDeployment> TraefikFinder::describe(const std::string& name) const
   TraefikDeployment traefik{.name = name,
                             .image = workload->image,
                             .container_id = workload->is_service ? "" : name,
-                            .labels = workload->labels};
+                            .labels = workload->labels,
+                            .engine = workload->is_service && has_other_nodes_ ? "" : engine_,
+                            .has_other_nodes = has_other_nodes_};
   if (workload->is_service) TRYV(describe_service(traefik));
   if (!traefik.container_id.empty()) TRYV(describe_container(traefik));
   return traefik;
@@ -199,8 +207,10 @@ Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
     for (const std::string& alias : attachment.aliases) endpoint.names.insert(lower(alias));
     TRYV(add_endpoint(std::move(endpoint), traefik));
   }
-  TRY(const auto nodes, client_.nodes().list());
-  traefik.spans_nodes = nodes.size() > 1;
+  traefik.spans_nodes = has_other_nodes_;
+  for (const PortConfig& port : service.typed_spec.ports)
+    if (port.protocol != "udp" && port.mode == PublishMode::kIngress)
+      traefik.mesh_ports.insert(std::to_string(port.published));
   TRY(const auto tasks, client_.tasks().list({{"service", {service.id}}}));
   for (const client::TaskInfo& task : tasks)
     if (task.state == client::TaskInfo::State::kRunning && task.desired_state == task.state)
@@ -213,12 +223,19 @@ static void add_published_ports(const Json& container, TraefikDeployment& traefi
     for (const Json& binding : array_at(port.value(), {})) {
       const std::string key(port.key());
       if (key.ends_with("/udp")) continue;
-      std::string address = string_at(binding, {"HostIp"});
+      const std::string written = string_at(binding, {"HostIp"});
+      std::string address = written;
       // The network or the daemon may have a default address.
       for (const Json& bound : array_at(container, {"NetworkSettings", "Ports", key}))
         if (address.empty() && string_at(bound, {"HostPort"}) == string_at(binding, {"HostPort"}))
           address = string_at(bound, {"HostIp"});
-      if (address == "0.0.0.0" || address == "::") address.clear();
+      if (address.empty() || address == "0.0.0.0" || address == "::") {
+        // Only a further port can be limited to IPv4 or IPv6.
+        const bool is_web = is_web_port(parse_int(split(key, '/').front()).value_or(0)) ||
+                            is_web_port(parse_int(string_at(binding, {"HostPort"})).value_or(0));
+        if (is_web) traefik.web_wildcards.insert(written);
+        address = is_web ? "" : written;
+      }
       traefik.published.emplace(
           key.substr(0, key.find('/')),
           (address.contains(':') ? "[" + address + "]" : address) + ":" + string_at(binding, {"HostPort"}));

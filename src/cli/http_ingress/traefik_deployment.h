@@ -43,6 +43,8 @@ class TraefikFinder {
 
   const client::Client& client_;
   std::vector<TraefikWorkload> workloads_;
+  std::string engine_;
+  bool has_other_nodes_ = false;
 };
 
 }  // namespace panal::cli

@@ -5,7 +5,11 @@
 #include <set>
 
 #include "base/text.h"
+#include "cli/http_ingress/traefik_file_template.h"
 #include "cli/http_ingress/traefik_keys.h"
+#include "cli/http_ingress/traefik_listeners.h"
+#include "model/traefik_entry_points.h"
+#include "model/traefik_templates.h"
 
 namespace panal::cli {
 
@@ -30,16 +34,26 @@ class TraefikReader {
       for (const std::string provider : {"providers.docker", "providers.swarm"})
         if (traefik_option(options(), provider) == "true")
           options().emplace(provider + ".defaultrule", kBuiltInDefaultRule);
+      if (has_custom_default_rule(options()))
+        options()[kDefaultRuleOption] =
+            bind_template_variables(options().at(kDefaultRuleOption), traefik_.environment);
       publish_entry_points();
     }
     if (traefik_.container_id.empty() || !is_static_known_) options()[kIncompleteImportOption] = "true";
     TRYV(read_dynamic_files());
+    drop_unnamed_listeners(finder_.workloads(), options());
+    add_hosts();
+    if (has_custom_default_rule(options()) && !traefik_.engine.empty())
+      options()[kTraefikEngineOption] = traefik_.engine;
+    // The dry run reports a default rule that fails.
+    const TraefikOptions labels =
+        apply_default_rule(options(), {traefik_.name, traefik_.labels, {"none"}, false, traefik_.engine})
+            .value_or(traefik_.labels);
     const bool is_exposed = traefik_option(options(), "providers.docker.exposedbydefault") == "true" ||
                             traefik_option(options(), "providers.swarm.exposedbydefault") == "true";
     if (parse_bool(traefik_option(traefik_.labels, "traefik.enable")).value_or(is_exposed))
-      for (const auto& [label, value] : traefik_.labels)
+      for (const auto& [label, value] : labels)
         if (lower(label).starts_with("traefik.http.")) options().emplace(lower(label), value);
-    add_hosts();
     TRYV(read_password_files());
     TRYV(read_certificates());
     return std::move(out_);
@@ -102,8 +116,10 @@ class TraefikReader {
     if (!has_section(options(), "entrypoints")) options()["entrypoints.http.address"] = ":80";
     for (const std::string& name : traefik_section_names(options(), "entrypoints.")) {
       std::string& address = options()["entrypoints." + name + ".address"];
+      const std::string inner_address = address;
       if (!traefik_.is_on_host_network && !address.ends_with("/udp"))
         address = published_address(name, address.substr(0, address.find('/')));
+      add_listen_option(traefik_, name, inner_address, options());
     }
   }
 
@@ -113,7 +129,7 @@ class TraefikReader {
     std::ranges::transform(traefik_.endpoints, std::back_inserter(networks), &TraefikEndpoint::network);
     if (traefik_.is_on_host_network) networks = {"host"};
     std::ranges::sort(networks);
-    options()["container:networks"] = networks.empty() ? "none" : join(networks, ",");
+    options()[kTraefikNetworksOption] = networks.empty() ? "none" : join(networks, ",");
     for (const auto& [name, address] : traefik_.extra_hosts) options()["host:" + name] = address;
     if (traefik_.is_on_host_network)
       for (const char* key : {"host:127.0.0.1", "host:localhost"}) options()[key] = "host-gateway";
@@ -124,6 +140,7 @@ class TraefikReader {
     // Such an entry point may be on a VPN's interface in the container.
     const std::string host = address.substr(0, address.rfind(':'));
     if (traefik_.published.empty() && !host.empty() && host != "0.0.0.0" && host != "[::]") return address;
+    if (host.starts_with("127.") || host == "[::1]" || host == "localhost") return "unpublished:" + port;
     std::string found;
     for (auto [it, end] = traefik_.published.equal_range(port); it != end; ++it)
       if (found != ":80" && found != ":443") found = it->second;
@@ -182,7 +199,7 @@ class TraefikReader {
           options().emplace(prefix + key, value);
     for (const std::string kind :
          {"http.routers.", "http.middlewares.", "http.services.", "http.serverstransports.", "tls.options.",
-          "tls.stores.", "tcp.routers.", "udp.routers."})
+          "tls.stores.", "tcp.routers.", "tcp.services.", "udp.routers."})
       for (const std::string& name : traefik_section_names(file, kind)) {
         if (!traefik_options_below(options(), kind + name + ".").empty()) continue;
         if (kind == "tls.options.") options()[kind + name] = "true";  // Its section may be empty.
@@ -255,7 +272,7 @@ std::optional<std::vector<std::string>> ranges_like_traefik(const TraefikImport&
   const size_t known_count = ranges.size();
   for (const std::string& name : traefik_section_names(imported.options, "entrypoints.")) {
     const TraefikOptions entry = traefik_options_below(imported.options, "entrypoints." + name + ".");
-    if (traefik_option(entry, "address") != ":80" && traefik_option(entry, "address") != ":443") continue;
+    if (!entry_point_address(imported.options, name)) continue;
     // The user may have withdrawn the trust since the option was stored.
     const std::string key = fmt::format("entrypoints.{}.{}.trustedips", name, section);
     if (imported.is_stored &&

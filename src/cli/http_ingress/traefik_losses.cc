@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "cli/http_ingress/traefik_config.h"
 #include "model/ingress_status.h"
+#include "model/traefik_entry_points.h"
+#include "model/traefik_templates.h"
 
 namespace panal::cli {
 
@@ -18,7 +20,8 @@ using LossEffect = TraefikLoss::Effect;
 
 // These become settings or certificates, or only say where Traefik finds its configuration.
 constexpr std::string_view kConsumedOptions =
-    "configfile x-* .* accesslog providers.file providers.file.* providers.providersthrottleduration "
+    "configfile tcp.services.* x-* .* accesslog providers.file providers.file.* "
+    "providers.providersthrottleduration "
     "providers.*.endpoint providers.*.watch providers.*refreshseconds providers.*.httpclienttimeout "
     "providers.*.tls.* providers.*.username providers.*.password "
     "entrypoints.*.proxyprotocol.trustedips *.acme.caserver *.acme.cacertificates *.acme.email "
@@ -40,7 +43,7 @@ struct LostOptionKind {
 constexpr size_t kWholeKey = SIZE_MAX;
 constexpr const char* kTraefikOnly = "this concerns only Traefik's own operation";
 constexpr const char* kPublishPorts =
-    "the ingress routes only HTTP, so publish other ports than 80 and 443 directly";
+    "the ingress serves only TCP routers on a further port, so publish the server's port directly";
 
 constexpr LostOptionKind kLostOptionKinds[] = {
     {"api api.* ping ping.* log log.* metrics metrics.* tracing tracing.* global.* pilot.* experimental.*", 1,
@@ -69,16 +72,15 @@ bool matches_option(std::string_view patterns, const std::string& key) {
 }
 
 bool is_web_entry_point(const TraefikOptions& options, const std::string& name) {
-  return matches_option(":80 :443 :80/tcp :443/tcp 0.0.0.0:80 0.0.0.0:443 [::]:80 [::]:443",
-                        traefik_option(options, "entrypoints." + name + ".address"));
+  const auto address = entry_point_address(options, name);
+  return address && !address->is_further();
 }
 
-TraefikLoss lost_entry_point(const TraefikOptions& options, const std::string& name) {
+TraefikLoss lost_entry_point(const TraefikOptions& options, const std::string& name, std::string advice) {
   const std::string key = "entrypoints." + name + ".address", address = traefik_option(options, key);
-  std::string advice = "the ingress listens only on ports 80 and 443 of all addresses";
   if (matches_option("*:80 *:443", address))
-    advice +=
-        fmt::format("; to open its sites there, add `--set {}={}`", key, address.substr(address.rfind(':')));
+    advice += fmt::format("; to open its sites on all addresses, add `--set {}={}`", key,
+                          address.substr(address.rfind(':')));
   return {fmt::format("the entry point {} on {}", name, address), std::move(advice)};
 }
 
@@ -90,7 +92,8 @@ const LostOptionKind* classify_option(const TraefikOptions& options, const std::
   if (parts.size() > 1 && parts[0] == "providers" &&
       !matches_option("docker swarm file providersthrottleduration", parts[1]))
     return is_off && parts.size() == 2 ? nullptr : &kOtherProvider;
-  if (parts.size() > 1 && parts[0] == "entrypoints" && !is_web_entry_point(options, parts[1])) return nullptr;
+  if (parts.size() > 1 && parts[0] == "entrypoints" && !entry_point_address(options, parts[1]))
+    return nullptr;
   if (matches_option(kConsumedOptions, key) || (is_off && matches_option(kOptInOptions, key))) return nullptr;
   // The proxy passes encoded characters on.
   if (key.contains(".encodedcharacters.allow") && !is_off) return nullptr;
@@ -132,6 +135,22 @@ bool is_on_network(const TraefikWorkload& workload, const TraefikEndpoint& endpo
 
 bool has_route(const TraefikWorkload& workload, std::span<const RouteReport> routes) {
   return std::ranges::count(routes, workload.source, &RouteReport::service) > 0;
+}
+
+bool has_tcp_route(const std::string& source, const std::string& router,
+                   std::span<const RouteReport> routes) {
+  return std::ranges::any_of(routes, [&](const RouteReport& route) {
+    return route.is_tcp && route.service == source && route.label == "traefik.tcp.routers." + router;
+  });
+}
+
+bool loses_tcp_or_udp_router(const TraefikWorkload& workload, std::span<const RouteReport> routes) {
+  return std::ranges::any_of(workload.labels, [&](const auto& label) {
+    const std::string key = lower(label.first);
+    return key.starts_with("traefik.udp.routers.") ||
+           (key.starts_with("traefik.tcp.routers.") &&
+            !has_tcp_route(workload.source, split(key, '.')[3], routes));
+  });
 }
 
 bool mentions_host(const TraefikWorkload& workload, const std::set<std::string>& names) {
@@ -232,14 +251,24 @@ void add_lost_endpoints(const TraefikSetup& setup, std::span<const RouteReport> 
          LossEffect::kUnknown});
 }
 
-// The ingress takes over Traefik's ports 80 and 443, but not other ports of the host that lead to them.
+// The ingress takes over one port of the host for each entry point, but not other ports that lead to it.
 void add_lost_ports(const TraefikSetup& setup, std::vector<TraefikLoss>& losses) {
+  if (const auto& wildcards = setup.traefik.web_wildcards;
+      wildcards.contains("0.0.0.0") != wildcards.contains("::"))
+    losses.push_back({"the limit of ports 80 and 443 to one IP version",
+                      "the ingress listens on IPv4 and IPv6, so check the firewall", LossEffect::kDiffers});
+  std::set<std::string> kept;
+  for (const auto& [key, value] : setup.options)
+    if (matches_option("entrypoints.*.address listen:*", key))
+      for (const std::string& address : split(value, ',')) kept.insert(address);
   for (const auto& [port, address] : setup.traefik.published) {
-    const auto has_address = [&address](const auto& option) { return option.second == address; };
-    if ((port == "80" || port == "443") && !matches_option("*:80 *:443", address) &&
-        std::ranges::none_of(traefik_options_below(setup.options, "entrypoints."), has_address))
-      losses.push_back({"the published address " + address, "clients and port forwards must use port " + port,
-                        LossEffect::kDiffers});
+    if (kept.contains(address) || matches_option("*:80 *:443", address)) continue;
+    std::string instead = port == "80" || port == "443" ? port : "";
+    for (auto [it, end] = setup.traefik.published.equal_range(port); it != end; ++it)
+      if (kept.contains(it->second)) instead = it->second.substr(it->second.rfind(':') + 1);
+    if (!instead.empty())
+      losses.push_back({"the published address " + address,
+                        "clients and port forwards must use port " + instead, LossEffect::kDiffers});
   }
 }
 
@@ -255,6 +284,21 @@ TraefikLoss lost_dns_settings(const TraefikSetup& setup) {
   loss.advice += "; check the addresses of " + list_subjects(names) + ", or add `--set host:NAME=ADDRESS`";
   loss.effect = LossEffect::kUnknown;
   return loss;
+}
+
+// ---- Routes that may fail in Traefik
+
+bool uses_foreign_network(const TraefikDeployment& traefik, const RouteReport& route) {
+  return !route.network_id.empty() && route.network_id != "host" && !traefik.endpoints.empty() &&
+         std::ranges::count(traefik.endpoints, route.network_id, &TraefikEndpoint::network_id) == 0;
+}
+
+bool has_uppercase_entry_point(const TraefikSetup& setup, const RouteReport& route) {
+  const auto workload = std::ranges::find(setup.workloads, route.service, &TraefikWorkload::source);
+  return workload != setup.workloads.end() &&
+         std::ranges::any_of(workload->labels, [&route](const auto& label) {
+           return lower(label.first) == route.label + ".entrypoints" && lower(label.second) != label.second;
+         });
 }
 
 // ---- Sites without a route
@@ -273,38 +317,46 @@ void add_tcp_sites(const TraefikOptions& options, const TraefikOptions& routers,
     const std::vector<std::string> parts = split(rule, '`');
     for (size_t i = 1; i < parts.size(); i += 2)
       if (!parts[i - 1].contains('(') || lower(parts[i - 1]).contains("hostsni"))
-        routes.push_back(
-            {.host = lower(parts[i]),
-             .label = "traefik.tcp.routers." + name,
-             .service = source,
-             .error =
-                 "TCP routers are not supported: for a website, use an HTTP router with an https server"});
+        routes.push_back({.host = lower(parts[i]),
+                          .label = "traefik.tcp.routers." + name,
+                          .service = source,
+                          .error = "TCP routers on ports 80 and 443 are not supported: for a website, use an "
+                                   "HTTP router with an https server"});
   }
 }
 
-// Returns why Traefik has a site for a workload without routes, or null.
-const char* find_missing_site(const TraefikOptions& options, const TraefikWorkload& workload) {
+// Returns why Traefik has a site for a workload that the ingress lacks, or an empty string.
+std::string find_missing_site(const TraefikOptions& options, const TraefikWorkload& workload) {
   if (is_exposed_by(options, "providers.docker", workload.task_labels) &&
       has_traefik_label(workload.task_labels, "traefik.http.routers.*"))
     return "the ingress does not read the labels of a service's containers: move them to deploy.labels";
   const std::string provider = label_provider(workload);
   const std::string rule = traefik_option(options, provider + ".defaultrule");
-  if (!rule.empty() && rule != kBuiltInDefaultRule && is_exposed_by(options, provider, workload.labels) &&
-      !has_traefik_label(workload.labels, "traefik.*.routers.*"))
-    return "Traefik's defaultRule is not supported: add a router with a rule";
-  return nullptr;
+  if (rule.empty() || rule == kBuiltInDefaultRule || !is_exposed_by(options, provider, workload.labels))
+    return "";
+  if (workload.is_service)
+    return has_traefik_label(workload.labels, "traefik.*.routers.*")
+               ? ""
+               : "Traefik's defaultRule does not apply to services: add a router with a rule";
+  const auto labels = apply_default_rule(
+      options, {workload.name, workload.labels, workload.networks, workload.exposes_port, workload.engine});
+  return labels ? ""
+                : "add a router with a rule, because Traefik's defaultRule fails: " + labels.error().message;
 }
 
 }  // namespace
 
-std::vector<TraefikLoss> find_lost_options(const TraefikOptions& options) {
+std::vector<TraefikLoss> find_lost_options(const TraefikOptions& options,
+                                           std::span<const RouteReport> routes) {
   std::vector<TraefikLoss> losses;
   for (const std::string& name : traefik_section_names(options, "entrypoints."))
-    if (!is_web_entry_point(options, name)) losses.push_back(lost_entry_point(options, name));
+    if (const auto address = entry_point_address(options, name); !address)
+      losses.push_back(lost_entry_point(options, name, address.error().message));
   std::map<std::pair<LossEffect, std::string>, std::set<std::string>> subjects;
   for (const auto& [key, value] : options)
     if (const LostOptionKind* kind = classify_option(options, key)) {
       std::vector<std::string> parts = split(key, '.');
+      if (key.starts_with("tcp.routers.") && has_tcp_route("traefik", "file-" + parts[2], routes)) continue;
       parts.resize(std::min(parts.size(), kind->subject_parts));
       subjects[{kind->effect, kind->advice}].insert(join(parts, "."));
     }
@@ -329,7 +381,7 @@ std::vector<TraefikLoss> find_lost_connections(const TraefikSetup& setup,
 
   std::set<std::string> with_tcp_or_udp, with_default_host;
   for (const TraefikWorkload& workload : setup.workloads) {
-    if (has_traefik_label(workload.labels, "traefik.??p.routers.*") &&
+    if (loses_tcp_or_udp_router(workload, routes) &&
         parse_bool(traefik_option(workload.labels, "traefik.enable")).value_or(true))
       with_tcp_or_udp.insert(workload.name);
     if (!workload.is_traefik && !has_route(workload, routes) &&
@@ -356,7 +408,8 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
                     routes);
     if (workload.is_traefik) continue;
     if (setup.traefik.spans_nodes && !workload.is_service) on_one_node.insert(workload.source);
-    if (const char* error = find_missing_site(setup.options, workload); error && !has_route(workload, routes))
+    if (const std::string error = find_missing_site(setup.options, workload);
+        !error.empty() && (!workload.is_service || !has_route(workload, routes)))
       routes.push_back({.label = "traefik.http.routers", .service = workload.source, .error = error});
     const auto is_shared = [&workload](const TraefikEndpoint& e) { return is_on_network(workload, e); };
     if (!setup.traefik.endpoints.empty() && !workload.networks.empty() &&
@@ -366,6 +419,10 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
   for (RouteReport& route : routes) {
     if (!route.network_id.empty() && unreachable.contains(route.service))
       route.warnings.emplace_back("it shares no network with Traefik, but the ingress will serve it");
+    else if (uses_foreign_network(setup.traefik, route))
+      route.warnings.emplace_back("the ingress will reach it on a network that Traefik is not on");
+    if (has_uppercase_entry_point(setup, route))
+      route.warnings.emplace_back("unlike Traefik, the ingress ignores the case of its entry point's name");
     if (route.network_id == "host" && !setup.traefik.name.empty())
       route.warnings.emplace_back(
           "its requests will come from the network panal_ingress, so the application and the host's firewall "
@@ -374,7 +431,7 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
       route.warnings.emplace_back("only its own node serves a standalone container: make it a service");
   }
 
-  // The preview omits a file's router that no request on port 80 or 443 reaches.
+  // The preview omits a file's router that is on no entry point of the ingress.
   for (const std::string& name : traefik_section_names(setup.options, "http.routers."))
     if (const std::string label = "traefik.http.routers.file-" + name;
         setup.options.contains("http.routers." + name + ".rule") &&
@@ -382,7 +439,7 @@ void account_for_upstreams(const TraefikSetup& setup, std::vector<RouteReport>& 
       routes.push_back({.label = label,
                         .service = "traefik",
                         .error = "the ingress has no route for http.routers." + name +
-                                 ": it must be stored, and serve HTTP on port 80 or HTTPS on port 443"});
+                                 ": it must be stored, and have an entry point that the ingress serves"});
 }
 
 }  // namespace panal::cli

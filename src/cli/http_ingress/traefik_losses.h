@@ -17,8 +17,9 @@ struct TraefikLoss {
 };
 
 // Covers all options except the CA and the challenges of certificate resolvers. It never quotes a value that
-// may be a secret.
-std::vector<TraefikLoss> find_lost_options(const TraefikOptions& options);
+// may be a secret. A file's TCP router is lost unless `routes` have it.
+std::vector<TraefikLoss> find_lost_options(const TraefikOptions& options,
+                                           std::span<const RouteReport> routes = {});
 
 struct TraefikSetup {
   const TraefikOptions& options;

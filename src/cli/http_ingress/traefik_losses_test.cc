@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "cli/http_ingress/traefik_listeners.h"
+
 namespace panal::cli {
 
 using EffectsBySubject = std::map<std::string, TraefikLoss::Effect>;
@@ -78,12 +80,33 @@ TEST_CASE("traefik losses: an address on the LAN, a further port and a shared ne
                          {"the network stack that Traefik shares with vpn", kUnknown}});
 }
 
+TEST_CASE("traefik losses: a further port opens on other nodes only if the routing mesh has it") {
+  TraefikDeployment traefik{.published = {{"22", ":2222"}}, .has_other_nodes = true};
+  TraefikOptions options = {{"entrypoints.ssh.address", ":2222"}};
+  add_listen_option(traefik, "ssh", ":22", options);
+  CHECK(!options.contains("listen:ssh"));
+  traefik.mesh_ports = {"2222"};
+  add_listen_option(traefik, "ssh", ":22", options);
+  CHECK(options["listen:ssh"] == ":2222");
+}
+
+TEST_CASE("traefik losses: a route that may fail in Traefik gets a warning") {
+  const TraefikDeployment traefik{.endpoints = {{.network = "front", .network_id = "front"}}};
+  const std::vector<TraefikWorkload> workloads = {{.labels = {{"traefik.http.routers.a.entryPoints", "WEB"}},
+                                                   .source = "shop",
+                                                   .networks = {"front", "back"}}};
+  std::vector<RouteReport> routes = {
+      {.label = "traefik.http.routers.a", .service = "shop", .network_id = "back"}};
+  account_for_upstreams({{}, traefik, workloads}, routes);
+  CHECK(routes[0].warnings.size() == 2);
+}
+
 TEST_CASE("traefik losses: a site without a route gets an error") {
   const TraefikOptions options = {{"providers.docker", "true"},
                                   {"providers.docker.defaultrule", "Host(`{{ .Name }}.test`)"},
                                   {"http.routers.nas.rule", "Host(`nas.test`)"}};
   const std::vector<TraefikWorkload> workloads = {
-      {.labels = {{"traefik.enable", "true"}}, .source = "shop"},
+      {.labels = {{"traefik.enable", "true"}}, .source = "shop", .networks = {"front"}, .exposes_port = true},
       {.source = "db"},
       {.is_service = true,
        .source = "wiki",

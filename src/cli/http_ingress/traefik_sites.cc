@@ -64,9 +64,11 @@ std::vector<std::string> choose_acme_domains(std::span<const RouteReport> routes
 
 // ---- Restrictions
 
-using TraefikSite = std::tuple<std::string, std::string, std::string, std::string>;
+using TraefikSite = std::tuple<std::string, std::string, std::string, std::string, uint16_t>;
 
-TraefikSite site_of(const RouteReport& route) { return {route.service, route.label, route.host, route.path}; }
+TraefikSite site_of(const RouteReport& route) {
+  return {route.service, route.label, route.host, route.path, route.port};
+}
 
 struct SiteProtection {
   uint64_t restrictions = 0;
@@ -126,7 +128,7 @@ void compare_restrictions(const IngressReport& before, IngressReport& after, boo
     const bool was_protected = was.restrictions > 0 || was.has_error;
     if (later.contains(site) || (!was_protected && !was.has_guards())) continue;
     imported.removes_protection |= was_protected || is_unintended;
-    const auto& [service, label, host, path] = site;
+    const auto& [service, label, host, path, port] = site;
     for (RouteReport& route : after.routes)
       if (imported.has_drifted && (route.host == host || host.find_first_of("*~") == 0))
         route.warnings.push_back(fmt::format("this change removes the router that guards {}{}", host, path));
@@ -155,8 +157,7 @@ CommonSiteResult judge_setup(std::span<const TraefikLoss> losses, bool is_known)
 
 void add_site(const RouteReport& route, const CommonSiteResult& common, SiteComparison& sites) {
   const bool is_closed = !route.error.empty();
-  const std::string site =
-      route.host.empty() ? route.label : route.host + (route.path == "/" ? "" : route.path);
+  const std::string site = describe_site(route);
   const std::string reason = is_closed ? route.error : join(route.warnings, "; ");
   JsonObject row = {{"Site", problem_line(site)},
                     {"Service", problem_line(route.service)},
@@ -190,7 +191,7 @@ Result<SiteComparison> compare_sites(const TraefikFinder& finder, IngressSetting
   const TraefikSetup setup{options, imported.deployment, finder.workloads()};
   account_for_upstreams(setup, preview.routes);
   std::ranges::move(find_lost_connections(setup, preview.routes), std::back_inserter(imported.losses));
-  std::ranges::move(find_lost_options(options), std::back_inserter(imported.losses));
+  std::ranges::move(find_lost_options(options, preview.routes), std::back_inserter(imported.losses));
 
   const bool has_entry_points = !traefik_options_below(settings.traefik_options, "entrypoints.").empty();
   const bool is_known = has_entry_points && imported.is_complete() && imported.running_error.empty() &&

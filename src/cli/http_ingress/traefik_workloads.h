@@ -24,8 +24,12 @@ struct TraefikDeployment {
   std::map<std::string, std::string> labels = {};
   // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
   std::multimap<std::string, std::string> published = {};
+  std::set<std::string> mesh_ports = {};     // the host's ports that the routing mesh has on every node
+  std::set<std::string> web_wildcards = {};  // of ports 80 and 443, as written: "", "0.0.0.0" or "::"
+  std::string engine = {};  // as in kTraefikEngineOption; empty for a service among several nodes
+  bool has_other_nodes = false;
   bool is_on_host_network = false;
-  bool spans_nodes = false;        // It is a service in a swarm of several nodes.
+  bool spans_nodes = false;        // It is a service among several nodes, or behind a floating address.
   std::string network_owner = {};  // the container whose network stack it shares
   std::vector<TraefikEndpoint> endpoints = {};
   std::map<std::string, std::string> extra_hosts = {};  // addresses, by lowercase name
@@ -48,6 +52,8 @@ struct TraefikWorkload {
   std::set<std::string> networks = {};  // names or IDs
   std::set<std::string> aliases = {};
   std::string network_owner = {};
+  bool exposes_port = false;
+  std::string engine = {};  // as in kTraefikEngineOption
 };
 
 }  // namespace panal::cli

@@ -7,6 +7,7 @@
 #include "cli/migrate/commands.h"
 #include "cli/migrate/connections.h"
 #include "migration/expectations.h"
+#include "migration/obstacles.h"
 
 namespace panal::cli::migrate {
 
@@ -103,7 +104,7 @@ Result<> roll_back(const Links& links, Duration timeout) {
 // Fails if the rollback cannot work, or would revert changes without --force.
 static Result<> check_rollback(const Session& session, const Json& status, const Links& links,
                                std::vector<std::string> risks) {
-  std::string obstacles;
+  std::vector<std::string> obstacles;
   if (const int64_t deadline = int_at(status, {"RollbackDeadline"});
       deadline != 0 && ::time(nullptr) > deadline)
     risks.push_back("a certificate of Docker's swarm expired on " +
@@ -117,12 +118,24 @@ static Result<> check_rollback(const Session& session, const Json& status, const
   TRY(const auto results, call_all(links, "list-changes", [&](const NodeLink& link) {
         return JsonObject{{"UnlockKey", &link == links[0].get() ? key : ""}};
       }));
+  JsonArray locations;
   for (size_t i = 0; i < links.size(); ++i) {
     const std::string prefix = links[i]->name.empty() ? "" : links[i]->name + ": ";
     for (const std::string& change : strings_at(results[i], {"Changes"})) risks.push_back(prefix + change);
     for (const std::string& obstacle : strings_at(results[i], {"Obstacles"}))
-      obstacles += "\n  " + prefix + obstacle;
+      obstacles.push_back(prefix + obstacle);
+    if (links[i]->is_finished)
+      obstacles.push_back(
+          prefix + "it has deleted Docker's data, so the swarm has no way back: run 'panal migrate finish'");
+    locations.emplace_back(object_at(results[i], {"DataLocations"}));
   }
+  const int64_t managers = int_at(status, {"ManagerCount"}),
+                reached = std::ranges::count(links, true, &NodeLink::is_manager);
+  if (managers > 0 && 2 * reached <= managers)
+    obstacles.push_back("Docker needs a majority of its " + std::to_string(managers) +
+                        " managers, but SSH reaches only " + std::to_string(reached) +
+                        ": start the others, or give their addresses with --node");
+  migration::check_idle_services(locations, risks, obstacles);
   if (const std::string first = string_at(status, {"FirstManager"});
       !first.empty() && !bool_at(results[0], {"HasFirstManagerReturned"}))
     return fail(Code::kConflict, "the whole swarm must return together: run this command on " + first);
@@ -130,7 +143,8 @@ static Result<> check_rollback(const Session& session, const Json& status, const
     risks.emplace_back(
         "on a node whose data root is lost, the volumes get their data from before the migration, or are "
         "empty");
-  if (!obstacles.empty()) return fail(Code::kConflict, "Nothing was changed, because:" + obstacles);
+  if (!obstacles.empty())
+    return fail(Code::kConflict, "Nothing was changed, because:\n  " + join(obstacles, "\n  "));
   if (risks.empty()) return {};
   say("Since the migration:\n  " + join(risks, "\n  "));
   if (session.args.get_bool("force")) return {};

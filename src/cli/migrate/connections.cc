@@ -65,6 +65,7 @@ Result<std::vector<std::string>> connect_to_migrated_nodes(const Session& sessio
       continue;
     }
     link->is_manager = bool_at(*own_status, {"IsManager"});
+    link->is_finished = string_at(*own_status, {"State"}) == "finished";
     link->can_verify_rollback = bool_at(*own_status, {"CanVerifyRollback"});
     links.push_back(std::move(link));
   }

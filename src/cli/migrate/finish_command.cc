@@ -67,7 +67,8 @@ Result<int> finish(Session& session) {
     const std::string first = string_at(status, {"FirstManager"});
     if (!first.empty() && !session.args.get_bool("force"))
       return fail(Code::kConflict, "run this command on " + first +
-                                       " for the whole swarm, or use --force for this node alone");
+                                       " for the whole swarm, or use --force for this node alone. Either "
+                                       "ends the way back for all nodes");
     TRY(const auto unreachable, connect_to_migrated_nodes(session, status, links));
     if (!unreachable.empty() && !session.args.get_bool("force"))
       return fail(

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "engine/networks/lan_reservation.h"
 #include "network/subnet.h"
 
 namespace panal {
@@ -145,6 +146,11 @@ Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& re
     bindings.push_back(std::move(port));
   };
   if (!request.host_ip.empty()) {
+    // The container could not start again once the address has moved.
+    if (const auto* lan = dynamic_cast<const LanReservation*>(hooks_.swarm);
+        lan && lan->reserved_lan_address() == request.host_ip)
+      return fail(Code::kInvalid,
+                  request.host_ip + " is the swarm's floating address: publish the port without an address");
     add_binding(request.host_ip);
   } else if (is_ipv6_address(target.host_binding)) {
     add_binding(target.host_binding);

@@ -53,7 +53,8 @@ IngressCertificates::IngressCertificates(Deps deps)
       name_servers_(deps_.dns),
       dns_credentials_({deps_.loop, deps_.crypto, deps_.swarm, swarm_store_, deps_.local}),
       dns_provider_({deps_.loop, deps_.entropy, name_servers_, deps_.run_dns_script,
-                     [this] { return dns_credentials_.get(); }}),
+                     [this] { return dns_credentials_.get(); },
+                     [this] { return dns_credentials_.is_unavailable(); }}),
       service_job_(deps_.loop, deps_.entropy, deps_.swarm),
       container_job_(deps_.loop, deps_.containers),
       swarm_issuers_(acme::Deps{deps_.loop, swarm_store_, deps_.crypto, deps_.http, service_job_,
@@ -61,6 +62,7 @@ IngressCertificates::IngressCertificates(Deps deps)
       local_issuers_(acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_,
                                 dns_provider_, name_servers_}) {
   swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
+  swarm_store_.on_role_changed = [this] { deps_.local.on_changed(); };
   swarm_store_.on_proxy_started = [this] { swarm_issuers_.ordering.wake(); };
   deps_.swarm.hooks().store_applied.subscribe_permanently([this](const Store& store) { on_applied(store); });
 
@@ -221,19 +223,24 @@ Task<Result<std::string>> IngressCertificates::internal_roots() {
 
 Task<Result<CertificateSource>> IngressCertificates::renew(std::string host) {
   host = lower(host);
-  const auto find_routed = [&host](const CertificateStore& store) {
-    const HostCertificate* found = store.find_host(host);
+  const auto find_routed = [](const CertificateStore& store, const std::string& name) {
+    const HostCertificate* found = store.find_host(name);
     return found && found->is_routed ? found : nullptr;
   };
   CO_TRY(CertificateStore * store, co_await synced_store());
+  // The host may use the certificate of a wildcard.
+  const auto is_routed = [&](const std::string& name) {
+    return find_routed(*store, name) || find_routed(deps_.local, name);
+  };
+  if (!is_routed(host) && is_routed(covering_wildcard(host))) host = covering_wildcard(host);
   // A host that no service has may belong to a standalone container. If it does not, a worker cannot tell
   // whether a service has it, and reports that it is not a manager.
-  if (!find_routed(*store)) store = &deps_.local;
-  if (!find_routed(*store)) CO_TRYV(check_owns_settings());
+  if (!find_routed(*store, host)) store = &deps_.local;
+  if (!find_routed(*store, host)) CO_TRYV(check_owns_settings());
 
   CertificateSource source{};
   CO_TRYV(co_await commit_with_retry(*store, [&]() -> Result<CertificateChanges> {
-    const HostCertificate* found = find_routed(*store);
+    const HostCertificate* found = find_routed(*store, host);
     if (!found) return fail(Code::kNotFound, "no route serves " + host + " over HTTPS");
     source = found->source;
     if (source == CertificateSource::kAcme && store->is_rehearsal())

@@ -17,6 +17,10 @@ Task<DnsCredentials> DnsCredentialStore::get() {
   co_return shared.empty() ? stored_dns_credentials(deps_.local) : shared;
 }
 
+bool DnsCredentialStore::is_unavailable() const {
+  return !deps_.swarm.manager() && !deps_.swarm.is_locked() && stored_dns_credentials(deps_.local).empty();
+}
+
 // A swarm's only node keeps a copy, so that its containers still get certificates after it leaves.
 bool DnsCredentialStore::keeps_local_copy() const {
   const ManagerPtr manager = deps_.swarm.manager();

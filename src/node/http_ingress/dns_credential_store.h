@@ -19,6 +19,8 @@ class DnsCredentialStore {
 
   // Returns the swarm's credentials, or else this node's, which may be empty.
   Task<DnsCredentials> get();
+  // Returns true if this node has no copy, and no access to the swarm's. An unlock would give it that.
+  bool is_unavailable() const;
   // Empty credentials remove the stored ones.
   Task<Result<>> set(DnsCredentials credentials);
   // Call this after each command that the manager has applied.

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "ca/hosts/imports.h"
+#include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/feature_gates.h"
@@ -64,6 +65,7 @@ Task<void> SwarmCertificateStore::watch(ManagerPtr manager) {
   watched_ = manager.get();
   manager->ingress_statuses().on_proxy_started = [this] { loop_.post([this] { on_proxy_started(); }); };
   co_await loop_.yield();  // The manager is in the middle of applying a command.
+  on_role_changed();
   for (bool was_active = false; !stop_.is_cancelled() && swarm_.manager() == manager;) {
     if (manager->is_leader() && can_inherit()) {
       if (const auto inherited = co_await propose(make_inheritance_command()); !inherited) {
@@ -83,6 +85,7 @@ Task<void> SwarmCertificateStore::watch(ManagerPtr manager) {
                                              &stop_);  // A manager that stops notifies, too.
   }
   if (watched_ == manager.get()) watched_ = nullptr;
+  if (!stop_.is_cancelled()) on_role_changed();
 }
 
 // ---- Inheriting from the node
@@ -175,6 +178,9 @@ ServingProxies SwarmCertificateStore::proxies() const {
 
 Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
   CO_TRYV(check_traefik_routes_fit(store(), settings));
+  if (store().nodes.size() > 1 || store().cluster.floating_address)
+    CO_TRYV(
+        check_listens_everywhere(settings, store().cluster.ingress, "several nodes or a floating address"));
   CO_TRYV(check_managers_support(store(), release9_ingress_setting(settings), kRelease9));
   ClusterSettings cluster = store().cluster;
   cluster.ingress = std::move(settings);

@@ -24,6 +24,8 @@ class SwarmCertificateStore final : public CertificateStore {
   std::function<void()> on_changed = [] {};
   // Called on the leader after proxies() has gained an address.
   std::function<void()> on_proxy_started = [] {};
+  // Runs when this node has gained or lost access to the store.
+  std::function<void()> on_role_changed = [] {};
 
   // Fails with kOutOfSequence if another write has changed the swarm's settings at the same time.
   Task<Result<>> set_settings(IngressSettings settings);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "network/subnet.h"
+#include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/spec/address_candidates.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/rehearsal.h"
@@ -24,6 +25,7 @@ Result<FloatingAddress> parse_floating_address(const Store& store, const std::st
     if (node.address == floating.address || node.data_address == floating.address)
       return fail(Code::kConflict, fmt::format("{} is in use by the node {}: choose a free address",
                                                floating.address, display_name(node)));
+  TRYV(check_listens_everywhere(store.cluster.ingress, {}, "a floating address"));
   TRYV(check_managers_support(store, kFloatingAddressFeature, kRelease15));
   return floating;
 }

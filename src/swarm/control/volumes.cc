@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "model/cluster_state.h"
-#include "model/node_presence.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_volumes.h"
 #include "swarm/scheduler/local_volume_records.h"

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "swarm/http_ingress/panal_labels.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
@@ -14,6 +15,62 @@ namespace {
 
 bool is_attached(const RouteSource& source, const std::string& network_id) {
   return std::ranges::count(source.networks, network_id, &RouteNetwork::id) > 0;
+}
+
+// Returns true if the step neither rejects nor changes an HTTPS request for authentication.
+bool passes_auth_request(const Middleware& step) {
+  using namespace middleware;
+  if (const auto* headers = std::get_if<Headers>(&step))
+    return std::ranges::all_of(headers->request,
+                               [](const auto& header) { return lower(header.first) == "x-forwarded-proto"; });
+  // The expression applies to the whole URL, which never starts with a slash.
+  if (const auto* redirect = std::get_if<RedirectRegex>(&step))
+    return redirect->regex.starts_with("^/") && redirect->regex.find_first_of("|?*{") == std::string::npos;
+  return std::holds_alternative<Compress>(step) || std::holds_alternative<Cors>(step) ||
+         std::holds_alternative<RedirectToHttps>(step) || std::holds_alternative<RateLimit>(step);
+}
+
+// Returns the router that receives all HTTPS requests for the step's URL, or null if that is not certain.
+const HttpRoute* find_auth_site(std::span<const HttpRoute> routes, const middleware::ForwardAuth& auth) {
+  const RouteMatch request{.host = split(auth.authority, ':').front(),
+                           .path = split(auth.target, '?').front(),
+                           .kind = PathMatch::kExact};
+  // Traefik normalizes such a path before it chooses the router.
+  if (!is_alphanumeric_or(request.path, "/-_.") || request.path.contains("//") || request.path.contains("/."))
+    return nullptr;
+  const HttpRoute* site = nullptr;
+  int64_t priority = INT64_MIN;
+  for (const HttpRoute& route : routes)
+    for (const RouteMatch& match : route.matches) {
+      if (!route.serves_https || route.entry_port != 0 || match.is_taken ||
+          !intersect_matches(match, request))
+        continue;
+      if (is_http_route_label(route.label)) return nullptr;
+      if (match.priority < priority || site == &route) continue;
+      const bool is_certain =
+          match.priority > priority && match.host == request.host && match.conditions.empty();
+      site = is_certain ? &route : nullptr;
+      priority = match.priority;
+    }
+  return site;
+}
+
+Result<> link_auth_site(std::span<const HttpRoute> routes, const HttpRoute& route,
+                        middleware::ForwardAuth& auth) {
+  const HttpRoute* site = find_auth_site(routes, auth);
+  const bool may_use_container =
+      route.source_id.starts_with(kContainerSourcePrefix) || route.source_id == kTraefikSource;
+  if (!site || !site->error.empty() || !site->has_servers || is_external(*site) ||
+      !std::ranges::all_of(site->middlewares, passes_auth_request) ||
+      (site->source_id.starts_with(kContainerSourcePrefix) && !may_use_container))
+    return fail(Code::kInvalid,
+                "the proxy cannot verify a certificate, and no router passes the URL unchanged to a service: "
+                "use the service's own name and port, as in http://authelia:9091");
+  auth.source_id = site->source_id;
+  auth.network_id = site->network_id;
+  auth.port = site->port;
+  auth.protocol = site->protocol;
+  return {};
 }
 
 class AuthServiceFinder {
@@ -78,7 +135,8 @@ void link_auth_services(std::span<const RouteSource* const> sources, std::span<H
   for (HttpRoute& route : routes)
     for (Middleware& step : route.middlewares) {
       auto* auth = std::get_if<middleware::ForwardAuth>(&step);
-      const auto linked = auth && route.error.empty() ? finder.link(route, *auth) : Result<>{};
+      if (!auth || !route.error.empty()) continue;
+      const auto linked = auth->names_site ? link_auth_site(routes, route, *auth) : finder.link(route, *auth);
       if (linked) continue;
       route.error = "forwardauth: " + linked.error().message;
       route.has_servers = false;

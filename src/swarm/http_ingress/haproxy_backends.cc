@@ -407,8 +407,11 @@ std::string render_haproxy_backends(std::span<const HttpRoute> routes, const Rou
           "  http-request set-header x-real-ip %[var(sess.peer)] unless { var(txn.has_real_ip) -m found }\n";
     // A route with an error keeps its backend, so that its requests cannot fall through to an unprotected
     // route.
-    out += route.error.empty() ? RuleWriter(client, passwords).write(route)
-                               : "  http-request deny deny_status 503\n";
+    if (route.is_tcp)  // A client that has finished sending may still wait for the response.
+      out += "  mode tcp\n  no option abortonclose\n  no option h1-case-adjust-bogus-server\n";
+    else
+      out += route.error.empty() ? RuleWriter(client, passwords).write(route)
+                                 : "  http-request deny deny_status 503\n";
     if (const auto found = servers.find(route.id); found != servers.end())
       for (const RouteServer& server : found->second)
         out += "  server " + haproxy_word(server.name) + " " + server_arguments(server) + "\n";

@@ -97,6 +97,19 @@ static std::string bind_addresses(const HaproxyOptions& options, uint16_t port) 
                                  : fmt::format("ipv4@:{}", port);
 }
 
+static std::string render_client_filter(const HaproxyOptions& options,
+                                        std::initializer_list<uint16_t> ports) {
+  HaproxyLines lines;
+  for (const uint16_t port : ports) {
+    if (!options.clients_by_port.contains(port)) continue;
+    lines.add(fmt::format("acl client_of_{} always_false", port));
+    for (const std::string& subnet : options.clients_by_port.at(port))
+      lines.add(fmt::format("acl client_of_{} src -m ip {}", port, haproxy_word(subnet)));
+    lines.add(fmt::format("tcp-request connection reject if {{ dst_port {0} }} !client_of_{0}", port));
+  }
+  return lines.text();
+}
+
 static std::string render_balancer_acl(const HaproxyOptions& options) {
   HaproxyLines lines;
   for (const std::string& range : options.proxy_protocol_ranges)
@@ -135,17 +148,24 @@ listen relay
   server http abns@http send-proxy-v2
 )",
                      options.max_connections / 2, bind_addresses(options, options.http_port),
-                     bind_addresses(options, options.https_port), render_balancer_acl(options),
+                     bind_addresses(options, options.https_port),
+                     render_client_filter(options, {80, 443}) + render_balancer_acl(options),
                      options.https_port);
 }
 
-static std::string render_binds(const HaproxyOptions& options, const std::string& directory) {
-  const std::string tls =
-      fmt::format("ssl strict-sni alpn h2,http/1.1 crt-list {}/{}", directory, kHaproxyCertificateList);
+static std::string tls_bind_options(const HaproxyOptions& options,
+                                    std::string_view alpn = "alpn h2,http/1.1 ") {
+  return fmt::format("ssl strict-sni {}crt-list {}/{}", alpn, haproxy_word(options.directory),
+                     kHaproxyCertificateList);
+}
+
+static std::string render_binds(const HaproxyOptions& options) {
+  const std::string tls = tls_bind_options(options);
   if (needs_relay(options))
     return fmt::format("  bind abns@http accept-proxy\n  bind abns@https accept-proxy {}\n", tls);
   std::string binds = fmt::format("  bind {}\n  bind {} {}\n", bind_addresses(options, options.http_port),
                                   bind_addresses(options, options.https_port), tls);
+  binds += render_client_filter(options, {80, 443});
   if (options.proxy_protocol_ranges.empty()) return binds;
   return binds + render_balancer_acl(options) +
          "  tcp-request connection expect-proxy layer4 if via_balancer\n";
@@ -190,6 +210,10 @@ static std::string render_client_lookup(const std::vector<std::string>& ranges) 
   return out;
 }
 
+static constexpr const char* kUseForwardedScheme =
+    "  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https wss "
+    "}\n";
+
 // Keeps the forwarding headers only of peers in the trusted `ranges`, adds the missing ones, and sets
 // txn.client. Each proxy may have added a line of X-Forwarded-For, and those are joined.
 static std::string render_trusted_forwarding_headers(const std::vector<std::string>& ranges) {
@@ -199,9 +223,8 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
         "  http-request set-var-fmt(txn.chain) '%[req.fhdr(x-forwarded-for,-{0})], %[var(txn.chain)]' "
         "if {{ req.fhdr_cnt(x-forwarded-for) ge {0} }}\n",
         line);
-  return out +
-         R"(  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https wss }
-  http-request set-header x-forwarded-for %[var(txn.chain)]
+  return out + kUseForwardedScheme +
+         R"(  http-request set-header x-forwarded-for %[var(txn.chain)]
   http-request set-var(txn.has_real_ip) req.fhdr(x-real-ip)
   http-request add-header x-real-ip %[var(txn.client)] if !{ var(txn.has_real_ip) -m found } { var(txn.client) -m ip 0.0.0.0/0 ::/0 }
   http-request add-header x-forwarded-proto %[var(txn.scheme)] unless { req.fhdr(x-forwarded-proto) -m found }
@@ -212,11 +235,14 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
 )";
 }
 
-// Removes the forwarding headers of a peer that is trusted only on the other port.
-static std::string render_port_trust(const HaproxyOptions& options) {
+// Removes the forwarding headers of a peer that is trusted only on another port.
+static std::string render_port_trust(const HaproxyOptions& options, uint16_t entry_port) {
   HaproxyLines lines;
-  for (const auto& [scheme, ranges] : options.trusted_ranges_by_scheme) {
-    if (ranges == options.trusted_ranges) continue;
+  for (const std::string scheme : {"http", "https"}) {
+    const uint16_t web_port = scheme == "http" ? 80 : 443;
+    const auto found = options.trusted_ranges_by_port.find(entry_port == 0 ? web_port : entry_port);
+    if (found == options.trusted_ranges_by_port.end() || found->second == options.trusted_ranges) continue;
+    const std::vector<std::string>& ranges = found->second;
     for (const std::string& range : ranges)
       lines.add(fmt::format("acl trusted_for_{} src -m ip {}", scheme, haproxy_word(range)));
     lines.add(fmt::format("{} if {{ var(txn.scheme) -m str {} }}{}", kDeleteForwardingHeaders, scheme,
@@ -235,14 +261,14 @@ static std::string render_access_log(const HaproxyOptions& options) {
                      options.trusted_ranges.empty() ? "var(sess.peer)" : "var(txn.client)");
 }
 
-// Accepts the clients' connections, and sets txn.scheme and the forwarding headers.
-static std::string render_entry(const HaproxyOptions& options, const std::string& directory) {
-  return render_binds(options, directory) + render_access_log(options) +
+// Sets txn.scheme and the forwarding headers.
+static std::string render_entry(const HaproxyOptions& options, uint16_t entry_port) {
+  return render_access_log(options) +
          "  tcp-request session set-var-fmt(sess.peer) %[src]\n"
          "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
-         (options.trusted_ranges.empty()
-              ? render_forwarding_headers()
-              : render_port_trust(options) + render_trusted_forwarding_headers(options.trusted_ranges));
+         (options.trusted_ranges.empty() ? render_forwarding_headers()
+                                         : render_port_trust(options, entry_port) +
+                                               render_trusted_forwarding_headers(options.trusted_ranges));
 }
 
 // Responds to an ACME challenge with "TOKEN.THUMBPRINT", where the token is the last segment of the path.
@@ -260,6 +286,110 @@ static std::string render_map(const std::map<std::string, std::string>& entries)
   for (const auto& [key, value] : entries) out.append(key).append(" ").append(value).append("\n");
   return out;
 }
+
+namespace {
+
+// Renders the sections that accept connections, and collects their maps.
+class FrontendWriter {
+ public:
+  FrontendWriter(const HaproxyOptions& options, bool answers_acme)
+      : options_(options), answers_acme_(answers_acme) {}
+
+  // All `routes` have this entry port.
+  std::string write(uint16_t port, std::span<const HttpRoute> routes) {
+    if (port == 0)
+      return (needs_relay(options_) ? render_relay(options_) : "") + "\nfrontend ingress\n" +
+             render_binds(options_) + routing(port, routes);
+    if (std::ranges::none_of(routes, &HttpRoute::is_tcp))
+      return further_binds(port, routes) + routing(port, routes);
+    return tcp_frontend(port, routes);
+  }
+
+  std::map<std::string, std::string> files;
+  bool has_https_redirect = false;
+
+ private:
+  // The working routes of a port are all plain, all pass TLS through, or all terminate it.
+  std::string tcp_frontend(uint16_t port, std::span<const HttpRoute> routes) const {
+    const HttpRoute* working = nullptr;
+    std::string by_name, fallback, exclusions;
+    for (const HttpRoute& route : routes) {
+      if (!route.is_tcp || !route.error.empty() || !route.balanced_by.empty()) continue;
+      working = &route;
+      for (const RouteCondition& excluded : route.matches.front().conditions)
+        exclusions += "  acl excluded req.ssl_sni -m reg -i -- " + haproxy_word(excluded.value) + "\n";
+      const std::string use = "  use_backend " + haproxy_word(route.id);
+      if (const std::string& host = route.matches.front().host; host.empty())
+        fallback += use + (exclusions.empty() ? "\n" : " unless excluded\n");
+      else
+        by_name +=
+            fmt::format("{} if {{ {} -i -- {} }}\n", use,
+                        route.tls == RouteTls::kOff ? "req.ssl_sni" : "ssl_fc_sni", haproxy_word(host));
+    }
+    if (!working) return "";
+    const bool terminates_tls = working->tls != RouteTls::kOff;
+    std::string out = tcp_listener(port, terminates_tls ? tls_bind_options(options_, /*alpn=*/"") : "");
+    if (working->serves_https && !terminates_tls)
+      out +=
+          "  tcp-request inspect-delay 15s\n  tcp-request content reject unless { req.ssl_hello_type 1 }\n";
+    return out + "  timeout client-fin 1h\n" + exclusions + by_name + fallback;
+  }
+
+  std::string bind_port(uint16_t port, const std::string& tls) const {
+    return fmt::format("  bind {} {}\n", bind_addresses(options_, port), tls) +
+           render_client_filter(options_, {port});
+  }
+
+  // Idle connections to one port must leave room for the others.
+  std::string tcp_listener(uint16_t port, const std::string& tls = "") const {
+    return fmt::format("\nlisten {}{}-tcp\n  mode tcp\n  no option idle-close-on-response\n  maxconn {}\n{}",
+                       kFurtherPortPrefix, port, options_.max_connections / 4, bind_port(port, tls));
+  }
+
+  // Traefik accepts HTTP and HTTPS on the same port. A TLS handshake starts with the byte 0x16.
+  std::string further_binds(uint16_t port, std::span<const HttpRoute> routes) const {
+    const std::string header = fmt::format("\nfrontend {}{}\n", kFurtherPortPrefix, port);
+    const auto secure = std::ranges::count_if(routes, &HttpRoute::serves_https);
+    if (secure == 0 || secure == std::ssize(routes))
+      return header + bind_port(port, secure == 0 ? "" : tls_bind_options(options_));
+    return tcp_listener(port) + fmt::format(R"(  tcp-request inspect-delay 15s
+  tcp-request content accept if {{ req.len gt 0 }}
+  use-server https if {{ req.payload(0,1) -m bin 16 }}
+  server https abns@https{0} send-proxy-v2 weight 0
+  server http abns@http{0} send-proxy-v2
+{1}  bind abns@http{0} accept-proxy
+  bind abns@https{0} accept-proxy {2}
+)",
+                                            port, header, tls_bind_options(options_));
+  }
+
+  std::string routing(uint16_t port, std::span<const HttpRoute> routes) {
+    const RouteMaps maps = build_route_maps(routes);
+    const RouteRules rules = build_route_rules(routes);
+    has_https_redirect |= maps.has_https_redirect || rules.has_https_redirect;
+    const std::string prefix = port == 0 ? "" : std::to_string(port) + "-";
+    files.insert({{prefix + kSitesMap, render_map(maps.sites)},
+                  {prefix + kPathsMap, render_map(maps.paths)},
+                  {prefix + kZonesMap, render_map(maps.zones)},
+                  {prefix + kPrioritiesMap, render_map(rules.priorities)}});
+
+    const std::string directory = haproxy_word(options_.directory);
+    std::string lookup = render_site_lookup(maps, rules, directory + "/" + prefix) +
+                         (answers_acme_ ? render_acme_response(directory) : "") +
+                         render_path_routing(maps, rules, directory + "/" + prefix);
+    // On a further port, the connection selects the router, and X-Forwarded-Proto affects only its
+    // middlewares.
+    if (port != 0 && !options_.trusted_ranges.empty())
+      lookup = "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" + lookup + kUseForwardedScheme;
+    return render_entry(options_, port) + lookup +
+           fmt::format("  use_backend %[var(txn.route)]\n  default_backend {}\n", kUnroutedBackend);
+  }
+
+  const HaproxyOptions& options_;
+  const bool answers_acme_;
+};
+
+}  // namespace
 
 static bool needs_lua(const HttpRoute& route) {
   return route.error.empty() && std::ranges::any_of(route.middlewares, [](const Middleware& step) {
@@ -297,33 +427,25 @@ std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> rou
       thumbprints[certificate.host] = certificate.acme_thumbprint;
   }
 
-  const RouteMaps maps = build_route_maps(routes);
-  const RouteRules rules = build_route_rules(routes);
-  const std::string directory = haproxy_word(options.directory);
   const bool uses_lua = std::ranges::any_of(routes, needs_lua);
   std::string config =
       render_haproxy_globals(options, uses_lua) + (uses_lua ? std::string(kAuthFrontend) : "");
-  if (needs_relay(options)) config += render_relay(options);
-  config +=
-      "\nfrontend ingress\n" + render_entry(options, directory) + render_site_lookup(maps, rules, directory);
-  if (!thumbprints.empty()) config += render_acme_response(directory);
-  config += render_path_routing(maps, rules, directory);
-  config += fmt::format("  use_backend %[var(txn.route)]\n  default_backend {}\n", kUnroutedBackend);
+  std::map<uint16_t, std::vector<HttpRoute>> by_port = {{0, {}}};
+  for (const HttpRoute& route : routes) by_port[route.entry_port].push_back(route);
+  FrontendWriter frontends(options, /*answers_acme=*/!thumbprints.empty());
+  for (const auto& [port, own] : by_port) config += frontends.write(port, own);
   config += fmt::format("\nbackend {}\n  http-request deny deny_status 404\n", kUnroutedBackend);
-  if (maps.has_https_redirect || rules.has_https_redirect) {
+  if (frontends.has_https_redirect) {
     const std::array redirect = {HttpRoute{.id = kHttpsRedirectBackend, .plain_http = PlainHttp::kRedirect}};
     config += render_haproxy_backends(redirect, {}, options);
   }
   config += render_haproxy_backends(routes, servers, options);
 
-  return {{kHaproxyConfigFile, std::move(config)},
-          {kHaproxyCertificateList, std::move(certificate_list)},
-          {kSitesMap, render_map(maps.sites)},
-          {kPathsMap, render_map(maps.paths)},
-          {kZonesMap, render_map(maps.zones)},
-          {kThumbprintsMap, render_map(thumbprints)},
-          {kPrioritiesMap, render_map(rules.priorities)},
-          {kHaproxyLuaFile, uses_lua ? std::string(kIngressLua) : ""}};
+  frontends.files.insert({{kHaproxyConfigFile, std::move(config)},
+                          {kHaproxyCertificateList, std::move(certificate_list)},
+                          {kThumbprintsMap, render_map(thumbprints)},
+                          {kHaproxyLuaFile, uses_lua ? std::string(kIngressLua) : ""}});
+  return std::move(frontends.files);
 }
 
 }  // namespace panal

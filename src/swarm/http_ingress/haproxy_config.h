@@ -20,6 +20,9 @@ constexpr const char* kZonesMap = "zones.map";
 // Maps each host to the ACME account key's thumbprint, for its HTTP-01 challenge.
 constexpr const char* kThumbprintsMap = "thumbprints.map";
 
+// The names of the sections that listen on a further port start with this.
+constexpr const char* kFurtherPortPrefix = "port-";
+
 struct HaproxyOptions {
   std::string directory = {};  // as HAProxy sees it
   uint16_t http_port = 80, https_port = 443;
@@ -30,9 +33,10 @@ struct HaproxyOptions {
   std::vector<std::string> proxy_protocol_ranges = {};
   bool writes_access_log = false;
   int max_worker_reloads = 0;  // Old workers that have outlived more reloads are stopped. 0: no limit
-  // The subsets of `trusted_ranges` that apply to the peers of "http" and "https". The default is all of
-  // them.
-  std::map<std::string, std::vector<std::string>> trusted_ranges_by_scheme = {};
+  // The subsets of `trusted_ranges` that apply to the peers of each port. The default is all of them.
+  std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port = {};
+  // The only subnets from which each private port accepts connections.
+  std::map<uint16_t, std::vector<std::string>> clients_by_port = {};
 };
 
 struct RouteServer {

@@ -11,10 +11,11 @@ namespace panal {
 // Looks up "SCHEME:HOST" in the map of sites until one form matches: the Host header as it was sent, without
 // its port and trailing dots, as a wildcard, and finally "*".
 // A malformed host must not reach a wildcard, because the application might read it as a protected one.
-std::string render_site_lookup(const RouteMaps& maps, const RouteRules& rules, const std::string& directory) {
+std::string render_site_lookup(const RouteMaps& maps, const RouteRules& rules,
+                               const std::string& map_prefix) {
   const auto lookup = [&](std::string_view host) {
-    return fmt::format("  http-request set-var(txn.route) var(txn.scheme),concat({}),map_str({}/{})", host,
-                       directory, kSitesMap);
+    return fmt::format("  http-request set-var(txn.route) var(txn.scheme),concat({}),map_str({}{})", host,
+                       map_prefix, kSitesMap);
   };
   std::string out = "  acl routed var(txn.route) -m found\n";
   out += "  http-request set-var(txn.host) req.fhdr(host),lower\n";
@@ -68,28 +69,28 @@ static std::string render_lenient_path(std::string_view condition) {
 
 // Renders the second lookup, by "SITE/PATH?", for the sites whose host lookup yields "@SITE" instead of a
 // route.
-static std::string render_path_lookup(const std::string& directory) {
+static std::string render_path_lookup(const std::string& map_prefix) {
   return "  acl by_path var(txn.site) -m found\n"
          "  http-request set-var(txn.site) var(txn.route),bytes(1) if { var(txn.route) -m beg @ }\n" +
          render_path_check("by_path") +
          fmt::format(
-             "  http-request set-var(txn.route) var(txn.site),concat(,txn.path,?),map_beg({}/{},{}) if "
+             "  http-request set-var(txn.route) var(txn.site),concat(,txn.path,?),map_beg({}{},{}) if "
              "by_path\n",
-             directory, kPathsMap, kUnroutedBackend);
+             map_prefix, kPathsMap, kUnroutedBackend);
 }
 
 // Rejects a request if an application could read its path as one in another zone, and so bypass a password or
 // an allowlist. RouteMaps::zones defines zones. On a site with a protected route, the path lookup yields
 // "ROUTE:ZONE".
-static std::string render_zone_check(const std::string& directory) {
+static std::string render_zone_check(const std::string& map_prefix) {
   return R"(  acl has_zones var(txn.zone) -m found
   http-request set-var(txn.zone) var(txn.route),field(2,:) if { var(txn.route) -m sub : }
   http-request set-var(txn.route) var(txn.route),field(1,:) if has_zones
 )" + render_lenient_path("has_zones") +
          fmt::format(
              "  http-request deny deny_status 400 if has_zones !{{ "
-             "var(txn.site),concat(,txn.lenient,?),map_beg({}/{},0),strcmp(txn.zone) eq 0 }}\n",
-             directory, kZonesMap);
+             "var(txn.site),concat(,txn.lenient,?),map_beg({}{},0),strcmp(txn.zone) eq 0 }}\n",
+             map_prefix, kZonesMap);
 }
 
 // ---- Rules with conditions
@@ -148,7 +149,7 @@ class RuleConditions {
 
 // txn.priority is that of the route from the maps, and txn.rule the backend of the first rule that outranks
 // it.
-static std::string render_rules(const RouteRules& rules, const std::string& directory) {
+static std::string render_rules(const RouteRules& rules, const std::string& map_prefix) {
   HaproxyLines acls, marks, choices;
   for (size_t number = 0; number < rules.rules.size(); ++number) {
     const RouteRule& rule = rules.rules[number];
@@ -175,19 +176,19 @@ static std::string render_rules(const RouteRules& rules, const std::string& dire
   acl ruled var(txn.rule) -m found
   acl reads_path var(txn.reading) -m found
   acl reads_strictly var(txn.reading) -m str strict
-  http-request set-var(txn.priority) var(txn.scheme),concat(:,txn.route),map_str({}/{},{})
+  http-request set-var(txn.priority) var(txn.scheme),concat(:,txn.route),map_str({}{},{})
 )",
-                     directory, kPrioritiesMap, kUnroutedPriority) +
+                     map_prefix, kPrioritiesMap, kUnroutedPriority) +
          acls.text() + marks.text() + render_path_check("reads_path") +
          render_lenient_path("reads_strictly") + choices.text() +
          "  http-request set-var(txn.route) var(txn.rule) if ruled\n";
 }
 
 std::string render_path_routing(const RouteMaps& maps, const RouteRules& rules,
-                                const std::string& directory) {
-  return (maps.paths.empty() ? "" : render_path_lookup(directory)) +
-         (maps.zones.empty() ? "" : render_zone_check(directory)) +
-         (rules.rules.empty() ? "" : render_rules(rules, directory));
+                                const std::string& map_prefix) {
+  return (maps.paths.empty() ? "" : render_path_lookup(map_prefix)) +
+         (maps.zones.empty() ? "" : render_zone_check(map_prefix)) +
+         (rules.rules.empty() ? "" : render_rules(rules, map_prefix));
 }
 
 }  // namespace panal

@@ -41,6 +41,7 @@ struct ForwardAuth {
   std::string source_id = {}, network_id = {};  // of the service, once link_auth_service() has found it
   // The host to ask if no source has the name. Only Traefik's stored configuration sets it.
   std::string upstream_host = {};
+  bool names_site = false;  // The URL is that of a route, whose servers are asked directly.
   bool operator==(const ForwardAuth&) const = default;
 };
 struct RateLimit {

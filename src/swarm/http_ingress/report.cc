@@ -41,6 +41,8 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
   common.label = route.label;
   common.service = route.source_name;
   common.certificate = "off";
+  common.port = route.entry_port;
+  common.is_tcp = route.is_tcp;
   if (!route.error.empty()) {
     common.error = route.error;
     common.caused_by.clear();
@@ -85,7 +87,8 @@ std::vector<FailingRoute> select_failing_routes(std::span<const RouteReport> rou
                        .certificate = route.certificate,
                        .expires = route.expires,
                        .certificate_error = route.certificate_error,
-                       .certificate_error_cause = route.certificate_error_cause});
+                       .certificate_error_cause = route.certificate_error_cause,
+                       .port = route.port});
   }
   return failing;
 }
@@ -267,8 +270,8 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
     HttpRoute& route = routes[i];
     const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]] + proxies.unreporting_nodes;
     const auto& failures = proxies.by_route[route.id];
-    // A stored router may use the middleware of a standalone container, which only its node knows.
-    if (route.source_id == kTraefikSource && !route.upstreams.empty() &&
+    // A stored router may use the middleware or service of a standalone container, which only its node knows.
+    if (route.source_id == kTraefikSource && (!route.upstreams.empty() || !route.traefik_service.empty()) &&
         applied_nodes > failures.node_count && proxies.node_before_release15.empty()) {
       route.error.clear();
       route.has_servers = true;

@@ -80,7 +80,7 @@ std::string describe_route(const HttpRoute& route) {
   std::vector<std::string> matches;
   matches.reserve(route.matches.size());
   for (const RouteMatch& match : route.matches) matches.push_back(describe_match(match));
-  return join(matches, ", ");
+  return join(matches, ", ") + (route.entry_port == 0 ? "" : " on port " + std::to_string(route.entry_port));
 }
 
 // The port 0 stands for one that is no single number, such as a range.

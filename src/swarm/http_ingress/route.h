@@ -99,6 +99,10 @@ struct HttpRoute {
   std::string source_id = {}, source_name = {};
   std::string label = {};  // such as "panal.ingress.api" or "traefik.http.routers.api"
 
+  // The port of a further entry point of Traefik, or 0 for ports 80 and 443. Only the routes of one port
+  // compete for a request.
+  uint16_t entry_port = 0;
+  bool is_tcp = false;  // It forwards all connections to `entry_port`, and has one match for any host.
   std::vector<RouteMatch> matches = {};
   bool has_explicit_priority = false;  // lets Traefik routers of different priorities share a host and path
   PlainHttp plain_http = PlainHttp::kServe;

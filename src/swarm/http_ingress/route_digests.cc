@@ -37,7 +37,7 @@ std::vector<uint32_t> route_digests(std::span<const RouteSource> sources, std::s
     const uint32_t content = is_http_route_label(route.label)
                                  ? extend_digest(kEmptyRouteDigest, source.labels->at(route.label))
                                  : source.traefik_digest;
-    digests.push_back(extend_digest(extend_digest(content, route.source_id), route.label));
+    digests.push_back(extend_digest(extend_digest(content, route.source_id), route.label) + route.entry_port);
   }
   return digests;
 }

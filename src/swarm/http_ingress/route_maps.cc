@@ -258,8 +258,9 @@ RouteMaps build_route_maps(std::span<const HttpRoute> routes) {
   for (const HttpRoute& route : routes)
     for (const RouteMatch& match : route.matches) {
       if (!match.conditions.empty()) continue;
-      http[match.host].push_back({&route, &match, route.plain_http != PlainHttp::kServe,
-                                  route.plain_http == PlainHttp::kRedirectIfUnrouted});
+      if (route.entry_port == 0 || !route.serves_https)  // Only port 80 redirects by itself.
+        http[match.host].push_back({&route, &match, route.plain_http != PlainHttp::kServe,
+                                    route.plain_http == PlainHttp::kRedirectIfUnrouted});
       if (route.serves_https) https[match.host].push_back({.route = &route, .match = &match});
       maps.has_wildcard_hosts |= match.host.starts_with('*');
       maps.has_any_host |= match.host.empty();

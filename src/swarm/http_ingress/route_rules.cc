@@ -63,6 +63,7 @@ void add_rules(const MatchOfRoute& m, const std::set<std::string>& protected_hos
                  .is_strict = is_near_protection || excludes_path};
   rule.match.priority = shifted_priority(m.match);
   if (m.route.serves_https) out.rules.push_back(rule);
+  if (m.route.serves_https && m.route.entry_port != 0) return;
   rule.is_https = false;
   rule.match.priority = http_priority(m);
   out.rules.push_back(std::move(rule));

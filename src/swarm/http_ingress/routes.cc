@@ -5,10 +5,12 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/traefik_routers.h"
 #include "swarm/http_ingress/traefik_services.h"
+#include "swarm/http_ingress/traefik_tcp.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 
@@ -34,6 +36,11 @@ class RouteParser {
   }
   std::vector<HttpRoute> parse(const RouteSource& source) const {
     std::vector<HttpRoute> routes = parse_panal_routes(source, settings_);
+    for (const auto& [name, point] : instance_.entry_points())
+      if (settings_.traefik_labels && point.served && !point.served->is_further() &&
+          !point.served->ips.empty())
+        for (HttpRoute& route : routes)
+          route.warnings.push_back("the proxy listens only where Traefik did, such as on " + point.address);
     if (const TraefikLabels* labels = traefik_labels(source))
       std::ranges::move(parse_traefik_routes(source, *labels, {settings_, instance_, middlewares_}),
                         std::back_inserter(routes));
@@ -52,6 +59,7 @@ class RouteParser {
                traefik_option(router->second, "rule") == traefik_option(copy.second, "rule");
       });
     });
+    own.services.merge(container_services(traefik_labels_, instance_));
     std::vector<HttpRoute> routes = parse_traefik_routes(source, own, {settings_, instance_, middlewares_});
     for (HttpRoute& route : routes)
       if (!route.error.empty())
@@ -90,6 +98,9 @@ bool is_same_router(const HttpRoute& a, const HttpRoute& b) {
 // Records which route has each host and path. The routes must stay where they are.
 class RouteClaims {
  public:
+  explicit RouteClaims(const IngressSettings& settings)
+      : keeps_other_hosts_(settings.traefik_options.contains(kTraefikNetworksOption)) {}
+
   // Adds the route, and marks the matches that an earlier route has. Returns the conflicts.
   std::vector<std::string> add(HttpRoute& route) {
     if (const HttpRoute* twin = find_twin(route)) {
@@ -115,7 +126,11 @@ class RouteClaims {
       }
       if (!conflict.empty()) conflicts.push_back(std::move(conflict));
     }
-    return conflicts;
+    if (!keeps_other_hosts_ || is_http_route_label(route.label) || is_protected(route) ||
+        std::ranges::all_of(route.matches, &RouteMatch::is_taken))
+      return conflicts;
+    std::ranges::move(conflicts, std::back_inserter(route.warnings));
+    return {};
   }
 
  private:
@@ -135,6 +150,7 @@ class RouteClaims {
                       (route.has_explicit_priority ? " " + std::to_string(match.priority) : "");
     for (const RouteCondition& c : match.conditions)
       key += fmt::format(" {} {} {} {}", static_cast<int>(c.kind), c.is_negated, c.header, c.value);
+    key += fmt::format(" {} {}", route.entry_port, route.is_tcp);
     std::vector<std::string> keys;
     if (route.plain_http == PlainHttp::kServe) keys.push_back("http " + key);
     if (route.serves_https) keys.push_back("https " + key);
@@ -142,6 +158,7 @@ class RouteClaims {
   }
 
   std::map<std::string, const HttpRoute*> claims_;
+  const bool keeps_other_hosts_;  // As in Traefik, an open router that loses one host serves the rest.
 };
 
 }  // namespace
@@ -169,9 +186,9 @@ static bool closes(const HttpRoute& failed, const RouteMatch& wide, const HttpRo
   // A taken match yields to another source with the same host and path.
   const bool yields = wide.is_taken && failed.source_id != route.source_id && wide.host == match.host &&
                       wide.path == match.path;
-  return shares_scheme && !yields && wide.priority >= match.priority && both && both->host == match.host &&
-         both->path == match.path && both->kind == match.kind &&
-         std::ranges::all_of(wide.conditions, [&match](const RouteCondition& c) {
+  return failed.entry_port == route.entry_port && !route.is_tcp && shares_scheme && !yields &&
+         wide.priority >= match.priority && both && both->host == match.host && both->path == match.path &&
+         both->kind == match.kind && std::ranges::all_of(wide.conditions, [&match](const RouteCondition& c) {
            return std::ranges::count(match.conditions, c) > 0;
          });
 }
@@ -207,8 +224,9 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
   for (const RouteSource* source : by_rank)
     std::ranges::move(parser.parse(*source), std::back_inserter(routes));
   std::ranges::move(parser.parse_own(), std::back_inserter(routes));
+  settle_tcp_ports(sources, settings.traefik_options, routes);
 
-  RouteClaims claims;
+  RouteClaims claims(settings);
   for (HttpRoute& route : routes)
     if (const auto conflicts = claims.add(route); route.error.empty() && !conflicts.empty())
       route.error = conflicts.front();
@@ -261,8 +279,8 @@ static std::string route_warning(const HttpRoute& route, const IngressSettings& 
     return match.host.starts_with('*') && !is_private_host(match.host);
   };
   if (!route.error.empty())
-    return describe_route(route) + (route.matches.empty() ? " is not served: " : " returns 503: ") +
-           route.error;
+    return describe_route(route) +
+           (route.matches.empty() || route.is_tcp ? " is not served: " : " returns 503: ") + route.error;
   if (route.tls != RouteTls::kAcme) return {};
   if (!settings.acme.is_enabled())
     return describe_route(route) + " uses the internal CA until you set up ACME with `panal ingress acme`";
@@ -285,6 +303,12 @@ static void review_options(const RouteSource& source, std::span<const RouteSourc
     // Any network of another source may be routed. Parsing all of them would be slow.
     for (const RouteNetwork& network : other.networks) routes.push_back({.network_id = network.id});
   }
+  // The site that such a step names is among the routes that are not parsed here.
+  for (HttpRoute& route : routes)
+    std::erase_if(route.middlewares, [](const Middleware& step) {
+      const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
+      return auth && auth->names_site;
+    });
   link_auth_services(sources, routes);
   for (const HttpRoute& route : std::span(routes).first(own_count)) {
     if (!route.error.empty())
@@ -313,7 +337,7 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
       review.warnings.push_back(route_warning(route, settings));
   review_options(source, others, routes, review);
 
-  RouteClaims claims;
+  RouteClaims claims(settings);
   std::vector<HttpRoute> neighbors;
   for (const RouteSource& other : others) {
     if (other.id == source.id || !may_share_host(other, routes)) continue;
@@ -329,8 +353,10 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
   const TraefikLabels* labels = parser.traefik_labels(source);
   if (labels && labels->routers.empty())  // No route reports these.
     review.warnings.insert(review.warnings.end(), {labels->error, labels->foreign_error});
-  if (labels && labels->has_tcp_or_udp)
-    review.warnings.emplace_back("Traefik's TCP and UDP routers are ignored: publish the port instead");
+  if (labels && has_ignored_routers(source, routes))
+    review.warnings.emplace_back(
+        "Traefik's TCP and UDP routers are ignored, except for TCP on an imported entry point of its own: "
+        "publish the port instead");
   // The steps above add an empty string if they have nothing to report.
   std::erase(review.warnings, "");
   return review;

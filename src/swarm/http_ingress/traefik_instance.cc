@@ -14,17 +14,6 @@ namespace panal {
 static constexpr std::string_view kFileRouterPrefix = "file-",
                                   kRedirectRouterPrefix = "redirect-entry-point-";
 
-static TraefikEntryPoint::Port entry_port_of(std::string address) {
-  if (address.ends_with("/tcp")) address.resize(address.find('/'));
-  const size_t colon = address.rfind(':');
-  const std::string host = address.substr(0, colon), port = address.substr(colon + 1);
-  if (colon == std::string::npos || (!host.empty() && host != "0.0.0.0" && host != "[::]"))
-    return TraefikEntryPoint::Port::kOther;
-  return port == "80"    ? TraefikEntryPoint::Port::kHttp
-         : port == "443" ? TraefikEntryPoint::Port::kHttps
-                         : TraefikEntryPoint::Port::kOther;
-}
-
 // Returns the definitions from Traefik's files as labels. Unlike in a label, a router's name may have dots.
 // They become colons, so that the router keeps its rule.
 static TraefikOptions file_definitions_as_labels(const TraefikOptions& options) {
@@ -47,7 +36,7 @@ TraefikInstance::TraefikInstance(const TraefikOptions& options)
     const std::string name = key.substr(0, key.find('.'));
     if (key != name + ".address") continue;
     const std::string prefix = "entrypoints." + name + ".";
-    TraefikEntryPoint& entry = entry_points_[name] = {entry_port_of(address), address,
+    TraefikEntryPoint& entry = entry_points_[name] = {entry_point_address(options, name), address,
                                                       traefik_option(options, prefix + "http.middlewares")};
     for (const auto& [rest, value] : traefik_options_below(options, prefix + "http.tls"))
       entry.tls["tls" + rest] = value;
@@ -66,28 +55,38 @@ Result<std::string> TraefikInstance::upstream_host(const std::string& name) cons
   return parse_upstream_host(address == "host-gateway" ? kHostGatewayName : address);
 }
 
+void TraefikInstance::set_entry_port(HttpRoute& route, uint16_t port) const {
+  for (const auto& [name, point] : entry_points_)
+    if (point.served && point.served->port == port && !point.served->is_published)
+      route.warnings.push_back(
+          fmt::format("port {0} is not published: clients reach it at panal-ingress:{0}, but only from a "
+                      "network of Traefik's that has a site",
+                      port));
+  route.entry_port = port;
+  route.id += "__" + std::to_string(port);
+}
+
 bool has_stored_sites(const IngressSettings& settings) {
   return settings.traefik_labels && std::ranges::any_of(settings.traefik_options, [](const auto& option) {
            const auto& [key, value] = option;
-           return key.starts_with("http.routers.") || glob_match("traefik.http.services.*.url", key) ||
+           return key.starts_with("http.routers.") || key.starts_with("tcp.routers.") ||
+                  glob_match("traefik.http.services.*.url", key) ||
                   (glob_match("traefik.http.routers.*.service", key) && lower(value).ends_with("@file"));
          });
 }
 
-std::vector<std::string> trusted_ranges_on(TraefikEntryPoint::Port port, const IngressSettings& settings) {
+std::vector<std::string> trusted_ranges_on(uint16_t port, const IngressSettings& settings) {
   std::vector<std::string> ranges = settings.trusted_ranges;
   if (ranges.empty() || !settings.traefik_labels) return ranges;
   const auto canonical = [](const std::string& list) {
     return parse_allow_list(list).value_or(middleware::AllowList{}).subnets;
   };
   std::set<std::vector<std::string>> here, elsewhere;
-  for (const auto& [key, address] : traefik_options_below(settings.traefik_options, "entrypoints.")) {
-    const std::string name = key.substr(0, key.find('.'));
-    if (key != name + ".address" || entry_port_of(address) == TraefikEntryPoint::Port::kOther) continue;
+  for (const auto& [name, address] : served_entry_points(settings.traefik_options)) {
     const std::string list =
         traefik_option(settings.traefik_options, "entrypoints." + name + ".forwardedheaders.trustedips");
     for (const std::string& range : split_label_list(list))
-      (entry_port_of(address) == port ? here : elsewhere).insert(canonical(range));
+      (address.port == port ? here : elsewhere).insert(canonical(range));
   }
   std::erase_if(ranges, [&](const std::string& range) {
     return elsewhere.contains(canonical(range)) && !here.contains(canonical(range));
@@ -104,7 +103,9 @@ std::string qualify_file_references(const std::string& list) {
 
 std::string stored_router_key(const std::string& label) {
   const std::string name = label.substr(label.rfind('.') + 1);
-  if (name.starts_with(kFileRouterPrefix)) return "http.routers." + name.substr(kFileRouterPrefix.size());
+  if (name.starts_with(kFileRouterPrefix))
+    return (label.starts_with("traefik.tcp.") ? "tcp.routers." : "http.routers.") +
+           name.substr(kFileRouterPrefix.size());
   if (name.starts_with(kRedirectRouterPrefix))
     return "entrypoints." + name.substr(kRedirectRouterPrefix.size()) + ".http.redirections";
   return label;
@@ -132,13 +133,16 @@ RouteSource TraefikInstance::own_source() const {
     if (router["service"].empty()) router["service"] = "@file";  // Only a label has a default service.
     add(fmt::format("routers.{}{}", kFileRouterPrefix, name), router);
   }
+  for (const auto& [key, value] : traefik_options_below(options_, "tcp.routers."))
+    source.labels[fmt::format("traefik.tcp.routers.{}{}", kFileRouterPrefix, key)] =
+        key.ends_with(".service") ? qualify_file_references(value) : value;
 
   for (const auto& [name, entry] : entry_points_) {
     TraefikOptions redirect =
         traefik_options_below(options_, "entrypoints." + name + ".http.redirections.entrypoint.");
     const std::string target = lower(traefik_option(redirect, "to"));
     const std::string address = entry_points_.contains(target) ? entry_points_.at(target).address : target;
-    if (entry.port == TraefikEntryPoint::Port::kOther || !address.contains(':')) continue;
+    if (!entry.served || !address.contains(':')) continue;
     redirect.insert(
         {{"scheme", "https"}, {"permanent", "true"}, {"priority", std::to_string(INT64_MAX - 1)}});
     const std::string port = address.substr(address.rfind(':') + 1);

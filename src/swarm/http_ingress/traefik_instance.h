@@ -6,14 +6,14 @@
 // "file:PATH" entry for each file of passwords. The address of an entry point is that on which the host
 // publishes it.
 #pragma once
+#include "model/traefik_entry_points.h"
 #include "swarm/http_ingress/route.h"
 #include "swarm/http_ingress/traefik_labels.h"
 
 namespace panal {
 
 struct TraefikEntryPoint {
-  enum class Port { kHttp, kHttps, kOther };
-  Port port = Port::kOther;  // kOther also for port 80 or 443 of a single address, which may be a private one
+  Result<EntryPointAddress> served = {};
   std::string address = {};
   std::string middlewares = {};  // They run before those of each router.
   TraefikOptions tls = {};       // for the routers without their own, with keys that start with "tls"
@@ -35,6 +35,9 @@ class TraefikInstance {
   // Returns the upstream's host for the host of a URL, which may be among Traefik's extra hosts.
   Result<std::string> upstream_host(const std::string& name) const;
 
+  // Moves a route to a further port, with an ID of its own.
+  void set_entry_port(HttpRoute& route, uint16_t port) const;
+
   const TraefikLabels& files() const { return files_; }
   const TraefikLabels& own_labels() const { return own_labels_; }
   // Returns the source kTraefikSource, with the redirects of the entry points and the routers of the files
@@ -50,8 +53,8 @@ class TraefikInstance {
 
 // Returns true if the options have routers that are served even if nothing has Traefik's labels.
 bool has_stored_sites(const IngressSettings& settings);
-// Returns the trusted ranges without those that only the entry point of the other port lists.
-std::vector<std::string> trusted_ranges_on(TraefikEntryPoint::Port port, const IngressSettings& settings);
+// Returns the trusted ranges without those that only the entry points of other ports list.
+std::vector<std::string> trusted_ranges_on(uint16_t port, const IngressSettings& settings);
 
 // Returns the key in the options of the router that own_source() has under this label.
 std::string stored_router_key(const std::string& label);

@@ -46,7 +46,8 @@ bool is_traefik_enabled(const std::map<std::string, std::string>& labels, const 
   return parse_bool(
              traefik_option(settings.traefik_options, provider_section(provider) + ".exposedbydefault"))
              .value_or(false) &&
-         !traefik_options_below(labels, "traefik.http.").empty() &&
+         (!traefik_options_below(labels, "traefik.http.").empty() ||
+          !traefik_options_below(labels, "traefik.tcp.").empty()) &&
          std::ranges::none_of(labels, is_disabling);
 }
 

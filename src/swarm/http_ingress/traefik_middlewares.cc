@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/route_regex.h"
 #include "swarm/http_ingress/values.h"
 
@@ -112,17 +113,23 @@ static Result<> take_version_2_options(TraefikOptions& options, const std::strin
   return {};
 }
 
-// Takes the options that start with "headers.", and appends their steps to the route. `version` is Traefik's:
-// "v2", "v3" or empty.
-static Result<> take_traefik_headers(TraefikOptions& middleware, const std::string& version,
+// Takes the options that start with "headers.", and appends their steps to the route.
+static Result<> take_traefik_headers(TraefikOptions& middleware, const TraefikInstance& instance,
                                      HttpRoute& route) {
   TraefikOptions options = take_traefik_options_below(middleware, "headers.");
   TRY(middleware::Cors cors, take_cors(options));
   if (cors != middleware::Cors{}) route.middlewares.emplace_back(std::move(cors));
 
   middleware::Headers headers{.request = take_traefik_options_below(options, "customrequestheaders.")};
+  // Guides suggest these two for WebSockets, which the proxy passes on without them.
+  for (const auto& [name, value] : {std::pair{"connection", "upgrade"}, std::pair{"upgrade", "websocket"}})
+    if (instance.options().contains(kTraefikNetworksOption) &&
+        lower(traefik_option(headers.request, name)).contains(value)) {
+      headers.request.erase(name);
+      route.warnings.push_back(std::string("the custom request header ") + name + " is ignored");
+    }
   headers.appends_peer = headers.request.contains("x-forwarded-for");
-  TRYV(take_version_2_options(options, version, headers, route));
+  TRYV(take_version_2_options(options, instance.rule_syntax(), headers, route));
   TRYV(take_security_headers(options, headers));
   for (const auto& [name, value] : take_traefik_options_below(options, "customresponseheaders.")) {
     headers.response[name] = value;
@@ -233,11 +240,15 @@ static Result<Middleware> take_basic_auth(TraefikOptions& options, const Traefik
   return auth;
 }
 
-static Result<Middleware> take_forward_auth(TraefikOptions& all, std::vector<std::string>& warnings) {
+static Result<Middleware> take_forward_auth(TraefikOptions& all, const TraefikInstance& instance,
+                                            std::vector<std::string>& warnings) {
   TraefikOptions options = take_traefik_options_below(all, "forwardauth.");
   TRY(middleware::ForwardAuth auth, parse_auth_address(take_traefik_option(options, "address")));
   TRY(const bool skips_verification, take_traefik_flag(options, "tls.insecureskipverify"));
-  if (auth.protocol == RouteProtocol::kHttps && !skips_verification)
+  auth.names_site = auth.protocol == RouteProtocol::kHttps && !skips_verification;
+  // A user who is no admin can only write a name without a dot.
+  if (auth.names_site && (auth.port != 443 || !auth.authority.contains('.') ||
+                          !instance.options().contains(kTraefikNetworksOption)))
     return fail(Code::kInvalid,
                 "forwardauth cannot verify a certificate: use the service's own name and port, as in "
                 "http://authelia:9091");
@@ -335,7 +346,7 @@ static Result<Middleware> take_single_step(const std::string& type, TraefikOptio
   if (type == "addprefix") return take_add_prefix(options);
   if (type == "replacepath" || type == "replacepathregex") return take_replace_path(type, options);
   if (type == "basicauth") return take_basic_auth(options, instance);
-  if (type == "forwardauth") return take_forward_auth(options, route.warnings);
+  if (type == "forwardauth") return take_forward_auth(options, instance, route.warnings);
   // The second name is that of Traefik 2.
   if (type == "ipallowlist" || type == "ipwhitelist") return take_allow_list(type, options, instance);
   if (type == "compress") return take_compress(options);
@@ -350,7 +361,7 @@ static Result<> take_middleware(TraefikOptions& options, const TraefikInstance& 
   // Each key starts with the middleware's type. Keys of a second type are left over for the caller to reject.
   const std::string first = options.empty() ? "" : options.begin()->first;
   const std::string type = first.substr(0, first.find('.'));
-  if (type == "headers") return take_traefik_headers(options, instance.rule_syntax(), route);
+  if (type == "headers") return take_traefik_headers(options, instance, route);
   if (type == "ratelimit") return take_rate_limit(options, route);
   if (type == "buffering") return take_buffering(options, route);
   if (std::ranges::count(kHarmless, type))

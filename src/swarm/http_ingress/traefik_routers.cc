@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "swarm/http_ingress/traefik_rule.h"
 #include "swarm/http_ingress/traefik_services.h"
+#include "swarm/http_ingress/traefik_tcp.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -21,6 +22,7 @@ struct RouterEntry {
   std::string middlewares = {};  // of its entry points
   TraefikOptions tls = {};       // its own or those of the entry point, with keys that start with "tls"
   bool has_own_tls = false;
+  uint16_t port = 0;  // of a further entry point
 };
 
 // A router's route, and how well its labels are understood. The other members matter only after an error.
@@ -56,7 +58,7 @@ static Result<std::vector<RouterEntry>> guess_entries(const std::vector<std::str
 }
 
 // Takes the options "entrypoints" and "tls". Returns two entries if HTTP and HTTPS have different
-// middlewares. Fails if no request on port 80 or 443 reaches the router, or if that is unknown.
+// middlewares, and one for each further port. Fails if no request reaches the router, or if that is unknown.
 static Result<std::vector<RouterEntry>> take_router_entries(TraefikOptions& router,
                                                             const TraefikInstance& instance,
                                                             std::vector<std::string>& warnings) {
@@ -67,31 +69,35 @@ static Result<std::vector<RouterEntry>> take_router_entries(TraefikOptions& rout
   own.has_own_tls = turns_on_tls(own.tls);
   if (!instance.is_known()) return guess_entries(names, std::move(own));
 
-  std::optional<RouterEntry> http, https;
+  std::map<uint16_t, RouterEntry> by_port;
   std::string elsewhere;
   for (const std::string& name : names.empty() ? instance.default_entry_points() : names) {
     const auto found = instance.entry_points().find(name);
     if (found == instance.entry_points().end()) continue;  // Traefik skips it, too.
     const TraefikEntryPoint& point = found->second;
     const bool has_tls = own.has_own_tls || turns_on_tls(point.tls);
-    if (point.port == TraefikEntryPoint::Port::kHttp && !has_tls)
-      http = {.serves_http = true, .middlewares = point.middlewares};
-    else if (point.port == TraefikEntryPoint::Port::kHttps && has_tls)
-      https = {false, true, point.middlewares, own.has_own_tls ? own.tls : point.tls, own.has_own_tls};
-    else if (point.port == TraefikEntryPoint::Port::kOther)
-      elsewhere = fmt::format(
-          "the entry point {} is on {}, and the ingress listens only on ports 80 and 443 of all addresses",
-          quote_label_text(name), quote_label_text(point.address));
+    if (!point.served)
+      elsewhere = fmt::format("the entry point {} is on {}, and {}", quote_label_text(name),
+                              quote_label_text(point.address), point.served.error().message);
+    else if (const uint16_t port = point.served->port; port != (has_tls ? 80 : 443))
+      by_port[port] = {!has_tls,          has_tls,
+                       point.middlewares, own.has_own_tls ? own.tls : point.tls,
+                       own.has_own_tls,   point.served->is_further() ? port : uint16_t{0}};
   }
-  if (!http && !https)
+  if (by_port.empty())
     return fail(Code::kInvalid, elsewhere.empty()
                                     ? "in Traefik, it serves neither HTTP on port 80 nor HTTPS on port 443"
                                     : elsewhere);
   if (!names.empty() && !elsewhere.empty()) warnings.push_back(elsewhere);
-  if (!http || !https) return std::vector{http ? *http : *https};
-  if (http->middlewares != https->middlewares) return std::vector{*https, *http};
-  https->serves_http = true;
-  return std::vector{*https};
+  if (by_port.contains(80) && by_port.contains(443) && by_port[80].middlewares == by_port[443].middlewares) {
+    by_port[443].serves_http = true;
+    by_port.erase(80);
+  }
+  std::vector<RouterEntry> entries;
+  for (const uint16_t port : std::array<uint16_t, 2>{443, 80})
+    if (auto entry = by_port.extract(port)) entries.push_back(std::move(entry.mapped()));
+  for (auto& [port, entry] : by_port) entries.push_back(std::move(entry));
+  return entries;
 }
 
 // Traefik's TLS options may require client certificates, which the proxy cannot.
@@ -170,6 +176,11 @@ static Result<> apply_router_entry(const RouterEntry& entry, const TraefikInstan
   return check_no_traefik_options(tls);
 }
 
+Result<> apply_router_tls(TraefikOptions tls, const TraefikContext& context, HttpRoute& route) {
+  return apply_router_entry({.serves_https = true, .tls = std::move(tls), .has_own_tls = true},
+                            context.instance, context.settings, route);
+}
+
 // ---- Routers
 
 // Sets the route's matches and their priority. The matches are set even after an error.
@@ -193,19 +204,6 @@ static Result<> take_router_rule(TraefikOptions& router, const TraefikInstance& 
   if (text.empty()) return fail(Code::kInvalid, "it has no rule");
   if (!rule.error.empty()) return fail(Code::kInvalid, rule.error);
   if (!priority) return fail(Code::kInvalid, "invalid priority " + quote_label_text(priority_text));
-  return {};
-}
-
-// Fails if Traefik itself would not read the source's labels.
-static Result<> check_provider(const RouteSource& source, const TraefikInstance& instance) {
-  if (source.id == kTraefikSource) return {};
-  const std::string section = provider_section(provider_of(source));
-  if (!parse_bool(traefik_option(instance.options(), section)).value_or(true))
-    return fail(Code::kInvalid, std::string("Traefik does not read the labels of ") +
-                                    (source.is_container() ? "containers" : "services") +
-                                    ": to serve them, run `panal ingress traefik on --set " + section +
-                                    "=true`");
-  TRYV(traefik_constraint(instance.options(), provider_of(source)));
   return {};
 }
 
@@ -242,7 +240,10 @@ static std::vector<ParsedRouter> parse_router(const std::string& name, const Rou
        entries.value_or(std::vector{RouterEntry{.serves_http = true, .serves_https = true}})) {
     ParsedRouter& parsed = routers.emplace_back(common);
     HttpRoute& route = parsed.route;
-    if (routers.size() > 1) route.id += "__http";
+    if (entry.port != 0)
+      instance.set_entry_port(route, entry.port);
+    else if (routers.size() > 1)
+      route.id += "__http";
     const Result<> tls = apply_router_entry(entry, instance, context.settings, route);
     if (!entries) route.tls = RouteTls::kInternal;
     const Result<> steps = context.middlewares.apply(entry.middlewares + "," + middlewares, labels, route);
@@ -275,7 +276,8 @@ static bool may_guard_other_sources(const ParsedRouter& router, const RouteMatch
                                      !match.conditions.empty() || router.route.has_explicit_priority);
     case RuleGap::kConditions:
       return router.may_restrict;
-    case RuleGap::kSyntax:  // Traefik disables such a router, too.
+    case RuleGap::kInvalidHost:  // No site has that host.
+    case RuleGap::kSyntax:       // Traefik disables such a router, too.
       break;
   }
   return false;
@@ -313,13 +315,13 @@ static void place_failed_router(const std::map<std::string, RouteMatch>& own_hos
     for (RouteMatch& match : route.matches) match.is_taken = true;
 }
 
-// Returns the hosts of the routers that lead to `service`, or of all if that is empty.
+// Returns the hosts of the routers that lead to `service`, or of all without one.
 static std::map<std::string, RouteMatch> hosts_of(const std::vector<ParsedRouter>& routers,
-                                                  const std::string& service) {
+                                                  const std::optional<std::string>& service) {
   std::map<std::string, RouteMatch> own_hosts;  // by describe_host(); each has only a host or its pattern
   for (const ParsedRouter& router : routers)
     for (const RouteMatch& match : router.route.matches) {
-      if (!service.empty() && router.route.traefik_service != service) continue;
+      if (service && (service->empty() || router.route.traefik_service != service)) continue;
       const std::string name = describe_host(match);
       // A match for all hosts counts only for a router without an error.
       if (name == "*" && !router.route.error.empty()) continue;
@@ -334,18 +336,20 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
   std::vector<ParsedRouter> routers;
   for (const auto& [name, options] : labels.routers)
     std::ranges::move(parse_router(name, source, labels, context), std::back_inserter(routers));
-  const std::map<std::string, RouteMatch> own_hosts = hosts_of(routers, "");
+  const std::map<std::string, RouteMatch> own_hosts = hosts_of(routers, std::nullopt);
   std::vector<HttpRoute> routes;
   routes.reserve(routers.size());
   for (ParsedRouter& router : routers) {
     // The files hold unrelated sites, so a router that Traefik does not serve closes only those of its
     // service.
-    if (source.id == kTraefikSource && router.gap == RuleGap::kSyntax)
+    if (source.id == kTraefikSource &&
+        (router.gap == RuleGap::kSyntax || router.gap == RuleGap::kInvalidHost))
       place_failed_router(hosts_of(routers, router.route.traefik_service), router);
     else if (!router.route.error.empty())
       place_failed_router(own_hosts, router);
   }
   for (ParsedRouter& router : routers) routes.push_back(std::move(router.route));
+  std::ranges::move(parse_tcp_routes(source, labels, context), std::back_inserter(routes));
   return routes;
 }
 

@@ -12,7 +12,11 @@ struct TraefikContext {
   const TraefikMiddlewares& middlewares;
 };
 
-// Returns one route for each router, or two if its entry points have different middlewares.
+// Chooses the certificates of a TCP router that terminates TLS. The keys of `tls` start with "tls".
+Result<> apply_router_tls(TraefikOptions tls, const TraefikContext& context, HttpRoute& route);
+
+// Returns one route for each router, or two if its entry points have different middlewares, and one more for
+// each further port.
 std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const TraefikLabels& labels,
                                             const TraefikContext& context);
 

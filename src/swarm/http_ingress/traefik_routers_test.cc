@@ -1,7 +1,9 @@
 #include <doctest/doctest.h>
 
 #include "base/text.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/http_ingress/route_maps.h"
 #include "swarm/http_ingress/route_rules.h"
 #include "swarm/http_ingress/routes.h"
@@ -43,6 +45,82 @@ TEST_CASE("traefik options: a router on a private entry point is not served") {
   }
   // The customary name does not count.
   CHECK(first_route({{"routers.r.entrypoints", "websecure"}}, known_traefik()).matches.empty());
+}
+
+TEST_CASE("traefik options: the proxy has only the listed addresses of an entry point") {
+  IngressSettings settings{
+      .traefik_labels = true,
+      .traefik_options = {{"entrypoints.web.address", "10.0.0.1:80"}, {"entrypoints.more.address", ":81"}}};
+  const auto ports = [&settings](const char* entry_points, const ProxyPorts& published = {}) {
+    const std::array sources = {
+        service_with("s", {{"routers.r.rule", "Host(`a.org`)"}, {"routers.r.entrypoints", entry_points}})};
+    std::string text;
+    for (const ProxyPort& port : desired_proxy_ports(resolve_routes(sources, settings), settings, published))
+      text += port.ip + ":" + std::to_string(port.port) + " ";
+    return text;
+  };
+  // These are the options of an earlier release.
+  CHECK(first_route({}, settings).matches.empty());
+  CHECK(ports("web,more") == ":80 :443 ");
+
+  settings.traefik_options.insert({{"listen:web", "10.0.0.1:80,[::1]:80"}, {"listen:more", ":81"}});
+  CHECK(ports("web") == "10.0.0.1:80 ::1:80 ");
+  CHECK(ports("more") == "10.0.0.1:80 ::1:80 :81 ");
+  CHECK(ports("web", {ProxyPort{81}, ProxyPort{82}}) == ports("more"));
+  CHECK(!check_listens_everywhere(settings, {}, "several nodes"));
+  CHECK(check_listens_everywhere(settings, settings, "several nodes"));
+  settings.traefik_labels = false;
+  CHECK(ports("more", {ProxyPort{81}}) == ":80 :443 ");
+
+  for (const char* address : {"127.0.0.1:443", "10.0.0.1:80", "unpublished:81", ":53/udp", ":65536"})
+    CHECK(!entry_point_address(
+        known_traefik({{"entrypoints.lan.address", address}, {"listen:lan", address}}).traefik_options,
+        "lan"));
+  CHECK(!entry_point_address({{"entrypoints.web.address", ":80"},
+                              {"entrypoints.lan.address", "10.0.0.1:443"},
+                              {"listen:lan", "10.0.0.1:443"}},
+                             "lan"));
+}
+
+TEST_CASE("traefik options: a TCP router has its whole port, unless an option may restrict it") {
+  const IngressSettings settings = known_traefik({{"entrypoints.ssh.address", ":22"}, {"listen:ssh", ":22"}});
+  const auto working = [&settings](TraefikOptions options) {
+    options.insert({{"routers.t.rule", "HostSNI(`*`)"}, {"routers.t.entrypoints", "ssh"}});
+    std::array sources = {service_with("a", {{"routers.r.rule", "Host(`a.org`)"}}), service_with("b", {})};
+    for (const auto& [key, value] : options) sources[1].labels["traefik.tcp." + key] = value;
+    std::string labels;
+    for (const HttpRoute& route : resolve_routes(sources, settings))
+      if (route.error.empty() && (route.is_tcp || route.entry_port == 22)) labels += route.label;
+    return labels;
+  };
+  CHECK(working({}) == "traefik.tcp.routers.t");
+  CHECK(working({{"routers.u.rule", "HostSNI(`*`)"}}) == "traefik.tcp.routers.t");
+  CHECK(working({{"routers.t.rule", "HostSNI(`b.org`)"}}) == "");
+  CHECK(working({{"routers.t.tls.passthrough", "true"},
+                 {"routers.u.tls.passthrough", "true"},
+                 {"routers.u.rule", "HostSNI(`b.org`)"}}) == "traefik.tcp.routers.ttraefik.tcp.routers.u");
+  for (const char* typo :
+       {"router.t.middlewares", "routers.middlewares", "middlewares.m.ipallowlist.sourceranges"})
+    CHECK(working({{typo, "m"}}) == "");
+  CHECK(working({{"routers.t.middlewares", "lan"}}) == "");
+  CHECK(working({{"routers.u.rule", "ClientIP(`10.0.0.0/8`)"}}) == "");
+  CHECK(working({{"services.t.loadbalancer.proxyprotocol.version", "2"}}) == "");
+  CHECK(working({{"routers.t.tls", "true"}}) == "");
+  CHECK(working({{"routers.t.tls", "true"}, {"routers.t.rule", "HostSNI(`b.org`)"}}) ==
+        "traefik.tcp.routers.t");
+  CHECK(working({{"routers.t.tls.options", "mtls@file"}, {"routers.t.rule", "HostSNI(`b.org`)"}}) == "");
+  CHECK(working({{"routers.t.entrypoints", "web"}}) == "traefik.http.routers.r");
+}
+
+TEST_CASE("traefik options: different TCP routers with one name get a warning") {
+  std::array sources = {service_with("21", {}), service_with("22", {})};
+  TraefikOptions options;
+  for (RouteSource& source : sources) {
+    options["entrypoints." + source.id + ".address"] = options["listen:" + source.id] = ":" + source.id;
+    source.labels["traefik.tcp.routers.t.rule"] = "HostSNI(`*`)";
+    source.labels["traefik.tcp.routers.t.entrypoints"] = source.id;
+  }
+  CHECK(join(resolve_routes(sources, known_traefik(options)).at(0).warnings, "").contains("same name"));
 }
 
 TEST_CASE("traefik options: what may restrict access closes the router") {
@@ -337,13 +415,113 @@ TEST_CASE("traefik options: a router with the built-in default rule closes no si
   CHECK(first_route(labels, known_traefik({{"providers.swarm.defaultrule", "default"}})).matches.empty());
 }
 
+TEST_CASE("traefik options: a default rule applies to the containers that Traefik reaches") {
+  TraefikOptions options = {{kDefaultRuleOption, "{{ .Name }} {{ normalize .ContainerName }}"}};
+  DefaultRuleContainer container{"my_app", {}, {"front"}, true};
+  CHECK(!apply_default_rule(options, container));
+  options[kTraefikNetworksOption] = "edge,front";
+  const auto routers = [&](TraefikOptions labels) {
+    container.labels = std::move(labels);
+    return traefik_options_below(apply_default_rule(options, container).value(), "traefik.http.routers.");
+  };
+  CHECK(routers({{"com.docker.compose.project", "p"}, {"com.docker.compose.service", "s"}}) ==
+        TraefikOptions{{"s-p.rule", "s-p my-app"}});
+  CHECK(routers({{"traefik.http.routers.a.tls", "true"}, {"traefik.http.routers.b.Rule", "own"}}) ==
+        TraefikOptions{{"a.rule", "my-app my-app"}, {"a.tls", "true"}, {"b.Rule", "own"}});
+  CHECK(routers({{"traefik.tcp.routers.a.rule", "HostSNI(`*`)"}}).empty());
+  CHECK(routers({{"panal.ingress.a", "a.org"}}).empty());
+  CHECK(routers({{"traefik.http.routers.a.rule", ""}}).at("a.rule") == "my-app my-app");
+  for (const char* network : {"back", "host", "none"}) {
+    container.networks = {network};
+    CHECK(routers({}).empty());
+  }
+  CHECK(apply_default_rule(options, {"portless", {}, {"front"}}).value().empty());
+  CHECK(!apply_default_rule(options,
+                            {"replica", {{"com.docker.compose.container-number", "2"}}, {"front"}, true}));
+}
+
+TEST_CASE("traefik options: a router that loses one host keeps the others") {
+  const std::array sources = {service_with("a", {{"routers.a.rule", "Host(`a.org`) || Host(`both.org`)"}}),
+                              service_with("b", {{"routers.b.rule", "Host(`b.org`) || Host(`both.org`)"}})};
+  const IngressSettings settings = known_traefik({{kTraefikNetworksOption, "front"}});
+  const HttpRoute route = resolve_routes(sources, settings).at(1);
+  CHECK((route.error.empty() && !route.matches[0].is_taken && route.matches[1].is_taken));
+  CHECK(join(route.warnings, "").contains("both.org is already routed to a"));
+  CHECK(check_routes(sources[1], sources, settings));
+  CHECK(!resolve_routes(sources, known_traefik()).at(1).error.empty());
+}
+
+TEST_CASE("traefik options: custom headers for WebSockets are ignored") {
+  const auto route = [](const char* value) {
+    return first_route(
+        {{"routers.r.middlewares", "m"}, {"middlewares.m.headers.customrequestheaders.upgrade", value}},
+        known_traefik({{kTraefikNetworksOption, "front"}}));
+  };
+  CHECK((route("WebSocket").error.empty() && route("WebSocket").warnings.size() == 1));
+  CHECK(!route("").error.empty());
+}
+
+TEST_CASE("traefik options: an invalid host closes no site of another service") {
+  const auto closes_other = [](const std::string& rule) {
+    const HttpRoute other = first_route({}, known_traefik({{"http.routers.bad.rule", rule},
+                                                           {"http.routers.bad.priority", "99"},
+                                                           {"http.routers.bad.middlewares", "missing"}}));
+    return !other.matches.at(0).closed_by.empty();
+  };
+  for (const char* rule :
+       {"Host(``)", "Host(`b.$DOMAIN`) || Host(`.org`)", "Host(`b.org:80`) && PathPrefix(`/`)"})
+    CHECK_MESSAGE(!closes_other(rule), std::string(rule));
+  for (const char* rule : {"Host(`*`)", "!Host(`b..org`)", "Host(`b..org`) || PathPrefix(`/`)"})
+    CHECK_MESSAGE(closes_other(rule), std::string(rule));
+}
+
+TEST_CASE("traefik options: forward authentication at a site's URL asks that site's service") {
+  const auto protected_route = [](TraefikOptions site,
+                                  const TraefikOptions& options = {{kTraefikNetworksOption, "front"}}) {
+    site.insert({{"routers.sso.rule", "Host(`sso.org`)"}, {"services.sso.loadbalancer.server.port", "9091"}});
+    const RouteSource app =
+        service_with("app", {{"routers.r.rule", "Host(`a.org`)"},
+                             {"routers.r.middlewares", "m"},
+                             {"middlewares.m.forwardauth.address", "https://sso.org/verify?a"}});
+    return resolve_routes(std::array{app, service_with("sso", site)}, known_traefik(options)).at(0);
+  };
+  const HttpRoute backend = auth_backends(std::array{protected_route({})}).at(0);
+  CHECK((backend.source_id == "sso" && backend.port == 9091 && backend.protocol == RouteProtocol::kHttp1));
+  for (const std::string path : {"/verify", "/%76erify", "//verify", "/a/../verify"}) {
+    const HttpRoute route = first_route({{"routers.r.middlewares", "m"},
+                                         {"routers.sso.rule", "Host(`sso.org`)"},
+                                         {"middlewares.m.forwardauth.address", "https://sso.org" + path}},
+                                        known_traefik({{kTraefikNetworksOption, "front"}}));
+    CHECK_MESSAGE(route.error.empty() == (path == "/verify"), path);
+  }
+  CHECK(!protected_route({}, {}).error.empty());
+  for (const char* rule :
+       {"PathPrefix(`/`)", "Host(`sso.org`) && Path(`/a`)", "Host(`sso.org`) && Method(`PUT`)"})
+    CHECK(!protected_route({{"routers.sso.rule", rule}}).error.empty());
+  CHECK(!protected_route({{"routers.sso.middlewares", "m"}}).error.empty());
+  CHECK(!protected_route({{"routers.sso.middlewares", "p"}, {"middlewares.p.addprefix.prefix", "/p"}})
+             .error.empty());
+}
+
+TEST_CASE("traefik options: a file's router may use the service of one container") {
+  IngressSettings settings =
+      known_traefik({{"http.routers.r.rule", "Host(`a.org`)"}, {"http.routers.r.service", "s@docker"}});
+  std::vector sources = {service_with("container/app", {{"services.s.loadbalancer.server.port", "81"}})};
+  sources[0].aliases = {"app"};
+  CHECK(!resolve_routes(sources, settings).at(0).error.empty());
+  settings.traefik_options[kTraefikNetworksOption] = "front";
+  CHECK(resolve_routes(sources, settings).at(0).upstreams == std::vector<RouteUpstream>{{"app", 81}});
+  sources.push_back(sources[0]);
+  CHECK(!resolve_routes(sources, settings).at(0).error.empty());
+}
+
 TEST_CASE("traefik options: the trusted addresses of an entry point apply only to its port") {
   IngressSettings settings =
       known_traefik({{"entrypoints.web.forwardedheaders.trustedips", "10.0.0.1, 10.1.0.0/16"},
                      {"entrypoints.tls.forwardedheaders.trustedips", "10.1.0.0/16"}});
   settings.trusted_ranges = {"10.0.0.1/32", "10.1.0.0/16", "10.2.0.0/16"};
-  CHECK(trusted_ranges_on(TraefikEntryPoint::Port::kHttp, settings) == settings.trusted_ranges);
-  CHECK(join(trusted_ranges_on(TraefikEntryPoint::Port::kHttps, settings), " ") == "10.1.0.0/16 10.2.0.0/16");
+  CHECK(trusted_ranges_on(80, settings) == settings.trusted_ranges);
+  CHECK(join(trusted_ranges_on(443, settings), " ") == "10.1.0.0/16 10.2.0.0/16");
 }
 
 TEST_CASE("traefik labels: a limit for bodies warns that it needs their length") {

@@ -131,6 +131,14 @@ void drop_conditions(RuleMatches& matches) {
   matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
 }
 
+// Returns what is unknown about a rule if this matcher fails.
+RuleGap gap_of_matcher(const std::string& name, const std::string& argument) {
+  if (!name.starts_with("host")) return RuleGap::kConditions;
+  // A wildcard or an IPv6 address matches requests in Traefik.
+  const bool may_match = argument.contains('*') || std::ranges::count(argument, ':') > 1;
+  return name == "host" && !may_match ? RuleGap::kInvalidHost : RuleGap::kHosts;
+}
+
 // Removes what Go ignores before a token.
 std::string_view skip_blanks_and_comments(std::string_view text) {
   for (text = trim(text); text.starts_with("//") || text.starts_with("/*"); text = trim(text)) {
@@ -158,6 +166,10 @@ class TraefikRuleParser {
     if (matches && !skip_blanks_and_comments(rest_).empty()) matches = syntax_error();
     if (matches && matches->empty()) matches = fail(Code::kInvalid, "the rule matches no request");
     if (!matches) return {{every_request()}, matches.error().message, RuleGap::kSyntax};
+    // Another alternative may be for all hosts.
+    if (gap_ == RuleGap::kInvalidHost && std::ranges::count(*matches, "", &RouteMatch::host) > 1 &&
+        has_other_matchers_)
+      gap_ = RuleGap::kHosts;
     if (is_too_complex_) drop_conditions(*matches);
     return {std::move(*matches), unsupported_, gap_};
   }
@@ -262,6 +274,7 @@ class TraefikRuleParser {
                          quote_label_text(written) + " has an unsupported escape sequence: use backticks");
 
     const std::string name = lower(written);
+    has_other_matchers_ |= name != "host" || negates;
     std::string header;
     if (name.starts_with("header") && arguments.size() == 2) {
       header = lower(arguments.front());
@@ -279,8 +292,7 @@ class TraefikRuleParser {
       // No request has a brace in its host, as it remains from a variable that was not expanded.
       if (name == "host" && !negates && argument.contains('{')) continue;
       auto match = header.empty() ? match_of(name, argument) : header_match(name, header, argument);
-      // A matcher such as HostRegexp leaves only the rule's hosts unknown.
-      const RuleGap gap = name.starts_with("host") && !negates ? RuleGap::kHosts : RuleGap::kConditions;
+      const RuleGap gap = negates ? RuleGap::kConditions : gap_of_matcher(name, argument);
       const RuleMatches next = !match    ? unsupported(gap, match.error().message)
                                : negates ? negated(*match)
                                          : RuleMatches{*match};
@@ -351,6 +363,7 @@ class TraefikRuleParser {
   std::string unsupported_;  // the first reason
   RuleGap gap_ = RuleGap::kNone;
   bool is_too_complex_ = false;
+  bool has_other_matchers_ = false;  // than Host
   size_t pairs_left_ = kMaxEstimatedPairs;
 };
 

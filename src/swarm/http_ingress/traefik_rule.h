@@ -7,9 +7,9 @@
 
 namespace panal {
 
-// The part of a rule that is not understood: a host matcher, any other condition, or the whole rule because
-// of its syntax. A later value leaves more unknown.
-enum class RuleGap { kNone, kHosts, kConditions, kSyntax };
+// The part of a rule that is not understood: a literal host that is no DNS name, another host matcher, any
+// other condition, or the whole rule because of its syntax. A later value leaves more unknown.
+enum class RuleGap { kNone, kInvalidHost, kHosts, kConditions, kSyntax };
 
 struct TraefikRule {
   // With an error, these match at least the requests that the rule matches: a condition that is not

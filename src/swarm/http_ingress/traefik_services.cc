@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "model/traefik_templates.h"
 #include "swarm/http_ingress/traefik_middlewares.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
@@ -167,13 +168,37 @@ static Result<> apply_named_service(const std::string& name, const RouteSource& 
       return fail(Code::kInvalid, "no imported file defines it: run `panal ingress traefik on --file FILE`");
     return apply_load_balancer(std::move(service), /*is_in_file=*/true, instance, route);
   }
+  if (source.id == kTraefikSource || labels.services.contains(name)) route.traefik_service = name;
   if (!labels.services.contains(name))
-    return fail(Code::kInvalid, source.id == kTraefikSource
-                                    ? "a stored router cannot use a service from labels: give it one with a "
-                                      "URL such as http://CONTAINER:PORT"
-                                    : "no label of " + source.name + " defines it");
-  route.traefik_service = name;
+    return fail(Code::kInvalid,
+                source.id == kTraefikSource
+                    ? "no single standalone container on Traefik's networks defines it: use a service with a "
+                      "URL such as http://CONTAINER:PORT"
+                    : "no label of " + source.name + " defines it");
   return apply_load_balancer(labels.services.at(name), /*is_in_file=*/false, instance, route);
+}
+
+Result<> check_provider(const RouteSource& source, const TraefikInstance& instance) {
+  if (source.id == kTraefikSource) return {};
+  const std::string section = provider_section(provider_of(source));
+  if (!parse_bool(traefik_option(instance.options(), section)).value_or(true))
+    return fail(Code::kInvalid, std::string("Traefik does not read the labels of ") +
+                                    (source.is_container() ? "containers" : "services") +
+                                    ": to serve them, run `panal ingress traefik on --set " + section +
+                                    "=true`");
+  TRYV(traefik_constraint(instance.options(), provider_of(source)));
+  return {};
+}
+
+Result<std::string> traefik_network(const RouteSource& source, const TraefikLabels& labels,
+                                    const TraefikInstance& instance) {
+  // Like Traefik, this falls back to another network if the source lacks the named one.
+  const std::string named =
+      labels.network.empty()
+          ? traefik_option(instance.options(), provider_section(provider_of(source)) + ".network")
+          : labels.network;
+  const RouteNetwork* network = named.empty() ? nullptr : find_route_network(source, named);
+  return network ? Result<std::string>(network->id) : default_route_network(source);
 }
 
 Result<> apply_traefik_service(const std::string& reference, const RouteSource& source,
@@ -206,14 +231,50 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
     route.is_suspended = source.is_stopped && rule != traefik_option(router, "rule");
     return {};
   }
-  // Like Traefik, this falls back to another network if the source lacks the named one.
-  const std::string named =
-      labels.network.empty()
-          ? traefik_option(instance.options(), provider_section(provider_of(source)) + ".network")
-          : labels.network;
-  const RouteNetwork* network = named.empty() ? nullptr : find_route_network(source, named);
-  TRY(route.network_id, network ? Result<std::string>(network->id) : default_route_network(source));
+  TRY(route.network_id, traefik_network(source, labels, instance));
   return {};
+}
+
+// Returns the services in a container's labels, or else the one that Traefik names after it.
+static std::map<std::string, TraefikOptions> own_or_default_services(const RouteSource& source,
+                                                                     const TraefikLabels& labels) {
+  if (!labels.services.empty() || labels.has_tcp_or_udp) return labels.services;
+  std::vector<std::string> parts = split(source.name, '/');
+  std::ranges::reverse(parts);
+  return {{lower(normalize_traefik_name(join(parts, "-"))), {}}};
+}
+
+std::map<std::string, TraefikOptions> container_services(
+    const std::map<const RouteSource*, TraefikLabels>& sources, const TraefikInstance& instance) {
+  const TraefikOptions& options = instance.options();
+  if (!parse_bool(traefik_option(options, "providers.docker")).value_or(true) ||
+      !traefik_constraint(options, TraefikProvider::kDocker))
+    return {};
+  const std::vector<std::string> networks = split_label_list(traefik_option(options, kTraefikNetworksOption));
+  const auto is_shared = [&networks](const RouteNetwork& network) {
+    return network.name != "bridge" && std::ranges::count(networks, network.name) > 0;
+  };
+  std::map<std::string, TraefikOptions> services;
+  std::set<std::string> ambiguous;
+  for (const auto& [source, labels] : sources) {
+    if (!source->is_container() || source->aliases.empty() || !labels.error.empty() ||
+        std::ranges::none_of(source->networks, is_shared))
+      continue;
+    for (auto [name, service] : own_or_default_services(*source, labels)) {
+      const std::string scheme = take_traefik_option(service, "loadbalancer.server.scheme");
+      const std::string port = take_traefik_option(service, "loadbalancer.server.port");
+      // The labels may come from the image, which must not choose the URL's host.
+      if (service.contains("loadbalancer.server.url") || !parse_server_scheme(scheme) ||
+          (!port.empty() && !parse_route_port(port)))
+        continue;
+      service["loadbalancer.server.url"] =
+          fmt::format("{}://{}:{}", scheme.empty() ? "http" : scheme, source->aliases.front(),
+                      port.empty() ? std::to_string(source->lowest_port) : port);
+      if (!services.emplace(name, std::move(service)).second) ambiguous.insert(name);
+    }
+  }
+  for (const std::string& name : ambiguous) services.erase(name);
+  return services;
 }
 
 }  // namespace panal

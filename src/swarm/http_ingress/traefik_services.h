@@ -11,8 +11,19 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
                                const TraefikLabels& labels, const TraefikInstance& instance,
                                HttpRoute& route);
 
+// Returns the ID of the network on which the proxy reaches the source.
+Result<std::string> traefik_network(const RouteSource& source, const TraefikLabels& labels,
+                                    const TraefikInstance& instance);
+// Fails if Traefik itself would not read the source's labels.
+Result<> check_provider(const RouteSource& source, const TraefikInstance& instance);
+
 inline TraefikProvider provider_of(const RouteSource& source) {
   return source.is_container() ? TraefikProvider::kDocker : TraefikProvider::kSwarm;
 }
+
+// Returns the services of standalone containers, each with its container's URL, for stored routers that use
+// "NAME@docker". It omits a name that several sources define.
+std::map<std::string, TraefikOptions> container_services(
+    const std::map<const RouteSource*, TraefikLabels>& sources, const TraefikInstance& instance);
 
 }  // namespace panal

@@ -46,18 +46,20 @@ void check_external_route(const RouteSource& source, HttpRoute& route) {
     route.error =
         "the label " + quote_label_text(source.image_label) +
         " may come from the image, which must not route to the host or the LAN: use an image without it";
-  else if (route.network_id == kHostRouteNetwork && (route.port == 80 || route.port == 443))
+  else if (route.network_id == kHostRouteNetwork &&
+           (route.port == 80 || route.port == 443 || (route.port != 0 && route.port == route.entry_port)))
     route.error = "the proxy itself has port " + std::to_string(route.port) +
                   " of the host: name the application's port in the label";
 }
 
 bool needs_release15(const HttpRoute& route) {
-  return is_external(route) || std::ranges::any_of(route.middlewares, [](const Middleware& step) {
+  return route.entry_port != 0 || is_external(route) ||
+         std::ranges::any_of(route.middlewares, [](const Middleware& step) {
            const auto* list = std::get_if<middleware::AllowList>(&step);
            const auto* strip = std::get_if<middleware::StripPrefix>(&step);
            const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
            return (list && list->depth > 0) || (strip && !strip->regex.empty()) ||
-                  (auth && auth->source_id.empty());
+                  (auth && (auth->source_id.empty() || auth->names_site));
          });
 }
 

@@ -69,11 +69,17 @@ static void collect_address_findings(const Store& store, const ReportedFacts& fa
                                      WorkloadFindings& findings) {
   // Former candidates report for a moment, too.
   constexpr size_t kMaxReports = size_t{8} * kMaxAddressCandidates;
+  constexpr size_t kMaxSites = 2 * kMaxContainerFacts;  // The holder's alone cannot fill the list.
+  size_t site_count = 0;
   for (const auto& [id, node] : store.nodes) {
     const NodeFacts* reported = facts.of(id);
-    if (reported && reported->floating_address && facts.is_current(id) && node.state != NodeState::kDown &&
-        findings.floating_address.size() < kMaxReports)
+    if (!reported || !facts.is_current(id) || node.state == NodeState::kDown) continue;
+    if (reported->floating_address && findings.floating_address.size() < kMaxReports)
       findings.floating_address[id] = *reported->floating_address;
+    if (!store.cluster.floating_address) continue;
+    for (const ContainerFacts& container : reported->containers)
+      if ((!container.routed_ports.empty() || container.has_external_route) && ++site_count <= kMaxSites)
+        findings.standalone_sites[id].push_back(container.name);
   }
 }
 

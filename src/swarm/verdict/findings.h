@@ -33,6 +33,8 @@ struct WorkloadFindings {
   uint64_t unreported_node_count = 0;
   std::vector<std::string> unreported_nodes;
   std::map<std::string, AddressFacts> floating_address;  // by node ID; only of connected nodes
+  // With a floating address, the names of the running standalone containers that have routes, by node ID.
+  std::map<std::string, std::vector<std::string>> standalone_sites;
 };
 
 WorkloadFindings collect_findings(const Store& store, const LeaderFacts& facts, const FindingQuery& query,
@@ -64,6 +66,7 @@ void fields(A& a, WorkloadFindings& findings) {
   a.opt("UnreportedNodeCount", findings.unreported_node_count);
   a.opt("UnreportedNodes", findings.unreported_nodes);
   a.opt("FloatingAddress", findings.floating_address);
+  a.opt("StandaloneSites", findings.standalone_sites);
 }
 
 }  // namespace panal

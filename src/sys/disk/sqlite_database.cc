@@ -100,6 +100,12 @@ class SqliteDatabase final : public Database {
     return out;
   }
 
+  // secure_delete has cleared the current pages, but the log has their earlier versions.
+  void purge_old_rows() override {
+    if (const auto truncated = checkpoint(); !truncated)
+      log::warn("failed to purge a removed secret", {{"error", truncated.error().message}});
+  }
+
   WriteSequence begin_sync() override {
     requested_ = written_;
     if (requested_ > synced_ && !syncing_) sync();
@@ -201,7 +207,7 @@ Result<std::unique_ptr<Database>> open_database(Loop& loop, const std::string& p
   // KiB.
   const char* setup =
       "PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; "
-      "PRAGMA synchronous=NORMAL; PRAGMA cache_size=-256;"
+      "PRAGMA synchronous=NORMAL; PRAGMA cache_size=-256; PRAGMA secure_delete=ON;"
       "CREATE TABLE IF NOT EXISTS rows(kind TEXT NOT NULL, id TEXT NOT NULL, json TEXT NOT NULL, PRIMARY "
       "KEY(kind,id));";
   if (sqlite3_exec(db, setup, nullptr, nullptr, nullptr) != SQLITE_OK)

@@ -9,7 +9,7 @@ import http.server
 import os
 import socket
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import lab
 import net
@@ -141,6 +141,10 @@ def check_responses(host: lab.Host, ports: tuple[int, int]) -> None:
     def faults() -> list[str]:
         return [f"{url} {headers}: expected {expected} in {lines}" for url, headers, expected in CASES
                 if not set(expected) <= set(lines := fetch(host, ports, url, headers))]
+    wait_for_responses(faults)
+
+
+def wait_for_responses(faults: Callable[[], list[str]]) -> None:
     try:
         lab.until(lambda: not faults(), "all responses are as expected", 20)
     except AssertionError:

@@ -1,11 +1,9 @@
 """DNS-01 with the providers of acme.sh, against pebble, BIND and a mock of Cloudflare's API."""
 
-import contextlib
 import hmac
 import os
 import pathlib
 import shutil
-import sqlite3
 import time
 
 import cluster
@@ -18,6 +16,7 @@ from talk import until
 # A provider that reports what the helpers of acme.sh do for it, and what it can see.
 PROBE = r"""
 curl() { echo "$*" > /tmp/arguments; command curl "$@"; }
+_get https://api.cloudflare.com/while-loading
 dns_probe_add() {
   _saveaccountconf_mutable PROBE_Token "$PROBE_Token"
   [ "$(_readaccountconf_mutable PROBE_Token)" = "$PROBE_Token" ] && _err "saved as text"
@@ -42,11 +41,8 @@ class ProviderSteps(CertificateSteps):
         return self.cluster.docker("run", "-d", "--label", f"panal.ingress={host} port={PORT}", "hostname", node=node).check().line
 
     def database_has(self, text, node=1):
-        host = self.cluster.host(node)
-        for name in ("node.db-wal", "node.db"):  # The daemon locks the originals.
-            copy = shutil.copy(os.path.join(host.data_root, name), host.scratch)
-        with contextlib.closing(sqlite3.connect(copy)) as database:
-            return bool(database.execute("select 1 from rows where instr(json, ?)", (text,)).fetchall())
+        files = b"".join(path.read_bytes() for path in pathlib.Path(self.cluster.host(node).data_root).glob("node.db*"))
+        return text[:len(text) // 2].encode() in files or text[len(text) // 2:].encode() in files  # A page may end within the text.
 
 
 class DnsProvidersTest(ProviderSteps, _Case):
@@ -112,6 +108,8 @@ class DnsProvidersTest(ProviderSteps, _Case):
 
         (copy / "dnsapi" / "dns_loop.sh").write_text('curl() { echo " 200"; }; dns_loop_add() { while :; do _get "$LOOP_Token"; done; }')
         self.assertFails(self.set_provider("loop", "LOOP_Token=token"), "stopped after 100 requests")
+        (copy / "dnsapi" / "dns_loop.sh").write_text('dns_loop_add() { while _contains org .; do _contains "$LOOP_Token" org; done; }')
+        self.assertFails(self.set_provider("loop", "LOOP_Token=token"), "stopped an endless search")
 
 
 class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
@@ -147,8 +145,8 @@ class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
         until(lambda: not self.cluster.host(1).api("GET", "/info").json["Swarm"]["ControlAvailable"], "node1 is a worker", cluster.PATIENCE)
         self.route("apps", "*.apps.example.org", node=self.cluster.leader([2]))
         first = self.wait_certificate(2, "any.apps.example.org", self.ca.root)
-        self.panal("ingress", "renew", "*.example.org").check()
-        self.assertIn("only managers have", self.wait_failure("*.example.org"))
+        until(lambda: b"only managers have" in self.cluster.host(1).api("GET", "/panal/problems").body, "the wildcard has a problem", cluster.PATIENCE)
+        self.panal("ingress", "renew", "any.example.org").check()
 
         backup = os.path.join(self.cluster.host(2).scratch, "backup")
         self.panal("swarm", "backup", backup, node=2).check()

@@ -137,6 +137,7 @@ class FieldsTest(EngineCase):
         self.assertEqual(self.client.wait("nas.test").container, "nas")
         self.assertEqual([self.client.get(name).status for name in ("loop.test", "down.test")], [503, 503])
         until(lambda: "cannot connect to the server" in panal(self.host, "ingress", "ls"), "the route names the cause", 40)
+        self.assertRegex(panal(self.host, "ingress", "ls"), "loop.test.*its server is the proxy itself")
         self.assertEqual(self.client.get("nas.test").container, "nas")
         self.assertIn("bridge", self.host.inspect(PROXY)["NetworkSettings"]["Networks"])
         for fields, message in (("server=nas", "needs port="), ("server=localhost port=81", "use host.docker.internal")):

@@ -10,6 +10,7 @@ import lab
 import net
 from case import EngineCase, OwnHostCase
 from diagnostics.test_metrics import METRICS_FLAGS, Scrape
+from ingress import entry_points, servers
 from lab import until
 from proxy_client import HTTP1, PROXY, Client, GrpcStream, PostLoad, WebSocket, ingress_warnings, make_certificate, panal, proxy_pid, worker_pids
 
@@ -148,7 +149,8 @@ secrets:
     def test_a_port_in_use_is_reported_until_it_is_free(self):
         self.docker("run", "-d", "--name", "first", "-p", "443:3000", "echo").check()
         run_routed(self.host, "shop", "shop.test tls=off")
-        self.assertRegex(until(lambda: ingress_warnings(self.host), "a warning"), r"on node \S+: port 443 is in use: stop the program")
+        self.assertRegex(until(lambda: ingress_warnings(self.host), "a warning"), r"on node \S+: port 443 is in use: stop the program.*the container first")
+        self.assertNotRegex(panal(self.host, "ingress", "ls"), "no container is ready|node update")
         self.assertTrue(net.is_refused(self.host, lab.HOST_ADDRESS, 80))
         self.docker("rm", "-f", "first").check()
         self.client.wait("shop.test")
@@ -261,3 +263,59 @@ class ProxyRecoveryTest(OwnHostCase):
         self.assertEqual([client.get("shop.test", "/api/users").status, client.wait("blog.test").container], [503, "api"])
         self.docker("rm", "-f", "api").check()
         until(lambda: not ingress_warnings(self.host), "the warning is gone")
+
+    def test_the_proxy_has_the_addresses_and_ports_of_traefik(self):
+        self.enterContext(servers.serve_nas(self.host))
+        entry_points.run_containers(self.host)
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.docker("create", "--entrypoint", "traefik", *entry_points.traefik_arguments(self.host, "traefik:v3.1")).check()
+        late = "192.0.2.3"
+        panal(self.host, "ingress", "traefik", "on", "--set", f"listen:tls={lab.HOST_ADDRESS}:443,{late}:443", "--set", "listen:hidden=unpublished:82",
+              "--set", f"listen:nas={lab.HOST_ADDRESS}:2223,{late}:2223", "--set", f"entrypoints.nas.address={late}:2223")
+        entry_points.check_responses(self.host)
+        self.assertRegex(panal(self.host, "ingress", "ls"), r"\*:2222/tcp +outer +1 ")
+        with net.connect(self.host, lab.HOST_ADDRESS, 2223) as sock, sock.makefile("rb") as response:
+            sock.settimeout(20 * lab.SLOW)
+            sock.sendall(b"GET / HTTP/1.0\r\n\r\n")
+            sock.shutdown(socket.SHUT_WR)
+            self.assertIn(b"nas", response.read())
+
+        # Only the default bridge is a network of Traefik's.
+        for network, is_served in (("bridge", True), ("panal_ingress", False)):
+            proxy = Client(self.host, self.host.inspect(PROXY)["NetworkSettings"]["Networks"][network]["IPAddress"], "host")
+            proxy.wait("all.test")
+            reply = self.host.run_in("curl", "-s", "--noproxy", "*", "-H", "Host: all.test", f"http://{proxy.address}:82/")
+            self.assertEqual("inner" in reply.out, is_served, network)
+        for source, is_served in (((), True), (("--interface", entry_points.SECOND_ADDRESS), False)):
+            reply = self.host.run_in("curl", "-s", "--noproxy", "*", *source, "-H", "Host: all.test", f"http://{proxy.address}:83/")
+            self.assertEqual("inner" in reply.out, is_served, source)
+        self.assertIn("port 637 belongs to", panal(self.host, "ingress", "ls"))
+
+        until(lambda: "waits for the address " + late in ingress_warnings(self.host), "the missing address is reported")
+        until(lambda: "cannot listen on port 2223" in panal(self.host, "ingress", "ls"), "its route has an error")
+        self.host.run_in("ip", "address", "add", late + "/32", "dev", "lo").check()
+        self.docker("rm", "-f", "outer").check()
+        Client(self.host, late).wait("in.test", tls=HTTP1)
+        until(lambda: not entry_points.is_closed(self.host, late, 2223), "the proxy has all ports")
+        # Without its TCP router, the port has the router that is on all entry points.
+        until(lambda: "inner" in servers.fetch(self.host, (2222, 2222), "http://all.test/", {}), "the TCP router is gone")
+
+        pid = proxy_pid(self.host)
+        self.host.restart()
+        self.docker("rm", "-f", "inner").check()
+        until(lambda: entry_points.is_closed(self.host, lab.HOST_ADDRESS, 2222), "a port without routes is closed")
+        self.assertEqual(proxy_pid(self.host), pid)
+
+        self.docker("swarm", "init", "--advertise-addr", lab.HOST_ADDRESS).check()
+        until(lambda: self.host.api("GET", "/panal/ingress/settings").json.get("TraefikOptions"), "the swarm has the settings")
+        until(lambda: [route["ServingNodes"] for route in self.host.api("GET", "/panal/ingress").json["Routes"] if route.get("Port") == 2223] == [1],
+              "the node serves the stored router")
+        refused = self.host.run_in(os.path.join(lab.BIN, "panal"), "--host", "unix://" + self.host.socket, "swarm", "floating-address", "192.0.2.240")
+        self.assertFails(refused, "the entry point local is only on 127.0.0.1")
+
+        # This is what any other node sees.
+        (listener,) = [line for line in panal(self.host, "ingress", "traefik", "--show").splitlines() if line.startswith("container:listener=")]
+        self.docker("rm", "traefik").check()
+        panal(self.host, "ingress", "traefik", "on", "--set", "container:listener=other")
+        until(lambda: not proxy_pid(self.host), "the node serves none of the entry points")
+        self.assertIn(listener, panal(self.host, "ingress", "ls"))

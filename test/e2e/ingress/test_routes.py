@@ -240,6 +240,9 @@ class SecretTest(RoutesCase):
         self.assertRedirects("shop.test", "/a?b", 308, "https://shop.test/a?b")
         until(lambda: self.send("shop.test", headers=login(), sni="shop.test").status == 200, "ana is let in")
         self.assertEqual(self.routes()["shop.test"]["Certificate"], "secret")
+        self.docker("run", "-d", "--name", "blog", "--label", "panal.ingress=shop.test/blog", "echo").check()
+        until(lambda: self.routes().get("shop.test/blog", {}).get("Certificate") == "swarm", "a container's route shows the swarm's certificate")
+        self.docker("rm", "-f", "blog").check()
 
         host = self.cluster.host(1)
         host.run_in(PANAL, "-H", "unix://" + host.socket, "secret", "update", "admins", "-", input="bo:" + HASH).check()

@@ -68,6 +68,8 @@ class ImportTest(OwnHostCase):
         self.assertEqual(self.run_traefik_command().out, "off\n")
         self.run_traefik_command("on", "--from", "proxy").check()
         Client(self.host).wait("shop.test", 403)
+        self.run_traefik_command("off").check()
+        self.docker("run", "-d", "-p", "80:80", "-p", "443:443", "echo").check()
 
     def test_a_second_switch_finds_a_traefik_whose_image_has_another_name(self):
         dynamic = self.write("dynamic.toml", f'[http.middlewares.lan.ipAllowList]\nsourceRange = ["{ELSEWHERE}"]\n')
@@ -100,14 +102,26 @@ class ImportTest(OwnHostCase):
         self.docker("network", "create", "-o", "com.docker.network.bridge.host_binding_ipv4=127.0.0.1", "private").check()
         self.docker("run", "-d", "--name", "owner", "--network", "private", "-p", "80:80", "echo").check()
         static = self.write("static.yml", "entryPoints: {web: {address: ':80'}}")
-        for options in (("-p", lab.HOST_ADDRESS + ":80:80"), ("-p", "[::1]:80:80"), ("--network", "container:owner"), ("-p", "127.0.0.1:80:80")):
-            with self.subTest(options):
-                create(*options)
-                self.assertEqual((result(), result("--file", static), result("--from", "none", "--file", static)), ("closed",) * 3)
-        with self.subTest("the user opens the port"):
+        for address, *options in ((lab.HOST_ADDRESS,), ("[::1]",), ("127.0.0.1", "--network", "container:owner"), ("127.0.0.1",)):
+            create(*options or ("-p", address + ":80:80"))
+            for flags in (("proxy",), ("proxy", "--file", static), ("none", "--file", static)):
+                with self.subTest((address, options, flags)):
+                    self.run_traefik_command("--from", *flags).check()
+                    self.assertLessEqual({f"entrypoints.web.address={address}:80", f"listen:web={address}:80"}, set(self.run_traefik_command("--show").lines))
+        self.run_traefik_command("--from", "none").check()
+        self.assertEqual((result(), result("--unset", "listen:web")), ("same", "closed"))
+        with self.subTest("another route needs all addresses, and the user opens the port"):
+            self.docker("create", "--name", "blog", "--label", "panal.ingress=blog.test", "echo").check()
+            self.assertEqual(result(), "closed")
+            self.assertFails(self.run_traefik_command("--set", "listen:web=127.0.0.1:80"), "cannot be set")
             self.assertIn("--set entrypoints.web.address=:80", self.dry_run()[1])
             self.assertEqual(result("--set", "entrypoints.web.address=:80"), "unchecked")
-        self.docker("rm", "-f", "owner").check()
+        self.docker("rm", "-f", "owner", "blog").check()
+        with self.subTest("only IPv4"):
+            self.create_traefik("-p", "0.0.0.0:80:80", "-p", "0.0.0.0:81:81", flags=("--entrypoints.lan.address=:81",))
+            self.assertIn("one IP version", self.run_traefik_command("--from", "proxy").check().err)
+            self.assertIn("listen:lan=0.0.0.0:81", self.run_traefik_command("--show").lines)
+            self.run_traefik_command("--from", "none").check()
         with self.subTest("the entry point has the address"):
             create(flags=("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=100.64.0.1:80"))
             self.assertEqual(result(), "closed")
@@ -163,10 +177,16 @@ class ImportTest(OwnHostCase):
         with self.subTest("routers only in files"):
             routers = {"nas": {"rule": "Host(`nas.test`)", "service": "nas"}, "vpn": {"rule": "Host(`vpn.test`)", "service": "nas", "entryPoints": ["vpn"]}}
             services = {"nas": {"loadBalancer": {"servers": [{"url": "http://storage:8188"}]}}}
-            dynamic = self.write("dynamic.yml", json.dumps({"http": {"routers": routers, "services": services}, "tcp": {"routers": {"ssh": {"service": "ssh"}}}}))
-            self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81",
-                                flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81"))
-            assert_reports({"nas.test": "same", "traefik.http.routers.file-vpn": "closed"}, "Lost: the entry point vpn on :81", "Lost: tcp.routers.ssh")
+            routers["lan"] = {**routers["vpn"], "entryPoints": ["lan"]}
+            tcp = {"routers": {name: {"rule": "HostSNI(`*`)", "service": "ssh", "entryPoints": [name]} for name in ("git", "lan", "mqtt")},
+                   "services": {"ssh": {"loadBalancer": {"servers": [{"address": "storage:22"}]}}}}
+            dynamic = self.write("dynamic.yml", json.dumps({"http": {"routers": routers, "services": services}, "tcp": tcp}))
+            self.create_traefik("-v", dynamic + ":/dynamic.yml", "--add-host", "storage:" + lab.CLIENT_ADDRESS, "-p", "80:80", "-p", "81:81", "-p", "2222:22",
+                                flags=("--providers.file.filename=/dynamic.yml", "--entrypoints.vpn.address=:81", "--entrypoints.lan.address=127.0.0.1:82",
+                                       "--entrypoints.mqtt.address=:1883", "--entrypoints.metrics.address=:8082", "--entrypoints.git.address=:22"))
+            assert_reports({"nas.test": "same", "nas.test:81": "same", "vpn.test:81": "same", "*:2222/tcp": "same", "*:1883/tcp": "differs",
+                            "traefik.http.routers.file-lan": "closed"}, "Lost: the entry point metrics",
+                           "Lost: the entry point lan on unpublished:82", "Lost: tcp.routers.lan:")
         with self.subTest("a server on the host sees another subnet"):
             for address in ("host-gateway", lab.HOST_ADDRESS):
                 self.assertRegex(self.run_traefik_command("on", "--dry-run", "--set", "host:storage=" + address).check().out, "nas.test .* differs .*panal_ingress")
@@ -206,6 +226,20 @@ class ImportTest(OwnHostCase):
             self.host.api("POST", "/panal/ingress/settings", {"TrustedRanges": []}).expect()
             self.run_traefik_command("on").check()
             self.assertNotIn(ELSEWHERE, panal(self.host, "ingress", "trust"))
+
+    def test_a_default_rule_applies_only_to_the_engine_of_the_import(self):
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.create_traefik(flags=("--providers.docker.defaultRule=Host(`{{ .Name }}.test`)",))
+        self.run_traefik_command("on").check()
+        self.docker("rm", "proxy").check()
+        self.host.restart()
+        self.docker("run", "-d", "--name", "shop", "--label", "traefik.enable=true", "echo").check()
+        Client(self.host).wait("shop.test")
+        with lab.Host(()) as other:
+            engine = other.api("GET", "/networks/none").expect().json["Id"]
+        sites = self.run_traefik_command("--dry-run", "--set", "container:engine=" + engine).check().out
+        self.assertRegex(sites, "closed .* --set container:engine=")
+        self.assertNotIn("shop.test", sites)
 
     def test_a_local_file_imports_its_certificates(self):
         pem = make_certificate(self.host.scratch, "shop.test")[0]

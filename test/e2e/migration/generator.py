@@ -1,6 +1,7 @@
 """Builds a host or a swarm in Docker from a seed. It starts with the conformance suite's commands, and adds data and the features that only a
 migration has to get right."""
 
+import glob
 import os
 import shlex
 import sys
@@ -23,7 +24,7 @@ services:
     command: {idle}
     restart: {restart}
     volumes: [data:/data, /scratch]
-    healthcheck: {{test: [CMD, "true"], interval: 200ms}}
+    healthcheck: {{test: [CMD, "true"], interval: 2s}}
   web:
     image: hostname
     ports: ["9000:3000"]
@@ -45,7 +46,7 @@ def extra_options(rng, number):
         (f"--network fixed --ip 10.99.0.{20 + number}", "--network fixed --mac-address 02:00:00:00:07:0" + str(number), "--network host", "--network container:anchor", "--link anchor:peer",
          "--network fixed --network-alias alias1", "--pid container:anchor"),
         ("--log-driver local", "--log-driver local -t", "--log-opt max-size=1k --log-opt max-file=3"),
-        ("--health-cmd true --health-interval 200ms", "--entrypoint ''", "--privileged", "--uts host"),
+        ("--health-cmd true --health-interval 2s", "--entrypoint ''", "--privileged", "--uts host"),
     )
     return " ".join(rng.choice(group) for group in groups if rng.random() < 0.6)
 
@@ -84,6 +85,16 @@ def add_data(rng, host):
     for volume in host.api("GET", "/volumes").json["Volumes"]:
         if not volume["Options"]:
             write_files(rng, host.path(volume["Mountpoint"]), True)
+
+
+def change_volumes(rng, host):
+    """Overwrites, removes and adds files in the volumes that add_data() has filled."""
+    for volume in host.api("GET", "/volumes").json["Volumes"]:
+        for base in glob.glob(host.path(volume["Mountpoint"]) + "/files-*"):
+            with open(base + "/sparse", "r+b") as file:
+                file.write(rng.randbytes(8))
+            os.unlink(base + "/sub/with space")
+            write_files(rng, base, True)
 
 
 def build_host(rng, host):

@@ -8,6 +8,7 @@ import re
 import shlex
 import stat
 import tarfile
+from concurrent.futures import ThreadPoolExecutor
 
 from migration import generator  # It makes the conformance suite's modules importable.
 from talk import until
@@ -61,6 +62,10 @@ def tree(root):
             name = os.path.relpath(path, root)
             files[name] = f"{status.st_mode:o} {status.st_uid}:{status.st_gid} {int(status.st_mtime)} {content} {attributes} same as {inodes.setdefault(status.st_ino, name)}"
     return files
+
+
+def volume_files(host):
+    return {volume["Name"]: tree(host.path(volume["Mountpoint"])) for volume in host.api("GET", "/volumes").json["Volumes"] if not volume["Options"]}
 
 
 def exported_files(host, name):
@@ -123,10 +128,12 @@ class HostSnapshot:
         volumes = host.api("GET", "/volumes").json["Volumes"] or []
         self.logs = {container["Name"]: host.logs(container["Id"]) for container in containers if container["HostConfig"]["LogConfig"]["Type"] != "none"}
         self.rotates_logs = {container["Name"] for container in containers if "max-file" in (container["HostConfig"]["LogConfig"]["Config"] or {})}
+        with ThreadPoolExecutor() as threads:
+            lookups = {container["Name"]: threads.submit(resolve, host, container["Id"], generator.NAMES, owners) for container in containers
+                       if container["State"]["Status"] == "running" and container["NetworkSettings"]["Networks"].keys() - {"host", "none"}
+                       and not container["NetworkSettings"]["Networks"].keys() & {"bridge", OVERLAY}}
         self.objects = {
-            "dns": {container["Name"]: resolve(host, container["Id"], generator.NAMES, owners) for container in containers
-                    if container["State"]["Status"] == "running" and container["NetworkSettings"]["Networks"].keys() - {"host", "none"}
-                    and not container["NetworkSettings"]["Networks"].keys() & {"bridge", OVERLAY}},
+            "dns": {name: lookup.result() for name, lookup in lookups.items()},
             "images": {image_names[image["Id"]]: {"Tags": sorted(image["RepoTags"] or []), "Created": image["Created"]} for image in images},
             "containers": {container["Name"]: container_view(host, container, image_names) for container in containers},
             "networks": {network["Name"]: network for network in host.api("GET", "/networks").json if network["Scope"] == "local"},

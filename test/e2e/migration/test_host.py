@@ -61,6 +61,15 @@ class HostLifecycleTest(HostCase):
         self.assertEqual(self.shell("backup", "cat /direct/file"), self.shell("web", "cat /data/file"))
         self.assertEqual(self.host.problems(), set())
 
+    def check_doctor_reports_lost_mounts(self):
+        self.host.sh("umount /var/lib/docker/volumes && mkdir /var/lib/docker/volumes/stray && systemctl restart panal").check()
+        self.assertIn("Move the files in /var/lib/docker/volumes", " ".join(self.host.sh("panal doctor").out.split()))
+        # This is the effect of a purge.
+        self.host.sh("rm -r /var/lib/docker /usr/sbin/dockerd").check()
+        self.assertEqual(self.host.problems(), {"migration"})
+        self.host.sh("panal install --replace-docker && test -e /var/lib/docker/volumes/data/_data/file").check()
+        self.assertEqual(self.host.problems(), set())
+
     def test_from_the_dry_run_to_the_removal_of_docker(self):
         self.host.load("hostname")
         self.host.sh("cat > /etc/systemd/system/dependent.service && systemctl enable --now dependent", input=DEPENDENT_UNIT).check()
@@ -69,6 +78,7 @@ class HostLifecycleTest(HostCase):
         self.run_idle("backup", "--restart", "always", "-v", "/var/lib/docker/volumes/data/_data:/direct")
         self.shell("web", "echo docker > /data/file")
         self.check_dry_run()
+        self.assertIn("no migration to roll back", self.host.migrate("back").check().out)
 
         self.host.migrate("--skip shipper").check()
         self.check_panal_serves()
@@ -106,6 +116,7 @@ class HostLifecycleTest(HostCase):
         self.check_panal_serves()
         self.assertEqual(self.shell("web", "cat /data/file"), "docker\npanal\n")
         self.assertIn("web", self.host.sh("cat /run/dependent-has-started").out)
+        self.check_doctor_reports_lost_mounts()
 
 
 class AutomaticRollbackTest(HostCase):
@@ -130,7 +141,20 @@ class AutomaticRollbackTest(HostCase):
                 self.assertEqual({listed["Names"][0] for listed in self.host.containers(all=False)}, {"/db", "/broken", "/app"})
                 self.assertEqual(self.shell("db", "cat /data/file"), message + "\n")
                 self.docker("rm", "-f", "app").check()
+        self.check_a_closed_port_and_a_lost_container()
         self.host.migrate().check()
+
+    def check_a_closed_port_and_a_lost_container(self):
+        drop_in = "/etc/systemd/system/docker.service.d/remove.conf"
+        self.host.load("hostname")
+        self.docker("run", "-d", "--name", "web", "-p", "8080:3000", "hostname").check()
+        net.get_when_up(self.host, port=8080)
+        self.host.sh(f"install -D -m 644 /dev/fd/0 {drop_in} && systemctl daemon-reload", input="[Service]\nExecStartPost=docker rm -f web\n").check()
+        self.host.sh("iptables -I INPUT -i panal0 -j DROP").check()
+        result = self.host.migrate(f"--timeout 1s --skip {drop_in}")
+        self.assertFails(result, "container web cannot be reached through its published port", "container web no longer exists")
+        self.assertNotIn("serves as before", result.err)
+        self.host.sh(f"rm {drop_in} && systemctl daemon-reload").check()
 
     def test_the_way_back_needs_no_working_daemon(self):
         self.run_idle("db", "-v", "data:/data")

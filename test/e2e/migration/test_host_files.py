@@ -71,6 +71,20 @@ class DefaultRootTest(HostFilesCase):
         self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "/var/lib/panal/volumes/later/file")
         self.sh("rm -r /var/lib/panal/volumes/later")
 
+    def check_doctor_names_displaced_files(self):
+        self.assertNotIn("migration", self.host.problems())
+        self.docker("run", "--rm", "-v", "/var/lib/docker/volumes/cloud/config:/config", "alpine", "true").check()
+        self.assertIn("/var/lib/docker/before-panal/volumes/cloud/config", self.host.sh("panal doctor").out)
+        self.sh("rm -r /var/lib/panal/volumes/cloud")
+
+    def check_back_needs_the_same_devices(self):
+        self.sh("docker volume rm plain bound && docker volume create bound")
+        self.create_bind_volume("plain", "/srv")
+        result = self.host.migrate("back --force")
+        self.assertFails(result, "Nothing was changed", "volume plain has other options", "volume bound has other options")
+        self.assertNotIn("volume unchanged", result.err)
+        self.sh("docker volume rm plain bound")
+
     def check_an_unreadable_directory_is_not_empty(self):
         failing = "strace -f --seccomp-bpf -o /dev/null -e trace=getdents64 -e inject=getdents64:error=EIO -P /var/lib/panal/volumes/data/_data"
         self.assertFails(self.host.sh(f"{failing} {MIGRATE} back --force", timeout=180), "input/output error")
@@ -89,20 +103,25 @@ class DefaultRootTest(HostFilesCase):
         self.host.configure_docker(IMAGE_STORES["containerd"])
         self.host.load("alpine")
         self.run_idle("stored")
+        self.run_idle("later")
+        self.docker("kill", "later").check()
         self.host.migrate().check()
+        self.docker("start", "later").check()
         self.sh("mv /var/lib/containerd /var/lib/lost")
         # A containerd that starts again creates an empty store.
         for command in ("true", "systemctl stop containerd", "systemctl start containerd"):
             self.sh(command)
             self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "Docker's data is missing from /var/lib/containerd")
         self.sh("systemctl stop containerd && rm -r /var/lib/containerd && mv /var/lib/lost /var/lib/containerd")
-        self.host.migrate("back").check()
+        self.assertIn("container later is stopped", self.host.migrate("back").check().out)
         self.assertTrue(self.host.is_running("stored"))
-        self.docker("rm", "-f", "stored").check()
+        self.docker("rm", "-f", "stored", "later").check()
         self.host.configure_docker(IMAGE_STORES["classic"])
 
     def check_finish_keeps_other_files(self):
+        self.sh("rm /var/lib/docker/before-panal/volumes/metadata.db")
         output = self.host.migrate("finish --force").check().out
+        self.assertIn("If its disk is not mounted, the data stays there", output)
         for path in ("volumes/cloud/config/file", "volumes/data/beside", "containers/media/file"):
             self.assertEqual(self.sh("cat /var/lib/docker/before-panal/" + path), "mine\n")
             self.assertIn("Keeping /var/lib/docker/before-panal/" + path.removesuffix("/file"), output)
@@ -114,8 +133,13 @@ class DefaultRootTest(HostFilesCase):
         self.check_back_needs_containerds_files()
         self.run_database()
         self.check_mounts_that_would_be_empty_are_blockers()
+        self.sh("docker volume create plain && mkdir /var/lib/docker/tmp/moby-detect-rro1")
+        for name in ("bound", "unchanged"):
+            self.create_bind_volume(name, "/srv")
         self.host.migrate().check()
+        self.check_back_needs_the_same_devices()
         self.check_back_leaves_no_file_behind()
+        self.check_doctor_names_displaced_files()
         self.check_an_unreadable_directory_is_not_empty()
         self.check_back_needs_dockers_files()
         self.check_finish_keeps_other_files()
@@ -128,12 +152,31 @@ class OwnDiskTest(HostFilesCase):
         self.host.load("alpine")
         self.run_database()
         self.write("/mnt/ssd/docker/containers/media/file")
+        self.create_bind_volume("aliased", "/var/disk/docker/volumes/data/_data")
+        self.sh("docker volume create linked && cd /mnt/ssd/docker/volumes/linked && mv _data real && ln -s real _data && ln -s /mnt/ssd/docker/none /srv/link")
+        report = self.host.migrate("--dry-run --data-root /srv/link").out
+        for text in ("volume aliased: it mounts", "linked/_data is a link that would lose", "/srv/link overlaps Docker's", "has no target"):
+            self.assertIn(text, report)
+        self.sh("cd /mnt/ssd/docker/volumes/linked && ln -sfn $PWD/real _data")
+        self.assertRegex(self.host.migrate("--dry-run --data-root /var/lib/panal-migration").out, "(?s)would be deleted with.*linked/_data is a link")
+        self.sh("echo '/var/new /srv/new none bind,noauto' >> /etc/fstab")
+        self.assertRegex(self.host.migrate("--dry-run --data-root /srv/new/panal").out, "(?s)overlayfs cannot write.*/srv/new is not mounted")
+        self.sh("cd /mnt/ssd/docker/volumes/linked && rm _data && mv real _data && docker volume rm aliased linked")
         self.host.migrate().check()
 
     def check_dockerd_does_not_start(self):
         self.assertEqual(self.sh("ls /mnt/ssd/docker/containers"), "media\n")
         self.assertFails(self.host.sh("dockerd"), "docker.pid")
         self.check_database()
+
+    def check_doctor_reports_a_dockerd(self):
+        """A shell of that name stands in for one that has run since before an upgrade."""
+        database = "/mnt/ssd/panal/volumes/metadata.db"
+        self.sh("rmdir /run/docker.pid && ln -s /bin/sh /run/dockerd")
+        for file, message in (("/dev/null", "dockerd runs on this migrated host"), (database, "dockerd uses Panal's data root")):
+            self.assertIn(message, self.sh(f"/run/dockerd -c 'echo $$ > /run/docker.pid; panal doctor; true' 3> {file}"))
+        self.assertNotIn("migration", self.host.problems())
+        self.sh("rm " + database)
 
     def check_panal_waits_for_its_disk(self):
         self.reboot()
@@ -142,9 +185,10 @@ class OwnDiskTest(HostFilesCase):
         self.assertIn("/mnt/ssd/panal", self.sh("systemctl show -p RequiresMountsFor panal"))
 
     def check_finish_keeps_other_files(self):
-        paths = ["/mnt/ssd/docker/" + path for path in ("containers/media", "volumes/photos/file", "swarm/stacks", "volumes/manual/_data", "plugins/storage/file")]
+        paths = ["/mnt/ssd/docker/" + path for path in ("containers/media", "volumes/photos/file", "swarm/stacks", "volumes/manual/_data", "plugins/storage/file", "runtimes/aliased")]
         self.write(*(path + "/file" for path in paths))
         self.create_bind_volume("used", "/mnt/ssd/docker/plugins/storage")
+        self.create_bind_volume("aliased", "/var/disk/docker/runtimes/aliased")
         output = self.host.migrate("finish --force").check().out
         self.assertCountEqual(self.sh("find /mnt/ssd/docker ! -type d").split(), [path + "/file" for path in paths])
         self.assertIn("Keeping /mnt/ssd/docker/swarm/stacks", output)
@@ -177,11 +221,31 @@ class OwnDiskTest(HostFilesCase):
     def test_a_custom_root(self):
         self.migrate_from_a_custom_root()
         self.check_dockerd_does_not_start()
+        self.check_doctor_reports_a_dockerd()
         self.check_panal_waits_for_its_disk()
         self.check_finish_keeps_other_files()
         self.check_dockers_settings_do_not_locate_the_data()
         self.check_a_reinstallation_repairs_an_earlier_migration()
         self.check_a_vanished_data_root_is_not_recreated()
+
+    def set_phase(self, phase):
+        self.sh(f"sed -i s/{self.host.journal_phase()}/{phase}/ /var/lib/panal-migration/journal.json")
+
+    def test_an_interrupted_step_waits_for_the_disk(self):
+        self.sh("set -- /mnt/ssd\n" + ADD_DISK)
+        self.host.configure_docker({"data-root": "/mnt/ssd/docker"})
+        self.host.migrate("--data-root /var/lib/panal").check()
+        self.sh("systemctl stop panal-migration panal.socket panal mnt-ssd.mount && test -e /var/disk/docker/image")
+        # Nothing mounts a disk that systemd does not know.
+        self.sh("mv /etc/fstab /root && systemctl daemon-reload")
+        for phase in ("switching", "leaving", "returning"):
+            self.set_phase(phase)
+            self.assertFails(self.host.migrate("back"), "does not have Docker's data")
+            self.assertEqual((self.host.journal_phase(), self.sh("ls /mnt/ssd")), (phase, ""))
+        self.sh("mv /root/fstab /etc && systemctl daemon-reload")
+        self.set_phase("finishing")
+        self.host.migrate("finish").check()
+        self.assertEqual(self.sh("ls /var/disk/docker"), "")
 
     def test_a_data_root_inside_dockers(self):
         self.sh("set -- /var/lib/docker\n" + ADD_DISK)
@@ -195,6 +259,7 @@ class OwnDiskTest(HostFilesCase):
             output = self.host.migrate("finish").check().out
             self.assertNotIn(PURGE_ADVICE, output)
             self.assertIn("Panal's data root /var/lib/docker/panal", output)
+        self.assertIn("Purging Docker's package can delete", self.host.sh("panal doctor").out)
         # These are the guide's steps, with the effect of the purge.
         self.sh("panal ps -q | xargs -r panal stop && systemctl stop panal.socket panal && umount -R /var/lib/docker && test ! -e /var/lib/docker/panal")
         self.sh("rm -r /var/lib/docker && mkdir -p /var/lib/docker && mount /var/lib/docker && systemctl start panal && panal start db")

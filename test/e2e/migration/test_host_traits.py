@@ -16,6 +16,7 @@ ExecStart=iptables-restore /etc/iptables/rules.v4
 [Install]
 WantedBy=multi-user.target
 """
+ARCHIVE_NFT = '#!/bin/sh\ncd /root/panal-*/ && exec bin/ld.so --library-path lib bin/nft "$@"\n'
 # As an old database does, it refuses data that a newer one has upgraded.
 DATABASE = f"if {IS_DOCKER} && test -e /data/upgraded; then echo tried >> /data/file; echo too new; exit 4; fi; trap exit TERM; sleep 600 & wait"
 
@@ -27,9 +28,15 @@ class HostTraitsTest(HostFilesCase):
         self.docker("create", "--name", "web", "--restart", "always", "-p", "8080:3000", "hostname").check()
         self.sh("mkdir -p /etc/cron.d && echo '0 3 * * * root sh /root/backup.sh' > /etc/cron.d/backup && echo 'systemctl stop docker' > /root/backup.sh")
         self.sh("echo 'table ip nat { chain DOCKER { } }' > /etc/nftables.conf")
+        self.host.sh("install /dev/fd/0 /usr/local/bin/nft", input=ARCHIVE_NFT).check()
+        self.sh("nft 'table inet own { chain guests { iifname docker0 drop; }; }' && iptables -t raw -A PREROUTING -i docker0 -j DROP")
+        self.sh("""nft 'add set inet own bridges { type ifname; elements = { "a0", "docker0" }; }' && iptables -t mangle -A FORWARD -i docker+ -j DROP""")
         result = self.host.migrate("--dry-run")
-        self.assertFails(result, "3 blockers")
-        for text in ("iptables=false", "/root/backup.sh: it stops Docker's unit", "/etc/nftables.conf: it restores"):
+        self.sh("nft add element inet own bridges { panal0 } && iptables -t mangle -F")
+        self.sh("nft add rule inet own guests iifname panal0 drop && iptables -t raw -D PREROUTING -i docker0 -j DROP")
+        self.assertFails(result, "7 blockers")
+        for text in ("iptables=false", "/root/backup.sh: it stops Docker's unit", "/etc/nftables.conf: it restores", "inet own guests iifname", "-A PREROUTING -i docker0",
+                     "inet own bridges elements", "-i docker+"):
             self.assertIn(text, result.out)
         self.assertFails(self.host.migrate("--dry-run --skip /root/backup.sh"), "2 blockers")
         self.sh("rm /etc/cron.d/backup /etc/nftables.conf")
@@ -117,7 +124,11 @@ class FailedRollbackTest(HostFilesCase):
 
     def test_copied_volumes(self):
         self.sh("systemctl stop docker.socket docker && mount -t tmpfs -o size=20m tmpfs /var/lib/docker/volumes && systemctl start docker")
+        self.assertRegex(self.host.migrate("--dry-run").out, r"use --data-root /var/lib/panal to copy \S+\n")
+        create_cache = "docker volume create -o type=tmpfs -o device=tmpfs -o o=size={} cache"
+        self.sh(create_cache.format("1m"))
         self.migrate_database("--data-root /var/lib/panal")
+        self.sh("docker volume rm cache && " + create_cache.format("2m"))
         self.shell("db", "head -c 21000000 /dev/zero > /data/large")
         self.run_idle("fleeting", "--rm")
         self.assertFails(self.host.migrate("back --force"), "Nothing was changed", "the volumes need another", "container fleeting runs with --rm")

@@ -1,4 +1,4 @@
-"""Generated hosts and swarms are the same after a migration, and again after the rollback.
+"""Generated hosts and swarms are the same after a migration, and again after the rollback or `finish`.
 
 PANAL_MIGRATION_SEED is the first seed, and PANAL_MIGRATION_HOSTS and PANAL_MIGRATION_SWARMS are the numbers of seeds.
 """
@@ -6,68 +6,115 @@ PANAL_MIGRATION_SEED is the first seed, and PANAL_MIGRATION_HOSTS and PANAL_MIGR
 import os
 import random
 
+import net
 from migration import generator
 from migration.hosts import IMAGE_STORES, DockerHost, DockerSwarm, MigrationCase
-from migration.snapshot import AFTER_ROLLBACK, HostSnapshot, SwarmSnapshot, digest
-from migration.traits import HostTraits
+from migration.snapshot import AFTER_ROLLBACK, HostSnapshot, SwarmSnapshot, differences, digest, exported_files, volume_files
+from migration.traits import DISK_ROOT, MOUNT_DISK, OTHER_ROOT, HostTraits
 from talk import until
 
 FIRST_SEED = int(os.environ.get("PANAL_MIGRATION_SEED", "1"))
 HOST_SEEDS = int(os.environ.get("PANAL_MIGRATION_HOSTS", "2"))
 SWARM_SEEDS = int(os.environ.get("PANAL_MIGRATION_SWARMS", "1"))
-SEEDS_PER_HOST = 10
 BROKEN_UNIT = "/run/systemd/system/docker.service.d/broken.conf"
+# Docker's settings, Panal's data root, and the flags that select it.
+LAYOUTS = (
+    ({"data-root": DISK_ROOT}, "/mnt/ssd/panal", ""),
+    ({"data-root": DISK_ROOT}, "/var/lib/panal", "--data-root /var/lib/panal"),
+    ({}, "/var/lib/panal", ""),
+    ({"data-root": OTHER_ROOT}, "/var/lib/panal", ""),
+    ({"bip": "10.88.0.1/24"}, "/var/lib/panal", ""),
+    ({"live-restore": True, "log-opts": {"max-size": "5m"}}, "/var/lib/panal", ""),
+    ({}, "/var/lib/panal", ""),
+)
 
 
 class HostSeedTest(MigrationCase):
     deadline = 240 * HOST_SEEDS
 
     def test_generated_hosts(self):
-        """A host serves several seeds, so that most migrations follow a rollback."""
+        """A host serves until a seed finishes its migration, so that most migrations follow a rollback."""
         seeds = list(range(FIRST_SEED, FIRST_SEED + HOST_SEEDS))
         while seeds:
-            with DockerHost() as host, self.subTest(first_seed=seeds[0]):
-                for _ in seeds[:SEEDS_PER_HOST]:
-                    seed = seeds.pop(0)
-                    try:
+            with DockerHost() as host:
+                host.sh(MOUNT_DISK).check()
+                is_reusable = True
+                while seeds and is_reusable:
+                    seed, is_reusable = seeds.pop(0), False
+                    with self.subTest(seed=seed):
                         self.check_seed(host, seed)
-                    except AssertionError as error:
-                        raise AssertionError(f"seed {seed}: {error}") from error
+                        is_reusable = host.engine_name() == "Docker"
 
     def check_seed(self, host, seed):
         rng = random.Random(seed)
         store = "vfs" if seed % 10 == 0 else ("classic", "containerd")[seed % 2]
-        host.configure_docker(IMAGE_STORES[store] | rng.choice(({}, {}, {"bip": "10.88.0.1/24"}, *[{"data-root": "/var/other/docker"}] * 2, {"live-restore": True, "log-opts": {"max-size": "5m"}})))
+        settings, data_root, flags = LAYOUTS[seed % len(LAYOUTS)]
+        host.configure_docker(IMAGE_STORES[store] | settings)
         for image in ("alpine", "hostname"):
             host.load(image)
-        has_project = generator.build_host(rng, host)
-        traits = HostTraits(host, rng, share=0.3)
-        traits.add_and_follow_remedies()
-        before = HostSnapshot(host)
+        self.has_project = generator.build_host(rng, host)
+        self.traits = HostTraits(host, rng, 0.3, data_root, flags)
+        self.traits.add_and_follow_remedies()
+        expected = HostSnapshot(host)
 
-        host.migrate().check()
-        self.assertEqual(host.engine_name(), "Panal")
-        self.assertSame(before.compare(HostSnapshot(host)), "the migration")
-        traits.run("check")
-        traits.run("check_panal")
-        if has_project:
+        host.migrate(flags).check()
+        self.assertSame(expected.compare(HostSnapshot(host)), "the migration")
+        self.check_serves(host, "Panal")
+        self.traits.run("check_panal")
+        if self.has_project:
             identities = {listed["Id"] for listed in host.containers()}
             for client in ("docker", "panal"):
                 host.sh(f"cd /root/shop && {client} compose up -d").check()
                 self.assertEqual({listed["Id"] for listed in host.containers()}, identities, f"{client} compose has recreated a container")
 
+        generator.change_volumes(rng, host)
+        current = volume_files(host)
+        for name, files in current.items():
+            expected.objects["volumes"][name]["Files"] = files
         if seed % 4 == 3:
             self.check_a_failed_rollback(host)
-            traits.run("check")
+            self.check_serves(host, "Panal")
+            self.assertSame(differences(current, volume_files(host)), "the failed rollback")
+        if seed % 5 == 4:
+            self.check_finish(host, current)
+        else:
+            self.check_rollback(host, expected)
+
+    def check_one_engine(self, host, engine):
+        self.assertEqual(host.engine_name(), engine)
+        if engine == "Panal":
+            self.assertCode(host.sh("pgrep -x dockerd"), 1)
+        else:
+            self.assertCode(host.sh("systemctl is-active panal.socket panal.service"), 3)
+            self.assertEqual(host.sh("find /sys/fs/cgroup/panal -name cgroup.procs -exec cat {} +").out, "")
+
+    def check_serves(self, host, engine):
+        self.check_one_engine(host, engine)
+        self.traits.run("check")
+        if self.has_project:
+            self.assertTrue(net.get_when_up(host, port=9000))
+
+    def check_rollback(self, host, expected):
         host.migrate("back").check()
-        self.assertEqual(host.engine_name(), "Docker")
+        self.check_serves(host, "Docker")
         until(lambda: all("starting" not in listed["Status"] for listed in host.containers()), "the health checks have passed")
-        self.assertSame(before.compare(HostSnapshot(host), AFTER_ROLLBACK), "the rollback")
-        self.assertCode(host.sh("systemctl is-active panal.socket panal.service"), 3)
-        traits.run("check")
+        self.assertSame(expected.compare(HostSnapshot(host), AFTER_ROLLBACK), "the rollback")
         host.remove_everything()
         host.remove_images()
-        traits.run("remove")
+        self.traits.run("remove")
+
+    def check_finish(self, host, volumes):
+        def read_data():
+            return {"volumes": volume_files(host), "containers": {listed["Id"]: exported_files(host, listed["Id"]) for listed in host.containers()}}
+        data = {**read_data(), "volumes": volumes}
+        host.migrate("finish").check()
+        self.check_serves(host, "Panal")
+        self.assertSame(differences(data, read_data()), "finish")
+        host.power_off()
+        host.reboot()
+        self.check_one_engine(host, "Panal")
+        self.assertSame(differences(data, read_data()), "the reboot")
+        self.assertNotIn("migration", host.problems())
 
     def check_a_failed_rollback(self, host):
         # A restart of the daemon also starts a stopped container with the policy "always".

@@ -134,8 +134,19 @@ class SwarmMigrationTest(MigrationCase):
         self.manager.migrate("back --force", timeout=300).check()
         self.assertEqual(self.in_task(self.manager, "db", "cat /data/file"), "new\n")
 
+    def check_a_node_that_docker_has_drained(self):
+        self.manager.docker("node", "update", "--availability", "active", "node2").check()
+        self.redeploy("db", "--constraint", "node.role==worker")
+        self.in_task(self.worker, "db", "true")
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has moved to node2, which accepts no tasks")
+        self.manager.docker("service", "rm", "db").check()
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has no task, and would not get the volume db of node2")
+
     def test_a_join_token_cannot_claim_the_id_of_a_member(self):
+        self.manager.docker("node", "update", "--availability", "drain", "node2").check()
+        self.create("db", "--mount", "src=db,dst=/data")
         self.manager.migrate(timeout=300).check()
+        self.check_a_node_that_docker_has_drained()
         identity = self.worker.api("GET", "/info").json["Swarm"]["NodeID"]
         token = self.manager.docker("swarm", "join-token", "-q", "worker").check().line
         self.worker.docker("swarm", "leave").check()
@@ -148,4 +159,12 @@ class SwarmMigrationTest(MigrationCase):
         self.worker.sh("hostname newcomer && systemctl restart panal").check()
         self.worker.api("POST", "/swarm/join", request).expect()
         until(lambda: "newcomer" in self.manager.docker("node", "ls").out, "the node has joined")
-        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "node newcomer has joined under Panal")
+        self.worker.migrate("finish --force").check()
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "node newcomer has joined under Panal", "node2: it has deleted Docker's data")
+
+        self.manager.sh("""sed -i 's/"ManagerCount":1/"ManagerCount":2/' /var/lib/panal-migration/journal.json && docker swarm update --autolock""").check()
+
+        def restarts_locked():
+            return "locked" in self.manager.sh("systemctl reset-failed && systemctl restart panal && docker info -f '{{.Swarm.LocalNodeState}}'").out
+        until(restarts_locked, "the manager is locked")
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "panal swarm unlock", "majority of its 2 managers")

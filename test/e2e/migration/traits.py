@@ -9,13 +9,15 @@ from migration.hosts import DockerHost
 
 # The scripts run in the directory of units. $root is Docker's root, and $panal is Panal's.
 PROLOGUE = f"""set -e; cd /etc/systemd/system
-panal=/var/lib/panal
 idle() {{ name=$1; shift; docker run -d --name $name --network none "$@" alpine {IDLE}; }}
 lines() {{ file=$1; shift; mkdir -p $(dirname $file); printf '%s\\n' "$@" > $file; }}
 oneshot() {{ lines $1.service [Unit] $2=docker.service After=docker.service [Service] Type=oneshot RemainAfterExit=yes ExecStart=true "ExecStop=docker rm -f anchor"; }}
 remove_unit() {{ rm $1.service; systemctl daemon-reload; systemctl stop $1 || true; }}
 """
 RULE = "DOCKER-USER -s 203.0.113.9 -j DROP"
+OTHER_ROOT, DISK_ROOT = CUSTOM_ROOTS = ("/var/other/docker", "/mnt/ssd/docker")
+# It is mounted at boot only for a unit that requires it.
+MOUNT_DISK = "mkdir -p /var/disk /mnt/ssd && echo '/var/disk /mnt/ssd none bind,noauto' >> /etc/fstab && mount /mnt/ssd"
 
 
 @dataclass(frozen=True)
@@ -27,7 +29,7 @@ class Trait:
     check_panal: str = ""
     blocker: str = ""  # in the dry run's report, until `remedy` has run
     remedy: str = ""
-    needs_custom_root: bool = False
+    roots: tuple[str, ...] = ()  # those of Docker with which it can occur; empty: all
 
 
 TRAITS = {
@@ -51,15 +53,15 @@ TRAITS = {
     "a backup container": Trait(
         add="docker volume create saved; docker create --name backup -v $root:/source:ro alpine",
         blocker="container backup: it mounts",
-        remedy="docker rm backup; docker create --name backup -v $root:/source:ro -v /var:/disk:ro alpine",
-        needs_custom_root=True),
+        remedy="docker rm backup; docker create --name backup -v $root:/source:ro -v /:/disk:ro alpine",
+        roots=CUSTOM_ROOTS),
     "a backup of the volumes' path": Trait(
         add='docker volume create saved; ln -sfn $root /srv/link; lines /etc/cron.daily/volumes "tar -cf /srv/volumes.tar /srv/link/volumes"',
         blocker="/etc/cron.daily/volumes: it would no longer find",
         remedy='sed -i "s|$| $panal/volumes|" /etc/cron.daily/volumes',
         check_panal="test -d $panal/volumes/saved/_data",
         remove="rm /etc/cron.daily/volumes",
-        needs_custom_root=True),
+        roots=CUSTOM_ROOTS),
     "the socket's directory in a container": Trait(
         add="idle monitor -v /var/run:/host/run",
         check="docker exec monitor test -S /host/run/docker.sock"),
@@ -109,27 +111,51 @@ TRAITS = {
         add='echo "$root/volumes/export/_data /srv/export none bind,noauto" >> /etc/fstab',
         blocker="/export/_data, which would be empty",
         remedy="sed -i /export/d /etc/fstab"),
+    "a mount unit in a volume": Trait(
+        add="docker volume create music; lines music.mount [Mount] What=/srv Where=$root/volumes/music/_data/disk",
+        blocker="/music/_data/disk is a mount point",
+        remedy="rm music.mount"),
+    "a volume in a volume": Trait(
+        add="docker volume create all; docker volume create -o type=none -o o=bind -o device=$root/volumes/all/_data/part part",
+        blocker="volume part: it mounts",
+        remedy="docker volume rm part"),
+    "a volume through another mount of its disk": Trait(
+        add="docker volume create photos; lines $root/volumes/photos/_data/file mine; docker create --name album -v /var/disk/docker/volumes/photos/_data:/photos alpine",
+        blocker="container album: it mounts",
+        remedy="docker rm album; idle album -v photos:/photos",
+        check="docker exec album grep mine /photos/file",
+        roots=(DISK_ROOT,)),
+    "unused files among Docker's": Trait(
+        add="lines $root/swarm/stacks/file mine",
+        check="grep mine $root/swarm/stacks/file",
+        remove="rm -r $root/swarm/stacks"),
+    "a job that stops Docker": Trait(
+        add="lines /etc/cron.daily/cold 'systemctl stop docker'",
+        blocker="/etc/cron.daily/cold: it stops Docker's unit",
+        remedy="lines /etc/cron.daily/cold 'docker stop anchor'",
+        remove="rm /etc/cron.daily/cold",
+        roots=CUSTOM_ROOTS),  # With the default root, a host may have live-restore.
 }
 
 
 class HostTraits:
-    """The host must run the container "anchor"."""
+    """The host must run the container "anchor". `flags` are those of `panal migrate`."""
 
-    def __init__(self, host: DockerHost, rng: random.Random, share: float) -> None:
-        self.host = host
+    def __init__(self, host: DockerHost, rng: random.Random, share: float, data_root: str = "/var/lib/panal", flags: str = "") -> None:
+        self.host, self.data_root, self.flags = host, data_root, flags
         self.root = host.settings.get("data-root", "/var/lib/docker")
-        self.traits = {name: trait for name, trait in TRAITS.items() if rng.random() < share and ("data-root" in host.settings or not trait.needs_custom_root)}
+        self.traits = {name: trait for name, trait in TRAITS.items() if rng.random() < share and (self.root in trait.roots or not trait.roots)}
 
     def run(self, step: str) -> None:
         for name, trait in self.traits.items():
             if script := getattr(trait, step):
-                result = self.host.sh(f"root={shlex.quote(self.root)}; {PROLOGUE}{script}")
+                result = self.host.sh(f"root={shlex.quote(self.root)} panal={self.data_root}; {PROLOGUE}{script}")
                 assert result.code == 0, f"{name}: {script}\n{result.out}{result.err}"
 
     def add_and_follow_remedies(self) -> None:
         self.run("add")
         blockers = [trait.blocker for trait in self.traits.values() if trait.blocker]
         if blockers:
-            report = self.host.migrate("--dry-run").out
+            report = self.host.migrate("--dry-run " + self.flags).out
             assert report.count("BLOCKER:") == len(blockers) and all(text in report for text in blockers), f"expected {blockers}, but:\n{report}"
             self.run("remedy")

@@ -38,8 +38,8 @@ class FloatingAddressTest(OwnClusterCase):
     def wait_response(self, port):
         until(lambda: not self.swarm.request(port, 2).error, f"port {port} responds at the address", PATIENCE)
 
-    def wait_problem(self, text):
-        until(lambda: any(text in problem["Message"] for problem in self.manager.api("GET", "/panal/problems").json["Problems"]), text, PATIENCE)
+    def wait_problem(self, text, among="Problems"):
+        until(lambda: any(text in problem["Message"] for problem in self.manager.api("GET", "/panal/problems").json[among]), text, PATIENCE)
 
     def wait_nothing_left(self, host):
         until(lambda: not os.path.exists(host.exec_root + "/address"), "keepalived's files are gone", PATIENCE)
@@ -115,6 +115,7 @@ class FloatingAddressTest(OwnClusterCase):
         self.docker("network", "create", "-d", "macvlan", "-o", "parent=eth0", "--subnet", "10.77.0.0/24", "--ip-range", ADDRESS + "/30", "lan").check()
         self.docker("create", "--name", "neighbor", "--network", "lan", "--ip", ADDRESS, "echo").check()
         self.assertFails(self.docker("start", "neighbor"), "Address already in use")
+        self.assertFails(self.docker("run", "-d", "-p", ADDRESS + ":9000:3000", "echo"), "is the swarm's floating address", code=125)
         self.cluster.switch.run_in("ip", "address", "add", ADDRESS + "/32", "dev", "lan0").check()
         self.wait_problem("is also used by the device")
         self.cluster.switch.run_in("ip", "address", "delete", ADDRESS + "/32", "dev", "lan0").check()
@@ -124,6 +125,19 @@ class FloatingAddressTest(OwnClusterCase):
         self.cluster.switch.run_in("nft", "delete table bridge t").check()
         holder = self.swarm.wait_settled(standby=1)
 
+        host = self.cluster.host(holder)
+        self.worker.load("echo")
+        host.docker("run", "-d", "--name", "other-proxy", "-p", "80:3000", "echo").check()
+        run_routed(host, "solo", "solo.test")
+        until(lambda: host.run_in("cat", host.exec_root + "/address/config/priority").line == "235", "another proxy keeps the address on its node", PATIENCE)
+        other = self.cluster.host(3 - holder)
+        run_routed(other, "away", "away.test")
+        self.wait_problem(f"standalone containers: away on {other.name}.", among="Hints")
+        self.assertIn("it does not serve away on", self.set_address(ADDRESS))
+        other.docker("rm", "-f", "away").check()
+        host.docker("rm", "-f", "solo", "other-proxy").check()
+
+        holder = self.swarm.wait_settled(standby=1)
         host = self.cluster.host(holder)
         host.run_in("kill", "-KILL", self.keepalived_pid(host)).check()
         self.wait_holders(3 - holder)

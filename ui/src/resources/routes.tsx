@@ -17,6 +17,7 @@ const msg = defineMessages({
   acme: ['ACME', 'ACME'],
   secret: ['Secret', 'Secreto'],
   imported: ['Imported', 'Importado'],
+  swarm: ['From the swarm', 'Del swarm'],
   pending: ['Pending', 'Pendiente'],
   off: ['None', 'Ninguno'],
   expires: ['expires {date}', 'caduca el {date}'],
@@ -27,13 +28,14 @@ const msg = defineMessages({
 export interface HttpRoute {
   Host: string;
   Path: string;
+  Port?: number;
   Label: string;
   Service: string;
   ServiceID: string;
   Tasks: number;
   ServingNodes: number;
   ExpectedNodes: number;
-  Certificate: 'internal' | 'acme' | 'secret' | 'imported' | 'pending' | 'off';
+  Certificate: 'internal' | 'acme' | 'secret' | 'imported' | 'swarm' | 'pending' | 'off';
   Expires: string;
   Error: string;
   CertificateError: string;
@@ -58,10 +60,11 @@ function useRoutes() {
   return { routes: report?.Routes ?? [], proxyErrors: report?.ProxyErrors ?? [], forwarded };
 }
 
-const nameOf = ({ Host, Path, Label }: HttpRoute): string => (Host ? Host + (Path === '/' ? '' : Path) : Label);
+const nameOf = ({ Host, Port, Path, Label }: HttpRoute): string => (Host ? Host + (Port ? `:${Port}` : '') + (Path === '/' ? '' : Path) : Label);
 
 /** In a lab, `panal ui` forwards port 80, and maps HOST.lab.localhost to HOST. */
-function urlOf({ Host, Path, Certificate }: HttpRoute, forwarded: ForwardedPorts): string {
+function urlOf({ Host, Port, Path, Certificate }: HttpRoute, forwarded: ForwardedPorts): string {
+  if (Port) return `${Certificate === 'off' ? 'http' : 'https'}://${Host}:${Port}${Path}`;
   const localPort = forwarded.get(httpPort);
   if (localPort) return `http://${/(^|\.)localhost$/.test(Host) ? Host : `${Host}.lab.localhost`}:${localPort}${Path}`;
   return `${['acme', 'secret', 'imported'].includes(Certificate) ? 'https' : 'http'}://${Host}${Path}`;
@@ -78,7 +81,7 @@ function RouteName({ route, forwarded }: { route: HttpRoute; forwarded: Forwarde
   );
 }
 
-const keyOf = (route: HttpRoute): string => [route.Service, route.Label, route.Host, route.Path].join(' ');
+const keyOf = (route: HttpRoute): string => [route.Service, route.Label, route.Host, route.Port, route.Path].join(' ');
 
 /** Renders nothing unless there are routes. */
 export function RouteTable() {

@@ -4,7 +4,6 @@
 
 #include "base/backoff.h"
 #include "model/cluster_state.h"
-#include "model/node_presence.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
 

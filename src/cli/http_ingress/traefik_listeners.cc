@@ -1,0 +1,139 @@
+#include "cli/http_ingress/traefik_listeners.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/json_path.h"
+#include "base/text.h"
+#include "client/floating_address.h"
+#include "client/swarm.h"
+#include "client/system.h"
+#include "model/release.h"
+#include "model/traefik_entry_points.h"
+#include "model/traefik_templates.h"
+
+namespace panal::cli {
+
+static std::string entry_port_text(const std::string& address) {
+  return split(address.substr(address.rfind(':') + 1), '/').front();
+}
+
+static bool is_on_all_addresses(const std::string& address) {
+  return address.starts_with(':') || address.starts_with("0.0.0.0:") || address.starts_with("[::]:");
+}
+
+static bool is_unpublished(const std::string& address) { return address.starts_with("unpublished:"); }
+
+static bool has_web_port(const std::string& address) {
+  return entry_port_text(address) == "80" || entry_port_text(address) == "443";
+}
+
+void add_listen_option(const TraefikDeployment& traefik, const std::string& name,
+                       const std::string& inner_address, TraefikOptions& options) {
+  const std::string address = traefik_option(options, "entrypoints." + name + ".address");
+  const std::string port = entry_port_text(address);
+  if (port.empty() || inner_address.ends_with("/udp") ||
+      (has_web_port(address) && is_on_all_addresses(address)))
+    return;
+  std::vector<std::string> addresses;
+  if (traefik.is_on_host_network) {
+    // The host's firewall may guard a further port, and would not apply to a published one.
+    if (has_web_port(address)) addresses = {address};
+  } else if (is_unpublished(address)) {
+    // The proxy admits only containers there, whereas such a Traefik may have other clients.
+    const bool has_outside_clients =
+        !traefik.network_owner.empty() || std::ranges::any_of(traefik.endpoints, &TraefikEndpoint::is_on_lan);
+    if (is_on_all_addresses(inner_address) && !has_web_port(address) && !has_outside_clients)
+      addresses = {address};
+  } else if (is_on_all_addresses(inner_address)) {
+    // The ingress would open it on every node.
+    if (traefik.has_other_nodes && address.starts_with(':') && !traefik.mesh_ports.contains(port)) return;
+    for (auto [it, end] = traefik.published.equal_range(entry_port_text(inner_address)); it != end; ++it)
+      if (entry_port_text(it->second) == port && std::ranges::count(addresses, it->second) == 0)
+        addresses.push_back(it->second);
+  }
+  if (addresses.empty()) return;
+  options[kListenOptionPrefix + name] = join(addresses, ",");
+  // A node that joins later must not open the port.
+  if (!is_unpublished(address) && !traefik.has_other_nodes && !traefik.mesh_ports.contains(port) &&
+      !traefik.engine.empty())
+    options[kListenerEngineOption] = traefik.engine;
+}
+
+void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikOptions& options) {
+  std::set<std::string> named;
+  const auto add_names = [&named](const TraefikOptions& source) {
+    for (const auto& [key, list] : source)
+      if (glob_match("*.routers.*.entrypoints", lower(key)))
+        for (const std::string& name : split(list, ',')) named.insert(lower(trim(name)));
+  };
+  add_names(options);
+  for (const TraefikWorkload& workload : workloads) add_names(workload.labels);
+  for (const auto& [name, list] : traefik_options_below(options, kListenOptionPrefix))
+    if (is_unpublished(list) && !named.contains(name)) options.erase(kListenOptionPrefix + name);
+}
+
+namespace {
+
+struct ListenerLimits {
+  bool has_older_node = false, has_other_addresses = false, has_panal_routes = false;
+};
+
+Result<ListenerLimits> read_listener_limits(const TraefikFinder& finder) {
+  ListenerLimits limits;
+  for (const TraefikWorkload& workload : finder.workloads())
+    limits.has_panal_routes |= !traefik_options_below(workload.labels, "panal.ingress").empty();
+  TRY(const Json version, finder.client().system().version());
+  for (const Json& component : array_at(version, {"Components"}))
+    if (string_at(component, {"Name"}) == "Panal")
+      limits.has_older_node = parse_release(string_at(component, {"Version"})) < kRelease15;
+  TRY(const client::LocalNodeInfo local, finder.client().swarm().local_node());
+  if (limits.has_older_node || !local.is_manager) return limits;
+  TRY(const AddressReport floating, client::fetch_floating_address(finder.client()));
+  TRY(const auto nodes, finder.client().nodes().list());
+  limits.has_other_addresses = nodes.size() > 1 || !floating.address.empty();
+  for (const auto& node : nodes)
+    limits.has_older_node |= !node.engine_version.empty() && parse_release(node.engine_version) < kRelease15;
+  return limits;
+}
+
+// Returns null if the ingress can listen at the addresses in `list`.
+const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOptions& options,
+                                   const std::string& name, const std::string& list) {
+  if (limits.has_older_node) return "it needs Panal 0.15.0 or later on each node";
+  if (!has_web_port(list) &&
+      !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
+    return "the ingress accepts the PROXY protocol only on ports 80 and 443";
+  if (is_unpublished(list) || list.starts_with(':') || list.contains(",:")) return nullptr;
+  if (limits.has_other_addresses)
+    return "a swarm with several nodes or a floating address listens on all addresses";
+  return limits.has_panal_routes && has_web_port(list)
+             ? "the routes of panal.ingress labels use that port on all addresses"
+             : nullptr;
+}
+
+}  // namespace
+
+Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions& stored,
+                               const std::set<std::string>& requested, TraefikImport& imported) {
+  const TraefikOptions listeners = traefik_options_below(imported.options, kListenOptionPrefix);
+  if (listeners.empty() && !has_custom_default_rule(imported.options)) return {};
+  TRY(const ListenerLimits limits, read_listener_limits(finder));
+  const auto drop = [&](const std::string& key, const char* reason) -> Result<> {
+    if (!reason || traefik_option(stored, key) == imported.options.at(key)) return {};
+    const std::string message = fmt::format("the option {} cannot be set, because {}", key, reason);
+    if (requested.contains(key)) return fail(Code::kInvalid, message);
+    imported.options.erase(key);
+    imported.notes.push_back("WARNING: " + message + ".");
+    return {};
+  };
+  for (const auto& [name, list] : listeners)
+    TRYV(
+        drop(kListenOptionPrefix + name, find_listener_obstacle(limits, imported.all_options(), name, list)));
+  if (limits.has_older_node && has_custom_default_rule(imported.options))
+    return drop(kDefaultRuleOption, "it needs Panal 0.15.0 or later on each node");
+  return {};
+}
+
+}  // namespace panal::cli

@@ -1,0 +1,33 @@
+// Decides where the ingress serves each of Traefik's entry points, for the proxy and for the dry run. This
+// code does no I/O.
+//
+// Unless an entry point is on port 80 or 443 of all addresses, it needs the option "listen:NAME" with its
+// addresses on the host. Releases before 0.15.0 neither store nor read it, so an upgrade opens nothing.
+#pragma once
+#include <cstdint>
+#include <set>
+
+#include "model/traefik_options.h"
+
+namespace panal {
+
+constexpr const char* kListenOptionPrefix = "listen:";
+// If set, those options apply only on the engine with this ID, which is as in kTraefikEngineOption.
+constexpr const char* kListenerEngineOption = "container:listener";
+// Any other engine adds its own ID under this key to its copy of the options. It is never stored.
+constexpr const char* kOtherEngineOption = "container:other";
+
+struct EntryPointAddress {
+  uint16_t port = 0;
+  std::set<std::string> ips = {};  // empty: all of the host's
+  bool is_published = true;        // Otherwise, only clients on Traefik's networks reach it.
+  bool is_further() const { return port != 80 && port != 443; }
+  bool operator==(const EntryPointAddress&) const = default;
+};
+
+// Fails with the reason why the ingress does not serve the entry point.
+Result<EntryPointAddress> entry_point_address(const TraefikOptions& options, const std::string& name);
+// By name.
+std::map<std::string, EntryPointAddress> served_entry_points(const TraefikOptions& options);
+
+}  // namespace panal

@@ -1,0 +1,39 @@
+// Evaluates the Go templates in Traefik's configuration. This code does no I/O.
+#pragma once
+#include <set>
+
+#include "base/template/template.h"
+#include "model/traefik_options.h"
+
+namespace panal {
+
+constexpr const char* kDefaultRuleOption = "providers.docker.defaultrule";
+// The value of a provider's "defaultrule" if Traefik is known to use its built-in one.
+constexpr const char* kBuiltInDefaultRule = "default";
+// Lists Traefik's networks. Releases before 0.15.0 do not store it, so an upgrade opens no router that needs
+// it.
+constexpr const char* kTraefikNetworksOption = "container:networks";
+// Identifies the engine whose containers Traefik read, by the ID of its network "none", which never changes.
+constexpr const char* kTraefikEngineOption = "container:engine";
+
+// Replaces each run of other characters than letters and digits with a dash, and removes those at the ends.
+std::string normalize_traefik_name(std::string_view name);
+// The supported ones of the functions that Traefik adds to Go's.
+TemplateFunctions traefik_template_functions();
+
+struct DefaultRuleContainer {
+  std::string name = {};
+  std::map<std::string, std::string> labels = {};
+  std::set<std::string> networks = {};
+  bool exposes_port = false;
+  std::string engine = {};  // as in kTraefikEngineOption
+};
+
+bool has_custom_default_rule(const TraefikOptions& options);
+// Returns the container's labels with a custom default rule in each router that has no rule. As in Traefik, a
+// container without routers gets one, if Traefik can reach it. This disregards whether the container is
+// enabled.
+Result<std::map<std::string, std::string>> apply_default_rule(const TraefikOptions& options,
+                                                              const DefaultRuleContainer& container);
+
+}  // namespace panal
