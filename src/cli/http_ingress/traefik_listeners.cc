@@ -87,21 +87,21 @@ Result<ListenerLimits> read_listener_limits(const TraefikFinder& finder) {
   TRY(const Json version, finder.client().system().version());
   for (const Json& component : array_at(version, {"Components"}))
     if (string_at(component, {"Name"}) == "Panal")
-      limits.has_older_node = parse_release(string_at(component, {"Version"})) < kRelease15;
+      limits.has_older_node = parse_release(string_at(component, {"Version"})) < kRelease16;
   TRY(const client::LocalNodeInfo local, finder.client().swarm().local_node());
   if (limits.has_older_node || !local.is_manager) return limits;
   TRY(const AddressReport floating, client::fetch_floating_address(finder.client()));
   TRY(const auto nodes, finder.client().nodes().list());
   limits.has_other_addresses = nodes.size() > 1 || !floating.address.empty();
   for (const auto& node : nodes)
-    limits.has_older_node |= !node.engine_version.empty() && parse_release(node.engine_version) < kRelease15;
+    limits.has_older_node |= !node.engine_version.empty() && parse_release(node.engine_version) < kRelease16;
   return limits;
 }
 
 // Returns null if the ingress can listen at the addresses in `list`.
 const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOptions& options,
                                    const std::string& name, const std::string& list) {
-  if (limits.has_older_node) return "it needs Panal 0.15.0 or later on each node";
+  if (limits.has_older_node) return "it needs Panal 0.16.0 or later on each node";
   if (!has_web_port(list) &&
       !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
     return "the ingress accepts the PROXY protocol only on ports 80 and 443";
@@ -132,7 +132,7 @@ Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions
     TRYV(
         drop(kListenOptionPrefix + name, find_listener_obstacle(limits, imported.all_options(), name, list)));
   if (limits.has_older_node && has_custom_default_rule(imported.options))
-    return drop(kDefaultRuleOption, "it needs Panal 0.15.0 or later on each node");
+    return drop(kDefaultRuleOption, "it needs Panal 0.16.0 or later on each node");
   return {};
 }
 
