@@ -1,7 +1,11 @@
 # Third-party libraries. docs/internals/dependencies.md explains the choices.
 
+# On other releases of Debian, scripts/setup unpacks the Boost and libraft of Debian 13 here.
+list(PREPEND CMAKE_PREFIX_PATH /usr/local/lib/panal-debian-13/usr)
+
 find_package(PkgConfig REQUIRED)
-find_package(Boost 1.83 REQUIRED)
+find_package(Boost 1.83 REQUIRED CONFIG)
+include_directories(SYSTEM ${Boost_INCLUDE_DIRS})
 find_package(OpenSSL 3 REQUIRED)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
@@ -43,12 +47,9 @@ if(FMT_VERSION VERSION_LESS 10)
   set(FMT_LIBRARIES panal_fmt)
 endif()
 
-# Earlier versions of libraft violate Raft's safety, and src/sys/raft/shim.c writes to the internal structures of this one. It is
-# linked statically, because the package must run on a Debian 12 without backports, which has only 0.15.
-pkg_check_modules(RAFT REQUIRED raft)
-if(NOT RAFT_VERSION VERSION_EQUAL 0.22.1)
-  message(FATAL_ERROR "Panal requires exactly libraft 0.22.1, but found ${RAFT_VERSION}; see docs/internals/dependencies.md")
-endif()
+# src/sys/raft/shim.c accepts only one version of libraft. It is linked statically, so that the package does not depend on the host's.
+find_path(RAFT_HEADERS raft.h REQUIRED)
 find_library(RAFT_STATIC libraft.a REQUIRED)
 add_library(panal_raft_shim STATIC src/sys/raft/shim.c)
+target_include_directories(panal_raft_shim SYSTEM PRIVATE ${RAFT_HEADERS})
 target_link_libraries(panal_raft_shim PUBLIC ${RAFT_STATIC})

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(RAFT_VERSION_NUMBER == 2201, "the rules of memory ownership below are libraft 0.22.1's");
+_Static_assert(RAFT_VERSION_NUMBER == 2201,
+               "Panal requires exactly libraft 0.22.1; see docs/internals/dependencies.md");
 
 struct praft {
   struct raft raft;
