@@ -53,3 +53,21 @@ find_library(RAFT_STATIC libraft.a REQUIRED)
 add_library(panal_raft_shim STATIC src/sys/raft/shim.c)
 target_include_directories(panal_raft_shim SYSTEM PRIVATE ${RAFT_HEADERS})
 target_link_libraries(panal_raft_shim PUBLIC ${RAFT_STATIC})
+
+# bin/STATIC_LIBRARIES lists the packages whose code the programs contain.
+if(CMAKE_CROSSCOMPILING)
+  set(target_flags --target=${CMAKE_CXX_COMPILER_TARGET} --sysroot=${CMAKE_SYSROOT})
+endif()
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${target_flags} -print-file-name=libstdc++.a OUTPUT_VARIABLE STDCXX_STATIC OUTPUT_STRIP_TRAILING_WHITESPACE)
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${target_flags} -print-libgcc-file-name OUTPUT_VARIABLE GCC_STATIC OUTPUT_STRIP_TRAILING_WHITESPACE)
+find_file(FMT_HEADER fmt/core.h REQUIRED)
+execute_process(COMMAND ${CMAKE_SOURCE_DIR}/packaging/static-libraries ${ARCHIVE_STATIC} ${CRYPTO_STATIC} ${CLIENT_LIBRARIES} ${PROTOBUF_STATIC}
+                        ${RE2_STATIC} ${RAFT_STATIC} ${STDCXX_STATIC} ${GCC_STATIC} ${FMT_HEADER} ${TOML_HEADERS}/toml++/toml.h
+                        ${Boost_INCLUDE_DIRS}/boost/version.hpp
+                OUTPUT_VARIABLE static_libraries COMMAND_ERROR_IS_FATAL ANY)
+file(WRITE ${CMAKE_BINARY_DIR}/bin/STATIC_LIBRARIES "${static_libraries}")
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  # The files of an updated package can be older than the last build, so Ninja notices the update only by a changed command.
+  string(SHA1 static_libraries_digest "${static_libraries}")
+  add_compile_definitions(PANAL_STATIC_LIBRARIES=${static_libraries_digest})
+endif()
