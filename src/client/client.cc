@@ -93,6 +93,12 @@ Client Client::with_header(std::string name, std::string value) const {
   return copy;
 }
 
+Client Client::with_timeout(Duration timeout) const {
+  Client copy = *this;
+  copy.timeout_ = timeout;
+  return copy;
+}
+
 Result<Client> Client::with_api_version(const std::string& version, const std::string& feature) const {
   // A version that the user has fixed is the limit. Otherwise, a ping returns the daemon's newest version.
   std::string available = version_->value();
@@ -131,6 +137,7 @@ Result<Fd> Client::connect() const {
 Result<OpenRequest> Client::open_request(const HttpCall& request) const {
   TRY(const std::optional<Proxy> proxy, find_forwarding_proxy(address_, request));
   TRY(Fd fd, proxy ? connect_through(*proxy, address_) : connect());
+  if (timeout_) TRYV(set_socket_timeout(fd, *timeout_));
 
   const auto endpoint = tcp_endpoint(address_);
   // HTTP/1.1 requires a Host header, so an address without a host name gets a placeholder.

@@ -48,6 +48,9 @@ class Client {
 
   Client with_header(std::string name, std::string value) const;
 
+  // Returns a copy whose requests fail with kTimeout if the daemon is silent for this long.
+  Client with_timeout(Duration timeout) const;
+
   // Returns a copy that requests `version` or later, for a feature that the default version lacks. Fails with
   // kUnsupported, naming the feature, if the daemon is older or the user has fixed an older version.
   Result<Client> with_api_version(const std::string& version, const std::string& feature) const;
@@ -110,6 +113,7 @@ class Client {
   Headers headers_;
   std::shared_ptr<ApiVersion> version_;
   Interceptor interceptor_;
+  std::optional<Duration> timeout_;
 };
 
 }  // namespace panal::client

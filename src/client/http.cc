@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <poll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -21,6 +22,14 @@ std::string HttpResult::header(std::string_view name) const {
   for (const auto& [key, value] : headers)
     if (key == name) return value;
   return "";
+}
+
+Result<> set_socket_timeout(const Fd& socket, Duration timeout) {
+  const timeval limit{.tv_sec = timeout / 1s, .tv_usec = timeout % 1s / 1us};
+  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
+    if (::setsockopt(socket.get(), SOL_SOCKET, option, &limit, sizeof limit) != 0)
+      return fail(sys_error(errno, "setsockopt"));
+  return {};
 }
 
 Result<> send_chunked(OpenRequest& connection, int input_fd) {
@@ -86,6 +95,9 @@ Result<HttpResult> read_response(OpenRequest connection, const HttpCall& request
       return fail(Code::kTooLarge, "the daemon's response exceeds the limit of 256 MiB");
     const ssize_t n = ::read(connection.fd.get(), chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
+    if (n < 0 && errno == EAGAIN)
+      return fail(Code::kTimeout,
+                  fmt::format("the daemon has not responded to {} {} in time", request.method, request.path));
     if (n <= 0) {
       // Only a response without a length and without chunks ends when its connection closes.
       if (parser.header_done() && (n < 0 || !parser.finish()))

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/fd.h"
+#include "base/time.h"
 
 namespace panal::client {
 
@@ -62,5 +63,7 @@ Result<> send_chunked(OpenRequest& connection, int input_fd);
 Result<PendingResponse> read_response_header(Fd fd);
 // Reads the response to `request`. `buffered` holds the bytes that were already read from the connection.
 Result<HttpResult> read_response(OpenRequest connection, const HttpCall& request, std::string buffered = {});
+// Limits the wait of each read and write. read_response() then fails with kTimeout.
+Result<> set_socket_timeout(const Fd& socket, Duration timeout);
 
 }  // namespace panal::client

@@ -104,7 +104,7 @@ class Agent {
                       {"FirstManager", journal->is_follower() ? journal->first_manager : ""},
                       {"Hostname", journal->hostname},
                       {"IsManager", journal->is_manager},
-                      {"ManagerCount", journal->manager_count},
+                      {"ManagerCount", count_docker_managers(*journal)},
                       {"CanVerifyRollback", true},
                       {"SSHHosts", to_json(journal->ssh_hosts)},
                       {"RollbackDeadline", journal->rollback_deadline}};
@@ -225,6 +225,7 @@ class Agent {
     const auto listed = panal ? list_changes(*panal) : fail(panal.error());
     std::vector<std::string> changes = listed.value_or(std::vector<std::string>{});
     if (!listed) changes.push_back("Panal cannot list the changes: " + listed.error().message);
+    if (const auto checked = host_.run({"check-guard"}); !checked) changes.push_back(checked.error().message);
     return JsonObject{
         {"Changes", to_json(changes)},
         {"Obstacles", to_json(obstacles)},

@@ -98,7 +98,11 @@ Result<> stop_containers(const client::Client& engine, const JsonArray& containe
     const std::string id = id_of(containers[i]);
     // The stop reports whatever keeps a container paused.
     if (bool_at(containers[i], {"State", "Paused"})) (void)engine.containers().unpause(id);
-    const auto stopped = engine.containers().stop(id);
+    // With a negative value, the engine never kills the container.
+    const int64_t seconds = int_at(containers[i], {"Config", "StopTimeout"});
+    const Duration grace_period =
+        seconds < 0 || seconds > kBulkRequestTimeout / 1s ? kBulkRequestTimeout : Duration(seconds * 1s);
+    const auto stopped = engine.with_timeout(grace_period + kRequestTimeout).containers().stop(id);
     return stopped || stopped.error().code == Code::kNotFound ? Result<>{} : stopped;
   });
 }

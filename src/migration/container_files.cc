@@ -26,13 +26,14 @@ std::string ContainerFiles::find_upper_dir(const Json& container) const {
 Result<> ContainerFiles::copy_committed_layer() {
   const client::CommitOptions options{.changes = {"LABEL " + std::string(kMigrationLabel) + "=1"},
                                       .pause = false};
-  TRY(const std::string committed, docker_.containers().commit(id_, options));
+  TRY(const std::string committed,
+      docker_.with_timeout(kBulkRequestTimeout).containers().commit(id_, options));
   const auto transferred = transfer_image(docker_, host_.panal(), JsonObject{{"Id", committed}});
   TRYV(docker_.images().remove(committed, {.keep_parents = true}));
   if (!transferred) return fail(transferred.error());
   TRY(const Json image, host_.panal().images().inspect_raw(*transferred));
   const std::string top = string_at(image, {"GraphDriver", "Data", "UpperDir"});
-  TRY(const auto changes, docker_.containers().changes(id_));
+  TRY(const auto changes, docker_.with_timeout(kBulkRequestTimeout).containers().changes(id_));
   // A commit without changes adds no layer.
   if (!changes.empty()) TRYV(TreeCopy(top, staged("diff"), TreeCopy::Kind::kWritableLayer).run());
   TRYV(host_.panal().images().remove(*transferred));
@@ -66,7 +67,7 @@ Result<> ContainerFiles::convert_local_log(bool has_tty) {
   };
   client::LogOptions options{.timestamps = true};
   if (log_until_) options.range.since = *log_until_ + 1ns;
-  TRYV(docker_.containers().logs(id_, options, sink));
+  TRYV(docker_.with_timeout(kBulkRequestTimeout).containers().logs(id_, options, sink));
   write_line(client::StreamId::kStdout, text);
   return written;
 }

@@ -12,6 +12,7 @@
 namespace panal::migration {
 
 static constexpr Duration kUpdateTimeout = 20s;
+static constexpr Duration kHandshakeTimeout = 20s;
 static constexpr Duration kLeaderTimeout = 2min;
 // All services are down meanwhile. Those with data on a node that takes longer keep waiting for it.
 static constexpr Duration kNodeTimeout = 20s;
@@ -243,7 +244,7 @@ bool has_first_manager_returned(const Journal& journal) {
   const std::string host = "tcp://" + journal.first_manager_address;
   auto socket = client::dial({.host = host});
   // Only a manager's certificate has this name.
-  return socket &&
+  return socket && client::set_socket_timeout(*socket, kHandshakeTimeout) &&
          client::start_tls(std::move(*socket), {.host = host, .tls = true, .ca = ca_file}, "swarm-manager");
 }
 

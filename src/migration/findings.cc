@@ -104,11 +104,9 @@ Result<> Examination::check_host() {
   for (const std::string& path : trace)
     if (may_exist(path) && !may_exist(trace_path(path).back()))
       block("host", "the link " + path + " to the data root has no target", "mount or create its target");
-  // The end of the migration, an uninstallation or the removal of Docker deletes these.
-  for (const std::string directory : {kStateDir, "/etc/panal", "/usr/lib/panal", "/var/lib/containerd"})
-    if (is_within(trace.back(), trace_path(directory).back()))
-      block("host", "the data root would be deleted with " + directory,
-            "use --data-root with another directory");
+  if (const auto directory = find_deleted_parent(journal_.data_root))
+    block("host", "the data root would be deleted with " + *directory,
+          "use --data-root with another directory");
   if (!can_have_writable_layers(journal_.data_root))
     block("host", "overlayfs cannot write to the file system of " + journal_.data_root,
           "use --data-root with a directory on ext4, XFS or Btrfs");
@@ -277,7 +275,7 @@ void Examination::check_swarm(const SwarmInventory& swarm) {
 
 // Panal keeps each layer as an archive and unpacked, and Docker needs temporary space to save an image.
 Result<> Examination::estimate_costs() {
-  const client::Client docker = Host::connect(journal_.docker_socket);
+  const client::Client docker = Host::connect(journal_.docker_socket).with_timeout(kBulkRequestTimeout);
   const bool can_ask_panal = host_.is_panal_responding();
   // The sum of the images' sizes counts a shared layer more than once.
   TRY(const Json usage, docker.get("/system/df?type=image"));

@@ -3,6 +3,7 @@
 #include "migration/docker_root.h"
 #include "migration/files.h"
 #include "migration/host_paths.h"
+#include "migration/layout.h"
 #include "migration/plan.h"
 #include "migration/report.h"
 #include "migration/survey_reader.h"
@@ -26,6 +27,20 @@ static Result<DockerFiles> classify_remaining_files(const Journal& journal) {
   return classify_docker_files(root);
 }
 
+// Releases before 0.16.0 migrated to such data roots.
+static Result<> check_data_root_lasts(const HostSurvey& survey) {
+  if (const auto directory = find_deleted_parent(survey.data_root))
+    return fail(Code::kConflict, "the data root would be deleted with " + *directory +
+                                     ": run 'panal migrate back', save what you need from " +
+                                     survey.data_root + ", and migrate again with another --data-root");
+  for (const std::string& path : survey.unmounted)
+    if (is_within(survey.data_root + "/volumes", path))
+      return fail(Code::kConflict, path +
+                                       " is not mounted, and would hide the data root after the next boot: "
+                                       "remove its entry in /etc/fstab or its mount unit");
+  return {};
+}
+
 Result<HostSurvey> prepare_finish(const Host& host, Journal& journal) {
   TRYV(check_data_root(journal));
   TRYV(host.run({"check-finish"}));
@@ -36,6 +51,7 @@ Result<HostSurvey> prepare_finish(const Host& host, Journal& journal) {
                                      journal.data_root + ": correct data-root in /etc/panal/daemon.json");
   journal.used_paths = find_used_paths(panal, journal.docker_root);
   TRY(HostSurvey survey, read_survey(host, journal, panal));
+  TRYV(check_data_root_lasts(survey));
   // A file system that is mounted inside a volume is not Docker's.
   const std::string volumes = trace_path(journal.docker_dir("volumes")).back();
   for (const std::string& path : survey.mount_points)
@@ -61,7 +77,7 @@ Result<> finish_migration(const Host& host, Journal& journal) {
     if (path != journal.data_root) host.report("Keeping " + path + ", which is in use or not Docker's own");
   TRYV(host.run({"finish", journal.containerd_socket}));
   TRYV(remove_tree(journal.staging_dir()));
-  return Journal::remove();
+  return journal.remove();
 }
 
 // The packages delete the default root, whichever one dockerd has used.

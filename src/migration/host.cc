@@ -34,7 +34,8 @@ Result<> Host::start_units(std::vector<std::string> units) const {
 }
 
 client::Client Host::connect(const std::string& socket) {
-  return {{.host = "unix://" + socket, .docker_wording = true}, {}, ""};
+  return client::Client({.host = "unix://" + socket, .docker_wording = true}, {}, "")
+      .with_timeout(kRequestTimeout);
 }
 
 Result<> retry_until(Duration timeout, const std::function<Result<>()>& attempt) {

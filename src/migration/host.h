@@ -11,6 +11,10 @@ namespace panal::migration {
 
 using Progress = std::function<void(const std::string&)>;
 
+// How long an engine may be silent. The second applies to requests that take longer with more data.
+inline constexpr Duration kRequestTimeout = 10min;
+inline constexpr Duration kBulkRequestTimeout = 6h;
+
 class Host {
  public:
   Host(std::string bin_dir, Progress progress)

@@ -4,6 +4,7 @@
 #include "client/images.h"
 #include "client/json_lines.h"
 #include "client/pipe_worker.h"
+#include "migration/host.h"
 #include "migration/inventory.h"
 
 namespace panal::migration {
@@ -45,7 +46,8 @@ Result<std::string> transfer_image(const client::Client& docker, const client::C
       std::ranges::find_if(digests, [&id](const std::string& name) { return name.ends_with(id); });
   auto stored = panal.images().inspect_raw(own_digest == digests.end() ? id : *own_digest);
   if (!stored) {
-    TRY(const std::string loaded, pipe_image(docker, panal, id));
+    TRY(const std::string loaded,
+        pipe_image(docker.with_timeout(kBulkRequestTimeout), panal.with_timeout(kBulkRequestTimeout), id));
     stored = panal.images().inspect_raw(loaded);
   }
   if (!stored) return fail(stored.error());

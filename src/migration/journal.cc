@@ -121,9 +121,11 @@ Result<std::optional<Journal>> Journal::load() {
   return about("file", kJournalFile, decode_json<Journal>(*text));
 }
 
-Result<> Journal::remove() {
+Result<> Journal::remove() const {
   TRYV(remove_tree(kJournalFile));
   TRYV(sync_file_system(kStateDir));
+  // Releases before 0.16.0 accepted a data root in this directory.
+  if (is_within(trace_path(data_root).back(), trace_path(kStateDir).back())) return {};
   return remove_tree(kStateDir);
 }
 

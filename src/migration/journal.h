@@ -27,7 +27,7 @@ using Placement = std::vector<std::string>;
 struct ServiceConstraints {
   std::set<std::string> rules;  // the result of describe_constraints()
   Placement nodes;
-  std::set<std::string> sources;  // the result of data_sources_of()
+  std::set<std::string> sources;  // the result of data_sources_of(), if Journal::has_sources()
 };
 
 // What a rollback stops in Panal. The members mean the same as those of Journal do for Docker.
@@ -68,11 +68,13 @@ struct Journal {
   std::map<std::string, Placement> placements;            // by service ID
   std::map<std::string, Placement> last_placements;       // under Panal, by service name
   std::map<std::string, ServiceConstraints> constraints;  // in Docker, by service name
-  int64_t manager_count = 0;                              // in Docker; 0: unknown
+  int64_t manager_count = 0;                              // in Docker; 0 before 0.16.0
   std::string unlock_key_digest;                          // empty without autolock
   int64_t rollback_deadline = 0;                          // in Unix seconds; 0: none
 
   bool is_follower() const { return !first_manager_address.empty(); }
+  // Both members are new in 0.16.0.
+  bool has_sources() const { return manager_count > 0; }
   // Returns the directory that has Docker's "containers" or "volumes" at the moment.
   std::string docker_dir(const std::string& name) const;
   std::string set_aside_dir() const { return docker_root + "/before-panal"; }
@@ -82,7 +84,7 @@ struct Journal {
   Result<> advance(Phase next);
   // Returns nullopt if there is no unfinished migration.
   static Result<std::optional<Journal>> load();
-  static Result<> remove();
+  Result<> remove() const;
 };
 
 }  // namespace panal::migration

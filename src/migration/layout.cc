@@ -134,4 +134,10 @@ Result<std::vector<std::string>> list_panal_objects(const Host& host, const std:
   return objects;
 }
 
+std::optional<std::string> find_deleted_parent(const std::string& data_root) {
+  for (const char* directory : {kStateDir, "/etc/panal", "/usr/lib/panal", "/var/lib/containerd"})
+    if (is_within(trace_path(data_root).back(), trace_path(directory).back())) return directory;
+  return std::nullopt;
+}
+
 }  // namespace panal::migration

@@ -29,4 +29,8 @@ bool needs_copy(const Journal& journal, const std::string& volume);
 // Returns the objects other than images that Panal has, as KIND/NAME.
 Result<std::vector<std::string>> list_panal_objects(const Host& host, const std::string& data_root);
 
+// Returns the directory with which the end of the migration, an uninstallation or the removal of Docker would
+// delete `data_root`.
+std::optional<std::string> find_deleted_parent(const std::string& data_root);
+
 }  // namespace panal::migration

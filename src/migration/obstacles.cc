@@ -94,6 +94,27 @@ std::vector<std::string> find_moved_services(const Journal& journal, const Swarm
   return obstacles;
 }
 
+Result<> check_first_manager(const Journal& journal, const Json& info) {
+  if (journal.ssh_hosts.empty()) return {};
+  const std::string state = string_at(info, {"Swarm", "LocalNodeState"});
+  const std::string cause = "this node cannot see where the services have their data: ";
+  if (state == "locked") return fail(Code::kConflict, cause + "run 'panal swarm unlock'");
+  if (state == "active" && !bool_at(info, {"Swarm", "ControlAvailable"}))
+    return fail(Code::kConflict, cause + "run 'panal node promote " + journal.hostname + "' on a manager");
+  return {};
+}
+
+int64_t count_docker_managers(const Journal& journal) {
+  if (journal.manager_count > 0 || journal.ssh_hosts.empty()) return journal.manager_count;
+  // Docker lists the managers in this file, which autolock does not encrypt.
+  const std::string text = read_file(journal.docker_root + "/swarm/state.json", 1 << 20).value_or("");
+  const Json peers = parse_json(text).value_or(nullptr);
+  std::set<std::string> ids;
+  for (const Json& peer : array_at(peers, {})) ids.insert(string_at(peer, {"node_id"}));
+  ids.erase("");
+  return std::ssize(ids);
+}
+
 Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal& journal,
                                                 const Inventory& panal, bool may_use_old_copies) {
   TRY(auto obstacles, find_data_obstacles(host, journal, panal, may_use_old_copies));
@@ -110,12 +131,8 @@ Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal&
     if (string_at(volume, {"Driver"}) == "panal")
       obstacles.push_back("Docker cannot use the cluster volume " + display_name(volume) +
                           ": copy its data to a local volume, and remove it");
-  const std::string state = string_at(panal.info, {"Swarm", "LocalNodeState"});
-  if (!journal.ssh_hosts.empty() &&
-      (state == "locked" || (state == "active" && !bool_at(panal.info, {"Swarm", "ControlAvailable"}))))
-    obstacles.push_back("this node cannot see where the services have their data: run " +
-                        (state == "locked" ? "'panal swarm unlock'"
-                                           : "'panal node promote " + journal.hostname + "' on a manager"));
+  if (const auto checked = check_first_manager(journal, panal.info); !checked)
+    obstacles.push_back(checked.error().message);
   if (panal.swarm) {
     check_added_nodes(journal, *panal.swarm, obstacles);
     std::ranges::move(find_moved_services(journal, *panal.swarm), std::back_inserter(obstacles));
@@ -123,20 +140,35 @@ Result<std::vector<std::string>> find_obstacles(const Host& host, const Journal&
   return obstacles;
 }
 
+static JsonArray describe_idle_services(const Journal& journal, const SwarmInventory& swarm) {
+  auto services = journal.constraints;
+  // A journal from before 0.15.0 has only their IDs.
+  for (const auto& [id, placement] : journal.placements)
+    if (const Json* service = find_by_id(swarm.services, id))
+      services.try_emplace(display_name(*service), ServiceConstraints{.nodes = placement});
+  for (const auto& [id, placement] : find_all_placements(swarm))
+    services.erase(display_name(*find_by_id(swarm.services, id)));
+
+  JsonArray idle;
+  for (auto& [name, before] : services) {
+    const auto* namesake = std::ranges::find(swarm.services, name, display_name);
+    const bool is_known = journal.has_sources() || namesake != swarm.services.end();
+    if (is_known && !journal.has_sources()) before.sources = data_sources_of(*namesake);
+    if (is_known && before.sources.empty()) continue;
+    idle.emplace_back(
+        JsonObject{{"Name", name},
+                   {"Nodes", to_json(before.nodes)},
+                   {"Sources", to_json(std::vector(before.sources.begin(), before.sources.end()))}});
+  }
+  return idle;
+}
+
 Json describe_data_locations(const Journal& journal, const Inventory& panal) {
   JsonArray volumes, idle;
   for (const Json& volume : panal.volumes)
-    if (has_local_data(volume)) volumes.emplace_back(display_name(volume));
-  std::set<std::string> placed;
-  if (panal.swarm)
-    for (const auto& [id, placement] : find_all_placements(*panal.swarm))
-      placed.insert(display_name(*find_by_id(panal.swarm->services, id)));
-  for (const auto& [name, before] : journal.constraints)
-    if (!placed.contains(name) && !before.sources.empty() && !journal.ssh_hosts.empty())
-      idle.emplace_back(
-          JsonObject{{"Name", name},
-                     {"Nodes", to_json(before.nodes)},
-                     {"Sources", to_json(std::vector(before.sources.begin(), before.sources.end()))}});
+    if (has_local_data(volume) && !is_anonymous_volume(volume)) volumes.emplace_back(display_name(volume));
+  if (!journal.ssh_hosts.empty())
+    idle = describe_idle_services(journal, panal.swarm.value_or(SwarmInventory{}));
   return JsonObject{{"NodeID", string_at(panal.info, {"Swarm", "NodeID"})},
                     {"Hostname", journal.hostname},
                     {"Volumes", std::move(volumes)},
@@ -144,8 +176,28 @@ Json describe_data_locations(const Journal& journal, const Inventory& panal) {
                     {"HasSwarm", panal.swarm.has_value()}};
 }
 
-void check_idle_services(const JsonArray& nodes, std::vector<std::string>& risks,
-                         std::vector<std::string>& obstacles) {
+// Describes the data on `node` that an idle service may have used, or returns an empty string.
+static std::string describe_missed_data(const Json& service, const Json& node) {
+  if (bool_at(node, {"IsUnchecked"})) return "may have data on " + string_at(node, {"Hostname"});
+  const std::string id = string_at(node, {"NodeID"});
+  if (id.empty() || std::ranges::count(strings_at(service, {"Nodes"}), id) > 0) return "";
+  // If the sources are unknown, any volume may be the service's.
+  const std::vector<std::string> sources = strings_at(service, {"Sources"});
+  for (const std::string& volume : strings_at(node, {"Volumes"})) {
+    if (sources.empty()) return "may have data on " + string_at(node, {"Hostname"});
+    if (std::ranges::count(sources, volume) > 0)
+      return "would not get the volume " + volume + " of " + string_at(node, {"Hostname"});
+  }
+  return "";
+}
+
+void check_data_locations(const JsonArray& nodes, std::vector<std::string>& risks,
+                          std::vector<std::string>& obstacles) {
+  for (const Json& node : nodes)
+    if (bool_at(node, {"IsUnchecked"}))
+      risks.push_back(string_at(node, {"Hostname"}) +
+                      ": its release is older than 0.16.0, and does not check that Docker gets the current "
+                      "data: first upgrade it");
   for (const Json& service : array_at(nodes.at(0), {"IdleServices"})) {
     const std::string name = string_at(service, {"Name"});
     risks.push_back("service " + name +
@@ -154,14 +206,10 @@ void check_idle_services(const JsonArray& nodes, std::vector<std::string>& risks
     // The way back must not depend on a swarm that works.
     if (!bool_at(nodes[0], {"HasSwarm"})) continue;
     for (const Json& node : nodes)
-      for (const std::string& volume : strings_at(service, {"Sources"}))
-        if (!string_at(node, {"NodeID"}).empty() &&
-            std::ranges::count(strings_at(node, {"Volumes"}), volume) > 0 &&
-            std::ranges::count(strings_at(service, {"Nodes"}), string_at(node, {"NodeID"})) == 0)
-          obstacles.push_back(
-              fmt::format("service {} has no task, and would not get the volume {} of {}: run the service on "
-                          "the node with its current data",
-                          name, volume, string_at(node, {"Hostname"})));
+      if (const std::string missed = describe_missed_data(service, node); !missed.empty())
+        obstacles.push_back(
+            fmt::format("service {} has no task, and {}: run the service on the node with its current data",
+                        name, missed));
   }
 }
 

@@ -179,8 +179,8 @@ Result<> Rollback::start_docker(const std::string& unlock_key, Duration timeout)
   if (const std::string root = string_at(info, {"DockerRootDir"}); !is_same_inode(root, journal_.docker_root))
     return fail(Code::kConflict, "Docker uses " + root + ", but its data is in " + journal_.docker_root +
                                      ": correct its data-root, and restart it");
-  // The next step reports a manager that stays locked.
-  if (!unlock_key.empty()) (void)docker_.swarm().unlock(unlock_key);
+  // Docker responds only once it has a leader. The next step reports a manager that has none or stays locked.
+  if (!unlock_key.empty()) (void)docker_.with_timeout(kSwarmTimeout).swarm().unlock(unlock_key);
   // Docker finds the directory of a new volume by itself, so only its labels and options depend on this.
   for (const Json& volume : journal_.new_volumes)
     if (const auto created = docker_.volumes().create({{"Name", display_name(volume)},
@@ -261,7 +261,7 @@ Result<std::vector<std::string>> Rollback::complete() {
   TRYV(discard_panal_objects());
   TRYV(host_.run({"restore-settings"}));
   TRYV(host_.start_units(journal_.units));
-  TRYV(Journal::remove());
+  TRYV(journal_.remove());
   return std::move(notes_);
 }
 

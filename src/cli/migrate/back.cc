@@ -101,9 +101,16 @@ Result<> roll_back(const Links& links, Duration timeout) {
                   "see the result.");
 }
 
-// Fails if the rollback cannot work, or would revert changes without --force.
-static Result<> check_rollback(const Session& session, const Json& status, const Links& links,
-                               std::vector<std::string> risks) {
+static Json data_locations_of(const NodeLink& link, const Json& result) {
+  // The result is null if the node has no journal.
+  if (result.is_null() || find_at(result, {"DataLocations"})) return object_at(result, {"DataLocations"});
+  return JsonObject{{"Hostname", link.name}, {"IsUnchecked", true}};
+}
+
+// Fails if the rollback cannot work, or would revert changes without --force. Returns whether Docker is known
+// to get the current data.
+static Result<bool> check_rollback(const Session& session, const Json& status, const Links& links,
+                                   std::vector<std::string> risks) {
   std::vector<std::string> obstacles;
   if (const int64_t deadline = int_at(status, {"RollbackDeadline"});
       deadline != 0 && ::time(nullptr) > deadline)
@@ -127,7 +134,7 @@ static Result<> check_rollback(const Session& session, const Json& status, const
     if (links[i]->is_finished)
       obstacles.push_back(
           prefix + "it has deleted Docker's data, so the swarm has no way back: run 'panal migrate finish'");
-    locations.emplace_back(object_at(results[i], {"DataLocations"}));
+    locations.push_back(data_locations_of(*links[i], results[i]));
   }
   const int64_t managers = int_at(status, {"ManagerCount"}),
                 reached = std::ranges::count(links, true, &NodeLink::is_manager);
@@ -135,19 +142,21 @@ static Result<> check_rollback(const Session& session, const Json& status, const
     obstacles.push_back("Docker needs a majority of its " + std::to_string(managers) +
                         " managers, but SSH reaches only " + std::to_string(reached) +
                         ": start the others, or give their addresses with --node");
-  migration::check_idle_services(locations, risks, obstacles);
+  std::vector<std::string> data_risks;
+  migration::check_data_locations(locations, data_risks, obstacles);
   if (const std::string first = string_at(status, {"FirstManager"});
       !first.empty() && !bool_at(results[0], {"HasFirstManagerReturned"}))
     return fail(Code::kConflict, "the whole swarm must return together: run this command on " + first);
   if (session.args.get_bool("use-old-copies"))
-    risks.emplace_back(
+    data_risks.emplace_back(
         "on a node whose data root is lost, the volumes get their data from before the migration, or are "
         "empty");
   if (!obstacles.empty())
     return fail(Code::kConflict, "Nothing was changed, because:\n  " + join(obstacles, "\n  "));
-  if (risks.empty()) return {};
+  std::ranges::copy(data_risks, std::back_inserter(risks));
+  if (risks.empty()) return true;
   say("Since the migration:\n  " + join(risks, "\n  "));
-  if (session.args.get_bool("force")) return {};
+  if (session.args.get_bool("force")) return data_risks.empty();
   return fail(
       Code::kConflict,
       "Nothing was changed. Docker would get the current data of all volumes, but everything else as it was "
@@ -171,10 +180,9 @@ Result<int> migrate_back(Session& session) {
   TRY(auto unreachable, connect_to_migrated_nodes(session, status, links, lock_arguments));
   for (std::string& error : unreachable)
     error += "; it keeps running Panal until you run 'panal migrate back' there";
-  TRYV(check_rollback(session, status, links, std::move(unreachable)));
+  TRY(const bool has_current_data, check_rollback(session, status, links, std::move(unreachable)));
   TRYV(roll_back(links, timeout));
-  say(std::string("\nDocker serves again") +
-      (session.args.get_bool("use-old-copies") ? "" : ", with the current data") +
+  say(std::string("\nDocker serves again") + (has_current_data ? ", with the current data" : "") +
       ". Panal is stopped and disabled, and keeps its images.");
   return 0;
 }

@@ -231,10 +231,19 @@ class OwnDiskTest(HostFilesCase):
     def set_phase(self, phase):
         self.sh(f"sed -i s/{self.host.journal_phase()}/{phase}/ /var/lib/panal-migration/journal.json")
 
+    def check_finish_needs_a_data_root_that_lasts(self):
+        """Release 0.15.0 migrated to both of these."""
+        self.sh("echo '/srv /var/lib/panal none bind,noauto' >> /etc/fstab")
+        self.assertFails(self.host.migrate("finish --force"), "/var/lib/panal is not mounted")
+        self.sh("sed -i '$d' /etc/fstab && systemctl stop panal.socket panal && cd /var/lib && mv panal panal-migration/root && ln -s panal-migration/root panal")
+        self.sh("systemctl start panal")
+        self.assertFails(self.host.migrate("finish --force"), "would be deleted with /var/lib/panal-migration")
+
     def test_an_interrupted_step_waits_for_the_disk(self):
         self.sh("set -- /mnt/ssd\n" + ADD_DISK)
         self.host.configure_docker({"data-root": "/mnt/ssd/docker"})
         self.host.migrate("--data-root /var/lib/panal").check()
+        self.check_finish_needs_a_data_root_that_lasts()
         self.sh("systemctl stop panal-migration panal.socket panal mnt-ssd.mount && test -e /var/disk/docker/image")
         # Nothing mounts a disk that systemd does not know.
         self.sh("mv /etc/fstab /root && systemctl daemon-reload")
@@ -246,6 +255,7 @@ class OwnDiskTest(HostFilesCase):
         self.set_phase("finishing")
         self.host.migrate("finish").check()
         self.assertEqual(self.sh("ls /var/disk/docker"), "")
+        self.sh("test -e /var/lib/panal-migration/root/node.db")
 
     def test_a_data_root_inside_dockers(self):
         self.sh("set -- /var/lib/docker\n" + ADD_DISK)

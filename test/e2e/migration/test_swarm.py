@@ -8,6 +8,8 @@ from migration.hosts import MIGRATE, DockerSwarm, MigrationCase
 from talk import until
 
 IDLE = shlex.split(generator.IDLE)
+JOURNAL = "/var/lib/panal-migration/journal.json"
+AS_RELEASE_15 = r"""sed -i.saved -E 's/,"(ManagerCount":[0-9]+|Sources":\[[^]]*\])//g' """ + JOURNAL
 
 
 class SwarmMigrationTest(MigrationCase):
@@ -141,6 +143,9 @@ class SwarmMigrationTest(MigrationCase):
         self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has moved to node2, which accepts no tasks")
         self.manager.docker("service", "rm", "db").check()
         self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has no task, and would not get the volume db of node2")
+        self.manager.sh(AS_RELEASE_15).check()
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "service db has no task, and may have data on node2")
+        self.manager.sh(f"mv {JOURNAL}.saved {JOURNAL}").check()
 
     def test_a_join_token_cannot_claim_the_id_of_a_member(self):
         self.manager.docker("node", "update", "--availability", "drain", "node2").check()
@@ -168,3 +173,6 @@ class SwarmMigrationTest(MigrationCase):
             return "locked" in self.manager.sh("systemctl reset-failed && systemctl restart panal && docker info -f '{{.Swarm.LocalNodeState}}'").out
         until(restarts_locked, "the manager is locked")
         self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "panal swarm unlock", "majority of its 2 managers")
+        # Without that number in the journal, Docker's own list counts.
+        self.manager.sh(AS_RELEASE_15 + """ && sed -i 's/^./[{"node_id":"b"},{"node_id":"c"},/' /var/lib/docker/swarm/state.json""").check()
+        self.assertFails(self.manager.migrate("back --force"), "Nothing was changed", "majority of its 3 managers")
