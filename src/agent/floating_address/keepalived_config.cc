@@ -62,12 +62,17 @@ Result<std::string> keepalived_config(const FloatingAddress& floating, const Int
 int vrrp_priority(const CandidateState& state) {
   // One step delays a takeover by 23 ms, so that two nodes do not take the address at once.
   constexpr int kStep = 12, kHolderPriority = 233;
-  constexpr size_t kMaxCountedSites = 10;
-  if (const auto sites = static_cast<int>(std::min(state.own_site_count, kMaxCountedSites));
-      state.can_serve && sites > 0)
-    return kHolderPriority + 2 * sites - (state.is_holder ? 0 : 1);
-  const auto steps = static_cast<int>(state.is_holder ? 0 : std::min(state.rank, kMaxAddressCandidates));
-  return (state.can_serve ? kHolderPriority : kMaxLastResortPriority) - steps * kStep;
+  constexpr size_t kMaxCountedSites = 8;
+  const int rank_penalty =
+      state.is_holder ? 0 : kStep * static_cast<int>(std::min(state.rank, kMaxAddressCandidates));
+  if (!state.can_serve) return kMaxLastResortPriority - rank_penalty;
+
+  const auto sites = static_cast<int>(std::min(state.own_site_count, kMaxCountedSites));
+  const int standby_penalty = state.is_holder ? 0 : 1;
+  // All nodes must use one scale, and the end of an upgrade must not take the address from a holder's sites.
+  if (state.has_older_node || (state.holds_since_release15 && sites > 0))
+    return kRelease15HolderPriority + (state.has_standalone_sites ? 2 - standby_penalty : -rank_penalty);
+  return kHolderPriority + (sites > 0 ? 2 * sites - standby_penalty : -rank_penalty);
 }
 
 }  // namespace panal
