@@ -7,7 +7,7 @@ namespace panal {
 class LanReservation {
  public:
   virtual ~LanReservation() = default;
-  // Returns the address that no container may get or publish a port on, or an empty string.
+  // Returns the address that no container on a macvlan or ipvlan network may get, or an empty string.
   virtual std::string reserved_lan_address() const = 0;
 };
 

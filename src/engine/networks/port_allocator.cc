@@ -76,13 +76,19 @@ std::string PortAllocator::fallback_ip(const PublishedPort& port) const {
   return "";
 }
 
+static const char* floating_address_hint(const LanReservation* lan, const std::string& ip) {
+  if (!lan || ip.empty() || lan->reserved_lan_address() != ip) return "";
+  return " (only its holder can bind the swarm's floating address: publish the port without an address)";
+}
+
 Result<> PortAllocator::acquire(const PublishedPort& port) {
   if (is_reserved(port))
     return fail(Code::kInternal, "Bind for " + host_endpoint(port) + " failed: port is already allocated");
   if (auto bound = kernel_.bind_host_port(port, fallback_ip(port)); !bound)
-    return fail(Code::kInternal, "failed to bind host port for " + host_endpoint(port) + ":" +
-                                     port.container_ip + ":" + std::to_string(port.port) + "/" +
-                                     port.protocol + ": " + bound.error().message);
+    return fail(Code::kInternal,
+                "failed to bind host port for " + host_endpoint(port) + ":" + port.container_ip + ":" +
+                    std::to_string(port.port) + "/" + port.protocol + ": " + bound.error().message +
+                    floating_address_hint(dynamic_cast<const LanReservation*>(hooks_.swarm), port.host_ip));
   reserved_.insert({port.protocol, port.host_port, port.host_ip});
   return {};
 }
@@ -146,11 +152,6 @@ Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& re
     bindings.push_back(std::move(port));
   };
   if (!request.host_ip.empty()) {
-    // The container could not start again once the address has moved.
-    if (const auto* lan = dynamic_cast<const LanReservation*>(hooks_.swarm);
-        lan && lan->reserved_lan_address() == request.host_ip)
-      return fail(Code::kInvalid,
-                  request.host_ip + " is the swarm's floating address: publish the port without an address");
     add_binding(request.host_ip);
   } else if (is_ipv6_address(target.host_binding)) {
     add_binding(target.host_binding);
