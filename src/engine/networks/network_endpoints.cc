@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "io/mesh_protocols.h"
 #include "network/ipv4.h"
 #include "network/overlay_options.h"
 #include "swarm/assignments.h"
@@ -176,13 +177,23 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
   return plan;
 }
 
-static std::vector<MeshAttachPlan::Ports> mesh_datagram_ports(const Endpoint& endpoint) {
+static std::vector<MeshAttachPlan::Ports> mesh_datagram_ports(const Endpoint& endpoint,
+                                                              const HostConfig& host) {
   std::vector<MeshAttachPlan::Ports> out;
   for (const auto& [protocol, option] :
        {std::pair{"udp", kMeshUdpPortsOption}, {"sctp", kMeshSctpPortsOption}})
     if (const auto list = endpoint.driver_opts.find(option); list != endpoint.driver_opts.end())
       for (const auto& text : split(list->second, ','))
         if (const auto range = parse_port_range(text)) out.push_back({protocol, range->first, range->second});
+
+  for (const auto& [name, bindings] : host.port_bindings) {
+    const auto port = parse_port_range(name.substr(0, name.find('/')));
+    if (!port || !name.ends_with("/udp")) continue;
+    const auto has_port = [number = port->first](const MeshAttachPlan::Ports& ports) {
+      return ports.protocol == "udp" && ports.first <= number && number <= ports.last;
+    };
+    if (std::ranges::any_of(out, has_port)) out.push_back({kUdpSharedWithHost, port->first, port->first});
+  }
   return out;
 }
 
@@ -215,9 +226,10 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   Result<> result;
   if (network.ingress) {
     // The host-side name is that of a veth with "t-" in place of "veth".
-    result = co_await deps_.kernel.attach_mesh({ns, "t-" + host_interface_name(container, number).substr(4),
-                                                interface_name(network, endpoint, number),
-                                                endpoint.ip_address, mesh_datagram_ports(endpoint)});
+    result =
+        co_await deps_.kernel.attach_mesh({ns, "t-" + host_interface_name(container, number).substr(4),
+                                           interface_name(network, endpoint, number), endpoint.ip_address,
+                                           mesh_datagram_ports(endpoint, container.host)});
   } else {
     // The parent may have appeared or been recreated since. If it is still missing, attach() reports that.
     if (uses_parent_interface(network.driver)) (void)co_await deps_.interfaces.ensure(network);

@@ -10,6 +10,8 @@
 #include "sys/network/dns_forwarder.h"
 #include "sys/network/host_addresses.h"
 #include "sys/network/interfaces.h"
+#include "sys/network/mesh_task_link.h"
+#include "sys/network/ruleset_watch.h"
 
 namespace panal {
 
@@ -165,6 +167,12 @@ Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsHandler handler, 
 Task<Result<std::string>> LinuxNetwork::forward_dns(std::string query, std::vector<DnsUpstream> servers,
                                                     DnsTransport transport) {
   return forward_dns_query(loop_, std::move(query), std::move(servers), transport);
+}
+
+Task<Result<>> LinuxNetwork::attach_mesh(MeshAttachPlan plan) {
+  if (const std::string rules = shared_port_ruleset(plan); !rules.empty())
+    CO_TRYV(co_await container_rules_.change(plan.ns_path, run_nft(loop_, plan.ns_path, rules)));
+  co_return co_await mesh_.attach(std::move(plan));
 }
 
 }  // namespace panal

@@ -93,7 +93,7 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<bool>> ensure_mesh(MeshTable table) override;
   Task<Result<>> set_mesh(MeshTable table) override;
   Task<Result<>> remove_mesh() override { return mesh_.remove(); }
-  Task<Result<>> attach_mesh(MeshAttachPlan plan) override { return mesh_.attach(std::move(plan)); }
+  Task<Result<>> attach_mesh(MeshAttachPlan plan) override;
 
   // ---- Paths between nodes
   PathProber& path_prober() { return prober_; }

@@ -11,4 +11,8 @@ namespace panal {
 Result<> connect_task_to_mesh(const std::string& sandbox, const MeshAttachPlan& plan,
                               const std::string& subnet, int mtu);
 
+// Returns the nftables rules that the task's namespace needs for UDP ports that the host publishes, too. The
+// result is empty if it has no such port.
+std::string shared_port_ruleset(const MeshAttachPlan& plan);
+
 }  // namespace panal

@@ -22,7 +22,7 @@ class TaskGatewayTest(SwarmCase):
     def test_a_published_port_does_not_change_the_way_to_the_host(self):
         host = self.cluster.host(1)
         self.docker("network", "create", "-d", "overlay", "back").check()
-        udp_ports = ("-p", "8081-8082:2999-3000/udp", "-p", "8083:65535/udp")
+        udp_ports = ("-p", "8081-8082:2999-3000/udp", "-p", "8083:65535/udp", "-p", "mode=host,published=8084,target=3000,protocol=udp")
         services = {"plain": ("--network", "back"), "tcp": ("-p", "8080:3000"), "udp": ("--network", "back", *udp_ports)}
         for name, options in services.items():
             self.create(name, "--constraint", "node.hostname==node1", *options)
@@ -52,7 +52,8 @@ class TaskGatewayTest(SwarmCase):
         plain = namespace_of(self.cluster, "plain")
         for number in (1, 2):
             self.assertIn(CLIENT, until(lambda: ask(self.cluster.switch, "host", self.cluster.address(number), 8082), "the mesh returns the response"))
-        for netns, address, port in (("host", gateway, 8082), (plain, gateway, 8082), (plain, self.vip("udp", "back"), 3000)):
+        self.assertIn(CLIENT, until(lambda: ask(self.cluster.switch, "host", self.cluster.address(1), 8084), "the host's port returns the response"))
+        for netns, address, port in (("host", gateway, 8084), ("host", self.cluster.address(1), 8084), ("host", gateway, 8082), (plain, gateway, 8082), (plain, self.vip("udp", "back"), 3000)):
             until(lambda: ask(host, netns, address, port), f"a response from {address}:{port} reaches {netns}")
 
     def vip(self, service, network):
