@@ -12,14 +12,15 @@ namespace panal {
 static constexpr size_t kMaxListenOptions = 16, kMaxListenAddresses = 8;
 static constexpr std::string_view kUnpublishedHost = "unpublished";
 
-// Accepts ":PORT", "IP:PORT", "unpublished:PORT" and "[IP]:PORT", which may end with "/tcp". The port 0
-// stands for other text.
+// Accepts "HOST:PORT" and "HOST:PORT/tcp", where the host is empty, an address, "ipv4", "ipv6" or
+// "unpublished". The port 0 stands for other text.
 static HostPort parse_entry_address(std::string_view text) {
   if (text.ends_with("/tcp")) text.remove_suffix(4);
   const size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return {};
   std::string ip(text.substr(0, colon));
   if (ip.starts_with('[') && ip.ends_with(']')) ip = ip.substr(1, ip.size() - 2);
+  if (ip == "ipv4" || ip == "ipv6") ip = ip == "ipv4" ? "0.0.0.0" : "::";
   const int64_t port = parse_int(text.substr(colon + 1)).value_or(0);
   if (port < 1 || port > UINT16_MAX || (!ip.empty() && ip != kUnpublishedHost && !is_ip(ip))) return {};
   return {std::move(ip), static_cast<uint16_t>(port)};
@@ -34,7 +35,9 @@ static Result<EntryPointAddress> requested_entry_address(const TraefikOptions& o
   EntryPointAddress address{.port = own.port, .is_published = own.host != kUnpublishedHost};
   if (!address.is_published && (!address.is_further() || !options.contains("container:networks")))
     return fail(Code::kUnsupported, "the ingress cannot limit that port to Traefik's networks");
-  if (!address.is_further() && (own.host.empty() || is_unspecified_ip(own.host))) return address;
+  for (const char* any : {"", "0.0.0.0", "[::]"})
+    if (!address.is_further() && text.substr(0, text.find('/')) == fmt::format("{}:{}", any, own.port))
+      return address;
 
   const std::string key = kListenOptionPrefix + name;
   for (const std::string& item : split(traefik_option(options, key), ','))
@@ -64,6 +67,10 @@ static std::vector<std::string> entry_point_names(const TraefikOptions& options)
     if (std::string name = key.substr(0, key.find('.')); key == name + ".address")
       names.push_back(std::move(name));
   return names;
+}
+
+bool has_listen_options(const TraefikOptions& options) {
+  return !traefik_options_below(options, kListenOptionPrefix).empty();
 }
 
 Result<EntryPointAddress> entry_point_address(const TraefikOptions& options, const std::string& name) {

@@ -10,10 +10,10 @@ namespace panal {
 constexpr const char* kDefaultRuleOption = "providers.docker.defaultrule";
 // The value of a provider's "defaultrule" if Traefik is known to use its built-in one.
 constexpr const char* kBuiltInDefaultRule = "default";
-// Lists Traefik's networks. Releases before 0.15.0 do not store it, so an upgrade opens no router that needs
-// it.
+// Lists Traefik's networks.
 constexpr const char* kTraefikNetworksOption = "container:networks";
 // Identifies the engine whose containers Traefik read, by the ID of its network "none", which never changes.
+// Releases before 0.16.0 do not store it, so an upgrade applies no default rule.
 constexpr const char* kTraefikEngineOption = "container:engine";
 
 // Replaces each run of other characters than letters and digits with a dash, and removes those at the ends.

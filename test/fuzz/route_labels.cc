@@ -1,6 +1,7 @@
 // Fuzzes the routing labels of the HTTP ingress and their rendering. Each line of the input is KEY=VALUE, and
 // an empty line starts another source. The byte 1 stands for a line break inside a label. The keys "http.*",
-// "tcp.*", "entrypoints.*", "listen:*" and "host:*" of the first source are stored options of Traefik.
+// "tcp.*", "entrypoints.*", "listen:*", "import:*" and "host:*" of the first source are stored options of
+// Traefik.
 #include <algorithm>
 #include <set>
 
@@ -59,7 +60,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::vector<RouteSource> sources = read_sources(as_text(data, size));
   for (const auto& [key, value] : sources.front().labels)
     if (key.starts_with("http.") || key.starts_with("host:") || key.starts_with("tcp.") ||
-        key.starts_with("entrypoints.") || key.starts_with("listen:"))
+        key.starts_with("entrypoints.") || key.starts_with("listen:") || key.starts_with("import:"))
       settings.traefik_options[key] = value;
   const auto checked = check_routes(sources.front(), sources, settings);
   MUST(checked || !checked.error().message.empty());

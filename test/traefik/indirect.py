@@ -39,6 +39,7 @@ APPS = {
     "udp": {"traefik.udp.routers.udp.entrypoints": "dns"},
     "wiki": http_labels("routers.wiki.middlewares=login", "middlewares.login.forwardauth.address=https://login.test/verify"),
     **{name: http_labels(f"routers.{name}.rule=Host(`{name}.test`) || Host(`both.test`)") for name in ("red", "tan")},
+    "typo": http_labels("middlewares.unused.basicauth.user=x"),
     "dead": http_labels("routers.x.entrypoints=web", "routers.x.tls=true", "routers.y.entrypoints=tls", "routers.z.entrypoints=unknown"),
 }
 STATUSES = {**dict.fromkeys(("web-shop.test", "my-app.lan", "port.test", "other.lan", "named.test", "implied.test", "then.test", "red.test", "tan.test", "both.test"), "200"),
@@ -48,6 +49,7 @@ STATUSES = {**dict.fromkeys(("web-shop.test", "my-app.lan", "port.test", "other.
 def check_responses(proxies: Comparison, ports: tuple[int, int]) -> None:
     for name, status in STATUSES.items():
         until(lambda: fetch(proxies.host, ports, f"http://{name}/", {})[0] == status, f"{name} returns {status} on port {ports[0]}", 20)
+    assert fetch(proxies.host, ports, "http://typo.test/", {})[0] == ("404" if ports == TRAEFIK_PORTS else "503")
     assert fetch(proxies.host, ports, "http://wiki.test/", SESSION)[0] == "200"
     assert proxies.send(ports, "login.test", (True, "GET", "dead.test", "/", {}))["status"] == 404
 

@@ -230,7 +230,7 @@ static void remove_looping_servers(Networks& networks, const ProxyPorts& ports,
   };
   for (const HttpRoute& route : routes) {
     const auto loops = [&](const ProxyServer& server) {
-      return loops_through(route, server.target.port) && is_proxy(server.target);
+      return is_proxy(server.target) && loops_through(route, server.target.port, routes);
     };
     if (is_external(route) && std::erase_if(targets.servers[route.id], loops) > 0)
       targets.errors[route.id] =

@@ -61,7 +61,13 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
                     name, running ? running->notes.front() : running.error().message));
     return;
   }
+  // An import before release 0.16.0 lacks these, which is no change of Traefik's.
+  for (const char* key : {kImportVersionOption, kTraefikEngineOption})
+    if (!stored.options.contains(key)) running->options.erase(key);
   stored.running_options = stored_traefik_options(running->options);
+  if (!has_import_version2(stored.options) && !has_listen_options(stored.options))
+    for (const auto& [key, value] : traefik_options_below(running->options, "tcp."))
+      if (!stored.options.contains("tcp." + key)) stored.running_options.erase("tcp." + key);
   // The user sets these to accept a limit of the proxy, and they admit no further client.
   for (const auto& [key, value] : stored.options)
     if (glob_match("*serverstransport*.insecureskipverify", key)) stored.running_options[key] = value;
@@ -204,6 +210,10 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
       file[key] = *address;
     add_listen_option(imported.deployment, name, inner, file);
   }
+  // This is the first import of a static configuration.
+  if (traefik_section_names(imported.options, "entrypoints.").empty() &&
+      !traefik_section_names(file, "entrypoints.").empty())
+    file[kImportVersionOption] = kImportVersion;
   // A definition in the file replaces the earlier one as a whole.
   for (const auto& [key, value] : file)
     if (const std::vector<std::string> parts = split(key, '.');
@@ -238,11 +248,13 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
     const std::string value = text.substr(equals + 1);
     if (value.empty() && !key.contains(".headers.custom"))
       return invalid_flag_value("--set", text, "the value is empty: use --unset to remove an option");
+    if (key == kImportVersionOption && value != kImportVersion)
+      return invalid_flag_value("--set", text, std::string("the value must be ") + kImportVersion);
     const auto is_flag = [&key](const char* end) { return key.ends_with(end); };
     if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
       return invalid_flag_value("--set", text, "the value must be true or false");
     if (!key.starts_with("file:") && !key.starts_with("host:") && !key.starts_with(kListenOptionPrefix) &&
-        !key.starts_with("container:") && key != kIncompleteImportOption) {
+        !key.starts_with("container:") && key != kIncompleteImportOption && key != kImportVersionOption) {
       // Traefik's own labels have the keys of a file, after a prefix.
       const auto known =
           check_traefik_keys({{key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key, value}});

@@ -228,6 +228,7 @@ bool is_stored_traefik_option(const std::string& key) {
                                               "container:networks",
                                               "container:engine",
                                               "container:listener",
+                                              kImportVersionOption,
                                               kIncompleteImportOption};
   for (const char* provider : {"providers.docker", "providers.swarm"})
     for (const char* option : {"", ".exposedbydefault", ".network", ".constraints", ".defaultrule"})

@@ -218,24 +218,30 @@ Result<> TraefikFinder::describe_service(TraefikDeployment& traefik) const {
   return {};
 }
 
+// Returns how an entry point's address names the IP versions of a binding on all addresses. It is empty for
+// both.
+static std::string wildcard_entry_host(const Json& binding, const Json& bindings) {
+  const std::string port = string_at(binding, {"HostPort"});
+  std::set<std::string> written;
+  for (const Json& other : array_at(bindings, {}))
+    if (string_at(other, {"HostPort"}) == port) written.insert(string_at(other, {"HostIp"}));
+  const bool has_ipv4 = written.contains("0.0.0.0");
+  if (has_ipv4 == written.contains("::")) return "";
+  if (is_web_port(parse_int(port).value_or(0))) return has_ipv4 ? "ipv4" : "ipv6";
+  return has_ipv4 ? "0.0.0.0" : "::";
+}
+
 static void add_published_ports(const Json& container, TraefikDeployment& traefik) {
   for (const auto& port : object_at(container, {"HostConfig", "PortBindings"}))
     for (const Json& binding : array_at(port.value(), {})) {
       const std::string key(port.key());
       if (key.ends_with("/udp")) continue;
-      const std::string written = string_at(binding, {"HostIp"});
-      std::string address = written;
+      std::string address = string_at(binding, {"HostIp"});
       // The network or the daemon may have a default address.
       for (const Json& bound : array_at(container, {"NetworkSettings", "Ports", key}))
         if (address.empty() && string_at(bound, {"HostPort"}) == string_at(binding, {"HostPort"}))
           address = string_at(bound, {"HostIp"});
-      if (address.empty() || address == "0.0.0.0" || address == "::") {
-        // Only a further port can be limited to IPv4 or IPv6.
-        const bool is_web = is_web_port(parse_int(split(key, '/').front()).value_or(0)) ||
-                            is_web_port(parse_int(string_at(binding, {"HostPort"})).value_or(0));
-        if (is_web) traefik.web_wildcards.insert(written);
-        address = is_web ? "" : written;
-      }
+      if (address == "0.0.0.0" || address == "::") address = wildcard_entry_host(binding, port.value());
       traefik.published.emplace(
           key.substr(0, key.find('/')),
           (address.contains(':') ? "[" + address + "]" : address) + ":" + string_at(binding, {"HostPort"}));

@@ -32,9 +32,9 @@ static std::vector<std::string_view> actions_in_line(std::string_view line) {
 }
 
 static bool affects_other_lines(std::string_view action) {
-  return std::ranges::any_of(split("if else end range with define block /*", ' '),
-                             [action](const std::string& word) { return action.starts_with(word); }) ||
-         glob_match("$*=*", action);
+  const std::string_view word = action.substr(0, action.find_first_not_of("abcdefghijklmnopqrstuvwxyz_"));
+  return std::ranges::count(split("if else end range with define block", ' '), word) > 0 ||
+         action.starts_with("/*") || glob_match("$*=*", action);
 }
 
 static bool only_prints_variable(std::string_view action) {

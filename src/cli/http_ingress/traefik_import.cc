@@ -9,6 +9,7 @@
 #include "cli/http_ingress/traefik_keys.h"
 #include "cli/http_ingress/traefik_listeners.h"
 #include "model/traefik_entry_points.h"
+#include "model/traefik_label_syntax.h"
 #include "model/traefik_templates.h"
 
 namespace panal::cli {
@@ -45,15 +46,8 @@ class TraefikReader {
     add_hosts();
     if (has_custom_default_rule(options()) && !traefik_.engine.empty())
       options()[kTraefikEngineOption] = traefik_.engine;
-    // The dry run reports a default rule that fails.
-    const TraefikOptions labels =
-        apply_default_rule(options(), {traefik_.name, traefik_.labels, {"none"}, false, traefik_.engine})
-            .value_or(traefik_.labels);
-    const bool is_exposed = traefik_option(options(), "providers.docker.exposedbydefault") == "true" ||
-                            traefik_option(options(), "providers.swarm.exposedbydefault") == "true";
-    if (parse_bool(traefik_option(traefik_.labels, "traefik.enable")).value_or(is_exposed))
-      for (const auto& [label, value] : labels)
-        if (lower(label).starts_with("traefik.http.")) options().emplace(lower(label), value);
+    options()[kImportVersionOption] = kImportVersion;
+    add_own_labels();
     TRYV(read_password_files());
     TRYV(read_certificates());
     return std::move(out_);
@@ -121,6 +115,23 @@ class TraefikReader {
         address = published_address(name, address.substr(0, address.find('/')));
       add_listen_option(traefik_, name, inner_address, options());
     }
+  }
+
+  void add_own_labels() {
+    const bool is_exposed = traefik_option(options(), "providers.docker.exposedbydefault") == "true" ||
+                            traefik_option(options(), "providers.swarm.exposedbydefault") == "true";
+    if (!parse_bool(traefik_option(traefik_.labels, "traefik.enable")).value_or(is_exposed)) return;
+    if (const auto syntax = check_traefik_label_syntax(traefik_.labels); !syntax) {
+      out_.notes.push_back("WARNING: the labels of " + traefik_.name +
+                           " are not imported: " + syntax.error().message + ".");
+      return;
+    }
+    // The dry run reports a default rule that fails.
+    const TraefikOptions labels =
+        apply_default_rule(options(), {traefik_.name, traefik_.labels, {"none"}, false, traefik_.engine})
+            .value_or(traefik_.labels);
+    for (const auto& [label, value] : labels)
+      if (lower(label).starts_with("traefik.http.")) options().emplace(lower(label), value);
   }
 
   // Records how Traefik resolves the hosts in the URLs of servers.

@@ -11,6 +11,7 @@
 #include "client/system.h"
 #include "model/release.h"
 #include "model/traefik_entry_points.h"
+#include "model/traefik_label_syntax.h"
 #include "model/traefik_templates.h"
 
 namespace panal::cli {
@@ -76,6 +77,8 @@ void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikO
 
 namespace {
 
+constexpr const char* kOlderNodeObstacle = "it needs Panal 0.16.0 or later on each node";
+
 struct ListenerLimits {
   bool has_older_node = false, has_other_addresses = false, has_panal_routes = false;
 };
@@ -101,7 +104,7 @@ Result<ListenerLimits> read_listener_limits(const TraefikFinder& finder) {
 // Returns null if the ingress can listen at the addresses in `list`.
 const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOptions& options,
                                    const std::string& name, const std::string& list) {
-  if (limits.has_older_node) return "it needs Panal 0.16.0 or later on each node";
+  if (limits.has_older_node) return kOlderNodeObstacle;
   if (!has_web_port(list) &&
       !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
     return "the ingress accepts the PROXY protocol only on ports 80 and 443";
@@ -113,12 +116,22 @@ const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOp
              : nullptr;
 }
 
+// Keeps the switch from opening a site that only import:version closes.
+void report_dropped_workloads(const TraefikFinder& finder, TraefikImport& imported) {
+  for (const TraefikWorkload& workload : finder.workloads())
+    if (const auto syntax = check_traefik_label_syntax(workload.labels);
+        !syntax && parse_bool(traefik_option(workload.labels, "traefik.enable")).value_or(true))
+      imported.set_running_error(
+          fmt::format("a node before 0.16.0 may serve {}, although {}, or upgrade all nodes", workload.name,
+                      syntax.error().message));
+}
+
 }  // namespace
 
 Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions& stored,
                                const std::set<std::string>& requested, TraefikImport& imported) {
   const TraefikOptions listeners = traefik_options_below(imported.options, kListenOptionPrefix);
-  if (listeners.empty() && !has_custom_default_rule(imported.options)) return {};
+  if (imported.options == stored) return {};
   TRY(const ListenerLimits limits, read_listener_limits(finder));
   const auto drop = [&](const std::string& key, const char* reason) -> Result<> {
     if (!reason || traefik_option(stored, key) == imported.options.at(key)) return {};
@@ -131,8 +144,12 @@ Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions
   for (const auto& [name, list] : listeners)
     TRYV(
         drop(kListenOptionPrefix + name, find_listener_obstacle(limits, imported.all_options(), name, list)));
-  if (limits.has_older_node && has_custom_default_rule(imported.options))
-    return drop(kDefaultRuleOption, "it needs Panal 0.16.0 or later on each node");
+  if (!limits.has_older_node) return {};
+  if (has_import_version2(imported.options) && !has_import_version2(stored))
+    report_dropped_workloads(finder, imported);
+  // An older daemon would store these, and its upgrade would then open routers.
+  for (const char* key : {kTraefikEngineOption, kImportVersionOption})
+    if (imported.options.contains(key)) TRYV(drop(key, kOlderNodeObstacle));
   return {};
 }
 

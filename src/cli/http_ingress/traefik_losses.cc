@@ -253,10 +253,6 @@ void add_lost_endpoints(const TraefikSetup& setup, std::span<const RouteReport> 
 
 // The ingress takes over one port of the host for each entry point, but not other ports that lead to it.
 void add_lost_ports(const TraefikSetup& setup, std::vector<TraefikLoss>& losses) {
-  if (const auto& wildcards = setup.traefik.web_wildcards;
-      wildcards.contains("0.0.0.0") != wildcards.contains("::"))
-    losses.push_back({"the limit of ports 80 and 443 to one IP version",
-                      "the ingress listens on IPv4 and IPv6, so check the firewall", LossEffect::kDiffers});
   std::set<std::string> kept;
   for (const auto& [key, value] : setup.options)
     if (matches_option("entrypoints.*.address listen:*", key))

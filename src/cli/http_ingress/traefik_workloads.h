@@ -24,8 +24,7 @@ struct TraefikDeployment {
   std::map<std::string, std::string> labels = {};
   // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
   std::multimap<std::string, std::string> published = {};
-  std::set<std::string> mesh_ports = {};     // the host's ports that the routing mesh has on every node
-  std::set<std::string> web_wildcards = {};  // of ports 80 and 443, as written: "", "0.0.0.0" or "::"
+  std::set<std::string> mesh_ports = {};  // the host's ports that the routing mesh has on every node
   std::string engine = {};  // as in kTraefikEngineOption; empty for a service among several nodes
   bool has_other_nodes = false;
   bool is_on_host_network = false;

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "ca/hosts/imports.h"
+#include "model/traefik_entry_points.h"
 #include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
@@ -182,6 +183,9 @@ Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
     CO_TRYV(
         check_listens_everywhere(settings, store().cluster.ingress, "several nodes or a floating address"));
   CO_TRYV(check_managers_support(store(), release9_ingress_setting(settings), kRelease9));
+  if (has_listen_options(settings.traefik_options) &&
+      !has_listen_options(store().cluster.ingress.traefik_options))
+    CO_TRYV(check_managers_support(store(), kListenOptionsFeature, kRelease16));
   ClusterSettings cluster = store().cluster;
   cluster.ingress = std::move(settings);
   Command command;

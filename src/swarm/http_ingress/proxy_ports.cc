@@ -57,7 +57,17 @@ Result<> check_listens_everywhere(const IngressSettings& settings, const Ingress
   return {};
 }
 
-bool loops_through(const HttpRoute& route, uint16_t port) {
+static bool may_receive_requests_of(const HttpRoute& route, const HttpRoute& other) {
+  if (!other.has_servers || other.entry_port != route.entry_port ||
+      (other.source_id == route.source_id && other.label == route.label))
+    return false;
+  for (const RouteMatch& own : route.matches)
+    for (const RouteMatch& match : other.matches)
+      if (intersect_matches(own, match)) return true;
+  return false;
+}
+
+bool loops_through(const HttpRoute& route, uint16_t port, std::span<const HttpRoute> routes) {
   const auto sets_host = [](const Middleware& step) {
     const auto* headers = std::get_if<middleware::Headers>(&step);
     return headers && headers->request.contains("host");
@@ -67,7 +77,12 @@ bool loops_through(const HttpRoute& route, uint16_t port) {
   if (route.matches.empty() || rewrites_path(route) || has_step<middleware::StripPrefix>(route) ||
       std::ranges::any_of(route.middlewares, sets_host))
     return false;
-  return route.entry_port == 0 ? port == 80 || (port == 443 && route.serves_https) : port == route.entry_port;
+  const bool is_own_port =
+      route.entry_port == 0 ? port == 80 || (port == 443 && route.serves_https) : port == route.entry_port;
+  // Another scheme or client may have one, too.
+  return is_own_port && std::ranges::none_of(routes, [&route](const HttpRoute& other) {
+           return may_receive_requests_of(route, other);
+         });
 }
 
 }  // namespace panal

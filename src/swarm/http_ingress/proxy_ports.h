@@ -28,6 +28,6 @@ Result<> check_listens_everywhere(const IngressSettings& settings, const Ingress
                                   const std::string& obstacle);
 
 // Returns true if a request that the route sends to this port of the proxy would come back to it.
-bool loops_through(const HttpRoute& route, uint16_t port);
+bool loops_through(const HttpRoute& route, uint16_t port, std::span<const HttpRoute> routes);
 
 }  // namespace panal

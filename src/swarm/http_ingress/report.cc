@@ -206,7 +206,7 @@ struct ProxySummary {
   // The number of serving nodes that have applied each route, and of those that do not report their routes.
   std::unordered_map<uint32_t, uint64_t> nodes_by_digest;
   uint64_t unreporting_nodes = 0;
-  std::string node_before_release15;  // the name of one that runs the proxy
+  std::string node_before_release15, node_before_release16;  // the name of one that runs the proxy
   std::map<std::string, Failures> by_route;
   ProblemCauses down_nodes;  // that would run the proxy
 };
@@ -225,6 +225,8 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
     summary.expected_nodes += runs_http_ingress(node);
     if (runs_http_ingress(node) && is_older(node, kRelease15))
       summary.node_before_release15 = node.description.hostname;
+    if (runs_http_ingress(node) && is_older(node, kRelease16))
+      summary.node_before_release16 = node.description.hostname;
     const auto found = statuses.find(id);
     if (found == statuses.end()) continue;
     const IngressStatus& status = found->second;
@@ -260,6 +262,38 @@ static void note_disabled_services(const Store& store, IngressReport& report) {
       ". To serve them, run `panal ingress traefik on --set providers.swarm.exposedbydefault=true`.");
 }
 
+// A stored router may use the middleware or service of a standalone container, which only its node knows. An
+// older node does not report that it has failed.
+static bool is_judged_by_nodes(const HttpRoute& route, const ProxySummary& proxies) {
+  if (route.source_id != kTraefikSource) return false;
+  if (!route.upstreams.empty()) return proxies.node_before_release15.empty();
+  return !route.traefik_service.empty() && proxies.node_before_release16.empty();
+}
+
+// Returns an error for a route that an older proxy does not serve.
+static std::optional<std::string> find_release_error(const HttpRoute& route, const ProxySummary& proxies) {
+  constexpr const char* kFormat = "it needs Panal {} or later on each node with a proxy: upgrade {}";
+  if (!proxies.node_before_release16.empty() && needs_release16(route))
+    return fmt::format(kFormat, "0.16.0", proxies.node_before_release16);
+  if (!proxies.node_before_release15.empty() && needs_release15(route))
+    return fmt::format(kFormat, "0.15.0", proxies.node_before_release15);
+  return std::nullopt;
+}
+
+static void note_older_proxies(const IngressSettings& settings, const ProxySummary& proxies,
+                               IngressReport& report) {
+  if (report.routes.empty()) return;
+  if (proxies.older_nodes > 0)
+    report.notes.push_back("Nodes with a release before 0.8.0 serve no routes. The swarm has " +
+                           std::to_string(proxies.older_nodes) + " of them.");
+  if (settings.traefik_labels && has_import_version2(settings.traefik_options) &&
+      !proxies.node_before_release16.empty())
+    report.notes.push_back(
+        "Nodes with a release before 0.16.0 ignore import:version, so their Traefik routes may differ from "
+        "this list. Upgrade " +
+        proxies.node_before_release16 + ".");
+}
+
 IngressReport report_service_routes(const Store& store, const IngressStatusMap& statuses, WallTime now) {
   IngressReport report;
   ProxySummary proxies = summarize_proxies(store, statuses, report);
@@ -270,9 +304,7 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
     HttpRoute& route = routes[i];
     const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]] + proxies.unreporting_nodes;
     const auto& failures = proxies.by_route[route.id];
-    // A stored router may use the middleware or service of a standalone container, which only its node knows.
-    if (route.source_id == kTraefikSource && (!route.upstreams.empty() || !route.traefik_service.empty()) &&
-        applied_nodes > failures.node_count && proxies.node_before_release15.empty()) {
+    if (is_judged_by_nodes(route, proxies) && applied_nodes > failures.node_count) {
       route.error.clear();
       route.has_servers = true;
     }
@@ -284,9 +316,7 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
       common.error = "no node runs the proxy: check the node labels panal.ingress and panal.publish";
       common.caused_by = proxies.down_nodes;
     }
-    if (!proxies.node_before_release15.empty() && needs_release15(route))
-      common.error = "it needs Panal 0.15.0 or later on each node with a proxy: upgrade " +
-                     proxies.node_before_release15;
+    common.error = find_release_error(route, proxies).value_or(common.error);
     count_route_tasks(store, route, common);
     if (const Service* service = store.service(route.source_id);
         service && route.has_servers && (route.upstreams.empty() || route.is_suspended))
@@ -303,9 +333,7 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
     add_route_reports(route, std::move(common), store.certificates, now, report);
   }
   note_disabled_services(store, report);
-  if (!report.routes.empty() && proxies.older_nodes > 0)
-    report.notes.push_back("Nodes with a release before 0.8.0 serve no routes. The swarm has " +
-                           std::to_string(proxies.older_nodes) + " of them.");
+  note_older_proxies(store.cluster.ingress, proxies, report);
   return report;
 }
 

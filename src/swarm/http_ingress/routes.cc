@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "model/traefik_templates.h"
+#include "model/traefik_label_syntax.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/traefik_routers.h"
@@ -27,7 +27,12 @@ class RouteParser {
   // Registers the source's Traefik labels and middlewares. Call it before parse(), and keep the source alive.
   void add(const RouteSource& source) {
     if (!is_traefik_enabled(source.labels, settings_, provider_of(source))) return;
-    middlewares_.add(traefik_labels_[&source] = group_traefik_labels(source.labels));
+    TraefikLabels& labels = traefik_labels_[&source] = group_traefik_labels(source.labels);
+    const Result<> syntax = instance_.is_known() ? check_traefik_label_syntax(source.labels) : Result<>{};
+    const bool is_dropped = !syntax && has_import_version2(settings_.traefik_options);
+    if (!syntax) (is_dropped ? labels.error : labels.warning) = syntax.error().message;
+    // A service keeps its middlewares, because a user who is no admin must not close the routers of others.
+    if (!is_dropped || !source.is_container()) middlewares_.add(labels);
   }
   // Returns null unless the source uses Traefik's labels.
   const TraefikLabels* traefik_labels(const RouteSource& source) const {
@@ -99,7 +104,7 @@ bool is_same_router(const HttpRoute& a, const HttpRoute& b) {
 class RouteClaims {
  public:
   explicit RouteClaims(const IngressSettings& settings)
-      : keeps_other_hosts_(settings.traefik_options.contains(kTraefikNetworksOption)) {}
+      : keeps_other_hosts_(has_import_version2(settings.traefik_options)) {}
 
   // Adds the route, and marks the matches that an earlier route has. Returns the conflicts.
   std::vector<std::string> add(HttpRoute& route) {

@@ -67,9 +67,11 @@ void TraefikInstance::set_entry_port(HttpRoute& route, uint16_t port) const {
 }
 
 bool has_stored_sites(const IngressSettings& settings) {
-  return settings.traefik_labels && std::ranges::any_of(settings.traefik_options, [](const auto& option) {
+  const bool serves_tcp = has_listen_options(settings.traefik_options);
+  return settings.traefik_labels &&
+         std::ranges::any_of(settings.traefik_options, [serves_tcp](const auto& option) {
            const auto& [key, value] = option;
-           return key.starts_with("http.routers.") || key.starts_with("tcp.routers.") ||
+           return key.starts_with("http.routers.") || (serves_tcp && key.starts_with("tcp.routers.")) ||
                   glob_match("traefik.http.services.*.url", key) ||
                   (glob_match("traefik.http.routers.*.service", key) && lower(value).ends_with("@file"));
          });

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "model/traefik_entry_points.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -47,7 +48,8 @@ bool is_traefik_enabled(const std::map<std::string, std::string>& labels, const 
              traefik_option(settings.traefik_options, provider_section(provider) + ".exposedbydefault"))
              .value_or(false) &&
          (!traefik_options_below(labels, "traefik.http.").empty() ||
-          !traefik_options_below(labels, "traefik.tcp.").empty()) &&
+          (!traefik_options_below(labels, "traefik.tcp.").empty() &&
+           has_listen_options(settings.traefik_options))) &&
          std::ranges::none_of(labels, is_disabling);
 }
 

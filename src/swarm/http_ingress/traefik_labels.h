@@ -29,7 +29,8 @@ Result<TraefikConstraint> traefik_constraint(const TraefikOptions& options, Trae
 struct TraefikLabels {
   std::map<std::string, TraefikOptions> routers, services, middlewares;
   std::string network;
-  std::string error;  // about a label that belongs to no router, and so affects all of them
+  std::string error;    // about a label that belongs to no router, and so affects all of them
+  std::string warning;  // for each router
   // About a label that Traefik 2 and 3 ignore, unless their own configuration gives it a meaning.
   std::string foreign_error;
   bool has_tcp_or_udp = false;  // such routers are ignored, and the user gets a warning

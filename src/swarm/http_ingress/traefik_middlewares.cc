@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "base/time.h"
-#include "model/traefik_templates.h"
 #include "swarm/http_ingress/route_regex.h"
 #include "swarm/http_ingress/values.h"
 
@@ -123,7 +122,7 @@ static Result<> take_traefik_headers(TraefikOptions& middleware, const TraefikIn
   middleware::Headers headers{.request = take_traefik_options_below(options, "customrequestheaders.")};
   // Guides suggest these two for WebSockets, which the proxy passes on without them.
   for (const auto& [name, value] : {std::pair{"connection", "upgrade"}, std::pair{"upgrade", "websocket"}})
-    if (instance.options().contains(kTraefikNetworksOption) &&
+    if (has_import_version2(instance.options()) &&
         lower(traefik_option(headers.request, name)).contains(value)) {
       headers.request.erase(name);
       route.warnings.push_back(std::string("the custom request header ") + name + " is ignored");
@@ -247,8 +246,8 @@ static Result<Middleware> take_forward_auth(TraefikOptions& all, const TraefikIn
   TRY(const bool skips_verification, take_traefik_flag(options, "tls.insecureskipverify"));
   auth.names_site = auth.protocol == RouteProtocol::kHttps && !skips_verification;
   // A user who is no admin can only write a name without a dot.
-  if (auth.names_site && (auth.port != 443 || !auth.authority.contains('.') ||
-                          !instance.options().contains(kTraefikNetworksOption)))
+  if (auth.names_site &&
+      (auth.port != 443 || !auth.authority.contains('.') || !has_import_version2(instance.options())))
     return fail(Code::kInvalid,
                 "forwardauth cannot verify a certificate: use the service's own name and port, as in "
                 "http://authelia:9091");

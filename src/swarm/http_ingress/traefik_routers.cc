@@ -194,6 +194,8 @@ static Result<> take_router_rule(TraefikOptions& router, const TraefikInstance& 
   TraefikRule rule = parse_traefik_rule(text, syntax.empty() ? instance.rule_syntax() : syntax);
   route.matches = std::move(rule.matches);
   parsed.gap = rule.gap;
+  if (rule.gap == RuleGap::kInvalidHost && !has_import_version2(instance.options()))
+    parsed.gap = RuleGap::kHosts;
   // With its configuration known, all routers compete as in Traefik.
   route.has_explicit_priority = priority.value_or(0) != 0 || instance.is_known();
   // If the priority is unknown, the router's 503 must win.
@@ -213,6 +215,7 @@ static std::vector<ParsedRouter> parse_router(const std::string& name, const Rou
   ParsedRouter common{.route = new_route(source, "traefik.http.routers." + name)};
   common.route.has_guessed_schemes = !instance.is_known();
   common.route.real_ip_is_peer = instance.is_known();
+  if (!labels.warning.empty()) common.route.warnings.push_back(labels.warning);
   TraefikOptions router = labels.routers.at(name);
   const bool names_entry_points = !traefik_option(router, "entrypoints").empty();
   take_traefik_section(router, "observability");  // It cannot restrict access.
@@ -342,7 +345,9 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
   for (ParsedRouter& router : routers) {
     // The files hold unrelated sites, so a router that Traefik does not serve closes only those of its
     // service.
-    if (source.id == kTraefikSource &&
+    const bool spares_other_sites =
+        !router.route.traefik_service.empty() || has_import_version2(context.instance.options());
+    if (source.id == kTraefikSource && spares_other_sites &&
         (router.gap == RuleGap::kSyntax || router.gap == RuleGap::kInvalidHost))
       place_failed_router(hosts_of(routers, router.route.traefik_service), router);
     else if (!router.route.error.empty())

@@ -37,7 +37,8 @@ HttpRoute first_route(TraefikOptions options, const IngressSettings& settings) {
 }  // namespace
 
 TEST_CASE("traefik options: a router on a private entry point is not served") {
-  for (const char* address : {":8443", "127.0.0.1:443", "10.0.0.1:80", "unpublished:443", ":443/udp"}) {
+  for (const char* address : {":8443", "127.0.0.1:443", "10.0.0.1:80", "unpublished:443", ":443/udp",
+                              "ipv4:443", "[::0]:443", ":0443"}) {
     const IngressSettings settings = known_traefik({{"entrypoints.lan.address", address}});
     const HttpRoute route =
         first_route({{"routers.r.entrypoints", "lan"}, {"routers.r.tls", "true"}}, settings);
@@ -443,7 +444,7 @@ TEST_CASE("traefik options: a default rule applies to the containers that Traefi
 TEST_CASE("traefik options: a router that loses one host keeps the others") {
   const std::array sources = {service_with("a", {{"routers.a.rule", "Host(`a.org`) || Host(`both.org`)"}}),
                               service_with("b", {{"routers.b.rule", "Host(`b.org`) || Host(`both.org`)"}})};
-  const IngressSettings settings = known_traefik({{kTraefikNetworksOption, "front"}});
+  const IngressSettings settings = known_traefik({{kImportVersionOption, "2"}});
   const HttpRoute route = resolve_routes(sources, settings).at(1);
   CHECK((route.error.empty() && !route.matches[0].is_taken && route.matches[1].is_taken));
   CHECK(join(route.warnings, "").contains("both.org is already routed to a"));
@@ -455,7 +456,7 @@ TEST_CASE("traefik options: custom headers for WebSockets are ignored") {
   const auto route = [](const char* value) {
     return first_route(
         {{"routers.r.middlewares", "m"}, {"middlewares.m.headers.customrequestheaders.upgrade", value}},
-        known_traefik({{kTraefikNetworksOption, "front"}}));
+        known_traefik({{kImportVersionOption, "2"}}));
   };
   CHECK((route("WebSocket").error.empty() && route("WebSocket").warnings.size() == 1));
   CHECK(!route("").error.empty());
@@ -463,7 +464,8 @@ TEST_CASE("traefik options: custom headers for WebSockets are ignored") {
 
 TEST_CASE("traefik options: an invalid host closes no site of another service") {
   const auto closes_other = [](const std::string& rule) {
-    const HttpRoute other = first_route({}, known_traefik({{"http.routers.bad.rule", rule},
+    const HttpRoute other = first_route({}, known_traefik({{kImportVersionOption, "2"},
+                                                           {"http.routers.bad.rule", rule},
                                                            {"http.routers.bad.priority", "99"},
                                                            {"http.routers.bad.middlewares", "missing"}}));
     return !other.matches.at(0).closed_by.empty();
@@ -477,7 +479,7 @@ TEST_CASE("traefik options: an invalid host closes no site of another service") 
 
 TEST_CASE("traefik options: forward authentication at a site's URL asks that site's service") {
   const auto protected_route = [](TraefikOptions site,
-                                  const TraefikOptions& options = {{kTraefikNetworksOption, "front"}}) {
+                                  const TraefikOptions& options = {{kImportVersionOption, "2"}}) {
     site.insert({{"routers.sso.rule", "Host(`sso.org`)"}, {"services.sso.loadbalancer.server.port", "9091"}});
     const RouteSource app =
         service_with("app", {{"routers.r.rule", "Host(`a.org`)"},
@@ -491,7 +493,7 @@ TEST_CASE("traefik options: forward authentication at a site's URL asks that sit
     const HttpRoute route = first_route({{"routers.r.middlewares", "m"},
                                          {"routers.sso.rule", "Host(`sso.org`)"},
                                          {"middlewares.m.forwardauth.address", "https://sso.org" + path}},
-                                        known_traefik({{kTraefikNetworksOption, "front"}}));
+                                        known_traefik({{kImportVersionOption, "2"}}));
     CHECK_MESSAGE(route.error.empty() == (path == "/verify"), path);
   }
   CHECK(!protected_route({}, {}).error.empty());
@@ -504,8 +506,9 @@ TEST_CASE("traefik options: forward authentication at a site's URL asks that sit
 }
 
 TEST_CASE("traefik options: a file's router may use the service of one container") {
-  IngressSettings settings =
-      known_traefik({{"http.routers.r.rule", "Host(`a.org`)"}, {"http.routers.r.service", "s@docker"}});
+  IngressSettings settings = known_traefik({{kImportVersionOption, "2"},
+                                            {"http.routers.r.rule", "Host(`a.org`)"},
+                                            {"http.routers.r.service", "s@docker"}});
   std::vector sources = {service_with("container/app", {{"services.s.loadbalancer.server.port", "81"}})};
   sources[0].aliases = {"app"};
   CHECK(!resolve_routes(sources, settings).at(0).error.empty());
@@ -513,6 +516,92 @@ TEST_CASE("traefik options: a file's router may use the service of one container
   CHECK(resolve_routes(sources, settings).at(0).upstreams == std::vector<RouteUpstream>{{"app", 81}});
   sources.push_back(sources[0]);
   CHECK(!resolve_routes(sources, settings).at(0).error.empty());
+}
+
+TEST_CASE("traefik options: the import of release 0.15.0 opens no further site") {
+  // The labels and the stored options of a site at a.org.
+  const std::pair<TraefikOptions, TraefikOptions> cases[] = {
+      {{{"routers.r.middlewares", "m"}, {"middlewares.m.headers.customrequestheaders.upgrade", "websocket"}},
+       {}},
+      {{{"routers.r.middlewares", "m"},
+        {"routers.sso.rule", "Host(`sso.org`)"},
+        {"middlewares.m.forwardauth.address", "https://sso.org/"}},
+       {}},
+      {{{"routers.b.rule", "Host(`b.org`) || Host(`c.org`)"},
+        {"routers.r.rule", "Host(`a.org`) || Host(`c.org`)"}},
+       {}},
+      {{{"routers.r.rule", "Host(`b.org`)"}},
+       {{"http.routers.f.rule", "Host(`a.org`)"}, {"http.routers.f.service", "s@docker"}}},
+      {{},
+       {{"http.routers.bad.rule", "Host(`b..org`)"},
+        {"http.routers.bad.middlewares", "missing"},
+        {"http.routers.bad.priority", "99"}}},
+      {{{"routers.r.rule", "Host(`b.org`)"}},
+       {{"http.routers.f.rule", "Host(`a.org`)"},
+        {"http.routers.f.service", "noop@internal"},
+        {"http.routers.bad.rule", "Host("},
+        {"http.routers.bad.priority", "99"},
+        {"http.routers.bad.middlewares", "missing"},
+        {"http.routers.bad.service", "gone@docker"}}}};
+  for (auto [labels, options] : cases) {
+    labels.insert({{"routers.r.rule", "Host(`a.org`)"}, {"services.s.loadbalancer.server.port", "81"}});
+    std::array sources = {service_with("container/app", labels)};
+    sources[0].aliases = {"app"};
+    const auto is_served = [&sources](const TraefikOptions& stored) {
+      return std::ranges::any_of(resolve_routes(sources, known_traefik(stored)), [](const HttpRoute& route) {
+        return route.error.empty() && route.matches.at(0).host == "a.org" &&
+               route.matches[0].closed_by.empty();
+      });
+    };
+    options[kTraefikNetworksOption] = "front";
+    CHECK(!is_served(options));
+    options[kImportVersionOption] = "2";
+    CHECK(is_served(options));
+  }
+}
+
+TEST_CASE("traefik options: TCP routers start no proxy without a port of their own") {
+  IngressSettings settings =
+      known_traefik({{"providers.swarm.exposedbydefault", "true"}, {"tcp.routers.t.rule", "HostSNI(`*`)"}});
+  const TraefikOptions labels = {{"traefik.tcp.routers.t.rule", "HostSNI(`*`)"}};
+  CHECK((routing_labels(labels, settings).empty() && !has_stored_sites(settings)));
+  settings.traefik_options["listen:ssh"] = ":22";
+  CHECK((!routing_labels(labels, settings).empty() && has_stored_sites(settings)));
+}
+
+TEST_CASE("traefik options: a route to the proxy is no loop if another router may get its requests") {
+  const auto routes = resolve_routes(std::array{service_with("s", {{"routers.a.rule", "Host(`a.org`)"},
+                                                                   {"routers.a.entrypoints", "tls"},
+                                                                   {"routers.b.rule", "Host(`a.org`)"},
+                                                                   {"routers.b.entrypoints", "web"}})},
+                                     known_traefik());
+  CHECK(!loops_through(routes.at(0), 80, routes));
+  CHECK(loops_through(routes.at(0), 80, std::span(routes).first(1)));
+}
+
+// The expected results are those of Traefik 2.11.2 and 3.7.1.
+TEST_CASE("traefik labels: a label that Traefik cannot decode closes all routers of its source") {
+  const auto route = [](const std::string& text, const char* version) {
+    std::array sources = {service_with("s", {{"routers.r.rule", "Host(`a.org`)"}})};
+    const auto label = split(text.starts_with('.') ? "traefik.http.middlewares.m" + text : text, '=');
+    sources[0].labels[label.at(0)] = label.at(1);
+    return resolve_routes(sources, known_traefik({{kImportVersionOption, version}})).at(0);
+  };
+  for (const std::string label :
+       {".basicauth.user=x", ".headers.framedeny=yes", ".headers.stsseconds=", ".ratelimit.period=1d",
+        ".headers=true", ".basicauth.realm[0]=x", ".basicauth.users.a.b=x", ".plugin=true",
+        ".chain..middlewares=a", "traefik.tcp.routers.t.foo=1", "traefik.udp.routers.u.rule=x",
+        "traefik.https.routers.t.rule=x", "traefik.enabled=true", "traefik.docker.lbswarm=x",
+        "traefik.http.routers.z.foo=1", "Traefik.http.middlewares.m.compress=true"}) {
+    CHECK_MESSAGE(route(label, "2").error.contains("Traefik ignores"), label);
+    CHECK_MESSAGE((route(label, "").error.empty() && route(label, "").warnings.size() == 1), label);
+  }
+  for (const std::string label :
+       {".ratelimit.period=5", ".compress=foo", ".basicauth.users[0]=x",
+        ".headers.customrequestheaders.a.b=x", ".plugin.a.b[0].c=1", ".ipallowlist.sourcerange=bad",
+        "traefik.port=80", "traefik.tls=true", "traefik.HTTP.middlewares.m.compress=true",
+        "traefik.tcp.routers.t=a", "traefik.tcp.routers.t.tls.domains.0.main=a"})
+    CHECK_MESSAGE(route(label, "2").error.empty(), label);
 }
 
 TEST_CASE("traefik options: the trusted addresses of an entry point apply only to its port") {

@@ -168,6 +168,11 @@ static Result<> apply_named_service(const std::string& name, const RouteSource& 
       return fail(Code::kInvalid, "no imported file defines it: run `panal ingress traefik on --file FILE`");
     return apply_load_balancer(std::move(service), /*is_in_file=*/true, instance, route);
   }
+  if (source.id == kTraefikSource && !labels.services.contains(name) &&
+      !has_import_version2(instance.options()))
+    return fail(Code::kInvalid,
+                "a stored router can use a container's service only after `panal ingress traefik on --set "
+                "import:version=2`");
   if (source.id == kTraefikSource || labels.services.contains(name)) route.traefik_service = name;
   if (!labels.services.contains(name))
     return fail(Code::kInvalid,
@@ -247,7 +252,8 @@ static std::map<std::string, TraefikOptions> own_or_default_services(const Route
 std::map<std::string, TraefikOptions> container_services(
     const std::map<const RouteSource*, TraefikLabels>& sources, const TraefikInstance& instance) {
   const TraefikOptions& options = instance.options();
-  if (!parse_bool(traefik_option(options, "providers.docker")).value_or(true) ||
+  if (!has_import_version2(options) ||
+      !parse_bool(traefik_option(options, "providers.docker")).value_or(true) ||
       !traefik_constraint(options, TraefikProvider::kDocker))
     return {};
   const std::vector<std::string> networks = split_label_list(traefik_option(options, kTraefikNetworksOption));

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "model/loopback_ports.h"
+#include "model/traefik_entry_points.h"
 #include "model/users.h"
 #include "network/overlay_options.h"
 #include "swarm/spec/local_volumes.h"
@@ -204,6 +205,9 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
     return unsupported_error(hostname, version, kFloatingAddressFeature);
   if (parse_release(version) < kRelease15 && !store.cluster.ingress.acme.dns_provider.empty())
     return unsupported_error(hostname, version, "DNS providers");
+  // It would let a user take another's host on such an entry point.
+  if (parse_release(version) < kRelease16 && has_listen_options(store.cluster.ingress.traefik_options))
+    return unsupported_error(hostname, version, kListenOptionsFeature);
   return {};
 }
 

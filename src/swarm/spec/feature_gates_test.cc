@@ -68,6 +68,13 @@ TEST_CASE("an older node cannot become a manager once the swarm has stored objec
   CHECK(!check_manager_release(c.store, "old", "0.12.0"));
 }
 
+TEST_CASE("an older node cannot become a manager once the ingress has a further port") {
+  test::Cluster c;
+  CHECK(check_manager_release(c.store, "old", "0.15.0").has_value());
+  c.store.cluster.ingress.traefik_options["listen:ssh"] = ":22";
+  CHECK(!check_manager_release(c.store, "old", "0.15.0"));
+}
+
 TEST_CASE("loopback ports stay away from nodes that would publish them on all addresses") {
   test::Cluster c;
   add_node_with_release(c, "old", NodeRole::kWorker, "0.11.0");

@@ -6,6 +6,7 @@ import pathlib
 import time
 
 import lab
+import net
 from case import OwnClusterCase, OwnHostCase
 from ingress.dns_servers import TOKEN, DnsServers
 from ingress.test_certificates import CertificateSteps
@@ -117,10 +118,17 @@ class ImportTest(OwnHostCase):
             self.assertIn("--set entrypoints.web.address=:80", self.dry_run()[1])
             self.assertEqual(result("--set", "entrypoints.web.address=:80"), "unchecked")
         self.docker("rm", "-f", "owner", "blog").check()
-        with self.subTest("only IPv4"):
-            self.create_traefik("-p", "0.0.0.0:80:80", "-p", "0.0.0.0:81:81", flags=("--entrypoints.lan.address=:81",))
-            self.assertIn("one IP version", self.run_traefik_command("--from", "proxy").check().err)
-            self.assertIn("listen:lan=0.0.0.0:81", self.run_traefik_command("--show").lines)
+        with self.subTest("one IP version"):
+            for addresses, stored in ((("0.0.0.0", "[::]"), ":80"), (("[::]",), "ipv6:80"), (("0.0.0.0",), "ipv4:80")):
+                self.create_traefik(*(f"-p{address}:80:80" for address in addresses), "-p", "0.0.0.0:81:81", flags=("--entrypoints.lan.address=:81",))
+                self.run_traefik_command("--from", "proxy").check()
+                self.assertLessEqual({"entrypoints.web.address=" + stored, "listen:lan=0.0.0.0:81"}, set(self.run_traefik_command("--show").lines))
+            self.run_traefik_command("on").check()
+            Client(self.host).wait("shop.test")
+            self.assertTrue(net.is_refused(self.host, "::1", 80, netns="host"))
+            self.run_traefik_command("--set", "entrypoints.web.address=:80").check()
+            until(lambda: not net.is_refused(self.host, "::1", 80, netns="host"), "the port is open for IPv6")
+            self.run_traefik_command("off").check()
             self.run_traefik_command("--from", "none").check()
         with self.subTest("the entry point has the address"):
             create(flags=("--providers.docker.exposedByDefault=false", "--entrypoints.web.address=100.64.0.1:80"))
@@ -240,6 +248,19 @@ class ImportTest(OwnHostCase):
         sites = self.run_traefik_command("--dry-run", "--set", "container:engine=" + engine).check().out
         self.assertRegex(sites, "closed .* --set container:engine=")
         self.assertNotIn("shop.test", sites)
+
+    def test_only_a_new_import_closes_a_container_that_traefik_drops(self):
+        self.docker("tag", "echo", "traefik:v3.1").check()
+        self.create_traefik()
+        self.docker("create", "--name", "blog", *traefik({"routers.blog.rule": "Host(`blog.test`)"}), "echo").check()
+        self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)", "middlewares.a.basicauth.user": "x"}), "echo").check()
+        self.assertEqual(self.dry_run()[0], {"blog.test": "same", "shop.test": "closed"})
+        # These are the options that release 0.15.0 stores.
+        self.assertIn("basicauth.user", self.run_traefik_command("on", "--unset", "import:version").check().err)
+        Client(self.host).wait("shop.test")
+        self.assertEqual(self.dry_run()[0], {"blog.test": "same", "shop.test": "differs"})
+        self.run_traefik_command("--set", "import:version=2").check()
+        Client(self.host).wait("shop.test", 503)
 
     def test_a_local_file_imports_its_certificates(self):
         pem = make_certificate(self.host.scratch, "shop.test")[0]
