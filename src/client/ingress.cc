@@ -35,8 +35,13 @@ Result<IngressSettings> IngressSettingsApi::get() const {
 }
 
 Result<IngressSettings> IngressSettingsApi::update(const IngressSettingsUpdate& update) const {
+  return update_and_test(update);
+}
+
+Result<UpdatedIngressSettings> IngressSettingsApi::update_and_test(
+    const IngressSettingsUpdate& update) const {
   TRY(const Json response, client_.post(kIngressSettingsPath, to_json(update)));
-  return from_json<IngressSettings>(response);
+  return from_json<UpdatedIngressSettings>(response);
 }
 
 Result<std::string> IngressSettingsApi::internal_roots() const {

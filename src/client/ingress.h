@@ -22,6 +22,8 @@ class IngressSettingsApi {
   Result<IngressSettings> get() const;
   // Returns the new settings.
   Result<IngressSettings> update(const IngressSettingsUpdate& update) const;
+  // Also returns the outcome of the DNS provider's test.
+  Result<UpdatedIngressSettings> update_and_test(const IngressSettingsUpdate& update) const;
   // Returns the root certificates of the internal CA in PEM. The request is a POST, because it may create the
   // CA.
   Result<std::string> internal_roots() const;

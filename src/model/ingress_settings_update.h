@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "model/ingress_settings_json.h"
+
 namespace panal {
 
 struct AcmeSettingsUpdate {
@@ -30,6 +32,18 @@ struct IngressSettingsUpdate {
   std::optional<std::map<std::string, std::string>> traefik_options = {};  // replaces the whole map
 };
 
+// The response. Releases before 0.16.0 return only the settings.
+struct UpdatedIngressSettings : IngressSettings {
+  bool is_dns_verified = false;  // The name servers returned each test record.
+  std::vector<std::string> warnings = {};
+};
+
+template <class A>
+void fields(A& a, UpdatedIngressSettings& updated) {
+  fields(a, static_cast<IngressSettings&>(updated));
+  a.opt("DNSVerified", updated.is_dns_verified);
+  a.opt("Warnings", updated.warnings);
+}
 template <class A>
 void fields(A& a, AcmeSettingsUpdate& u) {
   a.opt("Directory", u.directory);

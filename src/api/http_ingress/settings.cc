@@ -12,8 +12,8 @@ static Task<Result<>> handle_get_ingress_settings(IngressCertificates& certifica
 
 static Task<Result<>> handle_update_ingress_settings(IngressCertificates& certificates, Call& call) {
   CO_TRY(IngressSettingsUpdate update, co_await read_body_as<IngressSettingsUpdate>(call));
-  CO_TRYV(co_await certificates.update_settings(std::move(update)));
-  co_return co_await handle_get_ingress_settings(certificates, call);
+  CO_TRY(const UpdatedIngressSettings updated, co_await certificates.update_settings(std::move(update)));
+  co_return co_await call.reply(200, encode_json(updated));
 }
 
 static Task<Result<>> handle_ingress_ca(IngressCertificates& certificates, Call& call) {

@@ -11,6 +11,7 @@ namespace panal::acme {
 
 static constexpr size_t kMaxScriptOutputBytes = 64 << 10, kMaxShownOutputBytes = 2000;
 static constexpr size_t kChallengeDigestBytes = 32;
+static constexpr Duration kTestRecordPollInterval = 1s;
 
 Task<bool> DnsProvider::has_credentials() { co_return !(co_await deps_.credentials()).empty(); }
 
@@ -48,18 +49,36 @@ Task<Result<>> DnsProvider::run(DnsStep step, DnsRecord record) {
   co_return changed;
 }
 
-Task<Result<>> DnsProvider::test(DnsCredentials credentials, std::string host) {
+Task<bool> DnsProvider::wait_for_record(DnsRecord record, Duration timeout) {
+  const MonoTime deadline = deps_.loop.now() + timeout;
+  while (!co_await deps_.name_servers.have_record(record)) {
+    if (deps_.loop.now() >= deadline) co_return false;
+    co_await deps_.loop.sleep(kTestRecordPollInterval);
+  }
+  co_return true;
+}
+
+Task<Result<std::string>> DnsProvider::test(DnsCredentials credentials, std::string host, Duration timeout) {
   const DnsRecord record{challenge_record_name(host), base64url(deps_.entropy.bytes(kChallengeDigestBytes))};
+  std::string warning;
   for (const DnsStep step : {DnsStep::kPresent, DnsStep::kCleanup}) {
     std::string output;
     auto changed = co_await change(credentials, step, record, output);
-    if (changed) continue;
     if (!output.empty())
-      changed.error().message +=
-          ":\n" + redact_dns_output(output, credentials).substr(0, kMaxShownOutputBytes);
-    co_return changed;
+      output = ":\n" + redact_dns_output(output, credentials).substr(0, kMaxShownOutputBytes);
+    if (!changed) {
+      changed.error().message += output;
+      co_return fail(changed.error());
+    }
+    // Some APIs reject a key with the status 200, and some scripts ignore the response.
+    if (step == DnsStep::kPresent && !co_await wait_for_record(record, timeout))
+      warning = fmt::format(
+          "the DNS credentials are not verified, because the test record {} did not appear. They may be "
+          "wrong, "
+          "the provider may be slow, or this node may see a private zone. The script reported no error{}",
+          record.name, output.empty() ? "." : output);
   }
-  co_return Result<>{};
+  co_return warning;
 }
 
 }  // namespace panal::acme

@@ -27,9 +27,12 @@ class DnsProvider {
   // The error is logged and shown to all users, so it has none of the script's output.
   Task<Result<>> run(DnsStep step, DnsRecord record);
   // Creates and removes a record for the host. The error ends with the script's redacted output.
-  Task<Result<>> test(DnsCredentials credentials, std::string host);
+  // Returns a warning unless the name servers have the record within `timeout`. That is no error, because
+  // this node may see another zone than the CA, and some providers take minutes.
+  Task<Result<std::string>> test(DnsCredentials credentials, std::string host, Duration timeout);
 
  private:
+  Task<bool> wait_for_record(DnsRecord record, Duration timeout);
   Task<Result<>> change(DnsCredentials credentials, DnsStep step, DnsRecord record, std::string& output);
 
   Deps deps_;

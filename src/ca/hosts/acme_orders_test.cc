@@ -343,6 +343,15 @@ TEST_CASE("a node without the DNS provider's credentials uses HTTP-01, and repor
   }
 }
 
+TEST_CASE("a test of DNS credentials warns if the script succeeds, but its record does not appear") {
+  TestNode node;
+  const DnsCredentials credentials{"cloudflare", {{"CF_Token", "token"}}};
+  const std::string warning = node.wait(node.dns_provider().test(credentials, "example.org", 2s)).value();
+  CHECK(warning.contains("not verified"));
+  CHECK(warning.contains("the script's output"));
+  CHECK(node.dns_job.steps.at(1) == "ACME_STEP=cleanup ACME_NAME=_acme-challenge.example.org");
+}
+
 TEST_CASE("a DNS provider cleans up after a failure, hides its output, and needs no view of the zone") {
   TestNode node;
   node.settings.acme.dns_provider = "cloudflare";

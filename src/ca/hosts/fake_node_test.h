@@ -149,6 +149,7 @@ class FakeCertificateNode {
     return {.status = 200, .body = request.url.substr(kPrefix.size()) + "." + served->acme_thumbprint};
   }
 
+  acme::DnsProvider& dns_provider() { return dns_provider_; }
   LocalCertificateStore& store() { return daemons_.back().store; }
   const HostCertificate& host(const std::string& name) { return store().hosts().at(name); }
   CertificateSource served(const std::string& name) { return served_source(host(name)); }

@@ -108,13 +108,16 @@ Result<int> configure_acme(Session& session) {
   TRY(IngressSettings settings, api.get());
   TRY(const auto update, read_acme_flags(session.args, settings.acme));
   if (update) {
-    TRY(settings, api.update({.acme = update}));
+    TRY(const UpdatedIngressSettings updated, api.update_and_test({.acme = update}));
+    settings = updated;
     if (update->eab_hmac_key && settings.acme.eab_key_id.empty())
       return ignored_setting("external account binding");
     const bool is_test = update->dns_credentials || !update->dns_test_domains.empty();
     if ((is_test || !update->dns_provider.value_or("").empty()) && settings.acme.dns_provider.empty())
       return ignored_setting("DNS providers", "0.15.0");
-    if (is_test) print_escaped_line("The DNS provider has created and removed a test record.");
+    for (const std::string& warning : updated.warnings) print_error("WARNING: " + warning);
+    if (updated.is_dns_verified)
+      print_escaped_line("The DNS provider has created and removed a test record.");
   }
 
   const AcmeSettings& acme = settings.acme;

@@ -277,13 +277,14 @@ Result<> store_traefik_import(const Session& session, const TraefikImport& impor
   // The certificates come first, so that no route is ever served without its own.
   TRYV(api.import_certificates(imported.certificates, client::ImportMode::kStore));
   update.traefik_options = stored_traefik_options(imported.options);
-  const auto stored = api.update(update);
+  const auto stored = api.update_and_test(update);
   const bool sets_provider = update.acme && update.acme->dns_provider;
   if (!stored && sets_provider)
     return fail(stored.error().code, stored.error().message +
                                          "\nTo switch without Traefik's DNS provider, add --unset "
                                          "certificatesresolvers, and run `panal ingress acme` afterwards.");
   if (!stored) return fail(stored.error());
+  for (const std::string& warning : stored->warnings) print_error("WARNING: " + warning);
   if (sets_provider && !stored->acme.uses_dns())
     print_error("WARNING: the daemon is older than 0.15.0, so it ignores Traefik's DNS provider.");
   return {};

@@ -10,6 +10,7 @@
 namespace panal {
 
 static constexpr int kMaxSettingsAttempts = 10;
+static constexpr Duration kTestRecordTimeout = 20s;
 
 // Returns an "issue" event if the proxies get another certificate, and a "fail" event for each source that
 // has failed to provide one. `before` is null for a new host. The events have the local scope and no time.
@@ -145,7 +146,8 @@ Task<Result<>> IngressCertificates::store_binding(AcmeSettingsUpdate update) {
 
 // Tests the credentials in `acme`, which is a part of `update`, or else the stored ones, and returns them.
 Task<Result<DnsCredentials>> IngressCertificates::test_dns_provider(IngressSettingsUpdate update,
-                                                                    AcmeSettingsUpdate acme) {
+                                                                    AcmeSettingsUpdate acme,
+                                                                    std::vector<std::string>& warnings) {
   CO_TRY(const CertificateStore* store, co_await synced_store());
   CO_TRYV(check_owns_settings());
   CO_TRY(const IngressSettings settings, updated_settings(store->settings(), update, deps_.crypto));
@@ -159,7 +161,10 @@ Task<Result<DnsCredentials>> IngressCertificates::test_dns_provider(IngressSetti
   if (acme.dns_credentials) credentials = {settings.acme.dns_provider, *acme.dns_credentials};
   if (credentials.empty()) co_return fail(Code::kConflict, acme::kNoDnsCredentials);
   for (const std::string& host : hosts) {
-    auto tested = co_await dns_provider_.test(credentials, host);
+    // The command waits in vain at most once.
+    auto tested =
+        co_await dns_provider_.test(credentials, host, warnings.empty() ? kTestRecordTimeout : Duration{});
+    if (tested && !tested->empty()) warnings.push_back(*tested);
     if (tested) continue;
     if (acme.dns_test_domains.empty() && hosts.size() > 1)
       tested.error().message +=
@@ -170,19 +175,21 @@ Task<Result<DnsCredentials>> IngressCertificates::test_dns_provider(IngressSetti
 }
 
 // The secrets are stored before the settings that need them, and the DNS credentials are removed afterwards.
-Task<Result<>> IngressCertificates::update_settings(IngressSettingsUpdate update) {
-  if (!update.acme) co_return co_await store_settings(std::move(update));
-  const AcmeSettingsUpdate acme = *update.acme;
+Task<Result<UpdatedIngressSettings>> IngressCertificates::update_settings(IngressSettingsUpdate update) {
+  const AcmeSettingsUpdate acme = update.acme.value_or(AcmeSettingsUpdate{});
   const bool turns_off = acme.directory == "";
-  if (!turns_off && (acme.dns_credentials || !acme.dns_test_domains.empty())) {
-    CO_TRY(DnsCredentials credentials, co_await test_dns_provider(update, acme));
+  const bool tests_dns = !turns_off && (acme.dns_credentials || !acme.dns_test_domains.empty());
+  std::vector<std::string> warnings;
+  if (tests_dns) {
+    CO_TRY(DnsCredentials credentials, co_await test_dns_provider(update, acme, warnings));
     if (acme.dns_credentials) CO_TRYV(co_await dns_credentials_.set(std::move(credentials)));
   }
-  CO_TRYV(co_await store_binding(acme));
+  if (update.acme) CO_TRYV(co_await store_binding(acme));
   CO_TRYV(co_await store_settings(std::move(update)));
   if (turns_off || acme.dns_provider == "" || !acme.dns_job.value_or("").empty())
     CO_TRYV(co_await dns_credentials_.set({}));
-  co_return Result<>{};
+  CO_TRY(IngressSettings stored, co_await settings());
+  co_return UpdatedIngressSettings{std::move(stored), tests_dns && warnings.empty(), warnings};
 }
 
 Task<Result<>> IngressCertificates::store_settings(IngressSettingsUpdate update) {

@@ -33,7 +33,7 @@ class IngressCertificates {
 
   // On a manager, these first catch up with the leader.
   Task<Result<IngressSettings>> settings();
-  Task<Result<>> update_settings(IngressSettingsUpdate update);
+  Task<Result<UpdatedIngressSettings>> update_settings(IngressSettingsUpdate update);
   // Returns the root of the internal CA in PEM, and creates the CA if there is none yet, except that a worker
   // or a locked manager then fails. On a manager, the root for the node's standalone containers follows if it
   // is another one.
@@ -63,7 +63,8 @@ class IngressCertificates {
   Result<> check_owns_settings() const;
   // On a manager, fails if another one runs a release before 0.9.0. An empty `feature` passes.
   Result<> check_release9(const std::string& feature) const;
-  Task<Result<DnsCredentials>> test_dns_provider(IngressSettingsUpdate update, AcmeSettingsUpdate acme);
+  Task<Result<DnsCredentials>> test_dns_provider(IngressSettingsUpdate update, AcmeSettingsUpdate acme,
+                                                 std::vector<std::string>& warnings);
   Task<Result<>> store_binding(AcmeSettingsUpdate update);
   Task<Result<>> store_settings(IngressSettingsUpdate update);
 

@@ -61,7 +61,7 @@ class DnsProvidersTest(ProviderSteps, _Case):
         self.panal("ingress", "acme", "--off").check()
 
     def test_wrong_credentials_fail_in_the_command_and_leave_the_working_ones(self):
-        self.set_provider("cloudflare", f"CF_API_EMAIL={EMAIL}\nCF_API_KEY={GLOBAL_KEY}").check()
+        self.assertIn("has created and removed", self.set_provider("cloudflare", f"CF_API_EMAIL={EMAIL}\nCF_API_KEY={GLOBAL_KEY}").check().out)
         for provider, credentials, domain, error in (
                 ("cloudflare", "CF_DNS_API_TOKEN=wrong", "example.org", "has rejected the credentials"),
                 ("cf", f"CF_Token={READ_ONLY_TOKEN}", "example.org", "Authentication error"),
@@ -110,6 +110,11 @@ class DnsProvidersTest(ProviderSteps, _Case):
         self.assertFails(self.set_provider("loop", "LOOP_Token=token"), "stopped after 100 requests")
         (copy / "dnsapi" / "dns_loop.sh").write_text('dns_loop_add() { while _contains org .; do _contains "$LOOP_Token" org; done; }')
         self.assertFails(self.set_provider("loop", "LOOP_Token=token"), "stopped an endless search")
+
+        (copy / "dnsapi" / "dns_idle.sh").write_text('curl() { echo "bad key $IDLE_Token 200"; }; dns_idle_add() { _get url; }; dns_idle_rm() { :; }')
+        done = self.set_provider("idle", "IDLE_Token=wrong-token").check()
+        self.assertRegex(done.err, r"WARNING: the DNS credentials are not verified.*\nHTTP 200 bad key \[redacted\]")
+        self.assertNotIn("has created", done.out)
 
 
 class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
