@@ -408,7 +408,7 @@ Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
 }
 
 // Only the managers know the state of such a certificate. They report it with the swarm's route.
-static void mark_swarm_certificates(const HttpIngressTable& table, const HttpRoute& route,
+static void mark_swarm_certificates(std::span<const ServedCertificate> certificates, const HttpRoute& route,
                                     std::span<RouteReport> entries) {
   for (RouteReport& entry : entries) {
     const bool is_pattern =
@@ -416,7 +416,7 @@ static void mark_swarm_certificates(const HttpIngressTable& table, const HttpRou
     const std::string name =
         is_pattern ? route.pattern_certificates.begin()->first : certificate_name(route, entry.host);
     if (entry.certificate == "off" ||
-        !std::ranges::binary_search(table.certificates, name, {}, &ServedCertificate::host))
+        !std::ranges::binary_search(certificates, name, {}, &ServedCertificate::host))
       continue;
     entry.certificate = "swarm";
     entry.expires.clear();
@@ -457,8 +457,8 @@ std::vector<RouteReport> report_local_routes(NodeIngress& ingress, const Ingress
     if (route.has_servers && common.tasks == 0 && common.error.empty())
       common.caused_by = {container_subject(node_id, route.source_name)};
     add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), now, report);
-    if (const auto& table = ingress.routes().swarm().table)
-      mark_swarm_certificates(*table, route, std::span(report.routes).last(route.matches.size()));
+    mark_swarm_certificates(ingress.routes().swarm_certificates(), route,
+                            std::span(report.routes).last(route.matches.size()));
   }
   return std::move(report.routes);
 }

@@ -13,8 +13,9 @@ namespace panal {
 
 bool NodeRoutes::set_tables(const RouteTables& tables) {
   const auto& table = tables.assignments.http;
+  has_tables_ = true;
   // The swarm had no routing table before and has none now.
-  if (!swarm_.table && !table) return false;
+  if (!swarm_.table && !table && swarm_certificates().empty()) return false;
   swarm_ = {table, table ? collect_task_endpoints(tables, table->sources) : RouteEndpoints{}};
   if (table) local_store_.adopt_swarm_settings(table->settings);
   is_stale_ = true;
@@ -122,14 +123,20 @@ static CertificateSource as_certificate_source(RouteTls tls) {
 // Requests the certificates of the standalone containers from the local store, and merges those that exist
 // with the swarm's. If a service and a container share a host, the swarm's certificate serves both.
 void NodeRoutes::update_certificates() {
-  certificates_ = swarm_.table ? swarm_.table->certificates : std::vector<ServedCertificate>{};
+  if (!swarm_.table && (has_tables_ || !local_store_.may_keep_swarm_keys()))
+    local_store_.keep_swarm_wildcards({});
+  certificates_ = swarm_certificates();
   std::vector<HttpRoute> local_routes;
   std::ranges::copy_if(routes(), std::back_inserter(local_routes),
                        [this](const HttpRoute& route) { return is_local(route); });
 
   std::vector<CertificateRequest> requests;
+  std::vector<ServedCertificate> shared;
   for (const auto& [host, tls] : tls_requests(local_routes)) {
-    if (std::ranges::binary_search(certificates_, host, {}, &ServedCertificate::host)) continue;
+    if (const auto found = std::ranges::equal_range(certificates_, host, {}, &ServedCertificate::host)) {
+      shared.push_back(found.front());
+      continue;
+    }
     CertificateRequest request{host, as_certificate_source(tls.source), tls.secret};
     request.keeps_acme = tls.keeps_acme;
     // A certificate from a secret is read from the first container that routes the host with it and has the
@@ -140,6 +147,7 @@ void NodeRoutes::update_certificates() {
         request.secret_data = read_container_secret(containers_, route.source_id, tls.secret);
     requests.push_back(std::move(request));
   }
+  if (swarm_.table) local_store_.keep_swarm_wildcards(std::move(shared));
   local_store_.set_requests(std::move(requests));
   std::ranges::move(local_store_.served(), std::back_inserter(certificates_));
 }

@@ -42,6 +42,10 @@ class NodeRoutes {
   const UpstreamNames& upstream_names() const { return upstream_names_; }
   RoutedPorts& ports() { return ports_; }
   const std::vector<ServedCertificate>& certificates() const { return certificates_; }
+  // Sorted by host. After a reboot, these are the stored wildcards until a manager responds.
+  const std::vector<ServedCertificate>& swarm_certificates() const {
+    return swarm_.table ? swarm_.table->certificates : local_store_.swarm_wildcards();
+  }
   // The names of the networks that the proxy must be on, by ID.
   const std::map<std::string, std::string>& networks() const { return route_networks_; }
   // Returns whether the route is that of a standalone container.
@@ -75,6 +79,7 @@ class NodeRoutes {
   bool is_stale_ = true;
 
   SwarmRoutes swarm_;
+  bool has_tables_ = false;                               // set_tables() has been called.
   std::map<std::string, std::string> routed_containers_;  // See ContainerRoutes; as of the last update().
   bool reads_secret_files_ = false;
   bool has_own_settings_ = false;  // They date from a time without a swarm, and no swarm has replaced them.

@@ -352,6 +352,18 @@ TEST_CASE("a test of DNS credentials warns if the script succeeds, but its recor
   CHECK(node.dns_job.steps.at(1) == "ACME_STEP=cleanup ACME_NAME=_acme-challenge.example.org");
 }
 
+TEST_CASE("a node stores only the swarm's wildcards that use ACME, and none with autolock") {
+  TestNode node;
+  const ServedCertificate wildcard{"*.example.org", "pem", "thumbprint"};
+  for (const bool is_allowed : {true, false}) {
+    node.store().may_keep_swarm_keys = [is_allowed] { return is_allowed; };
+    node.store().keep_swarm_wildcards(
+        {{"*.example.net", "from a secret"}, wildcard, {kShop, "pem", "thumbprint"}});
+    node.restart();
+    CHECK(node.store().swarm_wildcards() == std::vector<ServedCertificate>(is_allowed ? 1 : 0, wildcard));
+  }
+}
+
 TEST_CASE("a DNS provider cleans up after a failure, hides its output, and needs no view of the zone") {
   TestNode node;
   node.settings.acme.dns_provider = "cloudflare";

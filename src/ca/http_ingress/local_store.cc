@@ -6,10 +6,11 @@
 
 namespace panal {
 
-// The kinds of the database rows. The settings and the issuer each have one row.
+// The kinds of the database rows. The settings, the issuer and the wildcards each have one row.
 static constexpr const char* kIngressSettingsRow = "ingress-settings";
 static constexpr const char* kIngressIssuerRow = "ingress-issuer";
 static constexpr const char* kIngressCertificateRow = "ingress-certificate";
+static constexpr const char* kSwarmWildcardsRow = "ingress-swarm-wildcards";
 
 template <class T>
 static Result<std::vector<T>> load_ingress_rows(Database& database, const std::string& kind) {
@@ -32,6 +33,8 @@ Result<> LocalCertificateStore::load() {
   if (!issuers.empty()) issuer_ = issuers.front();
   TRY(const auto hosts, load_ingress_rows<HostCertificate>(database_, kIngressCertificateRow));
   for (const HostCertificate& host : hosts) hosts_[host.meta.id] = host;
+  TRY(const auto wildcards, load_ingress_rows<std::vector<ServedCertificate>>(database_, kSwarmWildcardsRow));
+  if (!wildcards.empty()) swarm_wildcards_ = wildcards.front();
   return {};
 }
 
@@ -60,6 +63,24 @@ std::vector<ServedCertificate> LocalCertificateStore::served() const {
   for (const auto& [name, host] : hosts_)
     if (auto certificate = as_served(host, issuer())) out.push_back(std::move(*certificate));
   return out;
+}
+
+void LocalCertificateStore::keep_swarm_wildcards(std::vector<ServedCertificate> certificates) {
+  // Only a host that uses ACME has a thumbprint. A key from a secret must stay in memory.
+  std::erase_if(certificates, [this](const ServedCertificate& certificate) {
+    return !certificate.host.starts_with("*.") || certificate.acme_thumbprint.empty() ||
+           !may_keep_swarm_keys();
+  });
+  if (certificates == swarm_wildcards_ || stopping_) return;
+  const auto written = certificates.empty() ? database_.erase(kSwarmWildcardsRow, kCertificateIssuerId)
+                                            : database_.put(kSwarmWildcardsRow, kCertificateIssuerId,
+                                                            encode_json(certificates));
+  if (!written) {
+    log::warn("failed to store the swarm's wildcard certificates", {{"error", written.error().message}});
+    return;
+  }
+  database_.purge_old_rows();
+  swarm_wildcards_ = std::move(certificates);
 }
 
 void LocalCertificateStore::set_proxy_serving(bool is_serving) {

@@ -23,6 +23,12 @@ class LocalCertificateStore final : public CertificateStore {
   void adopt_swarm_settings(const IngressSettings& settings);
   // Returns the certificates of the requested hosts, sorted by host.
   std::vector<ServedCertificate> served() const;
+  // Stores the swarm's wildcard certificates that standalone containers use, for a reboot without a manager.
+  // The node cannot order these itself. They are sorted by host, and replace all earlier ones.
+  void keep_swarm_wildcards(std::vector<ServedCertificate> certificates);
+  const std::vector<ServedCertificate>& swarm_wildcards() const { return swarm_wildcards_; }
+  // Returns false outside a swarm, and on a manager with autolock.
+  std::function<bool()> may_keep_swarm_keys = [] { return false; };
   // Makes NodeIngress update the proxy after settings() or served() may have changed.
   std::function<void()> on_served_changed = [] {};
   // Returns whether the proxy is running with the latest routes and certificates. An ACME order waits for
@@ -61,6 +67,7 @@ class LocalCertificateStore final : public CertificateStore {
   IngressSettings settings_;
   std::optional<CertificateIssuer> issuer_;
   std::map<std::string, HostCertificate> hosts_;
+  std::vector<ServedCertificate> swarm_wildcards_;
   std::optional<std::vector<CertificateRequest>> requests_;
   bool is_proxy_serving_ = true;  // Until the first report, is_proxy_current() holds orders back.
   bool stopping_ = false;

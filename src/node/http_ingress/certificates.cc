@@ -70,6 +70,11 @@ IngressCertificates::IngressCertificates(Deps deps)
   // The wakeup is posted, because the local store may be changed by the proxy in the middle of an update, or
   // by one of the issuers itself.
   deps_.local.on_changed = [this] { deps_.loop.post([this] { local_issuers_.wake(); }); };
+  deps_.local.may_keep_swarm_keys = [this] {
+    const ManagerPtr manager = deps_.swarm.manager();
+    return manager ? manager->store().cluster.unlock_key.empty()
+                   : deps_.swarm.is_member() && !deps_.swarm.is_locked();
+  };
   deps_.local.on_host_written = [this](const HostCertificate* before, const HostCertificate& after) {
     for (EngineEvent& event : certificate_events(before, after)) deps_.events.publish(std::move(event));
   };
@@ -87,6 +92,7 @@ void IngressCertificates::stop() {
 void IngressCertificates::on_applied(const Store& store) {
   swarm_store_.on_applied(store);
   dns_credentials_.on_applied();
+  if (!store.cluster.unlock_key.empty()) deps_.local.keep_swarm_wildcards({});
   for (const Replaced& change : store.replaced) {
     const HostCertificate* after = change.kind == Kind::kCertificate ? store.certificate(change.id) : nullptr;
     if (!after) continue;

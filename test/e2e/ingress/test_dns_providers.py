@@ -13,6 +13,8 @@ from ingress.test_certificates import PORT, CertificateSteps
 from pebble import Pebble
 from talk import until
 
+# Neither half of this text is in another row of node.db.
+WILDCARD_ROW = '[{"Host":"*.apps.example.org","PEM":"-----'
 # A provider that reports what the helpers of acme.sh do for it, and what it can see.
 PROBE = r"""
 curl() { echo "$*" > /tmp/arguments; command curl "$@"; }
@@ -38,7 +40,7 @@ class ProviderSteps(CertificateSteps):
         return self.panal("ingress", "acme", *self.ca.flags, *flags, node=node, input=credentials.encode())
 
     def run_site(self, host, node=1):
-        return self.cluster.docker("run", "-d", "--label", f"panal.ingress={host} port={PORT}", "hostname", node=node).check().line
+        return self.cluster.docker("run", "-d", "--restart", "always", "--label", f"panal.ingress={host} port={PORT}", "hostname", node=node).check().line
 
     def database_has(self, text, node=1):
         files = b"".join(path.read_bytes() for path in pathlib.Path(self.cluster.host(node).data_root).glob("node.db*"))
@@ -152,6 +154,8 @@ class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
         first = self.wait_certificate(2, "any.apps.example.org", self.ca.root)
         until(lambda: b"only managers have" in self.cluster.host(1).api("GET", "/panal/problems").body, "the wildcard has a problem", cluster.PATIENCE)
         self.panal("ingress", "renew", "any.example.org").check()
+        self.run_site("*.apps.example.org/own")
+        until(lambda: self.database_has(WILDCARD_ROW), "the worker stores the wildcard that its container uses", cluster.PATIENCE)
 
         backup = os.path.join(self.cluster.host(2).scratch, "backup")
         self.panal("swarm", "backup", backup, node=2).check()
@@ -168,3 +172,10 @@ class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
         self.panal("ingress", "acme", "--dns-credentials", "-", node=2, input=f"CF_DNS_API_TOKEN={rotated}".encode()).check()
         self.wait_certificate(2, "any.late.example.org", self.ca.root)
         self.assertEqual(self.wait_certificate(2, "any.apps.example.org", self.ca.root), first)
+
+        self.cluster.power_off(2)
+        self.cluster.power_off(1)
+        self.cluster.power_on(1)
+        self.assertEqual(self.wait_certificate(1, "any.apps.example.org", self.ca.root), first)
+        self.docker("swarm", "leave", "--force").check()
+        until(lambda: not self.database_has(WILDCARD_ROW), "the swarm's key is gone", cluster.PATIENCE)
