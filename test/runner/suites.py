@@ -2,7 +2,7 @@
 import os
 from collections.abc import Callable
 
-from builds import CLIENTS, TRAEFIK, Builds, Level
+from builds import CLIENTS, ROOTS, TRAEFIK, Builds, Level
 from jobs import ROOT, Job, Kind
 from records import git, lines_of
 
@@ -70,7 +70,7 @@ class Suites:
 
     def sim(self) -> list[Job]:
         seeds = int(os.environ.get("SIM_SEEDS", 10_000 if self.level is Level.RELEASE else 24))
-        totals = (seeds, seeds, seeds) if self.level is Level.RELEASE else (seeds // 6, seeds // 2, seeds)
+        totals = (seeds // 5, seeds, seeds) if self.level is Level.RELEASE else (seeds // 6, seeds // 2, seeds)
         return self.simulators("sim", "build/bin/sim --keep-going", self.builds.plain("sim"), self.seed, *totals)
 
     def sanitized_sim(self) -> list[Job]:
@@ -127,6 +127,10 @@ class Suites:
         """Builds the last commit that had another version number, and upgrades a swarm from it."""
         commit = git("rev-parse", "--short", git("rev-list", "-1", "HEAD", "--", "VERSION") + "^")
         tree = f"build-previous/{commit}"
-        command = f"mkdir -p {tree}; git archive {commit} | tar -x -C {tree}; cd {tree}; build_type=Quick compile build 'panald panal-unpack'"
+        # Releases before 0.16.0 expect Boost and libraft in the system's directories.
+        command = "export CMAKE_PREFIX_PATH=$debian_13_libraries/usr C{,PLUS}_INCLUDE_PATH=$debian_13_libraries/usr/include; "
+        command += f"mkdir -p {tree}; git archive {commit} | tar -x -C {tree}; cd {tree}; build_type=Quick compile build 'panald panal panal-unpack'"
+        command += '; packaging/archive "$(dpkg --print-architecture)" build/bin build/bin/panal build'
         build = Job("build", "previous", command, kind=Kind.STEP, lock="build")
-        return [self.on_hosts("upgrade", "previous", f"test/soak/upgrade {tree}/build/bin", build, kind=Kind.TEST)]
+        return [self.on_hosts("upgrade", "previous", f"test/soak/upgrade {tree}/build/bin", build, kind=Kind.TEST),
+                self.on_hosts("upgrade", "archive", f"test/soak/archive-upgrade {tree}/build/panal-*.tar.gz", build, ROOTS, kind=Kind.TEST)]

@@ -238,6 +238,12 @@ class HostVariantTest(_SystemCase):
         until(lambda: self.sh(DAEMON_PID).out == "", "the daemon has stopped")
         self.assertFails(self.sh("panal uninstall", input="y\n"), "is in a swarm")
 
+    def test_the_archive_lists_its_static_libraries(self):
+        rows = [line.split() for line in self.sh("tar -xzOf /downloads/*.gz $(basename /downloads/*.gz .tar.gz)/PACKAGES").check().lines]
+        sources = dict(source.split("=") for _, _, source, kind in rows if kind == "static")
+        self.assertLessEqual({"openssl", "zlib", "libarchive", "nghttp2", "libyaml", "protobuf"}, set(sources))
+        self.assertRegex(sources["raft"], r"^0\.22\.1-")
+
     def test_a_downgrade_is_refused(self):
         self.sh("mkdir /usr/lib/panal && echo 10.0.0 > /usr/lib/panal/VERSION").check()
         self.assertFails(self.system.install(), "downgrades are not supported")
