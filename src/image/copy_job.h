@@ -43,6 +43,20 @@ void fields(A& a, CopyJobHeredoc& t) {
   a("content", t.content);
 }
 
+// The state of the sources' digest after their first entries. If those are unchanged, a later digest resumes
+// here and does not read them. The result is the same either way.
+struct CopyDigestCheckpoint {
+  int64_t entry_count = 0;
+  std::string fingerprint;  // like the digest, but with each file's inode and ctime in place of its content
+  std::string state;        // base64
+};
+template <class A>
+void fields(A& a, CopyDigestCheckpoint& c) {
+  a("entries", c.entry_count);
+  a("fingerprint", c.fingerprint);
+  a("state", c.state);
+}
+
 // The serialized form of the copy options in io/rootfs_files.h, which documents the fields.
 struct CopyJob {
   std::vector<CopyJobTree> trees;
@@ -54,7 +68,8 @@ struct CopyJob {
   uint32_t uid = 0, gid = 0;
   std::string chmod;
   std::optional<int64_t> epoch;
-  int64_t now = 0;  // Unix seconds
+  int64_t now = 0;                                // Unix seconds
+  std::vector<CopyDigestCheckpoint> checkpoints;  // of an earlier digest
 };
 template <class A>
 void fields(A& a, CopyJob& j) {
@@ -72,15 +87,18 @@ void fields(A& a, CopyJob& j) {
   a.opt("chmod", j.chmod);
   a.opt("epoch", j.epoch);
   a.opt("now", j.now);
+  a.opt("checkpoints", j.checkpoints);
 }
 
 struct CopyDigestLine {
   std::string kind, digest;
+  std::vector<CopyDigestCheckpoint> checkpoints;
 };
 template <class A>
 void fields(A& a, CopyDigestLine& l) {
   a("kind", l.kind);
   a("digest", l.digest);
+  a.opt("checkpoints", l.checkpoints);
 }
 
 }  // namespace panal

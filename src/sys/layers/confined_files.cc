@@ -10,6 +10,7 @@
 namespace panal {
 
 static constexpr size_t kMaxOutputBytes = 64 << 10;
+static constexpr size_t kMaxRecentDigests = 16;
 
 // Describes the file tree that panal-unpack mounts as its sandbox: the root filesystem and its mounts.
 static TreeJob job_of(const RootfsView& rootfs) {
@@ -143,11 +144,24 @@ static TreeJob trees_of(const CopyRequest& request, const std::string& base) {
 }
 
 Task<Result<CopyDigest>> ConfinedFiles::copy_digest(CopyRequest request) {
+  // The key only finds candidates. panal-unpack checks each checkpoint against the files.
+  std::string sources;
+  for (const auto& tree : request.trees) sources += tree.root + '\0';
+  for (const auto& source : request.sources) sources += source.pattern + '\0';
+  CopyJob job = copy_job(request);
+  for (const RecentDigest& recent : recent_digests_)
+    if (recent.sources == sources) job.checkpoints = recent.checkpoints;
+
   std::string text;
   const Sink sink = collect_output(text, "digest");
   CO_TRYV(co_await run_unpack(loop_, {unpack_path_, "digest", encode_json(trees_of(request, ""))},
-                              single_chunk_source(encode_json(copy_job(request))), sink));
+                              single_chunk_source(encode_json(job)), sink));
   CO_TRY(const auto line, decode_json<CopyDigestLine>(text));
+
+  std::erase_if(recent_digests_,
+                [&sources](const RecentDigest& recent) { return recent.sources == sources; });
+  if (!line.checkpoints.empty()) recent_digests_.push_back({std::move(sources), line.checkpoints});
+  if (recent_digests_.size() > kMaxRecentDigests) recent_digests_.erase(recent_digests_.begin());
   co_return CopyDigest{line.kind, line.digest};
 }
 

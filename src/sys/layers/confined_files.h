@@ -1,5 +1,9 @@
 // Implements RootfsFiles by running panal-unpack, which can see only the files of the one container.
 #pragma once
+#include <string>
+#include <vector>
+
+#include "image/copy_job.h"
 #include "io/rootfs_files.h"
 #include "sys/loop/asio_loop.h"
 
@@ -21,8 +25,14 @@ class ConfinedFiles final : public RootfsFiles {
   Task<Result<>> copy_layer(std::string base, CopyRequest request, Sink sink) override;
 
  private:
+  struct RecentDigest {
+    std::string sources;
+    std::vector<CopyDigestCheckpoint> checkpoints;
+  };
+
   AsioLoop& loop_;
   std::string unpack_path_;
+  std::vector<RecentDigest> recent_digests_;  // oldest first
 };
 
 }  // namespace panal
