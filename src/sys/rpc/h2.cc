@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 
@@ -19,22 +20,16 @@ static constexpr size_t kMaxSentHeaderBytes = 16 << 20;
 static constexpr size_t kStreamWindow = 1 << 20;
 static constexpr size_t kConnectionWindow = 16 << 20;
 static constexpr size_t kMaxQueued = 256 << 10;
-// Larger buffers are freed when empty, because a manager has thousands of mostly idle streams.
-static constexpr size_t kMaxRetainedBytes = 256;
 // A connection uses its full read buffer only while each read returns at least this much.
 static constexpr size_t kIdleReadBytes = 256;
 static constexpr size_t kFrameHeaderBytes = 9;
 static constexpr size_t kMaxFramePayloadBytes = 16 << 10;
+// With its header, such a frame fills one TLS record, so a batch does not end in a record of a few bytes.
+static constexpr size_t kSentPayloadBytes = kMaxFramePayloadBytes - kFrameHeaderBytes;
+static constexpr size_t kMessagePrefixBytes = 5;
 // The output for one write stops growing at this size, which fits the CPU's cache and the allocator's free
 // lists. Without a limit, it would take the windows of all streams at once.
 static constexpr size_t kOutputBatchBytes = 64 << 10;
-
-static void clear_buffer(std::string& buffer) {
-  if (buffer.capacity() > kMaxRetainedBytes)
-    std::string().swap(buffer);
-  else
-    buffer.clear();
-}
 
 // Works like malloc(), but a large block occupies memory only where it is written. nghttp2 allocates a buffer
 // for a full frame in each session. DATA frames bypass it (see send_data), so only its first bytes are
@@ -103,6 +98,25 @@ static nghttp2_nv header(std::string_view name, std::string_view value) {
   return {reinterpret_cast<uint8_t*>(const_cast<char*>(name.data())),
           reinterpret_cast<uint8_t*>(const_cast<char*>(value.data())), name.size(), value.size(),
           NGHTTP2_NV_FLAG_NONE};
+}
+
+// Moves bytes from `input` to `buffer` until that has `size` bytes. Returns false if the input ends first.
+static bool fill_buffer(std::string& buffer, size_t size, std::string_view& input) {
+  const std::string_view taken = input.substr(0, size - buffer.size());
+  buffer += taken;
+  input.remove_prefix(taken.size());
+  return buffer.size() == size;
+}
+
+// Adds data to the stream's output. Small pieces are joined, and large ones are not copied.
+static void queue_output(H2Stream& stream, std::string data) {
+  if (data.empty()) return;
+  stream.queued += data.size();
+  stream.unsent += data.size();
+  if (!stream.out.empty() && stream.out.back().size() + data.size() <= kSentPayloadBytes)
+    stream.out.back() += data;
+  else
+    stream.out.push_back(std::move(data));
 }
 
 struct Callbacks {
@@ -174,36 +188,34 @@ struct Callbacks {
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_ENHANCE_YOUR_CALM);
       return 0;
     }
-    stream->partial.append(reinterpret_cast<const char*>(data), size);
     stream->buffered += size;
     connection.buffered_ += size;
     stream->unconsumed += size;
     // A client returns the connection's credit at once, so that an unread stream does not block the others.
     if (connection.side_ == H2Connection::Side::kClient) nghttp2_session_consume_connection(session, size);
-    size_t used = 0;  // Bytes of `partial` that formed complete messages.
+    std::string_view input(reinterpret_cast<const char*>(data), size);
     // A gRPC message starts with a compression flag, which must be 0 here, and a 4-byte big-endian length.
-    while (stream->partial.size() - used >= 5) {
-      const auto* b = reinterpret_cast<const uint8_t*>(stream->partial.data() + used);
+    while (fill_buffer(stream->prefix, kMessagePrefixBytes, input)) {
+      const auto* b = reinterpret_cast<const uint8_t*>(stream->prefix.data());
       const size_t length = static_cast<size_t>(b[1]) << 24 | static_cast<size_t>(b[2]) << 16 |
                             static_cast<size_t>(b[3]) << 8 | b[4];
       if (b[0] != 0 || length > connection.limits_.message_bytes) {
         nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_PROTOCOL_ERROR);
         return 0;
       }
-      if (stream->partial.size() - used < 5 + length) {
+      // A server allocates only for data that has arrived, because its peer chooses the number of streams.
+      if (connection.side_ == H2Connection::Side::kClient && stream->partial.empty())
+        stream->partial.reserve(std::min(length, kStreamWindow));
+      if (!fill_buffer(stream->partial, length, input)) {
         // A message larger than the window could never arrive, so the credit for a large message is returned
         // as it comes in.
         if (length > kStreamWindow / 2 && stream->unconsumed > 0)
           connection.return_flow_credit(*stream, stream->unconsumed);
         break;
       }
-      stream->inbox.push_back(stream->partial.substr(used + 5, length));
-      used += 5 + length;
+      stream->inbox.push_back(std::exchange(stream->partial, {}));
+      stream->prefix.clear();
     }
-    if (used == stream->partial.size())
-      clear_buffer(stream->partial);
-    else
-      stream->partial.erase(0, used);
     stream->event.notify(connection.loop_);
     return 0;
   }
@@ -225,9 +237,9 @@ struct Callbacks {
   static ssize_t read_output(nghttp2_session* session, int32_t, uint8_t*, size_t length, uint32_t* flags,
                              nghttp2_data_source* source, void*) {
     auto* stream = static_cast<H2Stream*>(source->ptr);
-    const size_t n = std::min(length, stream->out.size() - stream->out_offset);
+    const size_t n = std::min({length, stream->queued, kSentPayloadBytes});
     *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
-    if (stream->out_offset + n < stream->out.size()) return static_cast<ssize_t>(n);
+    if (n < stream->queued) return static_cast<ssize_t>(n);
     // This frame empties the output. A server that has replied ends the stream with trailers, and a client
     // that has finished ends it with this frame. An open stream without data is deferred until resume().
     if (stream->reply_status >= 0) {
@@ -257,17 +269,20 @@ struct Callbacks {
     auto& connection = self(user_data);
     auto& stream = *static_cast<H2Stream*>(source->ptr);
     std::string& frames = connection.outgoing_.frames;
-    if (stream.out.size() - stream.out_offset >= kOutputBatchBytes)
-      frames.reserve(kOutputBatchBytes + kFrameHeaderBytes + length);
+    if (stream.queued >= kOutputBatchBytes) frames.reserve(kOutputBatchBytes + kFrameHeaderBytes + length);
     frames.append(reinterpret_cast<const char*>(frame_header), kFrameHeaderBytes);
-    frames.append(stream.out, stream.out_offset, length);
-    connection.outgoing_.payloads.emplace_back(stream.id, length);
-    stream.out_offset += length;
-    if (stream.out_offset == stream.out.size()) {
-      clear_buffer(stream.out);
+    for (size_t remaining = length; remaining > 0;) {
+      const auto piece = std::string_view(stream.out.front()).substr(stream.out_offset, remaining);
+      frames += piece;
+      remaining -= piece.size();
+      stream.out_offset += piece.size();
+      if (stream.out_offset < stream.out.front().size()) continue;
+      stream.out.pop_front();
       stream.out_offset = 0;
-      stream.event.notify(connection.loop_);
     }
+    connection.outgoing_.payloads.emplace_back(stream.id, length);
+    stream.queued -= length;
+    if (stream.queued == 0) stream.event.notify(connection.loop_);
     return frames.size() < kOutputBatchBytes ? 0 : NGHTTP2_ERR_PAUSE;
   }
 };
@@ -316,7 +331,7 @@ void H2Connection::flush() {
 
 // Returns true while too much data waits for nghttp2, or more than `max_unsent` waits for the socket.
 static bool is_write_blocked(const H2Stream& stream) {
-  return stream.out.size() - stream.out_offset > kMaxQueued || stream.unsent > stream.max_unsent;
+  return stream.queued > kMaxQueued || stream.unsent > stream.max_unsent;
 }
 
 // Accounts for the payloads that the socket has accepted, and wakes the writers that this unblocks.
@@ -448,10 +463,9 @@ Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2St
     if (!stream->inbox.empty()) {
       std::string message = std::move(stream->inbox.front());
       stream->inbox.pop_front();
-      // Each message was counted with its 5-byte gRPC prefix.
-      release_buffered(*stream, message.size() + 5);
+      release_buffered(*stream, message.size() + kMessagePrefixBytes);
       if (!stream->closed && !closed_ && stream->unconsumed > 0) {
-        return_flow_credit(*stream, std::min(stream->unconsumed, message.size() + 5));
+        return_flow_credit(*stream, std::min(stream->unconsumed, message.size() + kMessagePrefixBytes));
         flush();
       }
       co_return std::optional<std::string>(std::move(message));
@@ -480,13 +494,11 @@ Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> stream, std::string
     co_return fail(Code::kUnavailable, "connection lost");
   const size_t n = message.size();
   // The gRPC prefix is a compression flag and the big-endian length.
-  const std::array<char, 5> prefix = {0, static_cast<char>(n >> 24), static_cast<char>(n >> 16),
-                                      static_cast<char>(n >> 8), static_cast<char>(n)};
-  // The sent part of the buffer is dropped only once it is the larger half, which keeps the copying linear.
-  if (stream->out_offset > stream->out.size() / 2) stream->out.erase(0, std::exchange(stream->out_offset, 0));
-  stream->out.append(prefix.data(), prefix.size());
-  stream->out += message;
-  stream->unsent += prefix.size() + n;
+  const std::array<char, kMessagePrefixBytes> prefix = {0, static_cast<char>(n >> 24),
+                                                        static_cast<char>(n >> 16), static_cast<char>(n >> 8),
+                                                        static_cast<char>(n)};
+  queue_output(*stream, {prefix.data(), prefix.size()});
+  queue_output(*stream, std::move(message));
   resume(*stream);
   co_return Result<>{};
 }

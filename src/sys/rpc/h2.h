@@ -6,6 +6,7 @@
 // to every node.
 #pragma once
 #include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <vector>
@@ -31,12 +32,14 @@ struct H2Stream {
   int32_t id = 0;
   // The request's headers, except those of HTTP/2 and gRPC.
   std::multimap<std::string, std::string> headers;
-  std::string path, out;  // `out` holds framed messages, which are sent up to out_offset.
+  std::string path;
+  std::list<std::string> out;  // Framed messages in pieces. The first piece is sent up to out_offset.
   size_t out_offset = 0;
+  size_t queued = 0;  // Bytes in `out` after out_offset.
   size_t unsent = 0;  // Bytes in `out` and in the connection's output that the socket has not accepted.
   size_t max_unsent = SIZE_MAX;  // A writer waits while `unsent` exceeds it.
   size_t header_bytes = 0;       // Received so far.
-  std::string partial;           // The received part of an incomplete message.
+  std::string prefix, partial;   // The received parts of an incomplete message.
   std::deque<std::string> inbox;
   size_t unconsumed = 0;  // Bytes of inbox and partial that flow control still counts.
   size_t buffered = 0;    // All bytes of inbox and partial.

@@ -137,6 +137,26 @@ TEST_CASE_FIXTURE(H2Fixture, "messages arrive intact at the boundaries of buffer
   });
 }
 
+TEST_CASE_FIXTURE(H2Fixture, "queued messages arrive in order wherever a frame splits their prefixes") {
+  run([&]() -> Task<void> {
+    OpenH2Call* call = co_await open();
+    co_await settle();
+    for (size_t shift = 0; shift < 12; ++shift) {
+      // The large messages exceed an output batch, so the small ones share frames with them.
+      std::vector<std::string> messages = {
+          std::string(12 * ((16 << 10) - 9) - shift, 'a'), "", "b", std::string(20 << 10, 'c'), "", "d"};
+      for (const std::string& message : messages) {
+        const auto sent = co_await call->server->write(call->server_stream, message);
+        CHECK(sent.has_value());
+      }
+      for (const std::string& message : messages) {
+        const auto received = co_await call->client->read(call->client_stream);
+        CHECK((received && *received == message));
+      }
+    }
+  });
+}
+
 TEST_CASE_FIXTURE(H2Fixture, "an idle HTTP/2 connection keeps no buffer of its earlier traffic") {
   static constexpr size_t kCalls = 50;
   static constexpr size_t kMaxBytesPerConnection = 36 << 10;  // nghttp2 allocates about 25 KiB of it.
