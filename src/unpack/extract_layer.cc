@@ -208,8 +208,9 @@ Error chown_error(int error, archive_entry* entry, const std::string& path) {
 // Creates a regular file with its content and metadata. Most entries are regular files, so this function
 // minimizes system calls: it looks for an existing entry only after the creation has failed.
 Result<> LayerExtractor::extract_file(archive* reader, archive_entry* entry, const std::string& path) {
-  const auto create = [&path] {
-    return Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
+  const mode_t mode = archive_entry_perm(entry);
+  const auto create = [&path, mode] {
+    return Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode & 0777));
   };
   Fd fd = create();
   if (!fd && errno == EEXIST) {
@@ -219,11 +220,16 @@ Result<> LayerExtractor::extract_file(archive* reader, archive_entry* entry, con
   if (!fd) return fail(sys_error(errno, "open", path));
   if (auto written = write_content(reader, entry, fd.get(), path, bytes); !written)
     return fail(wrap("layer", written.error()));
+  // Most files already have their owner and mode, unless the directory is set-group-ID or has a default ACL.
+  struct stat info;
+  if (::fstat(fd.get(), &info) != 0) return fail(sys_error(errno, "stat", path));
+  const auto uid = static_cast<uid_t>(archive_entry_uid(entry));
+  const auto gid = static_cast<gid_t>(archive_entry_gid(entry));
   // chown() clears set-ID bits and capabilities, so it precedes the mode and the attributes.
-  if (::fchown(fd.get(), static_cast<uid_t>(archive_entry_uid(entry)),
-               static_cast<gid_t>(archive_entry_gid(entry))) != 0)
+  if ((info.st_uid != uid || info.st_gid != gid) && ::fchown(fd.get(), uid, gid) != 0)
     return fail(chown_error(errno, entry, path));
-  if (::fchmod(fd.get(), archive_entry_perm(entry)) != 0) return fail(sys_error(errno, "chmod", path));
+  if ((info.st_mode & 07777) != mode && ::fchmod(fd.get(), mode) != 0)
+    return fail(sys_error(errno, "chmod", path));
   TRYV(set_attributes(entry, path, [&fd](const char* key, const void* value, size_t size) {
     return ::fsetxattr(fd.get(), key, value, size, 0);
   }));

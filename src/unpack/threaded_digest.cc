@@ -4,12 +4,12 @@
 
 namespace panal {
 
-static constexpr size_t kMinDigestBatchBytes = 512 << 10;
+static constexpr size_t kMinDigestBatchBytes = 256 << 10;
 
 ThreadedDigest::~ThreadedDigest() {
   if (!thread_.joinable()) return;
   {
-    const auto lock = wait_until_idle();
+    const std::lock_guard lock(mutex_);
     stopping_ = true;
   }
   changed_.notify_one();
@@ -21,35 +21,34 @@ void ThreadedDigest::start_thread() { thread_ = std::thread(&ThreadedDigest::has
 void ThreadedDigest::hash_batches() {
   std::unique_lock lock(mutex_);
   for (;;) {
-    changed_.wait(lock, [this] { return stopping_ || !batch_.empty(); });
+    changed_.wait(lock, [this] { return stopping_ || hashed_count_ < submitted_count_; });
     if (stopping_) return;
-    digest_.add(batch_);
-    batch_.clear();
-    changed_.notify_one();
+    std::string& batch = batches_[hashed_count_ % batches_.size()];
+    lock.unlock();
+    digest_.add(batch);
+    batch.clear();
+    lock.lock();
+    ++hashed_count_;
+    // A caller that has filled the ring sleeps until half of it is free.
+    if (submitted_count_ - hashed_count_ <= batches_.size() / 2) changed_.notify_one();
   }
-}
-
-std::unique_lock<std::mutex> ThreadedDigest::wait_until_idle() {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return batch_.empty(); });
-  return lock;
 }
 
 void ThreadedDigest::add(std::string_view data) {
   if (!thread_.joinable()) return digest_.add(data);
-  pending_ += data;
-  if (pending_.size() < kMinDigestBatchBytes) return;
-  {
-    const auto lock = wait_until_idle();
-    batch_.swap(pending_);
-  }
+  next_batch() += data;
+  if (next_batch().size() < kMinDigestBatchBytes) return;
+  std::unique_lock lock(mutex_);
+  ++submitted_count_;
   changed_.notify_one();
+  changed_.wait(lock, [this] { return submitted_count_ - hashed_count_ < batches_.size(); });
 }
 
 std::string ThreadedDigest::finish() {
-  const auto lock = wait_until_idle();
-  digest_.add(pending_);
-  pending_.clear();
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [this] { return hashed_count_ == submitted_count_; });
+  digest_.add(next_batch());
+  next_batch().clear();
   return std::exchange(digest_, {}).finish();
 }
 

@@ -1,5 +1,6 @@
 // Computes SHA-256 digests on a second thread. Hashing a layer takes about as long as writing its files.
 #pragma once
+#include <array>
 #include <condition_variable>
 #include <mutex>
 #include <string>
@@ -21,12 +22,14 @@ class ThreadedDigest {
 
  private:
   void hash_batches();
-  std::unique_lock<std::mutex> wait_until_idle();
+  std::string& next_batch() { return batches_[submitted_count_ % batches_.size()]; }
 
-  std::string pending_;  // the next batch
-  std::mutex mutex_;
+  // A ring, which lets the thread go from one batch to the next without waiting for the caller. The thread
+  // owns the submitted batches and, while there are any, the digest.
+  std::array<std::string, 8> batches_;
+  std::mutex mutex_;  // guards changes of the counts and of `stopping_`
   std::condition_variable changed_;
-  std::string batch_;  // empty once the thread has hashed it
+  size_t submitted_count_ = 0, hashed_count_ = 0;
   Sha256Digest digest_;
   bool stopping_ = false;
   std::thread thread_;
