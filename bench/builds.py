@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 from engines import Engine, Failed, lab  # first: it fetches what buildkit needs
 import buildkit
+import floors
 from measures import interleave, timed
 from table import Row
 
@@ -109,6 +110,7 @@ def files(engines: list[Engine], rounds: int) -> list[Row]:
     def change(engine: Engine) -> None:
         with open(os.path.join(root, "7", "1500"), "ab") as file:
             file.write(b"x")
+        os.sync()  # As before a cold build. Otherwise, the sample includes writing the previous one to the disk.
 
     def known(engine: Engine) -> None:
         engine.must("build", "-q", "-t", "built", root, timeout=LONG)
@@ -122,6 +124,7 @@ def files(engines: list[Engine], rounds: int) -> list[Row]:
             known(engine)
         rows += both_ways(engines, "the same, unchanged", rounds, root, nothing)
         rows += both_ways(engines, "the same, one file changed", rounds, root, change)
+        rows[-1].floors = ("build, one file changed, daemon only", floors.of_copy(root))
     for engine in engines:
         forget(engine)
     return rows

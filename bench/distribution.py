@@ -8,6 +8,7 @@ import os
 from typing import Any
 
 from engines import Engine, lab  # first: it extends the module path
+import floors
 from archive import NAME, runnable_archive
 from cluster import Cluster
 from measures import REGISTRY_PORT, interleave, pair_of, start_registry, tasks, timed, wait_for
@@ -81,4 +82,5 @@ def distribution(engines: list[Engine], rounds: int) -> list[Row]:
     whole, changed = pair_of(interleave(engines, rounds, distribute))
     size = os.path.getsize(runnable_archive("v1")) / 1e6
     return [Row(f"{size:.0f} MB image on one node to a task on each of {WORKERS} others", "s", *whole),
-            Row("   the same after a change to the last layer", "s", *changed)]
+            Row("   the same after a change to the last layer", "s", *changed,
+                (f"last layer to {WORKERS} nodes", floors.of_last_layer(runnable_archive("v2"), WORKERS)))]

@@ -86,18 +86,18 @@ class Engine(lab.Host):
                 pass
         return found
 
-    def memory(self, pids=None):
-        """(resident, proportional) bytes of these processes, of all of the engine's if none are given."""
-        resident = proportional = 0
+    def memory(self, pids=None, fields=("Rss", "Pss")):
+        """The bytes in each field of smaps_rollup of these processes, of all of the engine's if none are given."""
+        totals = [0] * len(fields)
         for pid in self.processes() if pids is None else pids:
             try:
                 with open(f"/proc/{pid}/smaps_rollup") as file:
                     text = file.read()
             except OSError:
                 continue
-            resident += int(re.search(r"^Rss:\s+(\d+)", text, re.M)[1]) * 1024
-            proportional += int(re.search(r"^Pss:\s+(\d+)", text, re.M)[1]) * 1024
-        return resident, proportional
+            for index, name in enumerate(fields):
+                totals[index] += int(re.search(rf"^{name}:\s+(\d+)", text, re.M)[1]) * 1024
+        return tuple(totals)
 
     def spawn(self, argv, log):
         """Starts a program beside the engine, in its namespaces; its process id there, for end()."""

@@ -10,6 +10,7 @@ import subprocess
 import threading
 import time
 
+import floors
 import lab
 from archive import NAME as BIG, big_archive
 from engines import Failed, NotYet
@@ -113,7 +114,8 @@ def phases(engines, rounds):
 def idle_memory(engines, title):
     time.sleep(2)  # background work after the last command is over
     resident, proportional = pair_of(interleave(engines, 1, lambda engine: engine.memory()))
-    return [Row(f"resident memory, {title}", "MB", *resident), Row(f"   proportional (PSS), {title}", "MB", *proportional)]
+    return [Row(f"resident memory, {title}", "MB", *resident), Row(f"   proportional (PSS), {title}", "MB", *proportional),
+            Row(f"   anonymous, {title}", "MB", *interleave(engines, 1, lambda engine: engine.memory(fields=["Anonymous"])[0]))]
 
 
 def container_memory(engines, _):
@@ -227,7 +229,7 @@ def load(engines, rounds):
     loaded, synced = pair_of(interleave(engines, max(1, min(3, rounds)), lambda engine: load_once(engine, path)))
     size = os.path.getsize(path) / 1e6
     return [Row(f"docker load of a {size:.0f} MB image", "s", *loaded),
-            Row("   including sync", "s", *synced)]
+            Row("   including sync", "s", *synced, ("load, including sync", floors.of_load(path)))]
 
 
 REGISTRY_CONFIG = """version: 0.1

@@ -22,7 +22,7 @@ def merge(total: list[Row], rows: list[Row], repetition: int) -> None:
     """Adds the samples of one repetition to `total`, whose first column is the baseline. A failure in any repetition marks the cell."""
     for index, row in enumerate(rows):
         if index == len(total):
-            total.append(Row(row.what, row.unit, Cell(), Cell()))
+            total.append(Row(row.what, row.unit, Cell(), Cell(), row.floors))
         cells = (row.panal, row.docker) if repetition % 2 else (row.docker, row.panal)
         for merged, cell in zip((total[index].docker, total[index].panal), cells):
             merged.samples += cell.samples

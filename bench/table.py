@@ -24,6 +24,7 @@ class Row:
     unit: str
     docker: Cell
     panal: Cell
+    floors: tuple = ()  # a title, and the cells of floors.py
 
     def show(self, cell):
         if cell.value is None:
@@ -71,5 +72,6 @@ def notes(rows, names):
 
 
 def as_json(rows, machine):
-    return {"machine": machine, "rows": [{"what": row.what, "unit": row.unit, "docker": vars(row.docker), "panal": vars(row.panal)}
+    return {"machine": machine, "rows": [{"what": row.what, "unit": row.unit, "docker": vars(row.docker), "panal": vars(row.panal),
+                                          **({"floors": [vars(cell) for cell in row.floors[1]]} if row.floors else {})}
                                          for row in rows]}
