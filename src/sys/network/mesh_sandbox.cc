@@ -34,8 +34,13 @@ static constexpr const char* kSandboxSide = "172.31.255.254";
 static constexpr const char* kDummyHopMac = "02:42:00:00:00:01";
 static constexpr uint32_t kMarkBase = 0x10000;  // A reply's mark is this plus the index of its ingress node.
 
-std::string mesh_host_ruleset(const MeshTable& table) {
+static std::string mesh_host_table(const MeshTable& table) {
   return nft::mesh_node_table({kSandboxSide, mesh6::kSandboxSide}, table.subnet);
+}
+
+// The protocol becomes part of nft's input, so only known names may pass.
+static bool has_known_protocol(const MeshPort& port) {
+  return port.protocol == "tcp" || port.protocol == "udp" || port.protocol == "sctp";
 }
 
 // Returns the sets of nft::mesh_node_table() that hold the port.
@@ -47,19 +52,26 @@ static std::vector<const char*> host_sets_of(const MeshPort& port) {
   return sets;
 }
 
-std::string mesh_host_elements(const MeshTable& table) {
-  std::string out;
+std::string mesh_host_ruleset(const MeshTable& table) {
+  std::string out = mesh_host_table(table);
   for (const MeshPort& port : table.ports) {
-    // The protocol becomes part of nft's input, so only known names may pass.
-    if (port.protocol != "tcp" && port.protocol != "udp" && port.protocol != "sctp") continue;
+    if (!has_known_protocol(port)) continue;
     for (const char* set : host_sets_of(port))
       out += fmt::format("add element inet mesh {} {{ {} . {} }}\n", set, port.protocol, port.published);
   }
   return out;
 }
 
+using ElementLists = std::map<std::string, std::string>;  // A comma-separated list for each set or map.
+
+static std::string element_additions(const ElementLists& elements) {
+  std::string out;
+  for (const auto& [set, list] : elements) out += fmt::format("add element {} {{ {} }}\n", set, list);
+  return out;
+}
+
 static std::string connection_elements(const MeshTable& table) {
-  std::map<std::string, std::string> elements;  // A comma-separated list for each set or map.
+  ElementLists elements;
   for (const MeshNode& node : table.nodes) {
     const std::string mac = mesh_mac(node.mesh_address);
     elements["inet mesh zones"] += fmt::format("{} : {},", mac, node.index);
@@ -73,13 +85,36 @@ static std::string connection_elements(const MeshTable& table) {
     elements["inet mesh live4"] += ipv4 + ",";
     elements["inet mesh live6"] += mesh6::ipv6_of(ipv4) + ",";
   }
-  std::string out;
-  for (const auto& [set, list] : elements) out += fmt::format("add element {} {{ {} }}\n", set, list);
-  return out;
+  return element_additions(elements);
+}
+
+// Returns the elements that lead a new connection to a task, as replace_mesh_elements() programs them.
+static std::string endpoint_elements(const MeshTable& table) {
+  ElementLists elements;
+  for (const std::string& vip : table.vips)
+    if (const auto address = parse_ip4(vip)) elements["inet mesh vips4"] += format_ip4(*address) + ",";
+  for (const MeshPort& port : table.ports) {
+    if (port.targets.empty() || !has_known_protocol(port)) continue;
+    const int slots = nft::slots_for(port.targets.size());
+    elements["inet mesh svc"] += fmt::format("{} . {} : goto n{},", port.protocol, port.published, slots);
+    for (int slot = 0; slot < slots; ++slot) {
+      const auto& target = port.targets[static_cast<size_t>(slot) % port.targets.size()];
+      const auto address = parse_ip4(target.address);
+      if (!address) continue;
+      const auto element = [&](const std::string& ip) {
+        return fmt::format("{} . {} : {} . {},", port.published, slot, ip, target.port);
+      };
+      elements["inet mesh ep4" + port.protocol] += element(format_ip4(*address));
+      if (port.ipv6)
+        elements["inet mesh ep6" + port.protocol] += element(mesh6::ipv6_of(format_ip4(*address)));
+    }
+  }
+  return element_additions(elements);
 }
 
 std::string mesh_sandbox_ruleset(const MeshTable& table) {
-  std::string out = nft::mesh_sandbox_tables(table.subnet, kGateway) + connection_elements(table);
+  std::string out = nft::mesh_sandbox_tables(table.subnet, kGateway) + connection_elements(table) +
+                    endpoint_elements(table);
   std::string macs;
   for (const MeshNode& node : table.nodes)
     macs += fmt::format("{} : {},", kMarkBase + node.index, mesh_mac(node.mesh_address));
@@ -175,7 +210,7 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
   TRY(const bool has_mesh, ensure_vxlan(mesh_device(sandbox, table)));
 
   // A table's comment is a hash of its rules, so a table of another version counts as missing.
-  const bool node_rules = nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_host_ruleset(table));
+  const bool node_rules = nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_host_table(table));
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRYV(configure_sandbox(table));
   const bool sandbox_rules = nft::table_exists(kMeshSteeringTable) &&

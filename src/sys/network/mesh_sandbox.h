@@ -18,14 +18,13 @@ constexpr const char* kMeshGatewayInterface = "panal-gw";
 inline const nft::TableName kMeshTable{nft::Family::kInet, "mesh"};
 inline const nft::TableName kMeshSteeringTable{nft::Family::kNetdev, "steer"};
 
-// These return input for nft: the host's table, and the published ports in it.
+// These return input for nft. The tables have their elements, so that replacing them, as an upgrade may,
+// neither resets nor refuses a connection.
 std::string mesh_host_ruleset(const MeshTable& table);
-std::string mesh_host_elements(const MeshTable& table);
-// Returns the sandbox's tables, with the elements on which established connections depend. Without them, the
-// tables would reset every connection until they are programmed.
 std::string mesh_sandbox_ruleset(const MeshTable& table);
-// The same in several smaller inputs, of which the first deletes the steering table. Load that table last,
-// because its presence shows that the rules are complete.
+// The sandbox's tables in several smaller inputs, with only the elements that established connections need.
+// The first deletes the steering table. Load that table last, because its presence shows that the rules are
+// complete.
 std::vector<std::string> mesh_sandbox_ruleset_parts(const MeshTable& table);
 constexpr const char* kDeleteSteeringTable = "table netdev steer { }\ndelete table netdev steer\n";
 

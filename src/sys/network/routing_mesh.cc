@@ -33,11 +33,10 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
     return status;
   };
   CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
-  // `status.rules` covers the rules in the sandbox and on the host. If only the host's are missing, as after
-  // an upgrade that changes them, they are loaded together with their ports, so that the ports have no gap.
+  // A new sandbox has no routes to the tasks yet, so its ports stay closed until set_table().
+  if (!status.links) table.ports.clear();
   if (!status.sandbox_rules) CO_TRYV(co_await load_rules(table));
-  if (status.sandbox_rules && !status.rules)
-    CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table) + mesh_host_elements(table)));
+  if (status.sandbox_rules && !status.rules) CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table)));
 
   const auto repair = [this] { return repair_rules(); };
   if (!watch_) {
@@ -85,8 +84,7 @@ Task<Result<>> RoutingMesh::set_table(MeshTable table) {
 }
 
 // Replaces the VXLAN device of an existing sandbox if it is missing or has another local address, and returns
-// true if it did. The main table is not reloaded, because it refuses connections until it is programmed.
-// The caller holds the mutex.
+// true if it did. The caller holds the mutex.
 Task<Result<bool>> RoutingMesh::replace_stale_device(MeshTable table) {
   if (!is_namespace(sandbox_)) co_return false;
   auto check = [device = mesh_device(sandbox_, table)] { return is_vxlan_current(device); };

@@ -45,6 +45,25 @@ class MeshReloadTest(OwnClusterCase):
                 sender.result()
 
     @contextmanager
+    def new_connections(self, node):
+        """Opens one connection after another, and raises if one fails."""
+        done = threading.Event()
+
+        def connect():
+            while not done.wait(0.02):
+                with net.connect(self.cluster.switch, self.cluster.address(node), 8080, netns="host") as sock:
+                    sock.settimeout(60)
+                    self.request(sock)
+
+        with ThreadPoolExecutor(1) as pool:
+            client = pool.submit(connect)
+            try:
+                yield
+            finally:
+                done.set()
+            client.result()
+
+    @contextmanager
     def expect_reload(self, host):
         """Keeps the connections busy until the daemon has replaced the sandbox's table and serves new connections."""
         def table_handle():
@@ -65,7 +84,7 @@ class MeshReloadTest(OwnClusterCase):
         self.wait_until_served()
         for node in (1, 2):
             host = self.cluster.host(node)
-            with self.subTest("repair", node=node), self.expect_reload(host):
+            with self.subTest("repair", node=node), self.new_connections(node), self.expect_reload(host):
                 self.sandbox_nft(host, "add", "chain", "inet", "mesh", "foreign")
             # At startup, the daemon treats an incomplete ruleset like that of another release.
             with self.subTest("startup", node=node), self.expect_reload(host):
