@@ -17,6 +17,8 @@ static constexpr Duration kLeaderTimeout = 2min;
 // All services are down meanwhile. Those with data on a node that takes longer keep waiting for it.
 static constexpr Duration kNodeTimeout = 20s;
 static constexpr Duration kScheduleTimeout = 10s;
+// After an election, a node gets no tasks until it has connected again.
+static constexpr Duration kAcceptTimeout = 45s;
 // An agent reports the tasks that it has lost shortly after it has connected.
 static constexpr Duration kAgentReportTime = 2s;
 
@@ -179,11 +181,12 @@ class SwarmResumption {
 
   // Waits until nodes have accepted tasks for `count` slots, because the next slot may otherwise get the same
   // node. Returns false if a node does not respond, since Docker would then move the task away from its data.
-  bool await_acceptance(const std::string& id, size_t count) const {
+  bool await_acceptance(const std::string& id, size_t count, const std::string& node_id) const {
     bool is_unanswered = false;
     const auto are_accepted = [&]() -> Result<> {
       const client::Filters filters{
           {"service", id}, {"desired-state", "running"}, {"desired-state", "ready"}};
+      is_unanswered = true;
       TRY(const auto tasks, engine_.tasks().list(filters));
       is_unanswered =
           std::ranges::count(tasks, client::TaskInfo::State::kAssigned, &client::TaskInfo::state) > 0;
@@ -192,7 +195,12 @@ class SwarmResumption {
       return static_cast<size_t>(assigned) == count && !is_unanswered ? Result<>{}
                                                                       : fail(Code::kUnavailable, "");
     };
-    return retry_until(kScheduleTimeout, are_accepted) || !is_unanswered;
+    if (node_id.empty()) return retry_until(kScheduleTimeout, are_accepted) || !is_unanswered;
+    if (retry_until(kAcceptTimeout, are_accepted)) return true;
+    // A task that waits for its node would start on the next one that becomes active.
+    const auto node = engine_.get(client::object_path("nodes", node_id));
+    if (!node) return !is_unanswered && node.error().code == Code::kNotFound;
+    return !is_unanswered && string_at(*node, {"Status", "State"}) == "ready";
   }
 
   Result<> place(const std::map<std::string, Placement>& services) const {
@@ -202,9 +210,11 @@ class SwarmResumption {
     for (const auto& [round, ids] : rounds) {
       const auto& [replicas, node_id] = round;
       // Docker does not know a node that has joined under Panal.
-      TRYV(activate_only(availability_.contains(node_id) ? node_id : ""));
+      const std::string target = availability_.contains(node_id) ? node_id : "";
+      TRYV(activate_only(target));
       for (const std::string& id : ids) TRYV(scale(id, replicas));
-      if (std::ranges::all_of(ids, [&](const std::string& id) { return await_acceptance(id, replicas); }))
+      if (std::ranges::all_of(ids,
+                              [&](const std::string& id) { return await_acceptance(id, replicas, target); }))
         continue;
       for (const std::string& id : ids) TRYV(scale(id, 0));
       return fail(Code::kUnavailable, "a node does not accept its tasks");

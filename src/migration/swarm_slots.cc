@@ -114,6 +114,16 @@ std::map<std::string, Placement> find_placements(const SwarmInventory& swarm) {
   return placements;
 }
 
+// Slots may swap their nodes, unless a template gives each its own volume.
+static bool has_misplaced_slot(const Json& service, const std::string& node_id, const Placement& actual,
+                               const Placement& wanted) {
+  if (std::ranges::any_of(data_sources_of(service),
+                          [](const std::string& source) { return source.contains(".Task.Slot"); }))
+    for (size_t i = 0; i < actual.size(); ++i)
+      if (actual[i] == node_id && wanted.at(i) != node_id) return true;
+  return std::ranges::count(actual, node_id) > std::ranges::count(wanted, node_id);
+}
+
 std::vector<std::string> find_misplaced_services(const SwarmInventory& swarm,
                                                  const std::map<std::string, Placement>& wanted) {
   std::vector<std::string> faults;
@@ -125,8 +135,7 @@ std::vector<std::string> find_misplaced_services(const SwarmInventory& swarm,
         std::ranges::count(nodes->second, "") > 0 || data_sources_of(service).empty())
       continue;
     for (const Json& node : swarm.nodes)
-      if (std::ranges::count(placement, id_of(node)) > 0 &&
-          std::ranges::count(nodes->second, id_of(node)) == 0)
+      if (has_misplaced_slot(service, id_of(node), placement, nodes->second))
         faults.push_back("service " + nodes->first + " runs on " + display_name(node) +
                          ", which lacks its current data");
   }

@@ -26,4 +26,23 @@ TEST_CASE("migration slots: a task must return to the node with its data") {
   CHECK(find_moved_services(without_constraints, swarm).size() == 1);
 }
 
+TEST_CASE("migration slots: the node of another slot does not have a slot's data") {
+  const auto count_faults = [](const std::string& source, const Placement& wanted) {
+    const auto list = [](std::string_view text) { return parse_json(text).value().as_array(); };
+    SwarmInventory swarm;
+    swarm.nodes = list(R"([{"ID": "a"}, {"ID": "b"}])");
+    swarm.services = list(R"([{"ID": "s", "Spec": {"Name": "db", "Mode": {"Replicated": {"Replicas": 3}},
+        "TaskTemplate": {"ContainerSpec": {"Mounts": [{"Type": "volume", "Source": ")" +
+                          source + R"("}]}}}}])");
+    swarm.tasks = list(R"([{"ServiceID": "s", "Slot": 1, "NodeID": "a", "Status": {"State": "running"}},
+        {"ServiceID": "s", "Slot": 2, "NodeID": "b", "Status": {"State": "running"}},
+        {"ServiceID": "s", "Slot": 3, "NodeID": "b", "Status": {"State": "running"}}])");
+    return find_misplaced_services(swarm, {{"db", wanted}}).size();
+  };
+  CHECK(count_faults("data", {"a", "b", "c"}) == 1);
+  CHECK(count_faults("data", {"b", "a", "b"}) == 0);
+  CHECK(count_faults("data-{{.Task.Slot}}", {"b", "a", "b"}) == 2);
+  CHECK(count_faults("data-{{.Task.Slot}}", {"a", "b", "b"}) == 0);
+}
+
 }  // namespace panal::migration
