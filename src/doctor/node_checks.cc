@@ -39,20 +39,20 @@ static std::vector<std::string> commands_to_remove_node(const Node& node) {
   return commands;
 }
 
-static bool is_primary_of_any_volume(const Store& store, const Node& node) {
-  return std::ranges::any_of(store.indexes.volumes_by_node(node.meta.id), [&](const std::string& id) {
-    return store.volume(id)->primary == node.meta.id;
-  });
-}
-
-// Completes the problem of an entry whose node cannot return.
+// Completes the problem with the steps that remove the node.
 static void advise_removal(const Store& store, const Node& node, Problem& problem) {
   problem.commands = commands_to_remove_node(node);
   problem.since = node.meta.updated;
-  if (is_primary_of_any_volume(store, node))
-    problem.fix += " Before that, fail over the cluster volumes of which it is the primary.";
-  else
+  const bool is_primary =
+      std::ranges::any_of(store.indexes.volumes_by_node(node.meta.id),
+                          [&](const std::string& id) { return store.volume(id)->primary == node.meta.id; });
+  if (!is_primary) {
     problem.remedy = Remedy::kRun;
+    return;
+  }
+  problem.fix += " Before that, fail over the cluster volumes of which it is the primary.";
+  // The status says which failovers are possible, and what each would lose.
+  problem.commands.insert(problem.commands.begin(), "panal volume status");
 }
 
 // Describes the entry of a node that was reinstalled or restored, and has joined again as `successor`.
@@ -104,9 +104,8 @@ static Problem down_node(const Store& store, const Node& node) {
   problem.fix +=
       " If it runs already, `panal doctor` there says why it cannot connect. Only if it will not return, "
       "remove it.";
-  problem.commands = commands_to_remove_node(node);
+  advise_removal(store, node, problem);
   problem.remedy = Remedy::kStartNode;
-  problem.since = node.meta.updated;
   return problem;
 }
 

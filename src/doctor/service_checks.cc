@@ -77,6 +77,7 @@ class ServiceCheck {
     problem.remedy = can_roll_back() ? Remedy::kRun : Remedy::kManual;
     if (is_paused) {
       problem.message = fmt::format("{} is paused: {}.", subject, service_.update->message);
+      add_failed_replacement(problem);
       return problem;
     }
 
@@ -115,6 +116,15 @@ class ServiceCheck {
   }
 
  private:
+  // While the earlier tasks still serve, no other problem says why the new one has failed.
+  void add_failed_replacement(Problem& problem) const {
+    const ClusterTask* task = store_.task(verdict_.workload.task_id);
+    if (verdict_.fault || !has_task_failed(task)) return;
+    problem.message += fmt::format(" Its new task has failed: {}.",
+                                   describe_slot_fault({SlotFault::Reason::kFailing, task}));
+    problem.fix += fmt::format(" `panal service logs --tail 20 {}` shows the task's output.", name_);
+  }
+
   bool can_roll_back() const {
     return service_.previous && !is_rolling_back(service_) && !is_rollback_broken(store_, service_);
   }

@@ -138,6 +138,8 @@ TEST_CASE("doctor: an update that pauses, finds no node or makes no progress is 
     const Problem problem = c.problems().at(c.problems().size() - 1);
     CHECK(problem.kind == ProblemKind::kUpdatePaused);
     CHECK(problem.remedy == Remedy::kRun);
+    CHECK(problem.message.contains("Its new task has failed: "));
+    CHECK(problem.fix.contains("panal service logs --tail 20 web"));
   }
   SUBCASE("a task fails once after all were replaced") {
     spec.update->parallelism = 0;

@@ -150,7 +150,8 @@ void check_manager_count(const Store& store, const SwarmFacts& facts, Problems& 
   out.push_back(
       {.kind = ProblemKind::kManagersEven,
        .message = "The swarm has an even number of managers. " + effect,
-       .fix = fmt::format("{} a node, such as {}.", to_promote ? "Promote" : "Demote", display_name(node)),
+       .fix = fmt::format("{} a node, such as {}.", to_promote ? "Promote" : "Add a manager, or demote",
+                          display_name(node)),
        .commands = {fmt::format("panal node {} {}", to_promote ? "promote" : "demote", node.meta.id)},
        .object = "swarm",
        .remedy = Remedy::kRun});

@@ -47,6 +47,7 @@ TEST_CASE("doctor: an even number of managers is fixed by a promotion, or else b
   CHECK(swarm.summary() == "");
   swarm.add("b", NodeRole::kManager);
   CHECK(swarm.last_command() == "panal node demote b");
+  CHECK(check_swarm(swarm.store, swarm.facts).problems.back().fix.starts_with("Add a manager, or demote"));
   swarm.add("c", NodeRole::kManager);
   CHECK(swarm.summary() == "");
   swarm.add("d", NodeRole::kManager, NodeState::kDown);

@@ -155,6 +155,16 @@ static void advise_on_missing_replica(const Store& store, const ClusterVolume& v
   }
 }
 
+// A node keeps its kind of storage while it has any cluster volume, so removing the cause is not enough.
+static void advise_on_missing_snapshots(const ClusterVolume& volume, Problem& problem) {
+  problem.fix = fmt::format(
+      "Move the volume to another node that has xfsprogs, which restarts its task. It gets no snapshots on "
+      "this node even after you remove the cause. To do without replicas instead, run `{}`.",
+      set_replicas_command(volume, 0));
+  problem.commands = {"panal volume move " + shell_quote(volume.name) + " NODE"};
+  problem.caused_by.clear();
+}
+
 static void advise_on_replica(const ReplicaSummary& replica, Problem& problem) {
   problem.node = replica.hostname;
   if (replica.state == ReplicaState::kDown) {
@@ -242,9 +252,10 @@ static Problem describe_defect(const Store& store, const VolumeSummary& summary,
       break;
     case VolumeDefect::Kind::kTooFewReplicas:
       problem = make(ProblemKind::kVolumeTooFewReplicas, risk, "");
-      advise_on_missing_replica(store, volume, problem);
-      // No other node helps a primary that cannot take snapshots.
-      if (!defect.node_id.empty()) problem.caused_by.clear();
+      if (defect.node_id.empty())
+        advise_on_missing_replica(store, volume, problem);
+      else
+        advise_on_missing_snapshots(volume, problem);
       problem.caused_by.insert(ProblemSubject::disk(volume.primary));
       break;
     case VolumeDefect::Kind::kReplicaBehind:

@@ -1,5 +1,6 @@
 #include "doctor/volume_checks.h"
 
+#include "doctor/node_checks.h"
 #include "swarm/testing/volume_cluster_test.h"
 
 namespace panal {
@@ -32,6 +33,29 @@ TEST_CASE("doctor: a healthy volume is a note with its primary, replicas and lag
   c.deploy_and_replicate();
   CHECK(c.check().problems.empty());
   CHECK(c.check().notes.at(0) == "Volume data has its primary on a, and a replica on b (lag 42s).");
+}
+
+TEST_CASE("doctor: the volumes of a dead primary come before its removal") {
+  CheckedVolume c;
+  c.deploy_and_replicate();
+  c.lose("a");
+  DoctorReport report;
+  check_nodes(c.store, report);
+  const Problem& problem = report.problems.at(0);
+  CHECK(problem.remedy == Remedy::kStartNode);
+  CHECK(problem.fix.contains("Before that, fail over"));
+  CHECK(problem.commands.front() == "panal volume status");
+  CHECK(problem.commands.back() == "panal node rm a");
+}
+
+TEST_CASE("doctor: a volume whose primary cannot take snapshots must move") {
+  CheckedVolume c;
+  c.deploy_and_replicate();
+  VolumeSummary summary = c.summary();
+  summary.defects = {{VolumeDefect::Kind::kTooFewReplicas, "a cannot take snapshots", "a"}};
+  DoctorReport report;
+  check_volumes(c.store, {summary}, report);
+  CHECK(report.problems.at(0).commands == std::vector<std::string>{"panal volume move data NODE"});
 }
 
 TEST_CASE("doctor: a failover is suggested only if a replica can take over") {

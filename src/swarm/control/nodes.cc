@@ -45,8 +45,8 @@ static Result<> check_is_no_primary(const Store& store, const Node& node) {
         volume.primary == node.meta.id && volume.has_data && !volume.removal)
       return failed_precondition(
           "node " + node.meta.id + " is the primary of volume " + volume.name +
-          ": use --force to accept the loss of the writes that no replica has, which " +
-          "\"panal volume status\" shows");
+          ": first move it or fail it over, or use --force to accept the loss of the writes that no " +
+          "replica has, which \"panal volume status\" shows");
   return {};
 }
 

@@ -138,7 +138,9 @@ Task<Result<>> PoolFileSystem::choose_storage() {
     kind_ = PoolKind::kDataRoot;
     co_return sync_directory(dir_);
   }
-  std::string reason = "mkfs.xfs is missing; install xfsprogs";
+  std::string reason =
+      "mkfs.xfs was missing when it got its first cluster volume; install xfsprogs, and move its volumes "
+      "away";
   if (!find_program("mkfs.xfs").empty()) {
     // A full disk is an error and no reason for the fallback, which would outlast it.
     const int64_t free_bytes = file_system_space(data_root_).free_bytes;
