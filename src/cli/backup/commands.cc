@@ -99,7 +99,7 @@ Result<int> set_backup_target(Session& session) {
     return 0;
   }
   print_error(
-      "The first backup has started, and \"panal backup now\" shows its result.\n"
+      "The first backup has started, and \"panal backup status\" shows its progress.\n"
       "Keep this recovery key away from these machines. Without it, the backups cannot be read.\n");
   print_escaped_line(result.key);
   return 0;

@@ -37,8 +37,7 @@ static Result<> check_restore_flags(const Args& args) {
   if (args.has("output") && !args.has("path")) return fail(Code::kInvalid, "--output needs --path");
   if (args.has("to") && args.has("path"))
     return fail(Code::kInvalid, "use --output instead of --to for the file of --path");
-  if (!args.positional.empty() && args.positional[0].find_first_of(":/") == std::string::npos)
-    return fail(Code::kInvalid, args.positional[0] + " is no target: name a volume with --volume");
+  TRYV(check_target_argument(args, "name a volume with --volume, and a backup with --at"));
   if (args.has("at") && args.positional.empty() && !is_part)
     return fail(Code::kInvalid, "name the TARGET to restore everything from, or one volume with --volume");
   return {};

@@ -35,6 +35,11 @@ Result<BackupLocation> location_without_key(const Args& args) {
   return location;
 }
 
+Result<> check_target_argument(const Args& args, std::string_view advice) {
+  if (args.positional.empty() || args.positional[0].find_first_of(":/") != std::string::npos) return {};
+  return fail(Code::kInvalid, fmt::format("{} is no target: {}", args.positional[0], advice));
+}
+
 static bool is_own_target(const Session& session, const std::string& target) {
   const std::string own = client::BackupApi(session.client).status().value_or(BackupStatus{}).target;
   return target == own || target == own + "/";
@@ -43,6 +48,7 @@ static bool is_own_target(const Session& session, const std::string& target) {
 // A daemon knows the key of its own backups.
 Result<BackupLocation> location_from(const Session& session) {
   TRY(BackupLocation location, location_without_key(session.args));
+  TRYV(check_target_argument(session.args, "to see one backup, run 'panal backup show --at ID'"));
   if (session.args.has("key-file")) {
     TRY(location.key, read_secret_file(session.args.get("key-file")));
   } else if (!location.target.empty() && !is_own_target(session, location.target)) {

@@ -40,6 +40,8 @@ std::string format_volume_replicas(const std::vector<client::VolumeReplica>& rep
 JsonObject volume_status_row(const client::ClusterVolumeInfo& volume) {
   // The state is "unknown" while the manager has no report from the node that holds the volume.
   const bool is_unknown = volume.state == "unknown";
+  // Only the primary reports sizes, and a new leader has none from a primary that is down.
+  const bool lacks_sizes = is_unknown || (volume.state == "unavailable" && volume.size_bytes == 0);
   const std::string without_backup = !volume.has_backup_schedule ? "-" : is_unknown ? "N/A" : "none yet";
   return {
       {"LastBackup", volume.last_backup ? format_time_since(*volume.last_backup) + " ago" : without_backup},
@@ -48,8 +50,8 @@ JsonObject volume_status_row(const client::ClusterVolumeInfo& volume) {
       {"Name", volume.name},
       {"Primary", volume.primary},
       {"Replicas", format_volume_replicas(volume.replicas)},
-      {"Size", is_unknown ? "N/A" : format_volume_size(volume.size_bytes)},
-      {"Snapshots", is_unknown ? "N/A" : format_volume_size(volume.snapshot_bytes)},
+      {"Size", lacks_sizes ? "N/A" : format_volume_size(volume.size_bytes)},
+      {"Snapshots", lacks_sizes ? "N/A" : format_volume_size(volume.snapshot_bytes)},
       {"State", volume.state}};
 }
 

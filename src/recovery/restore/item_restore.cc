@@ -27,6 +27,8 @@ Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string 
 
   for (const BackupItem& item : items) {
     restored.push_back(item);
+    // A node that has the image of a digest has exactly what the backup has.
+    if (reply->has_kept_original && item.kind == BackupKind::kImage && item.name.contains('@')) continue;
     if (reply->has_kept_original || item.is_definition)
       result.notes.push_back(fmt::format(
           "{} on {} {}", item.description(), node,

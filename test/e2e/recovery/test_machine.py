@@ -145,6 +145,8 @@ class HistoryTest(RecoveryCase):
         kept = [self.back_up(), self.back_up()]
         self.panal("backup", "check", "--all").check()
         self.assertEqual(self.panal("backup", "ls", "-q").check().lines, kept)
+        for command in ("ls", "show", "restore"):
+            self.assertFails(self.panal("backup", command, kept[0]), "is no target", "--at")
         self.assertLess(tree_size(target.directory), 2_000_000)
 
         pack = max(glob.glob(target.directory + "/volume-big-*/data/*/*"), key=os.path.getsize)

@@ -107,6 +107,7 @@ class GroupTest(ReplicationCase):
 
         self.cluster.power_off(2)
         until(lambda: self.status()["State"] == "unavailable", "the primary is down", PATIENCE)
+        self.assertNotEqual(self.volume("status", "--format", "{{.Size}}", "db").line, "0B", "the volume has data")
         self.assertEqual(self.volume("snapshots", "-q", "db").check().lines, ["alone", "both"])
         backup = self.volume("backup", "db").check()
         self.assertIn("may lack the latest writes", backup.err)

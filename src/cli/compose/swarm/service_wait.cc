@@ -144,9 +144,10 @@ class StackWaiter {
   }
 
   std::string describe_failure(const client::ServiceInfo& service, const cli::WaitStatus& status) const {
-    if (service.update_state == client::ServiceInfo::UpdateState::kPaused ||
-        service.update_state == client::ServiceInfo::UpdateState::kRollbackPaused)
-      return "the update of service " + service.name + " failed: " + service.update_message;
+    std::string paused = "the update of service " + service.name + " failed: " + service.update_message;
+    if (service.update_state == client::ServiceInfo::UpdateState::kRollbackPaused) return paused;
+    if (service.update_state == client::ServiceInfo::UpdateState::kPaused)
+      return paused + "; deploy a corrected version, or run 'panal service rollback " + service.name + "'";
     if (options_.policy.rules != cli::WaitRules::kCompose || !status.progress.exit_code) return status.error;
     return describe_failed_job(stack_, service.name, *status.progress.exit_code);
   }
