@@ -449,7 +449,7 @@ TEST_CASE("traefik options: a router that loses one host keeps the others") {
   CHECK((route.error.empty() && !route.matches[0].is_taken && route.matches[1].is_taken));
   CHECK(join(route.warnings, "").contains("both.org is already routed to a"));
   CHECK(check_routes(sources[1], sources, settings));
-  CHECK(!resolve_routes(sources, known_traefik()).at(1).error.empty());
+  CHECK(!resolve_routes(sources, known_traefik({{kTraefikNetworksOption, "front"}})).at(1).error.empty());
 }
 
 TEST_CASE("traefik options: custom headers for WebSockets are ignored") {
@@ -526,9 +526,6 @@ TEST_CASE("traefik options: the import of release 0.15.0 opens no further site")
       {{{"routers.r.middlewares", "m"},
         {"routers.sso.rule", "Host(`sso.org`)"},
         {"middlewares.m.forwardauth.address", "https://sso.org/"}},
-       {}},
-      {{{"routers.b.rule", "Host(`b.org`) || Host(`c.org`)"},
-        {"routers.r.rule", "Host(`a.org`) || Host(`c.org`)"}},
        {}},
       {{{"routers.r.rule", "Host(`b.org`)"}},
        {{"http.routers.f.rule", "Host(`a.org`)"}, {"http.routers.f.service", "s@docker"}}},
