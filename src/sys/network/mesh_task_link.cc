@@ -76,12 +76,17 @@ static Result<> route_datagram_responses(Rtnl& rtnl, const MeshAttachPlan& plan,
          .last_source_port = ports.last}));
   if (list_shared_ports(plan).empty()) return {};
 
+  // These rules precede those that match a source address, which each of the task's interfaces has.
+  constexpr uint32_t kMarkPriority = kDefaultRulePriority - 1;
+  TRYV(rtnl.add_rule({.source = any_source,
+                      .mark = kResponseLookupMark,
+                      .table = RT_TABLE_MAIN,
+                      .priority = kMarkPriority - 1,
+                      .skips_default_route = true}));
   TRYV(rtnl.add_rule(
-      {.source = any_source, .mark = kResponseLookupMark, .table = table, .priority = kPriority + 1}));
-  return rtnl.add_rule({.source = any_source,
-                        .mark = kHostPortMark,
-                        .table = RT_TABLE_MAIN,
-                        .priority = kDefaultRulePriority - 1});
+      {.source = any_source, .mark = kResponseLookupMark, .table = table, .priority = kMarkPriority}));
+  return rtnl.add_rule(
+      {.source = any_source, .mark = kHostPortMark, .table = RT_TABLE_MAIN, .priority = kMarkPriority});
 }
 
 static Result<> configure_task_end(const MeshAttachPlan& plan, const std::string& subnet,
