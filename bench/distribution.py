@@ -82,5 +82,5 @@ def distribution(engines: list[Engine], rounds: int) -> list[Row]:
     whole, changed = pair_of(interleave(engines, rounds, distribute))
     size = os.path.getsize(runnable_archive("v1")) / 1e6
     return [Row(f"{size:.0f} MB image on one node to a task on each of {WORKERS} others", "s", *whole),
-            Row("   the same after a change to the last layer", "s", *changed,
+            Row("   the same after a change to the last layer", "s", changed[0], changed[1],
                 (f"last layer to {WORKERS} nodes", floors.of_last_layer(runnable_archive("v2"), WORKERS)))]

@@ -2,11 +2,12 @@
 
 `openssl dgst -sha256` hashes each layer, and `tar -x` extracts it. OpenSSL is faster than the `sha256sum` of some distributions. All
 commands run at the same time, so they use every CPU, and they read from the page cache. A floor includes no client, no transfer and no
-container. Panal also keeps each layer's tar as a blob, so a second floor adds a `cp` of it.
+container. Panal also keeps each layer's tar as a blob, so a second floor adds a `cp` of it. Each floor is the fastest of its samples.
 """
 
 import json
 import os
+import shutil
 import subprocess
 import tarfile
 import tempfile
@@ -17,7 +18,7 @@ from pathlib import Path
 from engines import Failed, lab
 from table import Cell, Row
 
-ROUNDS = 3
+ROUNDS = 2
 HEAD = ["what", "floor", "floor / Docker", "Panal / floor", "floor with blobs", "Panal / floor with blobs"]
 
 
@@ -44,9 +45,16 @@ def _sample(layers: Sequence[Path], scratch: str, keeps_blobs: bool, syncs: bool
     return time.monotonic() - start
 
 
-def _measure(layers: Sequence[Path], scratch: str, syncs: bool) -> list[Cell]:
-    """Nothing is deleted between the samples, because ext4 can be slow to create files after a deletion."""
-    return [Cell([_sample(layers, scratch, keeps_blobs, syncs) for _ in range(ROUNDS)]) for keeps_blobs in (False, True)]
+def _measure(layers: Sequence[Path], scratch: str, is_load: bool = False) -> list[Cell]:
+    """Like the engines' samples, a load follows the removal of the previous one, and the others do not."""
+    def sample(keeps_blobs: bool) -> float:
+        target = tempfile.mkdtemp(dir=scratch)
+        seconds = _sample(layers, target, keeps_blobs, syncs=is_load)
+        if is_load:
+            shutil.rmtree(target)
+        return seconds
+
+    return [Cell([min(sample(keeps_blobs) for _ in range(ROUNDS))]) for keeps_blobs in (False, True)]
 
 
 def _extract_layers(archive: str, scratch: str) -> list[Path]:
@@ -58,7 +66,7 @@ def _extract_layers(archive: str, scratch: str) -> list[Path]:
 def of_load(archive: str) -> list[Cell]:
     """Covers all layers of the archive, followed by `sync`."""
     with _scratch() as scratch:
-        return _measure(_extract_layers(archive, scratch), scratch, syncs=True)
+        return _measure(_extract_layers(archive, scratch), scratch, is_load=True)
 
 
 def of_copy(context: str) -> list[Cell]:
@@ -66,13 +74,13 @@ def of_copy(context: str) -> list[Cell]:
     with _scratch() as scratch:
         layer = Path(scratch, "layer.tar")
         subprocess.run(["tar", "-cf", layer, "-C", context, "."], check=True)
-        return _measure([layer], scratch, syncs=False)
+        return _measure([layer], scratch)
 
 
 def of_last_layer(archive: str, node_count: int) -> list[Cell]:
     """Covers the last layer once for each node. Like the deployment, it does not wait for the disk."""
     with _scratch() as scratch:
-        return _measure(_extract_layers(archive, scratch)[-1:] * node_count, scratch, syncs=False)
+        return _measure(_extract_layers(archive, scratch)[-1:] * node_count, scratch)
 
 
 def lines(rows: list[Row], peer: str) -> list[list[str]]:
