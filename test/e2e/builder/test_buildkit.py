@@ -102,6 +102,8 @@ class BuildTest(BuildKitCase):
         write_large("300")
         build_and_compare("DONE")
         build_and_compare("CACHED")
+        os.utime(os.path.join(data, "2"))  # The digest resumes after the first large file.
+        build_and_compare("CACHED")
         write_large("300")
         os.remove(os.path.join(data, "2"))
         build_and_compare("DONE")
@@ -121,6 +123,11 @@ class BuildTest(BuildKitCase):
         self.build("-t", "all", app).check()
         listed = self.docker("run", "--rm", "all", "stat", "-c", "%n %a %F %s", "/all/tool", "/all/link", "/all/hard", "/all/pipe", "/all/deep/er/x").check().lines
         self.assertEqual(listed, ["/all/tool 4755 regular file 10", "/all/link 777 symbolic link 4", "/all/hard 4755 regular file 10", "/all/pipe 644 fifo 0", "/all/deep/er/x 644 regular file 1"])
+
+    def test_a_file_does_not_inherit_the_group_of_its_directory(self):
+        script = "mkdir /d && touch /d/f && chmod 2666 /d/f && chgrp 7 /d && chmod 2775 /d"
+        self.build("-t", "setgid", self.folder({"Dockerfile": f"FROM alpine\nRUN {script}\n"})).check()
+        self.assertEqual(self.docker("run", "--rm", "setgid", "stat", "-c", "%a %g", "/d", "/d/f").check().lines, ["2775 7", "2666 0"])
 
     def test_target_and_arguments(self):
         app = self.folder(APP)
