@@ -152,6 +152,7 @@ class FieldsTest(EngineCase):
 
         def status(user, password):
             return self.client.get("shop.test", headers=login(user, password)).status
+        until(lambda: status("bo", "secret") != 503, "the route has its server")
         self.assertEqual([status("ana", "secret"), status("bo", "secret")], [200, 200])
         self.assertEqual({status("bo", "repeated") for _ in range(10)}, {401})
         self.assertIn(429, [status("ana", f"guess{number}") for number in range(10)])
