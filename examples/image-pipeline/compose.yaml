@@ -24,6 +24,7 @@ services:
   demo:
     image: image-worker:1
     profiles: [demo]
+    healthcheck: {disable: true} # the image's check passes only for a worker
     user: root # ./output may be owned by any user
     volumes: [./images:/app/images:ro, ./output:/app/output]
     depends_on: [redis]

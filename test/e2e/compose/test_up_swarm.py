@@ -118,6 +118,14 @@ class UpSwarmTest(SwarmCase):
         self.assertEqual(self.cluster.exec("shop_web", "cat", "/version").line, "three", "nobody asked for a build")
         self.assertFails(self.type(*deploy, "--build", "--resolve-image", "never", "shop"), "--build requires --resolve-image always")
 
+    def test_a_paused_update_names_its_cause_and_the_way_back(self) -> None:
+        deploy = ("stack", "deploy", "--wait", "-c", "compose.yaml", "shop")
+        text = "services: {db: {image: alpine, command: '%s', stop_signal: KILL, deploy: {update_config: {monitor: %s}}}}"
+        self.text = text % ("sleep 1000", "1s")
+        self.type(*deploy).check()
+        self.text = text % ("false", "1m")
+        self.assertFails(self.type(*deploy), "non-zero exit (1)", "'panal service rollback shop_db'")
+
     def test_a_rollback_has_an_exit_code_of_its_own_also_where_others_wait(self) -> None:
         for words in (("compose", "up", "--swarm", "--wait"), ("stack", "deploy", "--wait", "-c", "compose.yaml", "shop")):
             with self.subTest(words[0]):
