@@ -136,16 +136,15 @@ class FloatingAddressTest(OwnClusterCase):
         self.wait_problem(f"standalone containers: away on {other.name}.", among="Hints")
         self.assertIn("it does not serve away on", self.set_address(ADDRESS))
         other.docker("rm", "-f", "away").check()
-        host.docker("rm", "-f", "solo", "other-proxy").check()
+        host.docker("rm", "-f", "other-proxy").check()
 
         panal(self.manager, "ingress", "traefik", "on", "--set", "entrypoints.extra.address=:2001", "--set", "listen:extra=:2001")
-        host = self.cluster.host(self.swarm.wait_settled(standby=1))
         labels = ("enable=true", "http.routers.extra.rule=Host(`extra.test`)", "http.routers.extra.entrypoints=extra")
         host.docker("run", "-d", "--name", "extra", "-p", "2001:3000", *(f"--label=traefik.{label}" for label in labels), "echo").check()
         until(lambda: any(site["State"] == "failing" and "cannot listen on port 2001" in site["Message"]
                           for site in self.manager.api("GET", "/panal/status").json.get("Sites", [])), "the status has the further port", PATIENCE)
-        until(lambda: host.run_in("cat", host.exec_root + "/address/config/priority").line == "235", "its node keeps the address", PATIENCE)
-        host.docker("rm", "-f", "extra").check()
+        until(lambda: host.run_in("cat", host.exec_root + "/address/config/priority").line == "237", "its node still serves two sites", PATIENCE)
+        host.docker("rm", "-f", "solo", "extra").check()
 
         holder = self.swarm.wait_settled(standby=1)
         host = self.cluster.host(holder)
