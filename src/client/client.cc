@@ -225,9 +225,9 @@ Result<> Client::stream(const std::string& method, const std::string& path, cons
   return {};
 }
 
-Result<> Client::stream_backup(const std::string& path, const BodySink& sink) const {
-  const Result<> streamed = stream("POST", "/panal" + path, sink);
-  return !streamed && streamed.error().is(kUnknownRoute) ? stream("GET", path, sink) : streamed;
+Result<> stream_backup(const Client& client, const std::string& path, const BodySink& sink) {
+  const Result<> streamed = client.stream("POST", "/panal" + path, sink);
+  return !streamed && streamed.error().is(kUnknownRoute) ? client.stream("GET", path, sink) : streamed;
 }
 
 Result<> Client::upload(const std::string& method, const std::string& path, int input_fd,

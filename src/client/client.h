@@ -82,8 +82,6 @@ class Client {
   // Passes the response body to `sink` as it arrives.
   Result<> stream(const std::string& method, const std::string& path, const BodySink& sink,
                   const std::string& body = {}, const Headers& headers = {}) const;
-  // Like stream(), with "POST /panal" followed by `path`. A daemon before 0.9.0 gets "GET `path`" instead.
-  Result<> stream_backup(const std::string& path, const BodySink& sink) const;
   // Sends the content of a descriptor as the request body.
   Result<> upload(const std::string& method, const std::string& path, int input_fd, const BodySink& sink,
                   const Headers& headers = {}) const;
@@ -115,5 +113,8 @@ class Client {
   Interceptor interceptor_;
   std::optional<Duration> timeout_;
 };
+
+// Streams the response to "POST /panal" followed by `path`. A daemon before 0.9.0 gets "GET `path`" instead.
+Result<> stream_backup(const Client& client, const std::string& path, const BodySink& sink);
 
 }  // namespace panal::client

@@ -244,7 +244,7 @@ Result<> SwarmApi::update_addresses(const NodeAddresses& addresses) const {
 }
 
 Result<> SwarmApi::back_up(const BodySink& sink) const {
-  return client_.stream_backup("/swarm/backup", sink);
+  return stream_backup(client_, "/swarm/backup", sink);
 }
 
 Result<> SwarmApi::restore(const std::string& backup, const NodeAddresses& addresses) const {

@@ -75,7 +75,7 @@ Result<> VolumeDataApi::back_up(const SnapshotChoice& snapshot, const BodySink& 
   FrameReader frames;
   std::optional<bool> is_multiplexed;
   std::string error;
-  Result<> streamed = client_.stream_backup(request.target(), [&](std::string_view data) -> bool {
+  Result<> streamed = stream_backup(client_, request.target(), [&](std::string_view data) -> bool {
     if (data.empty()) return true;
     // A daemon before 0.12.0 sends the plain archive. No magic number of zstd starts with this byte.
     if (!is_multiplexed.has_value()) is_multiplexed = static_cast<StreamId>(data[0]) == StreamId::kStdout;
