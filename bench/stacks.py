@@ -51,6 +51,5 @@ def measure_round(engine: Engine) -> list[float]:
 
 def stacks(engines: list[Engine], rounds: int) -> list[Row]:
     cells = interleave(engines, min(rounds, MAX_ROUNDS), measure_round)
-    return [Row(f"stack of {SERVICE_COUNT} services, {case}", "s",
-                *(Cell([sample[index] for sample in cell.samples], cell.word, cell.note) for cell in cells))
-            for index, case in enumerate(CASES)]
+    docker, panal = ([Cell([sample[index] for sample in cell.samples], cell.word, cell.note) for index in range(len(CASES))] for cell in cells)
+    return [Row(f"stack of {SERVICE_COUNT} services, {case}", "s", docker[index], panal[index]) for index, case in enumerate(CASES)]

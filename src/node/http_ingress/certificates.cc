@@ -167,7 +167,7 @@ Task<Result<DnsCredentials>> IngressCertificates::test_dns_provider(IngressSetti
   if (acme.dns_credentials) credentials = {settings.acme.dns_provider, *acme.dns_credentials};
   if (credentials.empty()) co_return fail(Code::kConflict, acme::kNoDnsCredentials);
   for (const std::string& host : hosts) {
-    // The command waits in vain at most once.
+    // After one record has not appeared, the command does not wait for the others.
     auto tested =
         co_await dns_provider_.test(credentials, host, warnings.empty() ? kTestRecordTimeout : Duration{});
     if (tested && !tested->empty()) warnings.push_back(*tested);

@@ -108,7 +108,7 @@ static bool fill_buffer(std::string& buffer, size_t size, std::string_view& inpu
   return buffer.size() == size;
 }
 
-// Adds data to the stream's output. Small pieces are joined, and large ones are not copied.
+// Adds data to the stream's output. Small chunks are joined, and large ones are not copied.
 static void queue_output(H2Stream& stream, std::string data) {
   if (data.empty()) return;
   stream.queued += data.size();
@@ -272,10 +272,10 @@ struct Callbacks {
     if (stream.queued >= kOutputBatchBytes) frames.reserve(kOutputBatchBytes + kFrameHeaderBytes + length);
     frames.append(reinterpret_cast<const char*>(frame_header), kFrameHeaderBytes);
     for (size_t remaining = length; remaining > 0;) {
-      const auto piece = std::string_view(stream.out.front()).substr(stream.out_offset, remaining);
-      frames += piece;
-      remaining -= piece.size();
-      stream.out_offset += piece.size();
+      const auto chunk = std::string_view(stream.out.front()).substr(stream.out_offset, remaining);
+      frames += chunk;
+      remaining -= chunk.size();
+      stream.out_offset += chunk.size();
       if (stream.out_offset < stream.out.front().size()) continue;
       stream.out.pop_front();
       stream.out_offset = 0;

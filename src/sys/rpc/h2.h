@@ -33,7 +33,7 @@ struct H2Stream {
   // The request's headers, except those of HTTP/2 and gRPC.
   std::multimap<std::string, std::string> headers;
   std::string path;
-  std::list<std::string> out;  // Framed messages in pieces. The first piece is sent up to out_offset.
+  std::list<std::string> out;  // Framed messages in chunks. The first chunk is sent up to out_offset.
   size_t out_offset = 0;
   size_t queued = 0;  // Bytes in `out` after out_offset.
   size_t unsent = 0;  // Bytes in `out` and in the connection's output that the socket has not accepted.
