@@ -93,6 +93,11 @@ constexpr std::pair<const char*, const char*> kTraefikLabelKeys[] = {
      "entrypoints:list middlewares:list service rule rulesyntax priority:int tls tls.options "
      "tls.certresolver tls.domains.*.main tls.domains.*.sans:list observability.accesslogs:bool "
      "observability.metrics:bool observability.tracing:bool observability.traceverbosity"},
+    // Traefik checks the keys of a transport, although only files can define one.
+    {"http.serverstransports.*.",
+     "servername insecureskipverify rootcas:list maxidleconnsperhost disablehttp2 peercerturi"},
+    {"http.serverstransports.*.forwardingtimeouts.",
+     "dialtimeout responseheadertimeout idleconntimeout readidletimeout pingtimeout"},
     {"http.services.*.", "middlewares:list"},
     {"http.services.*.loadbalancer.",
      "sticky server.url server.weight:int server.preservepath:bool server.scheme server.port strategy "
@@ -109,6 +114,9 @@ constexpr std::pair<const char*, const char*> kTraefikLabelKeys[] = {
     {"tcp.routers.*.",
      "entrypoints:list middlewares:list service rule rulesyntax priority:int tls tls.passthrough:bool "
      "tls.options tls.certresolver tls.domains.*.main tls.domains.*.sans:list"},
+    {"tcp.serverstransports.*.",
+     "dialkeepalive dialtimeout terminationdelay proxyprotocol.version tls tls.servername "
+     "tls.insecureskipverify tls.rootcas:list tls.peercerturi"},
     {"tcp.services.*.loadbalancer.",
      "server.port server.tls:bool serverstransport proxyprotocol proxyprotocol.version:int "
      "terminationdelay:int healthcheck"},

@@ -40,9 +40,12 @@ APPS = {
     "wiki": http_labels("routers.wiki.middlewares=login", "middlewares.login.forwardauth.address=https://login.test/verify"),
     **{name: http_labels(f"routers.{name}.rule=Host(`{name}.test`) || Host(`both.test`)") for name in ("red", "tan")},
     "typo": http_labels("middlewares.unused.basicauth.user=x"),
+    # Traefik accepts these labels, although its documentation has the options only for files.
+    "transport": http_labels("serverstransports.x.insecureskipverify=true", "middlewares.shared.compress=true"),
+    "user": http_labels("routers.user.middlewares=shared"),
     "dead": http_labels("routers.x.entrypoints=web", "routers.x.tls=true", "routers.y.entrypoints=tls", "routers.z.entrypoints=unknown"),
 }
-STATUSES = {**dict.fromkeys(("web-shop.test", "my-app.lan", "port.test", "other.lan", "named.test", "implied.test", "then.test", "red.test", "tan.test", "both.test"), "200"),
+STATUSES = {**dict.fromkeys(("web-shop.test", "my-app.lan", "port.test", "other.lan", "named.test", "implied.test", "then.test", "red.test", "tan.test", "both.test", "user.test"), "200"),
             **dict.fromkeys(("my-app.test", "port.lan", "off.test", "two.test", "udp.test", "dead.test", "else.test"), "404"), "wiki.test": "302"}
 
 
