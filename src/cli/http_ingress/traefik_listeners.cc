@@ -116,6 +116,19 @@ const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOp
              : nullptr;
 }
 
+// If the ingress cannot limit an entry point to one IP version, and already has it on both, a new import must
+// not close its sites.
+void keep_both_ip_versions(const TraefikOptions& stored, const std::string& name, TraefikImport& imported) {
+  const std::string key = "entrypoints." + name + ".address";
+  const std::string address = traefik_option(imported.options, key), before = traefik_option(stored, key);
+  if (imported.options.contains(kListenOptionPrefix + name) ||
+      (address != "ipv4" + before && address != "ipv6" + before))
+    return;
+  imported.options[key] = before;
+  imported.notes.push_back(fmt::format(
+      "WARNING: the entry point {} stays on both IP versions, although Traefik has only one.", name));
+}
+
 // Keeps the switch from opening a site that only import:version closes.
 void report_dropped_workloads(const TraefikFinder& finder, TraefikImport& imported) {
   for (const TraefikWorkload& workload : finder.workloads())
@@ -141,9 +154,11 @@ Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions
     imported.notes.push_back("WARNING: " + message + ".");
     return {};
   };
-  for (const auto& [name, list] : listeners)
+  for (const auto& [name, list] : listeners) {
     TRYV(
         drop(kListenOptionPrefix + name, find_listener_obstacle(limits, imported.all_options(), name, list)));
+    keep_both_ip_versions(stored, name, imported);
+  }
   if (!limits.has_older_node) return {};
   if (has_import_version2(imported.options) && !has_import_version2(stored))
     report_dropped_workloads(finder, imported);
