@@ -24,7 +24,7 @@ TEST_CASE("copy: checkpoints never hide a change from the digest") {
       [](CopyFixture& f) { f.make_file("src/c", "2"); },
       [](CopyFixture& f) { f.make_file("src/e", "2"); },
       [](CopyFixture& f) { f.make_file("src/cc"); },
-      [](CopyFixture& f) { f.make_dir("src/a", 0700); },
+      [](CopyFixture& f) { f.make_dir("src/a", 0711); },
       [](CopyFixture& f) { f.make_symlink("b", "src/bb"); },
       [](CopyFixture& f) { f.job.trees[0].ignore = {"d", "e"}; },
       [](CopyFixture& f) { REQUIRE(remove_tree(f.path_of("src/c"))); }};

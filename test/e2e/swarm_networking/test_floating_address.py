@@ -138,13 +138,14 @@ class FloatingAddressTest(OwnClusterCase):
         other.docker("rm", "-f", "away").check()
         host.docker("rm", "-f", "other-proxy").check()
 
+        host.docker("run", "-d", "--name", "port-user", "-p", "2001:3000", "echo").check()
         panal(self.manager, "ingress", "traefik", "on", "--set", "entrypoints.extra.address=:2001", "--set", "listen:extra=:2001")
         labels = ("enable=true", "http.routers.extra.rule=Host(`extra.test`)", "http.routers.extra.entrypoints=extra")
-        host.docker("run", "-d", "--name", "extra", "-p", "2001:3000", *(f"--label=traefik.{label}" for label in labels), "echo").check()
+        host.docker("run", "-d", "--name", "extra", *(f"--label=traefik.{label}" for label in labels), "echo").check()
         until(lambda: any(site["State"] == "failing" and "cannot listen on port 2001" in site["Message"]
                           for site in self.manager.api("GET", "/panal/status").json.get("Sites", [])), "the status has the further port", PATIENCE)
         until(lambda: host.run_in("cat", host.exec_root + "/address/config/priority").line == "237", "its node still serves two sites", PATIENCE)
-        host.docker("rm", "-f", "solo", "extra").check()
+        host.docker("rm", "-f", "solo", "extra", "port-user").check()
 
         holder = self.swarm.wait_settled(standby=1)
         host = self.cluster.host(holder)
