@@ -128,6 +128,7 @@ class ImportTest(OwnHostCase):
             self.assertTrue(net.is_refused(self.host, "::1", 80, netns="host"))
             self.run_traefik_command("--set", "entrypoints.web.address=:80").check()
             until(lambda: not net.is_refused(self.host, "::1", 80, netns="host"), "the port is open for IPv6")
+            self.run_traefik_command("--from", "none", "--set", "entrypoints.web.address=:80").check()  # as release 0.15.0 stores it
             self.docker("create", "--name", "blog", "--label", "panal.ingress=blog.test", "echo").check()
             self.assertIn("stays on both IP versions", self.run_traefik_command("--from", "proxy").check().err)
             self.assertIn("entrypoints.web.address=:80", self.run_traefik_command("--show").lines)
