@@ -51,6 +51,7 @@ class WithoutEgressHookTest(OwnClusterCase):
 
 
 class ReloadWithoutEgressHookTest(test_mesh_reload.MeshReloadTest):
+    reloads_atomically = False
     @classmethod
     def make_cluster(cls):
         return ClusterWithoutEgressHook(cls.managers, cls.workers, cls.images)

@@ -3,7 +3,7 @@
 import http.client
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 
 import net
 from case import OwnClusterCase
@@ -12,6 +12,7 @@ from lab import until
 
 class MeshReloadTest(OwnClusterCase):
     managers, workers = 1, 1
+    reloads_atomically = True  # Otherwise, only established connections continue.
 
     def sandbox_nft(self, host, *arguments):
         return host.run_in("nsenter", f"--net={host.exec_root}/netns/ingress", "nft", *arguments).check().out
@@ -84,7 +85,7 @@ class MeshReloadTest(OwnClusterCase):
         self.wait_until_served()
         for node in (1, 2):
             host = self.cluster.host(node)
-            with self.subTest("repair", node=node), self.new_connections(node), self.expect_reload(host):
+            with self.subTest("repair", node=node), self.new_connections(node) if self.reloads_atomically else nullcontext(), self.expect_reload(host):
                 self.sandbox_nft(host, "add", "chain", "inet", "mesh", "foreign")
             # At startup, the daemon treats an incomplete ruleset like that of another release.
             with self.subTest("startup", node=node), self.expect_reload(host):
