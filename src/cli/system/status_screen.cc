@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 
@@ -220,7 +221,16 @@ std::string render_status_problem(const Problem& problem, size_t columns) {
   return out;
 }
 
-std::string render_status_problems(const DoctorReport& report, size_t columns) {
+// These often last for months, on a host whose workloads run.
+bool is_host_limitation(const Problem& problem) {
+  using enum ProblemKind;
+  return std::ranges::any_of(std::array{kKernel, kCgroup, kProgramVersion, kApparmor, kSelinux,
+                                        kDockerLeftover, kBoot, kConfigIgnored, kMetrics, kDns, kClock},
+                             [&](ProblemKind kind) { return problem.kind == kind; });
+}
+
+std::string render_status_problems(DoctorReport report, size_t columns) {
+  std::ranges::stable_sort(report.problems, {}, is_host_limitation);
   std::string out;
   size_t shown = 0;
   for (const Problem& problem : report.problems) {

@@ -64,6 +64,13 @@ TEST_CASE("status screen: a large swarm fits, and shows or counts what needs att
   CHECK(!screen.contains("\n    rm"));
 }
 
+TEST_CASE("status screen: the limitations of hosts leave room for the fix of an outage") {
+  StatusReport status = make_working_status(2);
+  status.report.problems.assign(10, {ProblemKind::kCgroup, "A controller is missing.", "Enable it.", {}});
+  status.report.problems.push_back({ProblemKind::kServiceTasks, "It fails.", "Read its log.", {}});
+  CHECK(render_status(status, 80).contains("It fails.\n  Fix: Read its log.\n[cgroup] "));
+}
+
 TEST_CASE("status screen: it names the nodes that were not checked") {
   StatusReport status = make_working_status(2);
   status.nodes[1].usage.reset();
