@@ -1,8 +1,10 @@
 #include "cli/compose/swarm/preview.h"
 
 #include <algorithm>
+#include <set>
 
 #include "client/networks.h"
+#include "model/service_request.h"
 
 namespace panal::compose {
 
@@ -53,8 +55,23 @@ void apply_step_result(const Json& result, PlannedChange& change) {
     change.action = Action::kUpdate;
 }
 
+// A network that a Compose project still has is rejected in its own step. Its services are tried without it,
+// so that their own faults show before the user takes the project down.
+void detach_from_project_networks(StackSteps& steps) {
+  std::set<std::string> taken;
+  for (StackStep& step : steps) {
+    if (step.kind == StepKind::kNetwork && !step.hint.empty()) taken.insert(step.name);
+    if (step.kind != StepKind::kService || step.current || taken.empty()) continue;
+    ServiceRequest request(step.spec.as_object());
+    std::erase_if(request.spec.task.networks,
+                  [&](const NetworkAttachment& network) { return taken.contains(network.target); });
+    step.spec = request.body();
+  }
+}
+
 Result<JsonArray> try_stack_steps(const client::StackApi& api, StackSteps steps, Atomic atomic,
                                   Sender sender) {
+  detach_from_project_networks(steps);
   if (sender == Sender::kLeader) {
     TRY(auto accepted, api.deploy(make_deploy_request(steps, atomic), client::StackApi::Mode::kDryRun));
     return std::move(accepted.results);

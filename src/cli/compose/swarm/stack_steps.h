@@ -19,7 +19,7 @@ struct StackStep {
   std::vector<StepDependency> dependencies = {};
   bool is_optional = false;  // No service mounts this secret or config, so a failure is only a warning.
   bool goes_first = false;   // This removal does not wait for the deployment's success.
-  std::string hint = {};     // a line for an error
+  std::string hint = {};     // a line for the error, if a Compose project has this network
 
   bool is_removal() const { return spec.is_null(); }
   // Returns a line such as "Creating service shop_web".
