@@ -244,7 +244,10 @@ Task<Result<>> CopyReconciler::create_data(CopyPtr copy, VolumeOperationKind kin
     CO_TRYV(co_await context_.streams.copy_tree(id, tree, dir, VolumeStreams::Destination::kStaged, term));
     CO_TRYV(co_await context_.pool.commit_staged(id));
   }
-  const DataVersion version{{copy->volume.epoch, 0}};
+  DataVersion version{{copy->volume.epoch, 0}};
+  if (is_adoption)
+    if (const auto usage = co_await context_.pool.usage(id))
+      version.size_bytes = static_cast<uint64_t>(usage->size_bytes);
   co_return co_await context_.copies.update(copy, [&](CopyRecord& record) {
     record.version = version;
     record.is_adopting = is_adoption;

@@ -90,6 +90,9 @@ Task<Result<std::string>> VolumeRestores::replace_data(Group targets, Group grou
     copy->primary.backup_hint.clear();
     // After a failure, the volume only keeps its warnings.
     (void)co_await context_.copies.update(copy, [](CopyRecord& record) { record.was_restored = true; });
+    if (snapshots_.check_supported()) continue;  // The snapshot below measures the size.
+    if (const auto usage = co_await context_.pool.usage(copy->id()))
+      copy->primary.measured_bytes = static_cast<uint64_t>(usage->size_bytes);
   }
   // Replicas need a new snapshot, or a failover would undo the restore.
   const CopyPtr& first = targets.front();

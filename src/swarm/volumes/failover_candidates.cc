@@ -97,7 +97,8 @@ static std::string describe_last_resort(const Store& store, const ClusterVolume&
   // A machine that was removed from the swarm keeps its copy.
   if (!store.node(volume.primary))
     text += fmt::format("\"panal volume adopt {}\" if its machine has joined again, or ", volume.name);
-  return text + fmt::format("\"panal volume restore -i FILE {}\"", volume.name);
+  return text + fmt::format(R"("panal backup restore --volume {0}" or "panal volume restore -i FILE {0}")",
+                            volume.name);
 }
 
 std::string explain_no_candidate(const Store& store, const std::vector<VolumeStatus>& statuses) {

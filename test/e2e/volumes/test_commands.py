@@ -164,6 +164,7 @@ class StandaloneVolumeCommandsTest(EngineCase):
         found = self.host.inspect("db", "volume")
         self.assertEqual((found["Driver"], found["Scope"], found["Status"]["Warnings"]), ("panal", "local", []))
         self.assertEqual(found["Labels"], {"team": "shop"})
+        self.assertGreater(found["Status"]["SizeBytes"], 0)
         self.assertRegex(panal(self.host, "volume", "status", "--check").check().lines[1], r"^db +healthy ")
         panal(self.host, "volume", "snapshot", "db", "one").check()
         run("echo two > /data/row")

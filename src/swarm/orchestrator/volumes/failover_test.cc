@@ -88,6 +88,7 @@ TEST_CASE("volume failover: without a replica, each message names a way out") {
                                      control::move_volume(c.context(), "data", "b").error().message}) {
     CHECK(message.contains(expected));
     CHECK(message.contains("panal volume restore -i FILE data"));
+    CHECK(message.contains("panal backup restore --volume data"));
     CHECK(!message.contains("panal volume failover"));
   }
 }
