@@ -150,7 +150,8 @@ static void advise_on_missing_replica(const Store& store, const ClusterVolume& v
     problem.commands = {accept_replicas_command(store, shared, *excluded)};
   } else {
     problem.fix =
-        "Remove the cause, or add a node that has xfsprogs and free space. Otherwise, accept fewer replicas.";
+        "Remove the cause, or add a node that can take snapshots and has free space. Otherwise, accept fewer "
+        "replicas.";
     problem.commands = {set_replicas_command(volume, volume.replicas.size())};
   }
 }
@@ -158,7 +159,7 @@ static void advise_on_missing_replica(const Store& store, const ClusterVolume& v
 // A node keeps its kind of storage while it has any cluster volume, so removing the cause is not enough.
 static void advise_on_missing_snapshots(const ClusterVolume& volume, Problem& problem) {
   problem.fix = fmt::format(
-      "Move the volume to another node that has xfsprogs, which restarts its task. It gets no snapshots on "
+      "Move the volume to another node that can take snapshots, which restarts its task. It gets none on "
       "this node even after you remove the cause. To do without replicas instead, run `{}`.",
       set_replicas_command(volume, 0));
   problem.commands = {"panal volume move " + shell_quote(volume.name) + " NODE"};

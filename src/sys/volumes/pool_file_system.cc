@@ -42,6 +42,12 @@ static bool has_reflinks(const std::string& dir) {
   return ::ioctl(clone.get(), FICLONE, source.get()) == 0 || errno != EOPNOTSUPP;
 }
 
+// The host's program is preferred, because its defaults suit the host's kernel.
+static std::string find_mkfs_xfs() {
+  const std::string host = find_program("mkfs.xfs");
+  return host.empty() ? find_bundled_program("mkfs.xfs") : host;
+}
+
 static std::unexpected<Error> no_room(int64_t needed_bytes, int64_t free_bytes) {
   return fail(Code::kInternal, kPoolFull,
               "no space left on device: the volume pool needs " +
@@ -119,9 +125,12 @@ Task<Result<>> PoolFileSystem::mount_image() {
 }
 
 Task<Result<>> PoolFileSystem::create_image(int64_t size_bytes) {
-  const std::string mkfs = find_program("mkfs.xfs");
+  const std::string mkfs = find_mkfs_xfs();
   const auto allocate = [&] { return image_.allocate(size_bytes, mkfs); };
-  CO_TRY(const auto command, co_await blocking(loop_, allocate, Lane::kLong));
+  CO_TRY(auto command, co_await blocking(loop_, allocate, Lane::kLong));
+  // The archive's program gets the defaults of Linux 5.15, which cannot mount large extent counters.
+  if (mkfs == find_bundled_program("mkfs.xfs"))
+    command.insert(command.begin() + 1, {"-i", "nrext64=0", "-m", "rmapbt=0"});
   CO_TRY(const ProgramOutput output, co_await run_program(loop_, command));
   if (output.status != 0)
     co_return fail(Code::kUnsupported, "mkfs.xfs: " + output.err.substr(0, output.err.find('\n')));
@@ -141,7 +150,7 @@ Task<Result<>> PoolFileSystem::choose_storage() {
   std::string reason =
       "mkfs.xfs was missing when it got its first cluster volume; install xfsprogs, and move its volumes "
       "away";
-  if (!find_program("mkfs.xfs").empty()) {
+  if (!find_mkfs_xfs().empty()) {
     // A full disk is an error and no reason for the fallback, which would outlast it.
     const int64_t free_bytes = file_system_space(data_root_).free_bytes;
     const int64_t size_bytes = initial_pool_size(free_bytes);

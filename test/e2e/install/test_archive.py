@@ -244,6 +244,13 @@ class HostVariantTest(_SystemCase):
         self.assertLessEqual({"openssl", "zlib", "libarchive", "nghttp2", "libyaml", "protobuf"}, set(sources))
         self.assertRegex(sources["raft"], r"^0\.22\.1-")
 
+    def test_snapshots_need_no_program_of_the_host(self):
+        self.sh("! command -v mkfs.xfs && mknod /dev/loop-control c 10 237 && for n in $(seq 0 99); do mknod /dev/loop$n b 7 $n; done").check()
+        self.system.install().check()
+        self.sh("panal volume create -d panal db && panal volume snapshot db one").check()
+        if os.path.exists(image := self.system.path("/var/lib/panal/pool/image")):  # XFS and btrfs need none.
+            self.assertNotIn("NREXT64", subprocess.check_output(["xfs_db", "-rc", "version", image], text=True), "Linux 5.15 must mount it")
+
     def test_a_downgrade_is_refused(self):
         self.sh("mkdir /usr/lib/panal && echo 10.0.0 > /usr/lib/panal/VERSION").check()
         self.assertFails(self.system.install(), "downgrades are not supported")
