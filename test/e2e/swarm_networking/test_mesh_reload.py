@@ -4,10 +4,31 @@ import http.client
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
+from functools import partial
 
 import net
 from case import OwnClusterCase
 from lab import until
+
+
+@contextmanager
+def repeating(actions, pause):
+    """Repeats each action in a thread during the block and once after it, and raises if one fails."""
+    done = threading.Event()
+
+    def repeat(action):
+        while not done.wait(pause):
+            action()
+        action()
+
+    with ThreadPoolExecutor(len(actions)) as pool:
+        results = [pool.submit(repeat, action) for action in actions]
+        try:
+            yield
+        finally:
+            done.set()
+        for result in results:
+            result.result()
 
 
 class MeshReloadTest(OwnClusterCase):
@@ -23,46 +44,21 @@ class MeshReloadTest(OwnClusterCase):
             response.begin()
             self.assertEqual(response.read().strip(), b"ok")
 
-    @contextmanager
+    def connect(self, node):
+        sock = net.connect(self.cluster.switch, self.cluster.address(node), 8080, netns="host")
+        sock.settimeout(60)
+        return sock
+
     def busy_connections(self):
-        """Sends requests on one connection to each node, and raises if either connection breaks."""
-        done = threading.Event()
+        """Sends requests on one connection to each node."""
+        return repeating([partial(self.request, self.enterContext(self.connect(node))) for node in (1, 2)], pause=0.001)
 
-        def send_requests(sock):
-            while not done.wait(0.001):
-                self.request(sock)
-            self.request(sock)
-
-        sockets = [self.enterContext(net.connect(self.cluster.switch, self.cluster.address(node), 8080, netns="host")) for node in (1, 2)]
-        with ThreadPoolExecutor(len(sockets)) as pool:
-            for sock in sockets:
-                sock.settimeout(60)
-            senders = [pool.submit(send_requests, sock) for sock in sockets]
-            try:
-                yield
-            finally:
-                done.set()
-            for sender in senders:
-                sender.result()
-
-    @contextmanager
     def new_connections(self, node):
-        """Opens one connection after another, and raises if one fails."""
-        done = threading.Event()
+        def request_once():
+            with self.connect(node) as sock:
+                self.request(sock)
 
-        def connect():
-            while not done.wait(0.02):
-                with net.connect(self.cluster.switch, self.cluster.address(node), 8080, netns="host") as sock:
-                    sock.settimeout(60)
-                    self.request(sock)
-
-        with ThreadPoolExecutor(1) as pool:
-            client = pool.submit(connect)
-            try:
-                yield
-            finally:
-                done.set()
-            client.result()
+        return repeating([request_once], pause=0.02)
 
     @contextmanager
     def expect_reload(self, host):
