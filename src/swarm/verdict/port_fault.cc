@@ -49,7 +49,10 @@ std::optional<PortFault> find_port_fault(const PortUse& use, const PortFacts& li
       std::ranges::any_of(fault.closed, [&fault](uint16_t port) { return is_on_loopback(fault, port); });
   const bool listens_elsewhere = has_loopback_port || std::ranges::any_of(listeners.reachable, is_unexpected);
   const bool has_served_port = has_lost_port(fault) || std::ranges::any_of(fault.closed, was_served);
-  fault.is_suspect = listens_elsewhere || has_served_port;
+  // A site fails while its port is closed, and this program is known to open ports.
+  const bool may_be_misrouted = std::ranges::find_first_of(fault.closed, use.routed) != fault.closed.end() &&
+                                (!listeners.reachable.empty() || !use.served.empty());
+  fault.is_suspect = listens_elsewhere || has_served_port || may_be_misrouted;
   fault.is_overdue =
       has_lost_port(fault) || listeners.uptime >= (listens_elsewhere ? Uptime::kSettled : Uptime::kLong);
   // Some servers listen on loopback while they initialize.

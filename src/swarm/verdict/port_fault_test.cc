@@ -68,6 +68,14 @@ TEST_CASE("port fault: publishing the right port does not hide a route's wrong o
   CHECK(find_port_fault({.published = {3000}, .routed = {80}}, listeners).value().is_overdue);
 }
 
+TEST_CASE("port fault: a deployment waits for a route's port if the service is known to open others") {
+  const PortFacts on_3000{.reachable = {3000}, .loopback = {}};
+  CHECK(find_port_fault({.published = {3000}, .routed = {80}}, on_3000).value().is_suspect);
+  CHECK(find_port_fault({.routed = {80, 3000}}, on_3000).value().is_suspect);
+  CHECK(find_port_fault({.routed = {80}, .served = {3000}}, PortFacts{}).value().is_suspect);
+  CHECK_FALSE(find_port_fault({.routed = {80}}, PortFacts{}).value().is_suspect);
+}
+
 TEST_CASE("port fault: if a UDP port may be all that it serves, only a TCP port on loopback is evidence") {
   const PortUse use{.published = {443}, .publishes_other_protocols = true};
   CHECK(overdue_uptime(use, {943}) == "none");
