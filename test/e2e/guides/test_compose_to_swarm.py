@@ -35,9 +35,10 @@ class FirstStackTest(OwnClusterCase, PageRunner):
         project, deployment, *conversion = self.blocks(GUIDE)
         self.run_blocks(project)
         self.cluster.form_swarm()
-        preview = self.shell.run("panal stack deploy --dry-run -c shop.yaml shop")
-        self.assertFails(preview, "would reject 1 of these changes")
-        self.assertIn("First run 'panal compose -p shop down'", preview.out)
+        route = "services: {web: {deploy: {labels: {panal.ingress: shop.localhost network=default}}}}"
+        preview = self.shell.run(f"echo '{route}' | panal stack deploy --dry-run -c shop.yaml -c - shop\n").out
+        self.assertIn("would reject 1 of these changes", preview)
+        self.assertIn("First run 'panal compose -p shop down'", preview)
         self.assertEqual(self.run_blocks(deployment), deployment["output"], "the scheduler finds the project's volume")
         self.run_blocks(*conversion)
         self.docker("node", "update", "--availability", "drain", "node1").check()

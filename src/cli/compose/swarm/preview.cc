@@ -1,10 +1,9 @@
 #include "cli/compose/swarm/preview.h"
 
 #include <algorithm>
-#include <set>
 
 #include "client/networks.h"
-#include "model/service_request.h"
+#include "compose/stack/diff.h"
 
 namespace panal::compose {
 
@@ -55,23 +54,8 @@ void apply_step_result(const Json& result, PlannedChange& change) {
     change.action = Action::kUpdate;
 }
 
-// A network that a Compose project still has is rejected in its own step. Its services are tried without it,
-// so that their own faults show before the user takes the project down.
-void detach_from_project_networks(StackSteps& steps) {
-  std::set<std::string> taken;
-  for (StackStep& step : steps) {
-    if (step.kind == StepKind::kNetwork && !step.hint.empty()) taken.insert(step.name);
-    if (step.kind != StepKind::kService || step.current || taken.empty()) continue;
-    ServiceRequest request(step.spec.as_object());
-    std::erase_if(request.spec.task.networks,
-                  [&](const NetworkAttachment& network) { return taken.contains(network.target); });
-    step.spec = request.body();
-  }
-}
-
 Result<JsonArray> try_stack_steps(const client::StackApi& api, StackSteps steps, Atomic atomic,
                                   Sender sender) {
-  detach_from_project_networks(steps);
   if (sender == Sender::kLeader) {
     TRY(auto accepted, api.deploy(make_deploy_request(steps, atomic), client::StackApi::Mode::kDryRun));
     return std::move(accepted.results);
@@ -79,6 +63,27 @@ Result<JsonArray> try_stack_steps(const client::StackApi& api, StackSteps steps,
   for (StackStep& step : steps)
     if (step.kind != StepKind::kService) step.spec = step.versioned_spec();
   return api.preview(make_deploy_request(steps, atomic).at("Steps").as_array());
+}
+
+// A network that a Compose project still has is rejected, and so is each service on it. This tries the new
+// services on networks with other names, so that their own faults show before the user takes the project
+// down.
+void retry_beside_project(const client::Client& client, const std::string& stack, StackSteps steps,
+                          Atomic atomic, Sender sender, JsonArray& results) {
+  std::map<std::string, std::string> stand_ins;
+  for (StackStep& step : steps) {
+    if (step.kind == StepKind::kNetwork && !step.hint.empty()) {
+      // A user's networks must start with the stack's name, and a route finds one by the end of its name.
+      step.name = stand_ins[step.name] = stack + "_" + step.name;
+      step.spec.as_object()["Name"] = step.name;
+    } else if (step.kind == StepKind::kService && !step.current && !stand_ins.empty()) {
+      step.spec = with_network_names(step.spec.as_object(), stand_ins);
+    }
+  }
+  if (stand_ins.empty()) return;
+  const auto retried = try_stack_steps({client, stack}, steps, atomic, sender);
+  for (size_t i = 0; retried && i < steps.size(); ++i)
+    if (steps[i].kind == StepKind::kService && !steps[i].current) results[i] = (*retried)[i];
 }
 
 }  // namespace
@@ -91,13 +96,14 @@ Result<Plan> preview_steps(const client::Client& client, const std::string& stac
   Plan plan;
   for (const StackStep& step : steps) plan.push_back(describe_stack_step(step, network_names));
 
-  const auto results = try_stack_steps({client, stack}, steps, options.atomic, sender);
+  auto results = try_stack_steps({client, stack}, steps, options.atomic, sender);
   if (!results && !results.error().is(client::kUnknownRoute)) return fail(results.error());
   if (!results) {
     options.warn(
         "The daemon cannot try the deployment, so restarts, rejections and new secrets are not shown");
     return plan;
   }
+  retry_beside_project(client, stack, steps, options.atomic, sender, *results);
   for (size_t i = 0; i < steps.size(); ++i) {
     for (const std::string& warning : strings_at((*results)[i], {"Warnings"})) options.warn(warning);
     apply_step_result((*results)[i], plan[i]);
