@@ -442,8 +442,8 @@ static void check_local_volumes(const Store& store, DoctorReport& report) {
     report.problems.push_back({.kind = ProblemKind::kVolumeDataLeft,
                                .message = describe(task.service_name, task.volume_warning),
                                .fix = "If the data is on another node, move the service back with a "
-                                      "placement constraint, and then remove the constraint. Otherwise, "
-                                      "restart the service to clear this problem.",
+                                      "placement constraint, and then remove the constraint. Only if you do "
+                                      "not need that data, restart the service to clear this problem.",
                                .commands = {"panal service update --force " + shell_quote(task.service_name)},
                                .node = node->description.hostname,
                                .object = "service/" + task.service_name});

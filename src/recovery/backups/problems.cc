@@ -142,7 +142,9 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   std::erase_if(problems, [](const Problem& problem) { return problem.kind == ProblemKind::kSwarmBackup; });
   for (Problem& problem : problems)
     if (problem.kind == ProblemKind::kVolumeDataLeft)
-      problem.fix += " `panal backup restore --volume NAME --at TIME` restores the data of an earlier time.";
+      problem.fix +=
+          " `panal backup restore --volume NAME --at TIME` restores the data of an earlier time. If "
+          "its node is lost, `panal backup restore --node OLD --to-node NEW` brings the data back.";
   if (!status.restore.has_ended() || status.restore.is_rehearsal) return;
   for (const BackupItem& item : state.vanished) problems.push_back(describe_vanished(item, now));
   if (status.is_paused) {

@@ -93,11 +93,15 @@ static std::string describe_last_resort(const Store& store, const ClusterVolume&
       stopped.push_back(node_name(store, id));
   std::string text =
       stopped.empty() ? "to go on" : "start " + join(stopped, " or ") + "; if the data is lost";
-  text += fmt::format(", remove its services, run \"panal volume rm --force {}\", and then ", volume.name);
+  text += fmt::format(
+      ", save its stack with \"panal stack export\", remove its services, "
+      "run \"panal volume rm --force {}\", and then ",
+      volume.name);
   // A machine that was removed from the swarm keeps its copy.
   if (!store.node(volume.primary))
     text += fmt::format("\"panal volume adopt {}\" if its machine has joined again, or ", volume.name);
-  return text + fmt::format(R"("panal backup restore --volume {0}" or "panal volume restore -i FILE {0}")",
+  return text + fmt::format(R"("panal backup restore --volume {0}" or "panal volume restore -i FILE {0}", )"
+                            "and deploy the services again",
                             volume.name);
 }
 

@@ -100,8 +100,8 @@ static void warn_if_deployed_as_stack(const Context& ctx, const std::string& nam
   const auto services = ctx.client.services().list(stack_filter(name));
   if (!services || services->empty()) return;
   warn(name + " is deployed as a swarm stack. Use `panal stack ps " + name +
-       "` to list its tasks, `panal service logs` to read their logs, and `panal compose down --swarm` to "
-       "remove it");
+       "` to list its tasks, `panal service logs` to read their logs, and `panal stack rm " + name +
+       "` to remove it");
 }
 
 // Returns a state without a selection.

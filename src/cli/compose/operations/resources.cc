@@ -31,7 +31,8 @@ Result<bool> is_network_outdated(const Project& project, const YamlEntry& networ
                           " set to \"" + key + "\" (expected: \"" + network.key + "\")";
     if (label_value(existing.labels, kStackLabel) == project.name)
       message += "\n" + project.name +
-                 " is deployed as a swarm stack. To update it, run 'panal compose up' with --swarm.";
+                 " is deployed as a swarm stack. To update it, run 'panal stack deploy -c FILE " +
+                 project.name + "', or this command with --swarm if you deployed it that way.";
     return fail(Code::kConflict, std::move(message));
   }
   if (label_value(existing.labels, label::kProject) != project.name)
