@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Tests the test queue: above all, that no failure and no omitted test can pass for a success. Run it as root."""
+import platform
 import sys
 import tempfile
 import unittest
@@ -129,6 +130,18 @@ class SelectionTest(unittest.TestCase):
             jobs = [job for suite in suites if suite not in END_TO_END for job in Suites(Builds(level), 1).jobs(suite)]
             self.assertEqual({job.suite for job in jobs}, set(suites) - set(END_TO_END))
             self.assertEqual(len({job.name for job in jobs}), len(jobs))
+
+
+class StepsTest(unittest.TestCase):
+    def test_other_suites_come_from_the_archive_of_debian(self) -> None:
+        codename = platform.freedesktop_os_release()["VERSION_CODENAME"]
+        apt = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (apt / "parts").mkdir()
+        for name, suite, component in (("backports", codename + "-backports", "main"), ("containers", codename, "stable"), ("debian", codename, "main")):
+            (apt / f"parts/{name}.sources").write_text(f"Types: deb\nURIs: file:/{name}\nSuites: {suite}\nComponents: {component}\n")
+        (apt / "config").write_text(f'Dir::Etc::SourceList "/dev/null"; Dir::Etc::SourceParts "{apt}/parts"; Dir::Cache "{apt}";')
+        job = Job("self", "suite", f"APT_CONFIG={apt}/config other_suite sid {apt}/sid; cat {apt}/sid.list", kind=Kind.TEST)
+        self.assertIn("] file:/debian/ sid main\n", results_of(job)["suite"].output)
 
 
 if __name__ == "__main__":
