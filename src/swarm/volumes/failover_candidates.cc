@@ -94,7 +94,7 @@ static std::string describe_last_resort(const Store& store, const ClusterVolume&
   std::string text =
       stopped.empty() ? "to go on" : "start " + join(stopped, " or ") + "; if the data is lost";
   text += fmt::format(
-      ", save its stack with \"panal stack export\", remove its services, "
+      ", remove its services (after \"panal stack export\" if you lack their file), "
       "run \"panal volume rm --force {}\", and then ",
       volume.name);
   // A machine that was removed from the swarm keeps its copy.
